@@ -85,7 +85,7 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
   }
 }
 
-/** Selects the changes of this Helm operation. Helm annotates its objects, except hooks, but others edit them too. */
+/** Selects the changes that this Helm operation made. Helm's annotations are not enough, as others edit its objects. */
 async function ownChanges(
   scope: Scope,
   cluster: ClusterRow,

@@ -10,7 +10,7 @@ export interface Source {
   readonly resource: string
   readonly namespace: string | null
   readonly name: string
-  /** True if only `app.kubernetes.io/instance` names the source. Helm sets that label too, so it needs confirming. */
+  /** True if only `app.kubernetes.io/instance` names the source. Helm also sets that label, so it may be wrong. */
   readonly isGuessed?: boolean
 }
 

@@ -34,7 +34,7 @@ export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'
     filters: { ...filters, resource },
     from: filter.fromMs === undefined ? null : timeOf(filter.fromMs),
     to: timeOf(filter.toMs ?? scope.nowMs),
-    // The chain head is read after the cluster's stored revision, so it covers every exported change.
+    // The hash chain's head is read after the stored revision, so that the hash covers every exported change.
     chainHead: await scope.reader.chainHead(cluster),
     ...(await limitationsOf(scope, cluster, filter)),
   }

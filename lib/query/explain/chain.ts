@@ -7,13 +7,13 @@ export interface Step {
   readonly state?: string
 }
 
-/** The steps that lead to a symptom, earliest first. Only the first step of a rooted chain is called the cause. */
+/** The steps that lead to a symptom, earliest first. `isRooted` is true if the first step is the root cause. */
 export interface Chain {
   readonly steps: readonly Step[]
   readonly isRooted: boolean
 }
 
-/** What is wrong with an object. The search for the cause is deferred, because most findings are not followed. */
+/** A problem of an object. Its cause is searched for only on demand, because most findings never need one. */
 export interface Finding {
   readonly state: 'problem' | 'progressing' | 'deleted'
   readonly reason: string
@@ -45,14 +45,14 @@ export function problem(
   return { state: 'problem', reason, summary, since, subject, cause }
 }
 
-/** The chain that ends with the finding. A cause that began after the finding is dropped. */
+/** Returns the chain of causes that ends with the finding. A cause that began after the finding is dropped. */
 export async function chainTo(finding: Finding): Promise<Chain> {
   const chain = await finding.cause()
   const isInOrder = (chain.steps[0]?.revision ?? 0n) <= finding.since
   return leadingTo(isInOrder ? chain : noCause, stateOf(finding.subject, finding.since, finding.summary))
 }
 
-/** Returns the first rooted chain, or else the longest one. */
+/** Tries the rules in order. Returns the first chain that has a root cause, or else the longest chain. */
 export async function firstRooted(...rules: readonly (() => Promise<Chain>)[]): Promise<Chain> {
   let longest = noCause
   for (const rule of rules) {

@@ -35,7 +35,7 @@ const checks: Readonly<Record<string, Check>> = {
   validatingwebhookconfigurations: webhookFinding,
 }
 
-/** Returns what is wrong with the object at the point of the history, or null if no rule finds a problem. */
+/** Returns the object's problem at `history.now`, or null if no rule finds one. */
 export async function diagnose(history: ObjectHistory, key: string): Promise<Finding | null> {
   const at = history.now.revision
   const version = await history.at(key, at)

@@ -14,8 +14,8 @@ import { historyFor, subjectOf, symptomOf } from './explain'
 import { type ExplainPoint, keyTextOf, type ObjectHistory } from './objectHistory'
 
 /**
- * Lists what broke because of a change. It has no rules of its own: it explains the objects that had a problem
- * afterwards, and keeps those whose chain contains the change. So the two directions always agree.
+ * Lists what broke because of a change. It explains each object that had a problem afterwards, and keeps those whose
+ * causes include the change. A change's effects therefore always agree with the explanations of those objects.
  */
 
 type Effects = ResponseOf<'effects'>
@@ -29,7 +29,7 @@ interface Candidate {
 
 /** Problems that begin later than this are not searched for. */
 const horizonMs = 86_400_000
-/** The status and Events of a problem are complete after this time. */
+/** The time that a problem takes to appear fully in an object's status and Events. */
 const settleMs = 600_000
 const maxCandidates = 60
 const maxDeletions = 20
@@ -97,7 +97,7 @@ async function candidatesAfter(history: ObjectHistory, row: ChangeRow) {
     1,
     'asc',
   )
-  // Shortly after the change, but before it may have been undone.
+  // Examine the state once the effects have appeared, but before the next spec change, which may undo them.
   const settledMs = Math.min(
     untilMs,
     row.atMs + settleMs,
@@ -126,7 +126,7 @@ async function candidatesAfter(history: ObjectHistory, row: ChangeRow) {
     ...(row.resource === 'poddisruptionbudgets' ? [cordonedNodes(history, settledMs)] : []),
     ...(/^(cluster)?role/.test(row.resource ?? '') ? [deniedAccounts(history, row.atMs, settledMs)] : []),
   ])
-  // The deletion of a namespace or a CRD has no namespace, and one of an owner affects its own.
+  // Find the deletions that followed. Limit them to the deleted CRD's resource, or to the affected namespace.
   const deleted = await history.changes(
     {
       ...{
@@ -159,7 +159,7 @@ async function candidatesAfter(history: ObjectHistory, row: ChangeRow) {
   }
 }
 
-/** A time within the object's longest problem that began after `fromMs`, and the end if it still has one then. */
+/** Returns when to examine an object: during its longest problem since `fromMs`, and at `untilMs` if one remains. */
 function problemTimes({ steps }: StatusLane, fromMs: number, untilMs: number): number[] {
   const spans = steps
     .map((step, index) => ({ step, endMs: steps[index + 1]?.atMs ?? untilMs }))

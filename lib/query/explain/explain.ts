@@ -67,7 +67,7 @@ export async function explainAt(
   }
 }
 
-/** A change that was reverted does not explain a problem that remains. It still explains a deletion. */
+/** Like `chainTo`, but drops a root cause that was since reverted, unless the finding is a deletion. */
 async function standingChainTo(history: ObjectHistory, finding: Finding): Promise<Chain> {
   const chain = await chainTo(finding)
   const root = rootOf(chain)
@@ -87,7 +87,7 @@ export async function subjectOf(history: ObjectHistory, key: string, revision: b
   const row = await history.rowAt(key, revision)
   const version = row && (await history.at(key, row.op === 'delete' ? row.revision - 1n : revision))
   const [name = key, namespace = null] = row === null ? key.split('/').reverse() : [row.name ?? key, row.namespace]
-  // The only step without any version is a Service that never existed.
+  // `row` is null only for a Service that never existed.
   return {
     key,
     kind: textIn(version?.object, 'kind') || (row === null ? 'Service' : (row.resource ?? '')),
@@ -150,7 +150,7 @@ async function recentChanges(history: ObjectHistory, { subject, since }: Finding
     keys.map((key) => history.changes({ ...filter, key: bytesOfText(key) }, maxRecentChanges)),
   )
   const newestFirst = (a: ChangeRow, b: ChangeRow) => Number(b.revision - a.revision)
-  // Suspects are kept in preference to other changes, however old they are.
+  // Probable causes come first, so that the limit drops other changes instead, even newer ones.
   const all = [...history.suspects, ...lists.flat().sort(newestFirst)].filter((row) => !history.isRelisted(row))
   const rows = [...new Map(all.map((row) => [row.revision, row])).values()].slice(0, maxRecentChanges).sort(newestFirst)
   const byOf = await authorsOf(history.scope, history.cluster, rows)

@@ -4,7 +4,7 @@ import { lastBreakOf } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
 import type { ObjectChange, Version } from './version'
 
-/** The calls with which one rule continues in another. They go through `history.rules`, because rules are recursive. */
+/** Lets one rule call another. Rules are recursive, so these calls go through `history.rules`. */
 
 /** The chain that ends with a change. If a controller made the change, the chain starts with what it reacted to. */
 export const originOf = async (history: ObjectHistory, change: ObjectChange | null | undefined): Promise<Chain> =>
@@ -13,7 +13,7 @@ export const originOf = async (history: ObjectHistory, change: ObjectChange | nu
 export const podsProblemOf = (history: ObjectHistory, workload: Version, at: bigint): Promise<Finding | null> =>
   history.rules.podsFinding(history, workload, at)
 
-/** Each Service is followed only once, because two applications can call each other. */
+/** Returns a Service's problem. It checks each Service only once, as two applications can call each other. */
 export async function backendProblemOf(history: ObjectHistory, namespace: string, name: string, at: bigint) {
   const id = `${namespace}/${name} ${at}`
   if (history.followed.has(id)) return null

@@ -6,9 +6,9 @@ import { keyTextOf, type ObjectHistory } from './objectHistory'
 import type { ObjectChange, Version } from './version'
 
 /**
- * The search that all rules share. A rule states what is wrong as a condition on a few objects. The search undoes their
- * changes, newest first, until the condition is no longer true. The change that it undid last is the one that matters.
- * Harmless changes to the same objects do not affect the condition, so they are never blamed.
+ * The search that all rules share. A rule describes a problem as a condition on a few objects, such as "the ConfigMap
+ * lacks this key". The search undoes the changes to those objects, newest first, until the condition is false. The
+ * change that it undid last caused the problem. Changes that do not affect the condition are never blamed.
  */
 
 export interface Source {
@@ -65,7 +65,7 @@ export function lastBreakOf(
   return lastBreak(history, [source], revision, (objects) => isBroken(objects.get(source.key)))
 }
 
-/** The first version since which the object has been in a state without interruption. */
+/** Returns the version in which the object last entered the state. */
 export async function onsetOf(
   history: ObjectHistory,
   version: Version,
@@ -78,7 +78,7 @@ export async function onsetOf(
   return found?.after ?? version
 }
 
-/** Like {@link lastBreak}, but also returns a version from a re-list. Use it for when a state began, never for blame. */
+/** Like {@link lastBreak}, but may return a version found by a re-list. That dates a state, but is never its cause. */
 export async function firstSeen(
   history: ObjectHistory,
   sources: readonly Source[],

@@ -36,14 +36,14 @@ export class ObjectHistory {
   readonly examined = new Set<string>()
   /** Changes of which one is probably the cause. They are listed if no cause is found. */
   readonly suspects: ChangeRow[] = []
-  /** See `backendProblemOf`. */
+  /** The Services that `backendProblemOf` has already checked. */
   readonly followed = new Set<string>()
   readonly #cache = new Map<string, Promise<unknown>>()
 
   constructor(
     readonly scope: Scope,
     readonly cluster: ClusterRow,
-    /** The point that is being explained. */
+    /** The point in history that is being explained. */
     readonly now: ExplainPoint,
     /** The API server's key prefix, such as `/registry/`. */
     readonly root: string,
@@ -154,8 +154,8 @@ export class ObjectHistory {
   }
 
   /**
-   * A version from a re-list sums up an unknown number of changes by unknown authors. An event from a lagging watch of
-   * the API server is stored with the same origin, but it is a single change, and no gap covers it.
+   * Whether a version was found by listing all objects again. If so, it may combine several changes by unknown authors.
+   * An event from a lagging API server watch also has the origin `resync`, but it is a single change outside any gap.
    */
   isRelisted(row: ChangeRow): boolean {
     if (row.origin !== 'resync') return false
@@ -169,7 +169,7 @@ export class ObjectHistory {
     )
   }
 
-  /** The time `ms` before a version, as a revision. */
+  /** Returns the revision that was current `ms` milliseconds before a version. */
   async revisionBefore({ atMs }: { readonly atMs: number }, ms: number): Promise<bigint> {
     return (await this.scope.reader.revisionAt(this.cluster, this.now.epoch, atMs - ms)) ?? 0n
   }

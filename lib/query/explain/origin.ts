@@ -15,7 +15,7 @@ import type { ObjectChange, Version } from './version'
 /** A controller reacts to its owner's change within this time. */
 const reactionMs = 120_000
 
-/** Follows a change back to what a controller reacted to. A change that no rule can follow is its own root. */
+/** Traces a controller's write back to the change that triggered it. Any other change is its own root cause. */
 export async function traceChange(history: ObjectHistory, change: ObjectChange): Promise<Chain> {
   if (history.isRelisted(change.row)) {
     history.isIncomplete = true
@@ -35,7 +35,7 @@ export async function traceChange(history: ObjectHistory, change: ObjectChange):
     : rootedAt(step)
 }
 
-/** An autoscaler scales its target into its bounds. Scaling within the bounds follows load, which has no author. */
+/** Blames an edit of an autoscaler's minimum or maximum that forced this scaling. Scaling due to load has no author. */
 async function autoscalerCause(history: ObjectHistory, { before, after, revision }: ObjectChange): Promise<Chain> {
   if (before === null || after === null || replicasOf(before.object) === replicasOf(after.object)) return noCause
   const autoscaler = await autoscalerOf(history, after, revision)
@@ -77,7 +77,7 @@ async function ownerCause(history: ObjectHistory, change: ObjectChange): Promise
     const isBroken = isReplaced(owner.object) ? isReplaced : hasSameSize
     return originOf(history, await lastBreakOf(history, specOf(owner), revision, isBroken))
   }
-  // The controller has already reacted to the edits before its previous write of this object.
+  // Ignore owner edits from before the controller's previous write of this object, as it has already handled them.
   const since = await history.revisionBefore(change, reactionMs)
   const previous = change.before && (await editsOf(history, after.key, since, revision - 1n)).at(-1)
   const edits = await suspectsIn(history, owner.key, previous?.revision ?? since, revision, (object) => object?.spec)

@@ -66,7 +66,7 @@ export function hasSameTemplate(a: JsonObject | null, b: JsonObject | null): boo
   return isSame(comparable(a), comparable(b))
 }
 
-/** The history of the template that a Pod was created from. Later templates cannot have affected the Pod. */
+/** Returns a Pod's template history as a search source. It ends at the template that the Pod was created from. */
 export async function templateSourceOf(
   history: ObjectHistory,
   pod: Version,
@@ -80,7 +80,7 @@ export async function templateSourceOf(
   const isOutdated =
     owner !== null && owner.key !== workload.key && !hasSameTemplate(owner.object, current?.object ?? null)
   const until = isOutdated ? await createdAt(history, owner) : created
-  // In a re-list, the owner can have a higher revision than its Pod.
+  // After a re-list, the workload can have a later revision than its Pod. The range must still include it.
   const first = await createdAt(history, workload)
   return { key: workload.key, isSpecOnly: true, until: maxBigInt(until, first) }
 }
@@ -119,7 +119,7 @@ export async function healthStepsOf(
 export function podsOf(history: ObjectHistory, workload: Version, from: bigint, to: bigint): Promise<PodLife[]> {
   return history.cached(`pods ${from} ${to} ${workload.key}`, async () => {
     const { scope, cluster, now } = history
-    // A ReplicaSet or Job that has an owner is not tracked by itself.
+    // A ReplicaSet or Job with an owner has no records of its own, so use those of the owner.
     const own = await findTracked(history, workload)
     const tracked = own ?? (await findTracked(history, await workloadOf(history, workload, to)))
     if (tracked === null) return []

@@ -8,8 +8,8 @@ import type { ObjectHistory } from './objectHistory'
 import type { ObjectChange, Version } from './version'
 
 /**
- * Blame for dependencies that cannot be evaluated, such as CEL, a webhook's code or a program. Every change that can
- * matter since the last known success is a suspect. A suspect is the cause only if there is no other.
+ * Finds a cause when the logic involved cannot be evaluated, such as CEL, a webhook or an application. Every relevant
+ * change since the last known success is a suspect. A suspect is reported as the cause only if it is the only one.
  */
 
 export interface Suspect {
@@ -22,7 +22,7 @@ export type Projection = (object: JsonObject | null) => unknown
 
 const maxDifferences = 200
 
-/** Drops the differences that a later change took back, and those that took them back. The input is oldest first. */
+/** Drops the differences that were later reverted, and the reverts themselves. The input is oldest first. */
 export function unreverted(suspects: readonly Suspect[]): Suspect[] {
   const byField = new Map<string, Difference[]>()
   for (const { change, found } of suspects) {
@@ -39,7 +39,7 @@ export function unreverted(suspects: readonly Suspect[]): Suspect[] {
     .filter(({ found }) => found.length > 0)
 }
 
-/** The changes that altered the projection, and that are still in effect after the last one. */
+/** Returns the changes that altered the fields that `project` selects, and that were not reverted later. */
 export function lastingChanges(changes: readonly ObjectChange[], project: Projection): ObjectChange[] {
   const of = (version: Version | null) => project(version?.object ?? null)
   return unreverted(
@@ -58,7 +58,7 @@ export async function suspectsIn(
   return lastingChanges(await editsOf(history, key, after, through), project)
 }
 
-/** The changes in (after, at] to the projection of any LimitRange in the namespace. */
+/** Returns the unreverted changes in (after, at] to the selected fields of any LimitRange in the namespace. */
 export async function limitRangeEdits(
   history: ObjectHistory,
   namespace: string | null,
@@ -87,7 +87,7 @@ const overlap = (a: Difference, b: Difference) =>
     return part === other || isIndex(part) !== isIndex(other)
   })
 
-/** Whether everything that a change altered has its earlier value again at the point of the history. */
+/** Whether every field that a change altered has its earlier value again at `history.now`. */
 export async function isReverted(history: ObjectHistory, { key, revision, state }: Step): Promise<boolean> {
   if (state !== undefined) return false
   const versions = await Promise.all([revision - 1n, revision, history.now.revision].map((at) => history.at(key, at)))

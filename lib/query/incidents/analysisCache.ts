@@ -10,16 +10,16 @@ import { chained, hullOf, lengthOf, overlaps, type Span, widened } from './timel
 import { baselineMs, readTimeline } from './timeline/timeline'
 
 /**
- * Analyzes time in fixed chunks, so that a result does not depend on the requested range. A past chunk is analyzed
- * once. The present is followed incrementally (ADR 0034).
+ * Analyzes fixed periods ("chunks"), so that a result does not depend on the requested range. A past chunk is analyzed
+ * once. The current chunk is updated incrementally (ADR 0034).
  */
 
 export type AnalysisScope = Pick<Scope, 'reader' | 'nowMs' | 'signal'>
 
 export const chunkMs = 10 * 60_000
-/** A chunk is final this long after its end. Until then, later samples can still change what it means. */
+/** A chunk's analysis is final this long after the chunk ends. Until then, later samples can change the result. */
 const settleMs = 2 * 60_000
-/** The present is analyzed again after this time. */
+/** The analysis of the current chunk is refreshed after this time. */
 const refreshMs = 10_000
 /** Rollups keep one sample per minute for this long, which bounds the cost of a request. */
 export const maxRangeMs = 14 * 86_400_000
@@ -65,7 +65,7 @@ const chunkStartOf = (ms: number) => Math.floor(ms / chunkMs) * chunkMs
 
 const withContext = (chunks: Span) => widened(chunks, baselineMs, settleMs)
 
-/** Shortens a range to its last `maxRangeMs` of observation. */
+/** Limits a long range to the `maxRangeMs` that end when members were last observed in it. */
 export async function limited({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, wanted: Span) {
   const range = { fromMs: Math.min(wanted.fromMs, nowMs), toMs: Math.min(wanted.toMs, nowMs) }
   if (range.toMs - range.fromMs <= maxRangeMs) return { range, truncatedBeforeMs: null }
@@ -187,12 +187,12 @@ async function analyzeChunks(
   const analysis = await analyzeOn(grid, span)
   const unusual = isCoarse ? unusualSpansOf(analysis) : []
   const doubtful = chunksOf(span).filter((chunk) => unusual.some((one) => overlaps(one, chunk, settleMs)))
-  // Runs that are one chunk apart are joined, because that chunk is read as a baseline anyway.
+  // Merge groups that are one chunk apart, because the chunk between them has to be read as a baseline anyway.
   for (const run of chained(doubtful, chunkMs).map(hullOf)) await analyzeOn(new SampleGrid(withContext(run)), run)
   return parts
 }
 
-/** A lasting finding counts even if it opens no incident, because its score can be higher with raw samples. */
+/** Returns the periods to reanalyze. Long findings always count, because raw samples may raise their score. */
 function unusualSpansOf({ findings, symptoms, operations, leaderChanges }: Analysis): Span[] {
   return [
     ...[...findings, ...symptoms].filter((one) => one.opens !== null || lengthOf(one) >= sustainedMs),

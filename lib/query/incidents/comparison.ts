@@ -47,7 +47,7 @@ export async function comparisonOf(
   const timeline = await readTimeline(reader, cluster, grid, nowMs)
   const valuesOf = (signal: Signal, member: string) => {
     if (signal !== 'roundTrip') return [timeline.usual(signal, member, fromMs), timeline.mean(signal, member, during)]
-    // A stalled member is slow to respond, so the delay is measured by its peers.
+    // Use the round-trip times that the peers measure to this member, because those show when it stalls.
     const peers = timeline.othersThan(member)
     return [
       meanOf(peers.map((peer) => timeline.usual(signal, peer, fromMs, member))),

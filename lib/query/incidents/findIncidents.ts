@@ -138,7 +138,7 @@ function impactOf(trouble: Trouble, symptoms: readonly Symptom[], { observed }: 
   const all = [...new Set(watched.flatMap(({ members }) => members))].sort()
   const blocking = trouble.causes.find(({ opens, detector }) => opens === 'critical' && detector.isChronic)
   if (blocking !== undefined) return { level: 'unavailable', members: all, summary: 'The cluster rejects writes.' }
-  // A moment's delay on another member, as in an election, does not make its clients affected.
+  // Ignore symptoms that are much shorter than the longest, such as a brief delay on another member in an election.
   const longestMs = Math.max(0, ...symptoms.map(lengthOf))
   const main = symptoms.filter((one) => lengthOf(one) * 3 >= longestMs || one.kind === 'quorum')
   const [first] = main

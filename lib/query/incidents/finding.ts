@@ -5,7 +5,7 @@ import { type Signal, signals } from './timeline/signals'
 import type { Span } from './timeline/span'
 import { meanOf, middle, type Timeline } from './timeline/timeline'
 
-/** The vocabulary of detectors. A detector reports findings, and the weights of a finding's clues add up to its score. */
+/** Types that all detectors share. A detector reports findings. A finding's score is the sum of its clues' weights. */
 
 /** A finding with a lower score is too weak to be called the cause, to open an incident or to explain another one. */
 export const convincingScore = 0.5
@@ -17,7 +17,7 @@ export interface Clue extends Omit<CauseEvidence, 'supports'> {
 
 export interface Suspicion extends Span {
   readonly members: readonly string[]
-  /** The severity of the incident that this opens. If null, it can only explain an incident that something else opens. */
+  /** The severity of the incident that this finding opens. If null, it opens none, but can explain an existing one. */
   readonly opens: Incident['severity'] | null
   readonly title: string
   readonly summary: string
@@ -26,13 +26,13 @@ export interface Suspicion extends Span {
   readonly clues: readonly (Clue | false)[]
   readonly prefix?: string | undefined
   readonly client?: string | undefined
-  /** How long the condition can be invisible without being over. */
+  /** How long the incident stays open after the condition was last seen. */
   readonly holdMs?: number
 }
 
 export interface Detector {
   readonly kind: CauseKind
-  /** The causes of which this one is a known effect. It is then only listed as an observation. */
+  /** Causes that are known to produce this condition. If one is found, this is listed only as an observation. */
   readonly effectOf?: readonly CauseKind[]
   /** The condition can last for days. Problems that begin later get an incident of their own. */
   readonly isChronic?: true

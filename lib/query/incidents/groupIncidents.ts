@@ -11,9 +11,9 @@ import { hullOf, overlaps, type Span } from './timeline/span'
 const quietMs = 20_000
 /** The same problem on the same member continues its incident if it returns within this time. */
 export const recurrenceMs = 60_000
-/** A chronic condition absorbs only the problems that begin this soon after it. */
+/** A problem joins the incident of a long-lasting (chronic) condition only if it begins within this time. */
 const onsetMs = 60_000
-/** A cause that appears later than this is a new problem, even if the earlier one continues. */
+/** A cause that appears this long after an incident began starts a new incident, even if the first continues. */
 const developmentMs = 5 * 60_000
 /** A finding that ended this long before an incident can still be its cause. */
 const leadMs = 10_000
@@ -68,7 +68,7 @@ export function groupIncidents({ findings, symptoms }: Analysis): Trouble[] {
 function continues(next: Opener, earlier: Opener): boolean {
   const kindOf = (one: Opener) => (isFinding(one) ? one.detector.kind : one.kind)
   const isSame = kindOf(next) === kindOf(earlier) && next.members.join() === earlier.members.join()
-  // A symptom that returns may have another cause.
+  // Only findings get the `recurrenceMs` allowance, because a symptom that returns may have another cause.
   return isSame && next.fromMs <= Math.max(quietAfter(earlier), earlier.toMs + (isFinding(next) ? recurrenceMs : 0))
 }
 

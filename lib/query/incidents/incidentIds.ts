@@ -19,14 +19,14 @@ export function timeOfId(id: string): number {
 
 function isSame(known: Span, incident: Span): boolean {
   if (!overlaps(widened(known, 5_000), incident)) return false
-  // The start of a very long incident is beyond what is analyzed, so its apparent start advances.
+  // Only a limited period is analyzed, so a very long incident appears to start later over time. Allow for that.
   return known.fromMs >= incident.fromMs - (lengthOf(incident) > dayMs ? dayMs : shiftMs)
 }
 
 /** `issued` remembers the IDs of one cluster. The incidents are ordered oldest first. */
 export function withIds<T extends Span>(incidents: readonly T[], issued: Map<string, Span>): (T & { id: string })[] {
   const taken = new Set<string>()
-  // Later incidents choose first, because a chronic incident can contain them.
+  // Assign IDs newest first. Otherwise a long incident could take the ID of a later one that it overlaps.
   const named = incidents.toReversed().map((incident) => {
     const [known] = [...issued]
       .filter(([id, span]) => !taken.has(id) && isSame(span, incident))

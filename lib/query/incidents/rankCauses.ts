@@ -5,9 +5,9 @@ import { lengthOf, type Span, widened } from './timeline/span'
 
 /** An effect can be reported this much later than its cause, or outlast it by this time. */
 const effectLagMs = 30_000
-/** A cause must be about as well supported as the effect that it explains. */
+/** A cause explains another finding only if its score is at most this much lower. */
 const scoreMargin = 0.2
-/** These findings state a fact that makes the cluster unusable, so they lead even if they came last. */
+/** Findings with this score prove that the cluster is unusable, so they rank first even if they began last. */
 const decisiveScore = 0.95
 
 const sharedMs = (a: Span, b: Span) => Math.min(a.toMs, b.toMs) - Math.max(a.fromMs, b.fromMs)

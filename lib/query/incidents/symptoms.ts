@@ -18,7 +18,7 @@ export interface Symptom extends Span {
   readonly text: string
 }
 
-/** A read is slow from here on, not counting the network between etcdscope and the cluster. */
+/** A read that takes this long is slow. The network time between etcdscope and the cluster is not counted. */
 const slowReadS = 0.2
 
 export function symptomsOf(timeline: Timeline): Symptom[] {
@@ -80,7 +80,7 @@ function slowRaft(timeline: Timeline): Symptom[] {
   })
 }
 
-/** These open no incident, because their detectors know which of them are routine. */
+/** These symptoms open no incident. The corresponding detectors decide that, as they know which cases are routine. */
 function absences(timeline: Timeline): Symptom[] {
   const symptom = (kind: Symptom['kind'], span: Span, members: readonly string[], text: string): Symptom[] =>
     lengthOf(span) < 2_000

@@ -12,7 +12,7 @@ const maxNames = 10
 const bytesOf = ({ requestBytes = 0, responseBytes = 0 }: LogFields) => requestBytes + responseBytes
 const clientOf = ({ remote }: LogFields) => (remote === undefined ? undefined : hostOf(remote))
 
-/** Groups the large requests that etcd logged as slow. Small slow requests are only counted, because they are victims. */
+/** Groups the large requests that etcd logged as slow. Small ones were delayed by others, so they are only counted. */
 export async function logRequests(scope: Scope, input: InputOf<'logRequests'>): Promise<ResponseOf<'logRequests'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const filter = { ...parseRange(input, scope.nowMs), member: input.member, kinds: slowRequestKinds }
@@ -60,7 +60,7 @@ function summarize(requests: readonly SlowRequest[]): LogRequestGroup {
     members: distinct(requests.map(({ member }) => member)).sort(),
     operations: distinct(all.map(({ operation }) => operation)),
     requests: all.length,
-    // A trace alone has no size and does not show the limit.
+    // Skip requests without a size. They are known only from a trace line, which does not show the limit.
     unpaginated: all.filter((one) => one.operation === 'range' && one.isRange && !one.limit && one.responseBytes)
       .length,
     bytes: all.reduce((sum, fields) => sum + bytesOf(fields), 0),

@@ -16,7 +16,7 @@ const lifecycleKinds: readonly LogKind[] = ['starting', 'signal', 'panic', 'fata
 const maxStops = 20
 const maxEvents = 1_000
 const linesPerStop = 15
-/** The lines before a start that is at the beginning of the range show how the previous process ended. */
+/** How far before the range to read. If a member starts early in the range, those lines show why it had stopped. */
 const lookbackMs = 86_400_000
 /** etcd writes a few lines before it logs that it is starting. */
 const preambleMs = 1_000

@@ -12,7 +12,7 @@ export const fitStepMs = 60_000
 /** A fit over less history is not meaningful. */
 const fitMinimumMs = 8 * 60_000
 const fitMinimumPoints = 5
-/** With less history than this, a forecast reaches at most `reachFactor` times as far ahead as its samples reach back. */
+/** With less history than this, a forecast looks ahead at most `reachFactor` times the length of the history. */
 const enoughHistoryMs = 3 * hourMs
 const reachFactor = 24
 /** Forecasts beyond this horizon are discarded. */
@@ -52,7 +52,7 @@ export function quotaForecast(
     const { bytesPerMs, fullAtMs } = forecastOf(points, quotaBytes, nowMs)
     const share = quotaBytes ? (points.at(-1)?.[1] ?? 0) / quotaBytes : 0
     const isNear = share >= 0.5 || (fullAtMs !== null && fullAtMs - nowMs < prefixWithinMs)
-    // Each further 5% of the quota renews the prefix, because another writer may have added it.
+    // Find the prefix again after every 5% of the quota, because another writer may have caused the new growth.
     const prefix = () =>
       cachedPrefix(reader, row, String(Math.floor(share * 20)), nowMs, () => mainPrefix(reader, row, nowMs))
     return {
@@ -134,7 +134,7 @@ export function growthOf(points: Points): Growth | null {
   return { bytesPerMs, lastBytes: meanV + bytesPerMs * (last[0] - first[0] - meanT), lastMs: last[0] }
 }
 
-/** Both values are null while there is too little history. `fullAtMs` is also null if the quota is not in sight. */
+/** Both values are null if there is too little history. `fullAtMs` is also null if it is beyond `horizonMs`. */
 export function forecastOf(
   points: Points,
   quotaBytes: number | null,

@@ -14,7 +14,7 @@ type Agg = NonNullable<InputOf<'series'>['agg']>
 const scrapeMs = 5_000
 /** If buckets are finer than the scrape interval, a sample is carried forward for at most this long. */
 const carryForwardMs = 2.5 * scrapeMs
-/** Samples that regularly are further apart, up to this interval, come from a source with a longer scrape interval. */
+/** The longest supported scrape interval. Regular gaps up to this length are not treated as missing data. */
 const maxScrapeMs = 60_000
 const defaultPointCount = 300
 

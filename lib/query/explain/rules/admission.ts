@@ -85,7 +85,7 @@ async function denyingWebhook(history: ObjectHistory, rejection: Rejection, [nam
   const { found, admitted } = await findWebhook(history, rejection, name)
   if (found === undefined) return policyOrTemplate(history, rejection, {})
   const at = rejection.onset.revision
-  // The CA bundle and the timeout decide whether a call succeeds, and not what the webhook answers.
+  // The CA bundle and the timeout are left out. They affect whether a call succeeds, but not the webhook's decision.
   const settings = (webhook: JsonObject) => [
     webhook.matchConditions,
     { ...objectIn(webhook, 'clientConfig'), caBundle: '' },

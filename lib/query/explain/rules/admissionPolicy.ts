@@ -21,7 +21,7 @@ const parameterPaths = (code: string): string[][] =>
   )
 
 function valueAt(object: JsonObject | null, path: readonly string[]): unknown {
-  // A bare `params` is a null check or an alias, which does not read the metadata that every write changes.
+  // `params` without a field is a null check or an alias. Ignore metadata and status, which change constantly.
   if (path.length === 0) return object && { ...object, metadata: null, status: null }
   return path.reduce<unknown>((value, name) => (isJsonObject(value) ? value[name] : undefined), object)
 }
@@ -82,7 +82,7 @@ export async function admissionPolicyCause(
     start,
     edits: async (after) =>
       (await Promise.all(projections.map(([key, project]) => suspectsIn(history, key, after, at, project)))).flat(),
-    // Inside a container, the field after its name must be read too.
+    // A container's field counts only if the CEL also mentions it, such as `image` in `containers[web].image`.
     reads: ({ path }) =>
       code.includes(path[0] ?? '') && (!/^(initC|c)ontainers$/.test(path[0] ?? '') || code.includes(path[2] ?? '')),
   })

@@ -66,7 +66,7 @@ export async function autoscalerFinding(history: ObjectHistory, autoscaler: Vers
     if (/missing request/.test(message)) return when(lacksRequest)
     if (reason !== 'TooManyReplicas') return metricsCause(history, autoscaler, revision)
     const maximumOf = (object: JsonObject | null) => numberIn(object, 'spec.maxReplicas') ?? 0
-    // The wanted size is unknown. An older maximum was reached by load, which has no author.
+    // Only a recent edit of maxReplicas is blamed. If the maximum is older, growing load is the cause.
     const recent = await history.revisionBefore(onset, latentMs)
     const edits = await suspectsIn(history, autoscaler.key, recent, revision, maximumOf)
     return soleCause(
@@ -96,7 +96,7 @@ export async function belowMinimumFinding(
   const minimum = numberIn((await autoscalerOf(history, workload, at))?.object, 'spec.minReplicas') ?? 0
   const isBelow = (object: JsonObject | null) => object !== null && replicasOf(object) < minimum
   const change = isBelow(workload.object) ? await lastBreakOf(history, specOf(workload), at, isBelow) : null
-  // If the minimum was raised instead, the autoscaler is about to follow it.
+  // Report nothing if the minimum was raised above the replica count, because the autoscaler will scale up soon.
   if (!change?.before) return null
   const summary = `has replicas ${replicasOf(workload.object)}, below the minimum of ${minimum} of its autoscaler`
   return problem(workload, change.revision, 'BelowMinimum', summary, () => originOf(history, change))

@@ -38,7 +38,7 @@ async function ownersDeletion(history: ObjectHistory, owned: Version, at: bigint
   for (const owner of objectsIn(owned.object, 'metadata.ownerReferences')) {
     const named = { kind: textIn(owner, 'kind'), group: groupOf(owner.apiVersion), name: textIn(owner, 'name') }
     const key = await keyOfKind(history, named, owned.namespace)
-    // A Secret or an encrypted object has no readable UID.
+    // If the UID cannot be read, as for a Secret or an encrypted object, assume that it is the same owner.
     const deletion = await lastBreakOf(
       history,
       { key },

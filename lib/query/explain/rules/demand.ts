@@ -24,8 +24,8 @@ async function wasHealthy(history: ObjectHistory, workload: Version, at: bigint)
 }
 
 /**
- * The largest recent increase in the demand for a resource, by the workload or by one that competes with it. Increases of
- * more than half its size are returned too, because they are as suspect.
+ * Finds the change that recently increased the demand for a resource the most, in this workload or a competing one.
+ * Changes whose increase is more than half as large are returned too, because they may equally be the cause.
  */
 export async function largestGrowth(
   history: ObjectHistory,
@@ -63,7 +63,7 @@ export async function largestGrowth(
     .filter((one) => growthOf(one) > 0)
     .sort((a, b) => growthOf(b) - growthOf(a))) {
     if (found[0] !== undefined && growthOf(change) * 2 <= growthOf(found[0])) break
-    // The growth of an owned object repeats that of its owner.
+    // Skip an owned object such as a ReplicaSet, because its growth duplicates that of its owner.
     if (found.length > 0 && change.after !== null && controllerOf(change.after.object) !== null) continue
     const current = await history.at(change.key, onset.revision)
     const isOwn = change.key === workload.key

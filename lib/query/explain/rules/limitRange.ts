@@ -19,7 +19,7 @@ interface Admission {
   readonly quota: JsonObject | null
 }
 
-/** The change to the template, a LimitRange or the named quota since which the Pod is rejected. */
+/** Finds the change to the template, a LimitRange or the named quota that caused Pods to be rejected. */
 export async function resourceBreak(
   history: ObjectHistory,
   { workload, onset, admitted }: Rejection,
@@ -36,7 +36,7 @@ export async function resourceBreak(
       quota: quota === null ? null : get(quota),
     }),
   )
-  // A Pod that was admitted after the change disproves the evaluation.
+  // If a Pod was admitted after the change, the change did not cause the rejection.
   return change !== null && change.revision > (admitted ?? 0n) ? change : null
 }
 
@@ -53,7 +53,7 @@ export async function limitRangeCause(history: ObjectHistory, rejection: Rejecti
   const isRejected = ({ spec, ranges }: Admission) => violatesLimits(spec, ranges, resource)
   const change = await resourceBreak(history, rejection, null, isRejected)
   if (change !== null) return blame(history, rejection, change)
-  // The template does not show the violation if it is in a claim or in an injected container.
+  // The violation may be in a claim or an injected container, where evaluating the template cannot find it.
   const field = message.includes('minimum') ? 'min' : message.includes('ratio') ? 'maxLimitRequestRatio' : 'max'
   const bounds = (range: JsonObject | null) =>
     objectsIn(range, 'spec.limits').flatMap((one) => objectIn(one, field)[resource] ?? [])

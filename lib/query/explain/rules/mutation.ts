@@ -18,7 +18,7 @@ import { type Admitted, interceptionStart, intercepts, webhooksOf } from './webh
 /** One collision of template hashes is chance. This many are not. */
 const minCollisions = 3
 
-/** The changes that activated a mutating webhook. Without a known success, any older webhook is as suspect. */
+/** Finds the changes that activated mutating webhooks. With no known success, returns none unless all are recorded. */
 async function webhookStarts(history: ObjectHistory, admitted: Admitted, after: bigint, at: bigint) {
   const namespace = await history.get('namespaces', null, admitted.namespace ?? '', at)
   const webhooks = (await webhooksOf(history, ['mutating'], at)).filter(({ webhook }) =>
@@ -30,8 +30,8 @@ async function webhookStarts(history: ObjectHistory, admitted: Admitted, after: 
 }
 
 /**
- * What began to alter the Pods after revision `after`. The default of a LimitRange is a suspect only for a request or
- * limit that differs from that of the Pod `good`.
+ * Finds the webhook or LimitRange change that began to alter Pods after revision `after`. A LimitRange default counts
+ * only if the request or limit that it sets differs between `pod` and the working Pod `good`.
  */
 export async function injectionCause(
   history: ObjectHistory,
@@ -55,7 +55,7 @@ export async function injectionCause(
   ])
 }
 
-/** A Deployment creates ReplicaSets without end if each is altered, because none ever matches its template. */
+/** If admission alters every new ReplicaSet, none matches the template, and the Deployment keeps creating more. */
 export async function runawayFinding(history: ObjectHistory, deployment: Version, at: bigint): Promise<Finding | null> {
   const collisions = numberIn(deployment.object, 'status.collisionCount') ?? 0
   if (deployment.resource !== 'deployments' || collisions < minCollisions) return null

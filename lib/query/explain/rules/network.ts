@@ -41,7 +41,7 @@ export async function tightenedPolicies(
     (await history.changes(filter, 20)).toReversed().map((row) => changeOf(history, row)),
   )
   const tightened: ObjectChange[] = []
-  // Policies add up, so a change is judged by the rules of all of them.
+  // Traffic is allowed if any policy allows it, so compare the rules of all policies before and after the change.
   for (const change of lastingChanges(changes, rulesOf)) {
     const [old, fresh] = [await rulesAt(change.revision - 1n), await rulesAt(change.revision)]
     const isLost = (rule: JsonObject) => !fresh.flat().some((one) => isSame(one, rule))
@@ -50,7 +50,7 @@ export async function tightenedPolicies(
   return tightened
 }
 
-/** The change to a NetworkPolicy or to a Namespace's labels since which the Pod may not connect to the Service. */
+/** Finds the change to a NetworkPolicy or a Namespace's labels that blocked the Pod's traffic to the Service. */
 async function blockingChange(history: ObjectHistory, pod: Version, service: Version): Promise<ObjectChange | null> {
   const selector = objectIn(service.object, 'spec.selector')
   const lists = await Promise.all(workloadResources.map((one) => history.all(one, service.namespace, pod.revision)))
@@ -70,7 +70,7 @@ async function blockingChange(history: ObjectHistory, pod: Version, service: Ver
   })
 }
 
-/** The outage or blocking, since revision `after`, of a Service that the failure's message or the Pod's settings name as a host. */
+/** Finds a Service that the Pod calls and that failed or was blocked after `after`. The error or Pod must name it. */
 export async function calledServiceCause(
   history: ObjectHistory,
   pod: Version,
@@ -93,7 +93,7 @@ export async function calledServiceCause(
     ...text.matchAll(/(?::\/\/|lookup )([a-z][a-z\d-]{0,62})(?![\w.-])/g),
   ]
   for (const [, name = '', namespace = pod.namespace ?? ''] of hosts.slice(0, maxHosts)) {
-    // The Pod's own Service loses its endpoints because of the failure.
+    // Skip the Pod's own Service. Its missing endpoints are an effect of the failure, not the cause.
     const service = await history.get('services', namespace, name, pod.revision)
     const selector = { matchLabels: objectIn(service?.object, 'spec.selector') }
     if (service !== null && namespace === pod.namespace && matchesSelector(selector, labelsOf(pod.object))) continue

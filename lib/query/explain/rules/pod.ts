@@ -47,7 +47,7 @@ export async function podFinding(history: ObjectHistory, pod: Version, at: bigin
     return problem(pod, since.revision, 'Evicted', `was evicted: ${found?.detail}`, cause)
   }
   if (node === null || !isNodeDown(node.object)) return own
-  // The Node's failure does not explain a problem that the Pod had before.
+  // If the Pod's problem began before the Node failed, report that problem instead.
   const down = await onsetOf(history, node, isNodeDown)
   if (own?.state === 'problem' && own.since < down.revision) return own
   const summary = `is on Node ${node.name}, which is not ready`

@@ -35,7 +35,7 @@ export async function affinityCause(history: ObjectHistory, pod: Version, templa
   return originOf(history, change)
 }
 
-/** The change after revision `after` since which the Pod and a neighbour that is in its way exclude each other. */
+/** Finds the change after revision `after` that created an anti-affinity conflict with a neighbouring Pod. */
 export async function antiAffinityCause(
   history: ObjectHistory,
   pod: Version,

@@ -65,7 +65,7 @@ export async function disruptionCause(history: ObjectHistory, pod: Version, remo
   return isDrain ? originOf(history, cordon) : noCause
 }
 
-/** The scheduler removed the Pod for one with a higher priority. The cause is the change that asked for that Pod. */
+/** Explains a preemption. The cause is the change that led to the creation of the higher-priority Pod. */
 async function preemptionCause(history: ObjectHistory, victim: Version, at: bigint): Promise<Chain> {
   const node = textIn(victim.object, 'spec.nodeName')
   const rows = await history.changes(
@@ -91,7 +91,7 @@ async function preemptionCause(history: ObjectHistory, victim: Version, at: bigi
       (path) =>
         !isSame(valuesAt(podSpecOf(before?.object ?? null), path), valuesAt(podSpecOf(after?.object ?? null), path)),
     )
-  // If the workload became healthy after an edit, the Pods that the edit asked for already had room.
+  // Ignore edits from before the workload was last healthy. Their Pods were already scheduled by then.
   const steps = await healthStepsOf(history, workload, created)
   const settled = steps.findLast(({ health }) => health === 'Healthy')?.revision ?? 0n
   const since = maxBigInt(settled, await history.revisionBefore(pod, drainMs))

@@ -14,12 +14,12 @@ import type { Rejection } from './rejection'
 import { mentions, templateDifferences } from './runtime'
 
 /**
- * Decides between a policy that cannot be evaluated and the template that it rejects. The last admitted Pod proves that
- * they agreed at its creation, so only later changes are suspects.
+ * Decides whether to blame a policy or the Pod template that it rejects, when etcdscope cannot evaluate the policy. The
+ * template passed the policy when the last Pod was admitted, so only later changes can be the cause.
  */
 
 export interface Policy {
-  /** The change since which the policy applies to the Pods. Earlier edits of it had no effect on them. */
+  /** The change that made the policy apply to the Pods. Earlier edits of the policy did not affect them. */
   readonly start?: ObjectChange | null
   /** The edits after a revision that can alter the policy's decision. */
   edits?(after: bigint): Promise<ObjectChange[]>
@@ -35,7 +35,7 @@ export async function policyOrTemplate(history: ObjectHistory, rejection: Reject
   const edits = await editsOf(history, workload.key, admitted ?? 0n, onset.revision)
   if (admitted === null) {
     const created = await createdAt(history, workload)
-    // A new workload has to comply with the policy, unless that was just imposed on a namespace in use.
+    // Blame a new workload for violating a policy, unless the policy is newer or was just imposed on existing Pods.
     const applies = await Promise.all(imposed.map((one) => one.revision > created || hadPods(history, rejection, one)))
     const suspects = imposed.filter((_, index) => applies[index])
     return soleCause(history, suspects.length > 0 ? suspects : edits.filter(({ revision }) => revision === created))

@@ -42,7 +42,7 @@ export async function quotaCause(
     (one) => !fitsUnder(one.quota, demandOf(withDefaults(one.spec, one.ranges), resource)),
   )
   if (enlarged?.row.resource === 'limitranges') return leadingTo(await originOf(history, enlarged), full)
-  // A cut is irrelevant if the Pod would not have fitted before it either.
+  // Lowering the quota counts only if the Pod would have fit under the previous limit.
   const tightening = await lastBreakOf(
     history,
     specOf(quota),
@@ -55,7 +55,7 @@ export async function quotaCause(
     namespaces: [workload.namespace ?? ''],
   })
 
-  /** A new quota reports its usage only in the next version. */
+  /** Whether the quota had no room for the Pod right after this change. Its usage appears in the next version. */
   async function leftNoRoom({ key, revision }: ObjectChange): Promise<boolean> {
     const [next] = await history.changes({ key: bytesOfText(key), fromRevision: revision + 1n }, 1, 'asc')
     const then = objectIn((await history.at(key, next?.revision ?? revision))?.object, 'status.used')[resource ?? '']
@@ -72,6 +72,6 @@ export async function quotaCause(
   if (!isLowered && !isImposed) return blame(...grown)
   if (grown.every(({ revision }) => revision < tightening.revision)) return blame(tightening)
   if (onset.atMs - tightening.atMs > latentMs) return blame(...grown)
-  // If the new limit left room, it took both the limit and the later growth.
+  // If the Pod still fit under the new limit, the later growth is a suspect too.
   return (await leftNoRoom(tightening)) ? blame(tightening) : blame(isLowered ? tightening : null, ...grown)
 }

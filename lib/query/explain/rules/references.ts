@@ -9,7 +9,7 @@ import { templateSourceOf } from '../ownership'
 import type { Version } from '../version'
 import { claimFinding } from './storage'
 
-/** An object refers to another one that is missing. The cause is whichever came later: the reference or the removal. */
+/** Explains a reference to a missing object. The cause is the reference or the deletion, whichever came later. */
 
 export interface Dependency {
   readonly resource: string

@@ -59,7 +59,7 @@ const workedAt = ({ steps }: PodLife) => steps.find(({ phase }) => phase === 're
 const isFailure = ({ phase, reason }: PodLife['steps'][number]) =>
   phase === 'waiting' || (phase === 'failed' && reason !== 'Evicted')
 
-/** The newest Pod that worked before `at`, as it was when it first did. */
+/** Returns the newest Pod that worked before `at`, in the version in which it started to work. */
 async function lastWorkingPod(history: ObjectHistory, pods: readonly PodLife[], at: bigint, proofMs: number) {
   const life = pods.findLast((one) => {
     const worked = workedAt(one)
@@ -103,7 +103,7 @@ export async function programCause(history: ObjectHistory, pod: Version, message
 
   async function since(good: Version | null): Promise<Chain> {
     if (good === null) return noCause
-    // Once a Pod has failed, the Pods that replace it add no information, and later changes are not the cause.
+    // Look only up to the first Pod that failed. Later Pods and changes cannot be the cause.
     const failures = pods.flatMap(({ key, steps }) =>
       steps.filter(isFailure).map(({ revision }) => ({ key, revision })),
     )
@@ -129,7 +129,7 @@ export async function programCause(history: ObjectHistory, pod: Version, message
     if (top.length === 0)
       return isSame(programOf(good), programOf(pod)) ? noCause : injectionCause(history, pod, created, good)
     if (top.length === 1) return originOf(history, top[0]?.change)
-    // One Helm operation is one decision, even if it changed several objects. The template comes first in the list.
+    // Changes from one Helm operation count as one cause. Blame the first, which is the template's if it changed.
     const releases = await Promise.all(top.map(({ change }) => releaseOf(history, change.key, change.revision)))
     return releases.every((one) => one !== null && isSame(one, releases[0]))
       ? originOf(history, top[0]?.change)
@@ -174,7 +174,7 @@ export async function programCause(history: ObjectHistory, pod: Version, message
   )
 }
 
-/** A long-running workload that has never worked was created broken, unless something that it needs had just changed. */
+/** Blames the recent creation of a long-running workload that never worked, unless its configuration just changed. */
 async function creationCause(history: ObjectHistory, pod: Version, message: string): Promise<Chain> {
   const workload = await workloadOf(history, pod, pod.revision)
   if (!workloadResources.some((one) => one === workload.resource) || isConnectionFailure(message)) return noCause
@@ -187,7 +187,7 @@ async function creationCause(history: ObjectHistory, pod: Version, message: stri
 const programOf = ({ object }: Version) =>
   containersOf(podSpecOf(object)).map(({ name, image, resources, env }) => ({ name, image, resources, env }))
 
-/** A field that the failure points to ranks highest. All fields that it does not point to are equally suspect. */
+/** Ranks a changed field: 2 if it typically causes this failure, 1 if the message mentions it, and otherwise 0. */
 function rankOf(difference: Difference, message: string): number {
   const path = difference.path.join('.')
   if (suspectFields.some(([symptom, field]) => symptom.test(message) && field.test(path))) return 2
@@ -214,7 +214,7 @@ export async function imageCause(
     if (good === null) return noCause
     const [had = [], has = []] = [good, pod].map(({ object }) => textsIn(object, 'spec.imagePullSecrets.name'))
     const names = new Set([...has, ...had])
-    // The kubelet tries every pull Secret. If a denied Pod has lost some, the addition of others is not the cause.
+    // The kubelet tries every pull Secret, so adding one cannot deny a pull. If any were removed, consider only those.
     const lost = isDenied ? had.filter((name) => !has.includes(name)) : []
     const listedIn = (parent: JsonObject | null) => {
       const listed = textsIn(parent, 'imagePullSecrets.name')

@@ -32,7 +32,7 @@ export async function schedulingCause(history: ObjectHistory, pod: Version, mess
   const nodes = { key: history.keyOf('nodes', null), isPrefix: true }
   const template = await templateSourceOf(history, pod)
   const volumes = await volumeAffinities(history, pod)
-  // The search asks again after each undone change, which affects only one of possibly thousands of Nodes.
+  // Cache the results. The search reevaluates after each change, which affects one of possibly thousands of Nodes.
   const results = new Map<JsonObject, Map<JsonObject, boolean>>()
   const fitting = (spec: JsonObject, { under }: Pick<Objects, 'under'>) => {
     const known = results.get(spec) ?? new Map<JsonObject, boolean>()
@@ -57,7 +57,7 @@ export async function schedulingCause(history: ObjectHistory, pod: Version, mess
 
   if (candidates.length === 0) {
     const original = await history.at(template.key, template.until)
-    // If only the Pod is at fault, admission or its controller added the constraint.
+    // If the template fits a Node but the Pod does not, admission or a controller added the constraint.
     const written = podSpecOf(original?.object ?? null)
     if (fitting(written, present).length > 0) {
       const until = await createdAt(history, pod)
@@ -123,7 +123,7 @@ export async function schedulingCause(history: ObjectHistory, pod: Version, mess
   return firstRooted(
     () => lostPodCause(history, workload, settled, at),
     async () => {
-      // More Nodes do not help a Pod that waits for another Pod.
+      // Losing a Node is not the cause if the Pod is waiting for another Pod because of pod affinity.
       const loss = /pod affinity/.test(message) ? null : await nodeLoss()
       const isRecent =
         loss !== null && loss.revision > (await createdAt(history, workload)) && pod.atMs - loss.atMs <= latentMs
@@ -159,7 +159,7 @@ async function volumeAffinities(history: ObjectHistory, { object, namespace, rev
   )
 }
 
-/** A DaemonSet that selects no Node wants no Pods, so its status looks healthy. It is reported if it once had Nodes. */
+/** Reports a DaemonSet that used to select Nodes but now selects none. Its status still looks healthy. */
 export async function noNodesFinding(history: ObjectHistory, daemonSet: Version, at: bigint): Promise<Finding | null> {
   if (daemonSet.resource !== 'daemonsets' || (numberIn(daemonSet.object, 'status.desiredNumberScheduled') ?? 0) > 0)
     return null

@@ -140,7 +140,7 @@ async function lossCause(
     return current && (current.resource === 'pods' ? podFinding : podsProblemOf)(history, current, revision)
   }
   return firstRooted(detached(workload.key, added), detached(pod.key, {}), async () => {
-    // The Pods that should replace the last endpoint fail only after it is gone.
+    // Check the current state too, because replacement Pods may fail only after the last endpoint is gone.
     const findings = [await failure(at), await failure(since)].filter((one) => one?.state === 'problem')
     const chains = await Promise.all(findings.map((one) => (one ? chainTo(one) : noCause)))
     const inOrder = chains.find((chain) => (rootOf(chain)?.revision ?? since + 1n) <= since)
@@ -148,7 +148,7 @@ async function lossCause(
   })
 }
 
-/** A declared port is only a hint, so a mismatch counts only if the ports used to match. */
+/** Reports a target port that the Pods used to declare but no longer do. Pods need not declare their ports at all. */
 async function portFinding(
   history: ObjectHistory,
   service: Version,
@@ -177,7 +177,7 @@ async function portFinding(
   return problem(service, change.revision, 'TargetPortMismatch', summary, () => originOf(history, change))
 }
 
-/** Reports a workload that has all the Pods it wants, but whose change left a Service without endpoints. */
+/** Reports a workload whose Pods are all ready, but whose edit left a Service without endpoints. */
 export async function detachedFinding(history: ObjectHistory, workload: Version, at: bigint): Promise<Finding | null> {
   if (templateOf(workload.object) === null) return null
   const filter = { key: bytesOfText(workload.key), significances: ['spec'] as const, toRevision: at }

@@ -23,7 +23,7 @@ export async function claimFinding(history: ObjectHistory, claim: Version, at: b
     ({ object }) => object.type === 'Warning',
   )
   const isSelected = objectIn(claim.object, 'metadata.annotations')['volume.kubernetes.io/selected-node'] !== undefined
-  // Such a claim is meant to stay pending until a Pod that uses it is scheduled.
+  // With WaitForFirstConsumer, a claim is meant to stay pending until a Pod that uses it is scheduled.
   const isWaiting = storageClass?.object.volumeBindingMode === 'WaitForFirstConsumer' && !isSelected
   if (phase === 'Pending' && isWaiting) return null
   const { revision: since } = await onsetOf(history, claim, (object) => phaseOf(object) === phase)

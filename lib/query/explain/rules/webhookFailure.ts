@@ -40,7 +40,7 @@ export async function webhookFailureCause(
   const backend = name === '' ? null : await backendFinding(history, namespace, name, at)
   if (backend !== null) {
     const outage = await chainTo(backend)
-    // The webhook can also have been pointed at, or made to depend on, a Service that was already down.
+    // The Service may have been down already, and a later edit made the webhook depend on it.
     const moved = await lastBreakOf(history, specOf(found.configuration), at, (object) =>
       textsIn(object, 'webhooks.clientConfig.service.name').includes(name),
     )
@@ -97,7 +97,7 @@ export async function webhookFinding(
     const failed = (await recentDenials(history)).filter(({ denial }) => denial === `FailedWebhook ${webhook.name}`)
     const edit =
       failed.length === 0 ? null : await interceptionStart(history, { configuration, webhook }, null, fields, at)
-    // An edit after the last failure may have fixed it. So may the return of its backend.
+    // Ignore failures from before the last edit. That edit, or a recovery of the backend, may have fixed them.
     const first = failed.findLast(({ atMs }) => atMs >= (edit?.atMs ?? 0))
     const [last] = failed
     if (first === undefined || last === undefined || history.now.atMs - last.atMs > failingMs) continue

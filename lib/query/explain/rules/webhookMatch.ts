@@ -28,7 +28,7 @@ export function intercepts(webhook: JsonObject, admitted: Admitted, namespace: J
   )
 }
 
-/** The change since which the webhook intercepts the object with its present values of `fields`. */
+/** Finds the change after which the webhook intercepts the object and has its current values of `fields`. */
 export function interceptionStart(
   history: ObjectHistory,
   { configuration, webhook }: { readonly configuration: Version; readonly webhook: JsonObject },
@@ -42,7 +42,7 @@ export function interceptionStart(
       (one) =>
         one.name === webhook.name &&
         fields.every((field) => isSame(one[field], webhook[field])) &&
-        // A namespace that did not exist yet is judged by its first labels, so that its creation is not blamed.
+        // The namespace counts as matching before it exists, so that its creation is not blamed.
         (admitted === null || get(namespace.key) === null || intercepts(one, admitted, get(namespace.key))),
     ),
   )

@@ -29,7 +29,7 @@ import { noNodesFinding } from './scheduling'
 import { detachedFinding } from './service'
 import { terminatingFinding } from './terminating'
 
-/** Finds the symptom of a workload. If it has several, the earliest is explained, because the others came too late. */
+/** Finds a workload's symptom. Of several, the earliest is explained, because later ones cannot have caused it. */
 
 const maxExaminedPods = 12
 /** Controllers retry a rejected creation at least every 17 minutes, so an older Event is stale. */
@@ -95,7 +95,7 @@ export async function podsFinding(history: ObjectHistory, workload: Version, at:
   const hasFailed = isJob && conditionIn(workload.object, 'Failed', 'True') !== undefined
   // A failed Pod of a running workload has already been replaced.
   const ignored = ['ready', 'succeeded', ...(hasFailed ? [] : ['failed'])]
-  // A StatefulSet cannot replace a Pod until that is gone.
+  // A terminating Pod is a problem only for a StatefulSet, which cannot replace it until it is gone.
   if (workload.resource !== 'statefulsets') ignored.push('terminating')
   const unready = pods.filter((one) => !ignored.includes(one.steps.at(-1)?.phase ?? '')).map(({ key }) => key)
   const versions = await Promise.all(unready.slice(0, maxExaminedPods).map((key) => history.at(key, at)))
@@ -134,7 +134,7 @@ export async function podsFinding(history: ObjectHistory, workload: Version, at:
   }
   if (step === undefined || !needsAttention(step.health)) return null
   const isStalled = step.health === 'Degraded'
-  // A health script's message is stored as an insight, and `steps` contains no insights.
+  // A health script's message is not part of `steps`, so read it from the stored record.
   const { scope, cluster, now } = history
   const stored = workload.resource.includes('.')
     ? await scope.reader.trackedStep(cluster, now.epoch, step.keyId, at)
@@ -168,7 +168,7 @@ async function customCause(history: ObjectHistory, resource: Version, since: big
   return firstRooted(
     async () => (written === undefined ? noCause : controllerOutageCause(history, written, since)),
     async () => {
-      // Only an edit that the failing status is the first response to is linked to it.
+      // Consider only spec edits between the previous status write and the one that reported the failure.
       const [previous] = await history.changes(
         { key: bytesOfText(resource.key), significances: ['status'], toRevision: since - 1n },
         1,

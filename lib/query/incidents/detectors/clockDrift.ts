@@ -29,7 +29,7 @@ export const clockDrift: Detector = {
       const span = hullOf(chain)
       const episode = measured.find((one) => overlaps(one, span))
       const lines = linesIn(timeline, span, 'clock-drift')
-      // A line concerns both ends of a link. The member that is wrong is an end of every such link.
+      // A drift warning names two members. The one with the wrong clock appears in the most warnings.
       const common = heaviest(
         lines.flatMap((line) => [peerOf(timeline, line), line.member]),
         (name) => name,

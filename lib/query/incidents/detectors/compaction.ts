@@ -31,7 +31,7 @@ export const compaction: Detector = {
       const tookMs = highest(
         linesIn(timeline, widened(episode, stepMs), 'compaction').map(({ fields }) => fields.tookMs ?? 0),
       )
-      // Routine compaction is not even a candidate.
+      // A routine compaction is never reported, not even as a possible cause.
       if (!(revisions >= 10_000 || pauseMs >= 500)) return []
       return {
         ...episode,

@@ -8,7 +8,7 @@ import { highest, lowest, middle, sumOf, type Timeline } from '../timeline/timel
 
 /** A Status call does almost no work. If it is slow on one member only, that process is probably not running. */
 const slowStatusS = 0.03
-/** A shorter outage is one late response. */
+/** A shorter outage is just one late response, and does not count as a pause. */
 const minPauseMs = 1_500
 
 export const cpuStarvation: Detector = {
@@ -32,7 +32,7 @@ function respondsLate(timeline: Timeline, member: string, step: number): boolean
   if (latency < slowStatusS) return false
   const others = timeline.othersThan(member)
   if (Number.isNaN(latency)) {
-    // Imported metrics have no Status calls. The peers then wait for the member much longer than it waits for them.
+    // Imported metrics lack Status latency. Instead, check if round trips to the member are much slower than from it.
     const inbound = highest(others.map((peer) => timeline.at('roundTrip', peer, step, member)))
     return (
       inbound >= 0.1 &&

@@ -22,7 +22,7 @@ export const expensiveReads: Detector = {
     const isBusy = surgeOf(timeline, 'cpu', { floor: 0.15, times: 3 })
     const heavy = linesIn(timeline, timeline.span, 'slow-apply', 'slow-call').filter(isHeavyRead)
     const isReading = (member: string, step: number, sinceMs: number) => {
-      // Watch events are client traffic too, and transactions read their keys.
+      // Writes also cause outgoing traffic, through watch events and transaction reads. Reads must far exceed that.
       const puts = timeline.at('puts', member, step) || 0
       const written = sumOf(timeline.members.map((one) => timeline.at('bytesIn', one, step)))
       const fanOut = Math.max(1, timeline.at('watchEvents', member, step) / Math.max(1, puts) || 1)
@@ -48,7 +48,7 @@ export const expensiveReads: Detector = {
   },
 }
 
-/** A slow request with a small result has usually only waited. */
+/** Only reads with large results count. A slow read with a small result was usually delayed by something else. */
 function isHeavyRead({ fields: { operation, responseBytes = 0, responseCount = 0 } }: LogLine): boolean {
   return (
     (operation === 'range' || operation === 'txn') && (responseBytes >= largeResponseBytes || responseCount >= manyKeys)

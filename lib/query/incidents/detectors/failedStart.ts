@@ -8,7 +8,7 @@ import type { Timeline } from '../timeline/timeline'
 /** Returns the errors with which a member exited while it tried to start. */
 export function failedStartsOf(timeline: Timeline, outage: MemberOutage) {
   const lines = linesIn(timeline, outage, 'starting', 'ready', 'panic', 'fatal', 'member-removed')
-  // A running member's last words come before its outage is seen. Later ones belong to an attempt to start.
+  // Keep only errors from attempts to start. An error at the beginning of the outage came from the old process.
   return lines.filter(
     ({ kind, atMs }, index) =>
       kind !== 'starting' &&
@@ -17,7 +17,7 @@ export function failedStartsOf(timeline: Timeline, outage: MemberOutage) {
   )
 }
 
-/** etcd logs this if the data directory is empty although the cluster remembers the member. The second is a Raft panic. */
+/** etcd logs the first message if a known member starts with an empty data directory. The second is a Raft panic. */
 const lostData = /has already been bootstrapped|Was the raft log corrupted, truncated, or lost/
 
 export const failedStart: Detector = {

@@ -20,7 +20,7 @@ export const fdExhaustion: Detector = {
     const isShort = (member: string, step: number) => {
       const [open, limit] = [timeline.at('openFiles', member, step), timeline.at('maxFiles', member, step)]
       if (Number.isNaN(open)) {
-        // Reading the metrics needs a descriptor too, so the last value before they stop is below the limit.
+        // A scrape needs a file descriptor too, so metrics stop at the limit. Check whether the last value was close.
         const last = timeline
           .values('openFiles', member)
           .subarray(0, step)

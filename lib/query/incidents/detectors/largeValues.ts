@@ -14,7 +14,7 @@ export const largeValues: Detector = {
   isClusterWide: true,
   detect(timeline) {
     const receivesMuch = surgeOf(timeline, 'bytesIn', { floor: 200_000, times: 5 })
-    // Ordinary writes continue, and would hide a few large ones in the mean.
+    // Estimates the size of the additional writes. A plain mean would hide a few large writes among ordinary ones.
     const sizeOf = (bytes: number, puts: number, usualPuts: number) =>
       bytes / Math.max(puts - (usualPuts || 0), puts / 10, 0.2)
     // A rejected write counts as traffic but not as a put, so it would make the other writes look larger.

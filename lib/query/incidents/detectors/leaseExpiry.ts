@@ -37,7 +37,7 @@ export function massExpiriesOf(timeline: Timeline) {
 export const leaseExpiry: Detector = {
   kind: 'lease-expiry',
   isClusterWide: true,
-  // Clients cannot renew their leases during these.
+  // These problems prevent clients from renewing their leases.
   effectOf: ['quorum-lost', 'member-isolated', 'link-cut', 'member-down', 'member-crash'],
   detect: (timeline) =>
     massExpiriesOf(timeline).map(({ count, revoked, ...episode }) => {

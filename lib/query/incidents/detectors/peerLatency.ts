@@ -8,7 +8,7 @@ import { highest, lowest, sumOf, type Timeline } from '../timeline/timeline'
 /** etcd reports a moving average of each round trip this often. It lags behind the network in both directions. */
 const reportIntervalMs = 30_000
 const slowTripS = 0.04
-/** Clusters that span regions have high round trips by design, so only a rise counts. This one always does. */
+/** A rise of this size always counts. Absolute times do not, as clusters that span regions are slow by design. */
 const harmfulRiseS = 0.15
 
 export const peerLatency: Detector = {
@@ -53,7 +53,7 @@ function slowTrips(timeline: Timeline, from: string, to: string): Link[] {
     if (!(trip >= slowTripS) || hadOutage(timeline, [from, to], step, 4 * reportIntervalMs)) return false
     const atMs = timeline.timeOf(step)
     const previous = timeline.within('roundTrip', from, { fromMs: atMs - 3 * reportIntervalMs, toMs: atMs }, to)
-    // The average keeps falling for minutes after the network has recovered.
+    // Ignore a value that is falling. The moving average stays high for minutes after the network recovers.
     if (trip < 0.7 * (previous.findLast((value) => value !== trip) ?? 0)) return false
     const usual = timeline.usual('roundTrip', from, sinceMs, to)
     if (!Number.isNaN(usual)) return trip >= 5 * usual || trip - usual >= harmfulRiseS
@@ -77,7 +77,7 @@ function losses(timeline: Timeline, from: string, to: string): Link[] {
   return episodesOf(timeline, from, isLossy).map((one) => ({ ...one, from, to, isLoss: true }))
 }
 
-/** A linearizable read waits for the process, the disk and the peers. This is true if the first two do not explain its delay. */
+/** Whether slow linearizable reads point to the network, because the process and disk are too fast to cause them. */
 function waitsForPeers(timeline: Timeline, member: string, step: number): boolean {
   const readS = timeline.at('readLatency', member, step)
   const isFast = (one: string) =>
@@ -101,7 +101,7 @@ function suspicionOf(timeline: Timeline, links: readonly Link[], wait: Episode |
   const span = hullOf(wait === undefined ? links : [...links, wait])
   const tripOf = (link: Link) => timeline.peak('roundTrip', link.from, link, link.to)
   const slowestS = highest(links.filter(({ isLoss }) => !isLoss).map(tripOf))
-  // Sound links also become somewhat slower, and a slow link also loses a message now and then.
+  // Keep only the worst links. Healthy links also slow down a little, and a slow link occasionally loses messages.
   const worst = links.filter((link) =>
     link.isLoss ? !(slowestS > 0) || link.activeMs >= sustainedMs : tripOf(link) >= slowestS / 2,
   )

@@ -15,7 +15,7 @@ export const quorumLost: Detector = {
     quorumLossesOf(timeline).flatMap((span) => {
       const middleMs = (span.fromMs + span.toMs) / 2
       const voters = votersAt(timeline, middleMs)
-      // With one member, what happened to that member is the better explanation.
+      // In a single-member cluster, the member's own failure is a better explanation than a lost quorum.
       if (voters.length < 2) return []
       const down = voters.filter((member) => timeline.stateAt(member, middleMs) === 'down')
       const leaderless = voters.filter((member) => timeline.stateAt(member, middleMs) === 'no-leader')

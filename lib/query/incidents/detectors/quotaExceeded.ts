@@ -10,7 +10,7 @@ export const quotaExceeded: Detector = {
     const isFull = (member: string, step: number) => {
       const alarm = timeline.at('noSpaceAlarm', member, step)
       const quota = timeline.at('quota', member, step)
-      // Imported metrics have no alarms.
+      // Imported metrics do not include alarms, so compare the database size with the quota instead.
       return Number.isNaN(alarm) ? quota > 0 && timeline.at('dbSize', member, step) >= quota : alarm > 0
     }
     return episodesWhere(timeline, isFull).map((episode) => {

@@ -8,7 +8,7 @@ import type { Timeline } from '../timeline/timeline'
 
 /** One heartbeat interval. A leader syncs its WAL before it can send the next heartbeat. */
 const harmfulFsyncS = 0.1
-/** Shares of the time in which a disk has requests. A disk that etcd keeps waiting for cannot be idle. */
+/** Disk utilization thresholds. If etcd is waiting for a disk, that disk cannot be idle. */
 const saturatedShare = 0.7
 const idleShare = 0.1
 
@@ -27,7 +27,7 @@ export const slowDisk: Detector = {
   },
 }
 
-/** An fsync that does not return is not in the histogram. The member then hears the leader, but neither syncs nor replies. */
+/** Detects a hung fsync, which the histogram never counts. The member receives from the leader but does not reply. */
 function isHung(timeline: Timeline, member: string, step: number): boolean {
   if (timeline.at('fsyncRate', member, step) !== 0 || timeline.at('proposals', member, step) !== 0) return false
   const leader = timeline.leaderAt(timeline.timeOf(step)) ?? member

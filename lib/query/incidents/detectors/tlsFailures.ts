@@ -11,7 +11,7 @@ import type { Timeline } from '../timeline/timeline'
 const certificateError = /x509|certificate|tls: .{0,100}does not match/i
 const minLines = 3
 
-/** Older releases do not say which listener rejected a connection. A failing peer then also fails its health checks. */
+/** Finds periods of TLS errors. Older etcd does not name the listener, so a peer failure is inferred from health. */
 function failuresOf(timeline: Timeline) {
   const lines = linesIn(timeline, timeline.span, 'connection-rejected', 'peer-unhealthy').filter((line) =>
     certificateError.test(textOf(line)),

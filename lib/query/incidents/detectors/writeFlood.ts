@@ -22,7 +22,7 @@ export const writeFlood: Detector = {
       surgeOf(timeline, 'deletes', { floor: 1_000, times: 10 }),
     ]
     const isFlooded = (member: string, step: number, sinceMs: number) =>
-      // A follower also applies many writes when it catches up.
+      // Only the leader counts, because a follower also applies many writes when it catches up.
       timeline.stateAt(member, timeline.timeOf(step)) === 'leader' && surges.some((one) => one(member, step, sinceMs))
     return episodesWhere(timeline, isFlooded).map((episode) => {
       const all = { ...episode, members: timeline.members }

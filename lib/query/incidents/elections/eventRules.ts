@@ -65,7 +65,7 @@ export const eventRules: readonly EventRule[] = [
         .filter((ms) => ms >= lastLedMs && ms < change.atMs)
         .map((ms) => members.filter((one) => one.down.some((span) => span.fromMs <= ms && ms < span.toMs)))
         .find(({ length }) => length > 0 && length * 2 >= members.length)
-      // With one member, what happened to that member is the better explanation.
+      // In a single-member cluster, the member's own failure is a better explanation than a lost quorum.
       if (down === undefined || members.length === 1) return null
       const names = listText(down.map(({ name }) => name))
       const needed = Math.floor(members.length / 2) + 1
@@ -80,7 +80,7 @@ export const eventRules: readonly EventRule[] = [
     planned: false,
     find: (election) => {
       if (!leaderOf(election)?.wasRemoved || election.change.transition === 'unobserved') return null
-      // A crashed leader can be removed right after the election, so the crash ranks first.
+      // A leader may be removed because it crashed. In that case, score the removal below the crash.
       const score = hasCrashed(election) ? 0.9 : 0.98
       return { score, evidence: `${nameOf(election)} was removed from the cluster at the time of the change` }
     },
@@ -182,7 +182,7 @@ function restartOf(election: Election): number | null {
   if (leader === null || leader.respondedMs === null) return null
   const { lastLedMs, change } = election
   if (change.transition === 'isolated') return null
-  // Skewed clocks are tolerated only when the process is known to have ended.
+  // Allow for clock skew only if the old leader's process is known to have ended.
   const hasEnded = change.transition !== 'unresponsive' && change.transition !== 'timeout'
   const slackMs = hasEnded ? clockSlackMs : 0
   const latestMs = leader.respondedMs + slackMs

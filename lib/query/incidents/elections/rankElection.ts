@@ -4,7 +4,7 @@ import { eventRules } from './eventRules'
 
 export type ElectionCause = LeaderChange['causes'][number]
 
-/** The findings that can cost a leader its role, and the names that the leader change API has always used for them. */
+/** The kinds of finding that can cause an election, mapped to their names in the leader change API. */
 const namesOf: Partial<Record<CauseKind, string>> = {
   'slow-disk': 'wal-fsync',
   'cpu-starvation': 'freeze',
@@ -31,7 +31,7 @@ const conclusiveScore = 0.9
 const minContributingScore = 0.5
 /** A problem on a follower rarely causes an election. */
 const followerFactor = 0.5
-/** A finding only coincides with the change, so it ranks below what was observed of the change itself. */
+/** A finding may be a coincidence, so it ranks below direct evidence such as a crash or a handover. */
 const findingFactor = 0.9
 
 /** Returns the likely causes, most likely first. Without evidence, the only cause is `unknown` with score 0. */

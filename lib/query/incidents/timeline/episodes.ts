@@ -15,13 +15,13 @@ export interface Episode extends Span {
 export const sustainedMs = 15_000
 const interruptionMs = 10_000
 
-/** Unusual load that harms no client is listed at once, but notifies only if it goes on. */
+/** Returns the severity of unusual load: `warning` if it is heavy and lasts, `info` otherwise, and null if brief. */
 export function severityOfLoad(episode: Episode, isHeavy: boolean) {
   if (episode.activeMs < sustainedMs) return null
   return isHeavy && lengthOf(episode) >= 2 * sustainedMs ? 'warning' : 'info'
 }
 
-/** Returns the episodes of one member. `isActive` gets the start of the current episode, or of the step outside one. */
+/** Returns the periods in which `isActive` is true. `sinceMs` is the start of the open episode, or else of the step. */
 export function episodesOf(
   timeline: Timeline,
   member: string,
@@ -44,7 +44,7 @@ export function episodesOf(
 export function joined(episodes: readonly Episode[], gapMs = 0): Episode[] {
   return chained(episodes, gapMs).map((chain) => {
     const activeMs = Math.max(...chain.map((one) => one.activeMs))
-    // A member that was affected only briefly is not named next to one that was affected throughout.
+    // Name only the members that were affected for at least a third as long as the most affected one.
     const involved = chain.filter((one) => one.activeMs * 3 >= activeMs)
     return { ...hullOf(involved), members: [...new Set(involved.flatMap((one) => one.members))].sort(), activeMs }
   })
@@ -66,15 +66,15 @@ export function episodesWhere(
 export interface SurgeLimits {
   /** Lower values are harmless, however unusual they are. */
   readonly floor: number
-  /** The factor above the usual value. */
+  /** A surge is at least this many times the usual value. */
   readonly times: number
-  /** Values from here on count even if they are usual, or if nothing was recorded before. */
+  /** A value this high is always a surge, even if it is usual or there is no baseline. */
   readonly always?: number
 }
 
 /**
- * Returns a condition that is true while a signal is far above its usual value. That value is taken before the episode
- * began, so that a short baseline is not overtaken by the problem itself.
+ * Returns a condition that is true while a signal is far above its usual value. The usual value is measured before the
+ * episode began. Otherwise a long surge would become the usual value.
  */
 export function surgeOf(timeline: Timeline, signal: Signal, { floor, times, always = Number.NaN }: SurgeLimits) {
   if (!timeline.reaches(signal, floor)) return () => false

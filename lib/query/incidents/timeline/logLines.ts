@@ -25,7 +25,7 @@ export async function readLogLines(reader: StoreReader, cluster: ClusterRef, spa
   const some = await read(groups.flat(), span, linesPerGroup)
   const lines =
     some.length < linesPerGroup ? some : (await Promise.all(groups.map((one) => read(one, span, linesPerGroup)))).flat()
-  // A missing shutdown message means something only if the log of the previous process is known.
+  // Also read earlier lines. A missing shutdown message proves a crash only if the previous process's log is known.
   const hasStart = lines.some(({ kind }) => kind === 'starting')
   const earlier = hasStart ? await read(lifecycle, { fromMs: 0, toMs: span.fromMs - 1 }, earlierLines) : []
   return [...earlier, ...lines].sort((a, b) => a.atMs - b.atMs)
@@ -42,7 +42,7 @@ export function linesIn(
   )
 }
 
-/** Selects the lines about an error of the operating system. A line that ends the process has its own kind. */
+/** Selects the lines that report an operating system error, including fatal lines, which have a different kind. */
 export function systemErrorsOf({ logLines }: { readonly logLines: readonly LogLine[] }, kind: LogKind, text: RegExp) {
   return logLines.filter((line) => line.kind === kind || (lifecycle.includes(line.kind) && text.test(textOf(line))))
 }

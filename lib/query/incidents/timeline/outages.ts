@@ -32,10 +32,10 @@ export function outagesOf(timeline: Timeline): MemberOutage[] {
   )
 }
 
-/** A quick restart is routine. */
+/** Outages are listed only from this length on, because a quick restart is routine. */
 const listedAfterMs = 20_000
 const notifiedAfterMs = 40_000
-/** Maintenance such as a reboot gets more time. */
+/** A clean stop or a rolling restart becomes a warning only after this time, which allows for a reboot. */
 const maintenanceMs = 2 * 60_000
 /** In a rolling restart, a member stops within this time after the previous one is back. */
 const nextTurnMs = 5 * 60_000
@@ -54,7 +54,7 @@ export function severityOfOutage(timeline: Timeline, outage: MemberOutage) {
 /** Heartbeats alone exceed this many bytes per second. The keep-alive messages of an idle link do not. */
 export const raftTrafficBytes = 150
 
-/** Returns the members that received Raft messages from a member for most of a period. Its ends can include recovery. */
+/** Returns the peers that received Raft messages from a member for most of a period, ignoring 5 s at each end. */
 export function heardBy(timeline: Timeline, member: string, span: Span): string[] {
   const inner = widened(span, -5_000)
   if (lengthOf(inner) <= 0) return []
@@ -66,7 +66,7 @@ export function leaderlessSpans(timeline: Timeline, member: string): Span[] {
   return chained(timeline.historyOf(member)?.leaderless ?? [], 3_000).map(hullOf)
 }
 
-/** Whether fewer than a majority of the voting members followed a leader at that time. Unobserved members may have. */
+/** Whether at least half of the voters were down or had no leader at that time. Unobserved voters count as healthy. */
 export function lacksQuorum(timeline: Timeline, atMs: number): boolean {
   const states = votersAt(timeline, atMs).map((member) => timeline.stateAt(member, atMs))
   const lost = states.filter((state) => state === 'down' || state === 'no-leader').length

@@ -9,7 +9,7 @@ import { lengthOf, type Span } from './span'
  */
 
 export const stepMs = 5_000
-/** Limits the metrics times the period of one read, because a large result blocks the thread that receives it. */
+/** Limits one read, measured as number of metrics × period. A large result blocks the thread that receives it. */
 const maxMetricMs = 20 * 3_600_000
 const slowObservationS = 0.016
 
@@ -75,7 +75,7 @@ export class SampleGrid {
     for (const sample of series.samples) {
       const intervalMs = sample.atMs - (this.#newestMs.get(id) ?? sample.atMs - stepMs)
       if (intervalMs <= 0) continue
-      // A gauge stands for one usual scrape interval. It must not fill a gap in which the member did not respond.
+      // A gauge sample covers one usual scrape interval, so that it cannot fill a gap in which the member was down.
       const coveredMs = rollupMs ?? (sample.spanMs || Math.min(intervalMs, this.#intervalsMs.get(id) ?? stepMs))
       this.#newestMs.set(id, sample.atMs)
       this.#intervalsMs.set(id, intervalMs)

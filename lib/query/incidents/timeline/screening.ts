@@ -6,8 +6,8 @@ import { type Signal, signals, signalsOf } from './signals'
 import type { Span } from './span'
 
 /**
- * Finds the series whose rollups show that no detector can react to them, so that their raw samples need not be read.
- * The limits here must not be higher than the thresholds of the detectors (ADR 0034).
+ * Finds "quiet" series, whose rollups (10-minute aggregates) show that they cannot trigger any detector. Their raw
+ * samples need not be read. The limits here must not be higher than the thresholds of the detectors (ADR 0034).
  */
 
 const rollupMs = 600_000
@@ -16,7 +16,7 @@ const rollupMs = 600_000
 interface Extremes {
   readonly min: number
   readonly max: number
-  /** No observation of a histogram exceeded this. */
+  /** An upper bound for the observations of a histogram. */
   readonly slowest: number
 }
 
@@ -39,7 +39,7 @@ const noSurgeAbove =
 const neverPauses = ({ min, max }: Extremes) => min > 0 || max === 0
 const keepsItsRole: IsQuiet = (rate) =>
   neverPauses(rate) && (rate.min >= raftTrafficBytes || rate.max < raftTrafficBytes)
-/** The signal only describes a problem that another signal reveals. */
+/** For signals that never reveal a problem by themselves, but only add detail to one. */
 const always: IsQuiet = () => true
 
 /** A signal that is not listed is quiet only if it is a constant gauge, or counts nothing. */
@@ -99,7 +99,7 @@ export function fillQuietSeries(grid: SampleGrid, rollups: readonly StoredSeries
     .map((one) => ({ ...one, samples: one.samples.filter(({ atMs }) => atMs > fromMs && atMs - rollupMs < toMs) }))
     .filter(({ samples }) => samples.length > 0)
   const quiet = found
-    // A missing rollup can hide raw samples, as it does during an import.
+    // Require a rollup for every period. A period without one may still have raw samples, as during an import.
     .filter(({ samples }) => samples.every(({ atMs }, index) => atMs === fromMs + (index + 1) * rollupMs))
     .filter((series) => {
       const extremes = extremesOf(series)
@@ -117,7 +117,7 @@ export function fillQuietSeries(grid: SampleGrid, rollups: readonly StoredSeries
 function extremesOf({ kind, bounds, samples }: StoredSeries): Extremes {
   let [min, max, slowest] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0]
   for (const { bucket, spanMs, counts = [] } of samples) {
-    // The extremes of a counter are increases per scrape.
+    // A counter's minimum and maximum are increases per scrape. Convert them to rates per second.
     const scale = kind === 'gauge' ? 1 : (1000 * (bucket?.count ?? Number.NaN)) / spanMs
     min = Math.min(min, scale * (bucket?.min ?? Number.NaN))
     max = Math.max(max, scale * (bucket?.max ?? Number.NaN))

@@ -68,7 +68,7 @@ export class Timeline {
 
   values(signal: Signal, member: string, peer?: string): Float64Array {
     const known = this.#values.get(signal) ?? []
-    // Detectors call this for every step, so a hit must allocate nothing.
+    // Detectors call this for every time step, so a cache hit must not allocate.
     for (const one of known) if (one.member === member && one.peer === peer) return one.values
     const values = this.#grid.values(signal, member, peer, this.length)
     this.#values.set(signal, [...known, { member, peer, values }])
