@@ -2,8 +2,8 @@ import type { Clock } from '../core/clock'
 import { Waker } from '../core/time/scheduler'
 
 /**
- * Runs small background writes together, on a tick every two seconds and along with each urgent write. Writes
- * that start together share a commit, which is most of their cost. All clusters use the same ticks.
+ * Runs small background writes every two seconds, and whenever an urgent write starts. The commit is most of the cost
+ * of a write, and writes that start together share one. All clusters use the same schedule.
  */
 
 /** Readers assume a failure after five seconds without a write. */

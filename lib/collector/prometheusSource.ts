@@ -6,7 +6,7 @@ import type { Log } from '../core/log'
 import type { ClusterRef, StoreWriter } from '../store'
 import type { MemberWatch } from './members'
 
-/** What the collector needs from a reader of Prometheus. `lib/archive` implements it, because that is a higher layer. */
+/** The collector's interface to Prometheus. `lib/archive` implements it, and the collector cannot import that layer. */
 
 export interface PrometheusContext {
   readonly settings: PrometheusSettings

@@ -81,7 +81,7 @@ async function runOnce(due: ClusterPolicy, options: RetentionOptions): Promise<b
       clock,
       signal: options.signal,
       acquire: (ttlMs) => writer.acquire(cluster, owner, ttlMs, clock.nowMs()),
-      // For a watched cluster, the collector's recording uses the same lease, so the lease is not released.
+      // Keep the lease of a watched cluster, because this collector's recording holds the same lease.
       release: async (held) => isWatched() || writer.release(cluster, held),
     },
     (ownership, signal) => applyPolicy(due, ownership, { ...options, signal }),

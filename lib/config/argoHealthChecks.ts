@@ -5,7 +5,7 @@ import { badSetting } from './badSetting'
 import { parseYaml } from './file/configFile'
 import { listNamedDirectory, localPath, type NamedFile, readTextFile } from './file/namedFile'
 
-/** Reads the Lua scripts that `argoHealthChecks` points to. Every cluster's writer gets a copy, so the size is limited. */
+/** The size limit of the Lua scripts in `argoHealthChecks`. It is needed because each cluster's writer gets a copy. */
 
 const maxTotalMiB = 4
 
@@ -27,7 +27,7 @@ export function readHealthScripts(setting: NamedFile, folder: string): HealthScr
   return scripts
 }
 
-/** In a directory name, `_` is the wildcard. */
+/** Reads the scripts at `GROUP/KIND/health.lua`. In a directory name, `_` stands for the wildcard `*`. */
 function fromDirectory(subject: string, root: string, groups: readonly string[]): HealthScript[] {
   const named = (...parts: string[]) => ({ subject, path: join(root, ...parts) })
   return groups.flatMap((group) =>

@@ -9,7 +9,7 @@ import { isCheckout } from './installation'
 
 const variable = 'ETCDSCOPE_BASE_PATH'
 
-/** Base paths that look like the start of a route. They are ambiguous, because a request may omit the base path. */
+/** These base paths clash with routes. A request may omit the base path, so its URL would be ambiguous. */
 const ambiguous = /^\/(api|c|_next|sign-in)(\/|$)|^\/(clusters|history|metrics|livez|readyz)$/
 
 /** Returns a path such as `/etcdscope`, or an empty string for the root. */

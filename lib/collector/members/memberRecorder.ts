@@ -71,7 +71,7 @@ export class MemberRecorder {
       this.#unchanged = poll
       return
     }
-    // The previous states lasted until the preceding poll.
+    // Queue the preceding poll too, so that the old states are stored up to their last observation.
     if (this.#unchanged !== null && states !== this.#lastQueued.states) this.#push(this.#unchanged)
     this.#unchanged = null
     this.#lastQueued = { states, atMs: poll.atMs }

@@ -44,7 +44,7 @@ import { VitalsTracker } from './polling/vitals'
 const leaderlessPollMs = 150
 /** After this many fast polls, a leaderless cluster is polled at the normal interval again. */
 const maxFastPolls = 150
-/** Without a quorum a read blocks until its deadline, so only some fast polls include one. */
+/** Only every Nth fast poll includes a linearizable read, because without a quorum it blocks until its deadline. */
 const fastPollsPerRead = 6
 /** Polls that are more than this many intervals apart leave an unobserved period. */
 const pausedAfterIntervals = 5
@@ -147,8 +147,8 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     while (!signal.aborted) {
       const fromMs = timing.elapsedMs()
       try {
-        // After a disconnect, the first polls measure the handover. They omit the read, which could delay them. Later
-        // polls include the read, which shows whether the disconnected leader still leads.
+        // The first polls after the leader disconnects time the handover, so they omit the linearizable read, which
+        // could delay them. Later polls include the read, which shows whether the disconnected leader still leads.
         const isLeaving =
           leaderConnection.disconnect !== null && latest?.leader?.isLeading && latest.leader.successor === null
         const withRead = isLeaving ? fastPolls >= fastPollsPerRead : fastPolls % fastPollsPerRead === 0

@@ -65,7 +65,7 @@ export function membersView(input: ViewInput): MembersView {
     raftTerm: leading?.leader.term ?? (terms.length > 0 ? terms.reduce(maxBigInt) : null),
     revision: headOf(observed.members),
     compactRevision: input.compactRevision,
-    // The last successful read is outdated once no member responds.
+    // If no member responds, an earlier successful read no longer shows that the cluster is healthy.
     healthy: healthy === true && statuses.length === 0 ? false : healthy,
     members: observed.members.map((member) => ({
       ...memberOf(member, leading, input.extras),

@@ -2,11 +2,11 @@ import type { KeyEvent } from '../../etcd'
 import type { LastChange, StoreWriter } from '../../store'
 
 /**
- * Detects that a cluster's history differs from the recorded one, because it was restored from a backup or runs on a
- * copy of its data and has reused recorded revisions. Its ID, head and term may all look unchanged.
+ * Detects that a cluster's history differs from the recorded one. That happens if the cluster was restored from a
+ * backup or runs on a copy of its data, and has reused recorded revisions. Its ID, head and term may look unchanged.
  *
- * The only evidence is a recorded change that the cluster's own history rules out. Later writes and deletes prove
- * nothing. Neither does a change that was not recorded, because watches in some etcd versions lose events.
+ * The only proof is a recorded change that the cluster's own history rules out. Later writes and deletes prove nothing.
+ * A change that is missing from the recording proves nothing either, because some etcd versions lose watch events.
  */
 
 /**
@@ -35,8 +35,8 @@ function isSameValue({ value, fingerprint, valueBytes }: LastChange, found: KeyE
 export interface Contradiction {
   readonly reason: string
   /**
-   * The revision of an unrecorded change to the key. etcd may have lost the event, so it is a contradiction only if a
-   * different change is recorded at that revision. Null if the contradiction is unconditional.
+   * Set if the key has a change at this revision that was not recorded. The watch may have lost that event, so the
+   * history conflicts only if a different change is recorded at the revision. Null if the conflict is certain.
    */
   readonly ifRecordedAt: bigint | null
 }

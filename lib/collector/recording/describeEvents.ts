@@ -16,7 +16,7 @@ interface Previous {
 }
 
 export interface EventTiming extends Bounds {
-  /** The events are backfilled, so their time is a bound and not an observation. */
+  /** True for backfilled events. Their times are estimated, because the writes were not seen live. */
   readonly catchingUp: boolean
   /** The system clock has just jumped, so the current time may be wrong. */
   readonly isDoubted?: boolean

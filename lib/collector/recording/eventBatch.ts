@@ -12,7 +12,7 @@ export const batchLimits = {
 
 export interface Delivery {
   readonly events: readonly KeyEvent[]
-  /** The delivery completes all revisions up to and including this one. */
+  /** With this delivery, all revisions up to and including this one are complete. */
   readonly through: bigint
   readonly receivedAtMs: number
   /** When each revision was received. Set if the delivery combines live revisions. */
@@ -26,8 +26,8 @@ export interface Delivery {
 export const catchUpGatherMs = (changes: number): number => Math.min(40, 8 + changes / 2)
 
 /**
- * The number of later events that are examined before a transaction's times are stored. These events provide enough
- * timestamps from other machines to detect a wrong clock. Each of them passes through `describeEvents` twice.
+ * How many later events are examined before the times of backfilled changes are stored. That gives enough timestamps
+ * from other machines to detect a wrong clock. The cost is that `describeEvents` processes these events twice.
  */
 export const followingEvents = 64
 

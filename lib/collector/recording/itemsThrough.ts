@@ -1,8 +1,8 @@
 import type { SessionItem } from './recorder'
 
 /**
- * Ends a watch session at revision `last`. An etcd that was restored from a snapshot expires leases and deletes their
- * keys. Those deletions must not be recorded, because they may never have happened in the original cluster.
+ * Ends a watch session at revision `last`. An etcd that runs on a restored snapshot goes on to expire leases and delete
+ * their keys. Those deletions must not be recorded, because they may never have happened in the original cluster.
  */
 export async function* itemsThrough(items: AsyncIterable<SessionItem>, last: bigint): AsyncGenerator<SessionItem> {
   for await (const item of items) {

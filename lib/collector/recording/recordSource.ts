@@ -22,8 +22,8 @@ export interface SourceContact {
    */
   missed(cursor: Cursor): Promise<KeyspaceSnapshot | null>
   /**
-   * Yields everything after the cursor. It ends with `restored` and a reason if the cluster's history differs from the
-   * recorded one, which starts a new epoch. It also ends if changes were missed. The next contact determines which.
+   * Yields everything after the cursor. If the cluster's history differs from the recorded one, it ends with
+   * `restored`, which starts a new epoch. It also ends if changes were missed, which the next `contact` identifies.
    */
   watch(cursor: Cursor, signal: AbortSignal): AsyncIterable<SessionItem>
 }

@@ -28,7 +28,7 @@ export interface RecorderContext {
   readonly notAfterMs?: number | undefined
 }
 
-/** Items that only merged API server streams produce: changes below the cursor, gaps and callbacks. */
+/** Items that only the API server source produces: late changes, gaps and callbacks. */
 export type OutOfBandItem =
   | Extract<WatchItem, { kind: 'late' }>
   | ({ readonly kind: 'gap' } & Omit<GapInput, 'atMs'>)
@@ -88,10 +88,10 @@ export async function recordSession(
           }
         }
       }
-      // The wait for more events comes after a commit, so the first event after a quiet period is committed at once.
+      // Wait for more events after a commit, not before it, so that an event after a quiet period is stored at once.
       const { gatherBytes } = batchLimits
       const { commitIntervalMs } = context
-      // Even events outside the scope count as activity, because moving the cursor past them costs a commit.
+      // Events that are not recorded still count as activity, because advancing the cursor past them needs a commit.
       const isQuiet = !items.some(({ kind }) => kind === 'events')
       if (catchingUp || isQuiet || commitIntervalMs === undefined) {
         await inbox.gather(catchUpGatherMs(written), gatherBytes.catchingUp)

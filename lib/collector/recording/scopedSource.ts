@@ -2,7 +2,7 @@ import type { KeyspacePage } from '../ingest/storePage'
 import type { SessionItem } from './recorder'
 import type { RecordSource } from './recordSource'
 
-/** Drops the keys outside the scope before anything decodes them. The revisions still move the cursor. */
+/** Drops keys that are excluded from recording, before they are decoded. The cursor still advances past them. */
 export function scopedSource(source: RecordSource, isRecorded: (key: Uint8Array) => boolean): RecordSource {
   const keep = ({ key }: { readonly key: Uint8Array }) => isRecorded(key)
   async function* pagesOf(pages: AsyncIterable<KeyspacePage>): AsyncGenerator<KeyspacePage> {

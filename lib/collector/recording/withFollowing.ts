@@ -43,7 +43,7 @@ async function peekEvents(
   const finished = new AbortController()
   const events = next.then(
     ({ done, value }) => (!done && value.kind === 'events' ? (value.events ?? []).slice(0, followingEvents) : []),
-    // The caller gets the error from the iterator, after the events that preceded it.
+    // Ignore the error here. The caller gets it from the iterator, after the events that preceded it.
     () => [],
   )
   try {

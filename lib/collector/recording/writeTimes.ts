@@ -16,7 +16,7 @@ export interface Bounds {
   readonly receivedAtMs: number
   /** The time of the newest stored change. */
   readonly lastAtMs: number | null
-  /** The source's claim of the latest possible write time, such as the modification time of a snapshot file. */
+  /** No write is later than this, according to the source. An example is the modification time of a snapshot file. */
   readonly notAfterMs?: number | undefined
   /**
    * True if objects in this keyspace normally have timestamps. A change without one gets the previous change's time.
@@ -26,7 +26,7 @@ export interface Bounds {
   readonly fallbackMs?: number | undefined
 }
 
-/** Synchronized clocks differ by less than this. */
+/** The clock skew that is tolerated between machines. */
 const skewMs = 60_000
 /** A timestamp that the API server set for this write outweighs timestamps from nodes and earlier writes. */
 const weights = { stamped: 4, other: 1 } as const
@@ -34,8 +34,8 @@ const weights = { stamped: 4, other: 1 } as const
 const toleratedRegressionMs = 1_000
 
 /**
- * Returns the receive time of a live event, but never a time before the last stored change. The result is a bound if
- * that change was dated by a clock that was ahead, or if the system clock is currently unreliable.
+ * Returns the receive time of a live event, but never a time before the last stored change. The time is marked `bound`
+ * instead of `observed` if the last change is dated in the future, or if the system clock has just jumped.
  */
 export function observedTime(
   receivedAtMs: number,
@@ -80,7 +80,7 @@ export function boundTimes(changes: readonly TimedChange[], bounds: Bounds): num
   })
 }
 
-/** Returns the latest possible write time: `notAfterMs`, or the receive time if most timestamps contradict it. */
+/** Returns the latest possible write time. This is `notAfterMs`, unless most of the objects' timestamps are later. */
 function latest(changes: readonly TimedChange[], { receivedAtMs, notAfterMs }: Bounds): number {
   if (notAfterMs === undefined || notAfterMs >= receivedAtMs) return receivedAtMs
   const timestamps = changes.flatMap(({ written }) => (written === null ? [] : [written.ms]))

@@ -8,7 +8,7 @@ export const demoClusterName = 'demo'
 /** The length of the history that the demo generates at its start. */
 export const demoHistoryMs = 70 * 60_000
 
-/** Sent to the demo process. With `history`, it starts over and generates its history into that database. */
+/** A message to the demo process. If `history` is set, the demo starts over and writes its history to that database. */
 export const demoMessage = z.object({
   history: z
     .object({ databaseUrl: z.string(), fingerprintKey: z.custom<Uint8Array>((key) => key instanceof Uint8Array) })

@@ -42,7 +42,7 @@ function clientUrlsOf(line: string): string | null {
 function normaliseEndpoint(subject: string, entry: string, tlsGiven: boolean): string {
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(entry)?.[1]?.toLowerCase()
   if (scheme !== undefined && scheme !== 'http' && scheme !== 'https') {
-    // These schemes indicate kine, which implements too little of the etcd API. Its address often contains a password.
+    // These schemes indicate kine, a partial etcd API. The error omits the address, which often contains a password.
     const instead = /^(unixs?|mysql|postgres(ql)?|sqlite3?|nats)$/.test(scheme)
       ? 'Clusters backed by kine, such as k3s, are recorded through the API server. Set ETCDSCOPE_KUBECONFIG instead'
       : 'Use http or https'
@@ -68,7 +68,7 @@ function normaliseEndpoint(subject: string, entry: string, tlsGiven: boolean): s
   if (url === null || url.hostname === '' || port === '0') {
     throw badSetting(subject, `${subject} has ${shown}, which is not host:port or a URL.`)
   }
-  // `URL` omits the default port of the scheme.
+  // The port is taken from the input, because `URL` drops an explicit `:80` or `:443`.
   return `${url.protocol}//${url.hostname}:${Number(port ?? defaultPort)}`
 }
 

@@ -75,7 +75,7 @@ function discoveryOf(env: Environment): DiscoverySettings | null {
   return { domain, name, onlySecure: !insecure, subject: 'ETCDCTL_DISCOVERY_SRV' }
 }
 
-/** The second name is the variable of etcdctl v2, which many shells still set. */
+/** Reads a path from the first variable that is set. The second is the etcdctl v2 name, which is still common. */
 function namedFile(env: Environment, ...names: readonly [string, string]): NamedFile | null {
   const subject = names.find((variable) => readText(env, variable) !== null)
   return subject === undefined ? null : { subject, path: readText(env, subject) ?? '' }

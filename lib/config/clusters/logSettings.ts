@@ -3,7 +3,7 @@ import { badSetting } from '../badSetting'
 import type { ConfigCluster } from '../schema/clusterSchema'
 import type { LogSourceSettings } from '../settings'
 
-/** Checks `clusters[].logs`. `where` names an entry, and a relative path starts at `folder`. */
+/** Validates `clusters[].logs`. `where` locates an entry for errors. Relative paths are resolved against `folder`. */
 export function logSourcesOf(cluster: ConfigCluster, where: (index: number) => string, folder: string) {
   const seen = new Set<string>()
   return cluster.logs?.map((source, index): LogSourceSettings => {

@@ -67,7 +67,7 @@ function prefixOf(typed: string, location: string): Keys {
   return { resource: null, keyPrefix: requireParsed(parseKeyPrefix(typed), location, prefixExample) }
 }
 
-/** Input that begins with a slash and is not an API path, such as `/registry/example.io/tokens`, is a key prefix. */
+/** Parses a resource. A path that is not an API path, such as `/registry/example.io/tokens`, is a key prefix. */
 function resourceOf(typed: string, location: string): Keys {
   const resource = parseResource(typed)
   if (resource === null && /^['"\s]*\//.test(typed)) return prefixOf(typed, location)

@@ -7,8 +7,8 @@ import type { MemberLeaderView, TermLeader } from './leaderView'
 export interface Disconnect {
   readonly atMs: number
   /**
-   * `announced`: the server sent GOAWAY. `abrupt`: it sent none, although it would at a graceful shutdown.
-   * `closed`: it sent none, which proves nothing, because etcd 3.4 without TLS never sends one.
+   * `announced`: the server sent HTTP/2 GOAWAY. `abrupt`: it did not, although it does so at a graceful shutdown.
+   * `closed`: it did not, but that proves nothing, because etcd 3.4 without TLS never sends GOAWAY.
    */
   readonly kind: 'announced' | 'abrupt' | 'closed'
 }
@@ -36,11 +36,11 @@ interface Evidence {
   readonly lastLedMs: number
   /** When the successor was first seen. */
   readonly atMs: number
-  /** The collector was running throughout. */
+  /** True if the collector ran without a pause during the whole change. */
   readonly observed: boolean
   readonly symptoms: Symptoms
   readonly disconnect: Disconnect | null
-  /** The old leader, after the change has settled. */
+  /** The old leader's own view, from the poll that confirmed the change. */
   readonly old: MemberLeaderView | undefined
 }
 
@@ -79,11 +79,11 @@ function fromPolls(evidence: Evidence): LeaderTransition {
   const { symptoms, old, from, to, atMs, lastLedMs } = evidence
   const hasFailed = symptoms.stalled || timedOut(symptoms)
   if (old?.reachable !== true) return hasFailed ? 'unresponsive' : 'inconclusive'
-  // The old leader reports no leader between its vote and the successor's first message. That counts as following.
+  // After it votes, the old leader briefly reports the new term without a leader. That counts as following.
   const follows = old.leader === to.memberId || (old.term === to.term && old.leader === null)
   if (hasFailed && symptoms.missed) return 'unresponsive'
   if (!follows) return 'isolated'
-  // In a transfer, the successor campaigns before the old leader gives up its term.
+  // If the successor still followed the old leader after that one stepped down, this was not a transfer.
   if (hasFailed || symptoms.deserted.includes(to.memberId)) return 'timeout'
   if (!fitsHandover(evidence))
     return symptoms.sinceMs !== null || to.term === from.term + 1n ? 'timeout' : 'inconclusive'

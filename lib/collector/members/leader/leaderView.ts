@@ -9,7 +9,7 @@ export interface MemberLeaderView {
   readonly term: bigint | null
   /** The hex ID of the leader that it reports. Null if it has none or does not identify it. */
   readonly leader: string | null
-  /** It is the leader or follows one, even if `leader` is null. */
+  /** True if the member is the leader or follows one. It can be true even if `leader` is null. */
   readonly hasLeader: boolean
   /** When the request was sent. Defaults to the start of the poll. */
   readonly requestedMs?: number
@@ -27,8 +27,8 @@ export interface TermLeader {
  * most one leader, and members learn its ID only from that leader. A higher term without a leader is ignored, because a
  * partitioned member without pre-vote increments its term on its own.
  *
- * etcd reports a new leader at once, but the new term only with the next applied entry. A leader that is reported for
- * the term of `known` and differs from `known` therefore leads a newer term.
+ * etcd reports a new leader at once, but reports the new term only after it applies the next entry. If a member reports
+ * a different leader for the term of `known`, that leader is therefore the newer one.
  */
 export function newestReportedLeader(
   members: readonly MemberLeaderView[],
@@ -47,7 +47,7 @@ export function newestReportedLeader(
 export type LeadershipStatus =
   /** The leader reports itself, and no majority of the responding voters contradicts it. */
   | 'confirmed'
-  /** The leader does not respond, but most responding voters report it. They do so until their election timeout. */
+  /** The leader does not respond, but most responding voters still report it, as they do until an election timeout. */
   | 'named'
   /** There is no leader, or the other members contradict its claim. */
   | 'lost'

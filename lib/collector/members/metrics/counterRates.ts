@@ -44,7 +44,7 @@ function increase(key: string, series: ScrapedSeries, base: Scrape, spanMs: numb
   // A labelled counter starts at 0 on first use, so its first value is an increase. That is only safe to assume if the
   // start time proves that the process has not restarted.
   if (before === undefined && (base.processStart === null || series.zeroIsUnset === true)) return null
-  // A metric that is collected on demand may have been counting long before a rule named it.
+  // An on-demand metric has no baseline in its first scrape. Its total may predate the rule that needs it.
   if (before === undefined && series.isOnDemand === true) return null
   if (before !== undefined && before.kind !== series.kind) return null
   const { metric, labels, kind } = series

@@ -4,7 +4,7 @@ import type { ScrapedSeries } from './scrape'
 
 const streamServices = ['etcdserverpb.Watch', 'etcdserverpb.Lease']
 
-/** Derives the revision counter and open stream counts. Stored samples lack the totals and intervals to do it later. */
+/** Derives the revision counter and open stream counts. This needs raw totals, and the store keeps only increases. */
 export function derivedSeries(families: readonly ScrapedFamily[]): ScrapedSeries[] {
   const pointsOf = (metric: string) => families.find(({ name }) => name === metric)?.series ?? []
   const derived: ScrapedSeries[] = []
@@ -26,8 +26,8 @@ export function derivedSeries(families: readonly ScrapedFamily[]): ScrapedSeries
 
 /**
  * Returns the smallest clock offset that is consistent with a Date header. The member wrote the header between `sentMs`
- * and `receivedMs`, and rounded the time down to a second. Any time in that range counts as no offset, so a slow
- * response is never mistaken for one.
+ * and `receivedMs`, and rounded the time down to a second. A header within that range gives an offset of 0, so a slow
+ * response is never mistaken for clock skew.
  */
 export function clockOffset(dateMs: number, sentMs: number, receivedMs: number): ScrapedFamily {
   const offsetMs = Math.max(0, dateMs - receivedMs) + Math.min(0, dateMs + 1_000 - sentMs)

@@ -103,7 +103,7 @@ function keep(
   if (wanted.sparse === true && point.value === 0) return null
   if (wanted.streamsOnly === true && point.labels.grpc_type === 'unary') return null
   if (wanted.kind === 'histogram' && point.histogram === undefined) return null
-  // This summary's count is parsed as one more series.
+  // The parser returns this summary's count as a series without a quantile. It is not stored.
   if (metric === 'go_gc_duration_seconds' && point.labels.quantile === undefined) return null
   return {
     metric,

@@ -41,7 +41,7 @@ export function followNamedMetrics(writer: Pick<StoreWriter, 'ruleDocuments'>, c
   return () => {
     if (Math.abs(clock.nowMs() - readMs) >= refreshMs) {
       readMs = clock.nowMs()
-      // A database failure is reported by the writes of the same scrape. The previous list stays in effect.
+      // On failure the previous list stays in effect. The scrape's own writes report the database error.
       reload().catch(() => undefined)
     }
     return named

@@ -2,7 +2,7 @@ import type { Member } from '../../../contract'
 import type { KnownMember } from './knownMembers'
 import type { ProbedRead } from './readProbes'
 
-/** Decides whether a member that responds and has a leader still serves its clients badly. */
+/** Decides whether a member is degraded: it responds and has a leader, but serves its clients badly. */
 
 /** These counts refer to the recent reads. One election fails at most one read, and a rolling upgrade restarts a member once. */
 const failedReadsLimit = 2
@@ -19,7 +19,7 @@ export function degradationOf(
   const latenciesMs = reads.flatMap(({ latencyMs }) => latencyMs ?? []).sort((a, b) => a - b)
   const medianMs = latenciesMs[latenciesMs.length >> 1]
   const readLatencyMs = medianMs === undefined ? null : Math.round(medianMs * 100) / 100
-  // A member that is known to run has no latency only if it has stopped responding to Status.
+  // A null latency with a known status means that the member is running but has stopped responding to Status.
   if (member.latencyMs !== null || member.status === null) return { degraded: reason(), readLatencyMs }
   const degraded = member.isDefragmenting ? 'Busy with defragmentation' : (reason() ?? 'Running, but not responding')
   return { degraded, readLatencyMs: null }

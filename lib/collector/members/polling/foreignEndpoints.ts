@@ -1,9 +1,9 @@
 import type { ForeignEndpoint } from '../../../contract'
 import type { RouteResult } from './statusRound'
 
-/** A foreign endpoint is still reported this long after its last response, so one missed poll resolves no alert. */
+/** An endpoint of another cluster is reported this long after it responded, so a missed poll keeps the alert firing. */
 const keptMs = 10_000
-/** Behind a load balancer it is reported for longer, because the other cluster serves only some of the requests. */
+/** Replaces `keptMs` behind a load balancer, where the other cluster serves only some of the requests. */
 const keptBehindBalancerMs = 60_000
 
 /** Tracks the endpoints at which a different cluster responds. */

@@ -11,10 +11,10 @@ export interface KnownMember extends ListedMember {
   readonly latencyMs: number | null
   /** The endpoint that responded. */
   readonly endpoint: string | null
-  /** When the request behind this poll's response was sent. Null without a response. */
+  /** When the request was sent whose response this poll used. Null if there was no response. */
   readonly requestedMs: number | null
   readonly error: string | null
-  /** Whether it has a leader, according to itself or its peers. Null without evidence. */
+  /** Whether the member has a leader, according to itself or its peers. Null if unknown. */
   readonly healthy: boolean | null
   /** When it was last seen alive. Set only while a request is pending, so that an outdated `healthy` can expire. */
   readonly evidenceMs?: number
@@ -44,7 +44,7 @@ export type Liveness =
   /** There is no response yet, and it is too early to call the member down. */
   | 'awaited'
   | 'silent'
-  /** No reachable endpoint leads to this member exclusively. */
+  /** The member has no reachable endpoint of its own, as behind a load balancer. */
   | 'unobserved'
 
 export interface ClusterObservation {
@@ -61,7 +61,7 @@ export interface ClusterObservation {
 export interface MatchedMember {
   readonly listed: ListedMember
   readonly result: RouteResult | null
-  /** The result of its own endpoint if that did not respond. Null if it responded or has no such endpoint. */
+  /** The failed result of the member's own endpoint. Null if that endpoint responded, or if there is none. */
   readonly silent: RouteResult | null
   readonly error: string | null
 }
@@ -84,8 +84,8 @@ export function matchMembers(
   const unlisted = own.flatMap((a) => (a.status !== null && !known.has(a.status.memberId) ? [placeholder(a)] : []))
   const all = [...listed, ...uniqueById(unlisted)]
   const responding = new Set(own.map((a) => a.status?.memberId))
-  // An endpoint that has never responded cannot be matched to a member. Some unresponsive members have no matched
-  // endpoint either. If there are enough such endpoints for all of those members, assume that they belong together.
+  // An endpoint that has never responded cannot be matched to a member by ID. If there are at least as many such
+  // endpoints as unresponsive members without an endpoint, assume that the endpoints belong to those members.
   const unmatched = own.filter((a) => a.configured && a.status === null && a.memberId === null && !a.shared)
   const silent = all.filter((m) => !responding.has(m.id) && ownRoute(m, own) === null && !hasNotStarted(m))
   const unmatchedRoute = unmatched.length >= silent.length ? (unmatched[0] ?? null) : null

@@ -60,7 +60,7 @@ export class LivenessTracker {
     this.#lastEventMs.set(memberId, this.#timing.nowMs())
   }
 
-  /** Whether its peers are connected to it. Only responding peers count, because a dead peer's last scrape is stale. */
+  /** Whether the member's peers are connected to it. Only responding peers count, as the others' data is stale. */
   seenByPeers(memberId: string): boolean | null {
     const witnesses = [...this.#lastResponses.keys()].filter((id) => this.#validResponse(id, 'awaited') !== null)
     return this.#vitals.seenByPeers(memberId, witnesses)
@@ -147,7 +147,7 @@ export class LivenessTracker {
     const silence = this.#silences.get(id) ?? { sinceMs: startedMs, missedPolls: 0, isDown: false }
     this.#silences.set(id, silence)
     if (silent?.silence === 'foreign') {
-      // Metrics from this address come from the other cluster and do not show that this member is running.
+      // Another cluster responds at this address, so its metrics do not show that this member is running.
       Object.assign(silence, { sinceMs: startedMs, isDown: true })
       return 'silent'
     }

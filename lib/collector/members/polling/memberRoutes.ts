@@ -24,7 +24,7 @@ export interface Route {
   readonly source: MemberSource
   /** The member that last responded at this endpoint. Null before the first response. */
   memberId: string | null
-  /** The last response came from another cluster. `memberId` cannot show this, as a wiped member can keep its ID. */
+  /** True if another cluster sent the last response. A wiped member can keep its ID, so `memberId` cannot tell. */
   isForeign: boolean
   /** The last response time per member ID. A load balancer or proxy has several entries. */
   readonly respondedMs: Map<string, number>

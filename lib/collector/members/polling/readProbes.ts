@@ -14,7 +14,7 @@ import type { Timing } from './statusRound'
 /** The interval while reads are fast. After a slow or failed read, the member is probed with every poll. */
 const idleIntervalMs = 1_900
 const deadlineMs = 3_000
-/** A read is slow if it takes this much longer than the member's fastest Status call, which is the network distance. */
+/** A read is slow if it takes this much longer than the member's fastest Status call, which measures the network. */
 const slowReadMs = 200
 /** The number of recent reads by which a member is judged. */
 const readsKept = 6
@@ -131,7 +131,7 @@ async function timedRead(route: Route, timing: Timing): Promise<ProbedRead | nul
   return { result: 'failed', latencyMs: runningMs + pausedMs >= deadlineMs - tickMs ? deadlineMs : null }
 }
 
-/** Measures time without the periods in which this process was busy or paused, because a response waits during those. */
+/** Measures elapsed time, minus the periods in which this process was busy or paused and could not read a response. */
 function startStopwatch(timing: Timing) {
   const stopped = new AbortController()
   const fromMs = timing.elapsedMs()

@@ -68,7 +68,7 @@ export class StatusPoller {
   readonly #removed = new Set<string>()
   #clusterId: string | null = null
   #listed: readonly ListedMember[] = []
-  /** All members that have responded. They replace the member list if that is unavailable. */
+  /** All members that have responded. They are used as the member list if etcd does not provide one. */
   readonly #responders = new Map<string, ListedMember>()
   #isListDenied = false
   #listedMs = Number.NEGATIVE_INFINITY
@@ -106,7 +106,7 @@ export class StatusPoller {
       reader === null ? null : this.#readThrough(reader, polledRoutes),
     ])
     if (!reader?.isForeign && !this.#isReadPending) this.#applyRead(read)
-    // With no member left to read from, an earlier success is no longer evidence.
+    // If no member is available for the read, an earlier successful read no longer proves a quorum.
     if (withRead && reader === null && this.#read?.ok) this.#applyRead({ ...this.#read, ok: false })
     const recordedId = membership?.clusterId ?? null
     // Results from the address of a former member are irrelevant to this cluster.
@@ -195,7 +195,7 @@ export class StatusPoller {
   /** True for a removed member, and for an unrelated etcd that happens to answer at a member's advertised URL. */
   #isUnrelated({ status, configured, memberId, endpoint }: RouteResult): boolean {
     if (status === null) return false
-    // A removed member that reports a leader is a member again: restoring a backup has brought it back.
+    // A removed member counts again if it reports a leader, because a restore from a backup has brought it back.
     if (status.clusterId === this.#clusterId) return this.#removed.has(status.memberId) && status.hasLeader === false
     if (configured || memberId !== null) return false
     const advertiser = this.#listed.find(({ clientUrls }) => clientUrls.map(normalUrl).includes(endpoint))
@@ -299,8 +299,8 @@ export class StatusPoller {
         this.#listed = members.sort((a, b) => (a.name || '~').localeCompare(b.name || '~', 'en', { numeric: true }))
         return
       } catch (error) {
-        // Try the next member. If all fail, the old list stays until the next refresh. A member that is not yet known
-        // to be a learner rejects the request immediately. That does not count as an attempt.
+        // Try the next member. If all fail, the old list is kept until the next refresh. UNSUPPORTED does not use up an
+        // attempt, because it is the immediate response of a member that turns out to be a learner.
         if (error instanceof ScopeError && error.code === 'UNSUPPORTED') tries++
         if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') this.#isListDenied = true
       }

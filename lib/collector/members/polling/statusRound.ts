@@ -4,9 +4,9 @@ import type { MemberStatus } from '../memberTransport'
 import { membersBehind, type Route, type StatusRequest } from './memberRoutes'
 
 /**
- * Sends Status requests on all routes at once, so that the responses are comparable. A poll's wait is based on the
- * member's recent latency. The request stays pending for longer, and the next poll uses a late response. Timeouts use
- * awake time, so a response is not late just because the collector stalled.
+ * Sends Status requests to all endpoints at once, so that the responses are comparable. A poll waits for each member
+ * according to its recent latency. A slower request stays pending, and the next poll uses its response. Timeouts
+ * exclude the time in which the collector was stalled, so a stall does not make a response late.
  */
 
 /** The result of one route in one poll. */
@@ -114,7 +114,7 @@ async function pollRoute(
   clusterId: string | null,
 ): Promise<StatusRequest> {
   const open = route.request
-  // A pending request does not delay this poll. Its response is used at the end of this poll, or by the next.
+  // Do not wait for a request from an earlier poll. This poll or a later one uses its response when it arrives.
   if (open !== null && open.outcome === null) return open
   // A late response has arrived since the last poll.
   if (open?.outcome != null && 'status' in open.outcome && !open.isRead) return open
@@ -258,8 +258,8 @@ export async function probeQuorum(route: Route, deadlineMs: number, timing: Timi
 }
 
 /**
- * A leadership transfer drops the read that is in flight, which would look like a stalled leader. A second read, sent
- * while the first is still open, tells the two apart.
+ * A leadership transfer drops the read that is in flight, which would look like a stalled leader. A second read is
+ * therefore sent if the first is slow. It succeeds after a transfer, but not if the leader has stalled.
  */
 function readWithRetry(route: Route, deadlineMs: number, timing: Timing, done: AbortSignal): Promise<unknown> {
   const first = route.source.linearizableRead(deadlineMs)

@@ -61,7 +61,7 @@ export class UnprivilegedStatus {
   }
 }
 
-/** Fills in each follower's leader ID, which its metrics lack. The term identifies it, as a term has one leader. */
+/** Fills in each follower's leader ID, which its metrics lack. The ID is looked up by term: a term has one leader. */
 function withLeaderIds(results: readonly RouteResult[], known: LeaderState | null): readonly RouteResult[] {
   const leaders = new Map<bigint, string>(known === null ? [] : [[known.leader.term, known.leader.memberId]])
   for (const { status } of results) if (status?.leader != null) leaders.set(status.raftTerm, status.leader)
