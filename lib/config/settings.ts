@@ -15,7 +15,7 @@ export interface TlsSettings {
   readonly key: Buffer | null
   /** Why the files cannot be used at present. The last valid contents apply meanwhile. */
   readonly reloadError?: string | undefined
-  /** The paths of the CA, certificate and key. A reload must notice a new path, even if the contents are equal. */
+  /** The CA, certificate and key paths. They let a reload detect a new path even if the contents are equal. */
   readonly paths?: readonly (string | null)[]
   /** The name to verify in the server certificate, if it differs from the endpoint host. */
   readonly serverName: string | null
@@ -29,7 +29,7 @@ export interface KubernetesSettings {
   readonly kubeconfig: string | null
   /** Null selects the kubeconfig's current context. */
   readonly context: string | null
-  /** The quota of the API server's etcd. If absent, it is assumed. */
+  /** The quota of the API server's etcd. If absent, it is guessed from the provider and the database size. */
   readonly etcdQuotaBytes?: number
   /** Overrides the file system root of the service account directory in tests. */
   readonly accountRoot?: string | undefined
@@ -109,7 +109,7 @@ export interface ClusterSettings {
   readonly demo: boolean
 }
 
-/** A file with an absolute path, or Pods. Either `pod` and `member` are set, or `podSelector` is. */
+/** A log file with an absolute path, or Pod logs. For Pods, set either `pod` and `member`, or `podSelector`. */
 export type LogSourceSettings =
   | { readonly member: string; readonly file: string; readonly timeZone?: string | undefined }
   | ({ readonly namespace: string } & {
@@ -170,7 +170,7 @@ export interface NotifySettings {
 
 export interface Settings {
   readonly clusters: readonly ClusterSettings[]
-  /** True if nothing is configured or ETCDSCOPE_DEMO=1. The demo's cluster is known only after it has started. */
+  /** True if nothing is configured or ETCDSCOPE_DEMO=1. The demo's cluster is known only after the demo starts. */
   readonly demo: boolean
   readonly alerts: AlertSettings
   readonly access: AccessSettings

@@ -14,7 +14,7 @@ export class FailureLog {
     this.#log = log
   }
 
-  /** `operation` is the prefix of the log message. It is omitted for a ScopeError, whose message is self-contained. */
+  /** Reports a failure. The message is prefixed with `operation`, except for a self-explanatory ScopeError. */
   failed(operation: string, error: unknown): void {
     const isExpected = error instanceof ScopeError
     const message = isExpected ? error.message : `${operation}: ${errorMessage(error)}`

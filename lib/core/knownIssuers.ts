@@ -2,7 +2,7 @@
 
 export const isGoogleIssuer = (issuer: string): boolean => new URL(issuer).hostname === 'accounts.google.com'
 
-/** The Microsoft tenant ID in this list is the tenant of personal accounts. */
+/** The UUID in this list is Microsoft's tenant for personal accounts. */
 const publicIssuers = [
   /^accounts\.google\.com\//,
   /^gitlab\.com\//,

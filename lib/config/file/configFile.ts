@@ -41,10 +41,10 @@ export function parseYaml(text: string) {
   const document = parseDocument(tooLong === null ? text : '', options)
   const failed = (fault: { at: string; reason: string }) => ({ document, lines, value: null, fault })
   if (tooLong !== null) return failed(located(text, tooLong))
-  // A line that begins with % is only a warning to the parser, but it is the real cause of the error that follows.
+  // The parser only warns about a line that begins with %. Report that warning, because it causes the next error.
   const broken = document.warnings.find(({ code }) => code === 'BAD_DIRECTIVE') ?? document.errors[0]
   const fault = broken === undefined ? structureError(document) : { offset: broken.pos[0], reason: yamlReason(broken) }
-  // A list that is indented with non-breaking spaces is parsed as one string without an error.
+  // Check for non-breaking spaces even without an error: a list that is indented with them parses as one string.
   const copied = fault === null && !/^\u00a0/m.test(text) ? null : findPasteArtifact(text)
   if (copied !== null) return failed(copied)
   if (fault !== null) return failed(located(text, fault))
@@ -78,7 +78,7 @@ export function errorFromIssue(issue: z.core.$ZodIssue, where: (path: Path) => s
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part))
   if (issue.code === 'unrecognized_keys') {
     const key = issue.keys[0] ?? ''
-    // In `password:hunter2`, YAML reads the value as a part of the key.
+    // `password:hunter2` has no space, so YAML reads all of it as the key. The error must not quote the value.
     const [name = '', value] = key.split(/[:=\s]/)
     if (value !== undefined) {
       return badSetting(where(path), `${where(path)} has an invalid key. Write a colon and a space after "${name}".`)

@@ -27,8 +27,8 @@ export function localPath(input: string, folder: string, home = homedir()): stri
 }
 
 /**
- * File contents by absolute path. Null stands for a file that could not be read. A path that ends with a separator has
- * the result of {@link listingOf}.
+ * File contents by absolute path, or null for a file that could not be read. A directory is stored under its path with
+ * a trailing separator, and its value is the result of {@link listingOf}.
  */
 export type FileContents = Map<string, Uint8Array | null>
 
@@ -81,7 +81,7 @@ export function readNamedFile(file: NamedFile, folder: string): Buffer {
   }
 }
 
-/** Hidden entries are omitted, such as `.git` and the `..data` link in a mounted ConfigMap. */
+/** Encodes a directory listing. It omits hidden entries, such as `.git` and a mounted ConfigMap's `..data`. */
 export const listingOf = (names: readonly string[]): Buffer =>
   Buffer.from(JSON.stringify(names.filter((name) => !name.startsWith('.')).sort()))
 

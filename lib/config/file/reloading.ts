@@ -24,7 +24,7 @@ export function reloading<T>(read: () => T): () => Reloaded<T> {
     } catch (error) {
       current = { value: current.value, error: errorMessage(error) }
     }
-    // The cache expires on a timer, so synchronous reads of a certificate and its key always get a matching pair.
+    // A timer cannot fire between two synchronous reads, so a certificate and its key always come from the same load.
     isCached = true
     setTimeout(() => {
       isCached = false

@@ -3,7 +3,7 @@ import { optionalKey, quantity, text } from './schemaParts'
 
 export const prometheusLabelPattern = /^[a-zA-Z_]\w*$/
 
-/** YAML parses tenants, user IDs and label values that consist of digits as numbers, which `quantity` converts back. */
+/** YAML parses an all-digit tenant, user ID or label value as a number. `quantity` converts it back to a string. */
 const textOrNumber = quantity
 
 export const configPrometheus = z.strictObject({

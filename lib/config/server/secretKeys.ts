@@ -45,7 +45,7 @@ function keysIn(env: Environment, variable: string, cwd: string): Uint8Array[] |
 
 function keysOfFile(path: string, subject: string, folder: string): Uint8Array[] {
   const content = readNamedFile({ subject, path }, folder)
-  // A file of exactly one key's length is raw bytes. Generated key files have that form, and users may reuse them.
+  // A file with exactly the length of a key is one raw key. This lets users reuse a generated key file.
   return content.length === keyBytes ? [content] : keysOf(content.toString('utf8'), subject)
 }
 

@@ -20,7 +20,7 @@ export function ruleDuration(minMs: number) {
 
 const shortNames = ['window', 'ahead', 'for', 'keepFiringFor']
 
-/** Also accepts the duration fields of an object without their suffix, so that `forMs: 600000` can be `for: 10m`. */
+/** Lets a schema accept its duration fields without the `Ms` suffix, such as `for: 10m` for `forMs: 600000`. */
 export function withShortDurationNames<Schema extends z.ZodType>(schema: Schema) {
   return z.preprocess((input, context) => {
     if (typeof input !== 'object' || input === null || !shortNames.some((name) => name in input)) return input
@@ -28,7 +28,7 @@ export function withShortDurationNames<Schema extends z.ZodType>(schema: Schema)
       if (!shortNames.includes(name)) return [name, value]
       const message = `set either ${name} or ${name}Ms`
       if (`${name}Ms` in input) context.issues.push({ code: 'custom', input, path: [name], message })
-      // A bare number is rejected as text without a unit, because it could mean seconds.
+      // A bare number could mean seconds. As a string it has no unit, so the schema rejects it.
       return [`${name}Ms`, String(value)]
     })
     return Object.fromEntries(fields)

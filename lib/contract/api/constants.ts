@@ -45,7 +45,7 @@ export const alertStates = [
   'deletion-hangs-seconds', // age of a pending deletion; labels: resource, namespace, name
   'writers-fight', // field manager conflicts within the window; labels: resource, namespace, name
   'node-not-ready', // 1 while a Node is not ready; labels: name
-  // The age of each problem of one type; labels: object_kind, namespace, name
+  // Each `problem-` state is the age of a problem of one type. Labels: object_kind, namespace, name.
   'problem-service-seconds',
   'problem-webhook-seconds',
   'problem-drain-seconds',
@@ -74,7 +74,7 @@ export const readFailuresMetric = 'etcdscope_read_probe_failures_total'
 /** How far a member's clock is ahead of etcdscope's, according to the Date header of its metrics. */
 export const clockOffsetMetric = 'etcdscope_member_clock_offset_seconds'
 
-/** Derived from each scrape: the revision as a counter, and gRPC streams that have started and not ended. */
+/** Metrics that etcdscope derives from each scrape: the revision as a counter, and the number of open gRPC streams. */
 export const revisionsMetric = 'etcdscope_revisions_total'
 export const activeStreamsMetric = 'etcdscope_grpc_active_streams'
 
@@ -84,7 +84,7 @@ export const storageErrorsMetric = 'etcd_request_errors_total'
 export const storageObjectsMetric = 'apiserver_storage_objects'
 /** An API server's metrics are megabytes of text, so they are read less often than those of etcd. */
 export const apiServerScrapeMs = 30_000
-/** The start of each restriction that is about the API server's metrics. */
+/** The prefix of every message that explains why the API server's storage metrics are unavailable. */
 export const storageMetricsMessage = 'Storage metrics are missing'
 
 /** The functions that each kind of metric supports. The first is the default. */
@@ -113,7 +113,7 @@ export const hostMetrics = {
   clockOffset: 'etcdscope_host_clock_offset_seconds',
 } as const
 
-/** The start of the restriction for members that cannot be scraped. */
+/** The prefix of the message that is shown if members cannot be scraped. */
 export const noMetricsMessage = 'Metrics are not recorded'
 
 /** The collector reports this as a cluster restriction. The UI also warns of it, because the history lacks keys. */

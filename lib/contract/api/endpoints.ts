@@ -133,7 +133,7 @@ export interface Endpoint<
   /** The schema of the JSON response. Null if the response is not JSON. */
   readonly response: A
   readonly produces: string
-  /** Limits how many slow requests run at once: each holds a slot in this pool. See lib/http/limits.ts. */
+  /** The pool that limits how many of these slow requests run at once. See lib/http/limits.ts. */
   readonly slotPool?: 'costly' | 'stream'
 }
 

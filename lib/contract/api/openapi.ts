@@ -40,7 +40,8 @@ export function openapiDocument(version: string): Record<string, unknown> {
     if (endpoint.response && !registry.has(endpoint.response))
       registry.add(endpoint.response, { id: `${capitalize(name)}Answer` })
   }
-  // Request bodies are described before defaults are applied. A recursive schema needs an ID to refer to itself.
+  // Request bodies have their own registry, because they are documented as sent, before defaults are applied. The
+  // recursive `alertExpression` needs an ID to refer to itself.
   const bodies = z.registry<{ id: string }>()
   bodies.add(alertExpression, { id: 'AlertExpressionInput' })
   for (const [name, { body }] of Object.entries<AnyEndpoint>(endpoints)) {

@@ -9,7 +9,7 @@ const fields = z.preprocess(
   z.array(text).min(1).max(50),
 )
 
-/** To keep matching fast, a segment has at most one placeholder, and a pattern has at most one `{name...}`. */
+/** To keep matching fast, a pattern may have only one placeholder per segment, and only one `{name...}`. */
 const isPattern = (pattern: string) =>
   pattern.split('/').every((segment) => /^[^{}*]*(\{[a-zA-Z]+(\.\.\.)?\})?[^{}*]*$/.test(segment)) &&
   pattern.split('...}').length <= 2

@@ -50,7 +50,7 @@ export const logLine = z.object({
 })
 export type LogLine = z.infer<typeof logLine>
 
-/** etcd does not restrict member names, but a name is stored with every line. */
+/** etcd does not restrict member names. They are limited here, because the name is stored with every log line. */
 export const logMemberName = z
   .string()
   .trim()

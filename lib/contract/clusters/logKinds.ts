@@ -60,7 +60,7 @@ export type LogKind = (typeof logKinds)[number]
 
 export const logSourceTypes = ['file', 'pod', 'push', 'import'] as const
 
-/** A collector confirms this often that it is still reading a source. */
+/** The interval at which a collector confirms that it is still reading a log source. */
 export const logSourceHeartbeatMs = 60_000
 /** The most lines that are kept per cluster. */
 export const maxLogLines = 200_000

@@ -34,7 +34,7 @@ export const prometheusCursor = z.object({
   toMs: z.number(),
   startedMs: z.number(),
   oldestSampleMs: z.number().nullable(),
-  /** The database already had member states, or member metrics, from these times on. */
+  /** The times of the earliest member state and member metric that were stored before the backfill. */
   firstStateMs: z.number(),
   firstMetricMs: z.number(),
 })

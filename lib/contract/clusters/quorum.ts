@@ -68,7 +68,7 @@ export function quorumOf(
 export function hasLeader({ leader, quorum, dbSizeBytes }: Pick<Cluster, 'leader' | 'quorum' | 'dbSizeBytes'>) {
   if (leader !== null) return true
   if (quorum.state === 'lost') return false
-  // A known size means that Status or /metrics responded, and both would have named a leader if there were one.
+  // If the size is known, Status or /metrics responded. Either would have reported a leader, so there is none.
   if (dbSizeBytes !== null) return false
   return quorum.state === 'available' ? true : null
 }

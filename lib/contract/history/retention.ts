@@ -58,8 +58,8 @@ const classUsage = z.object({
 })
 
 /**
- * Retention has pruned this class of changes up to `revision`. Of the versions up to there, only those that were still
- * current at `revision` are guaranteed to remain.
+ * Retention has pruned this class of changes up to `revision`. An earlier version is guaranteed to remain only if it
+ * was still current at `revision`.
  */
 export const retentionHorizon = z.object({ epoch: z.number().int(), class: retentionClass, revision: int64, at: time })
 export type RetentionHorizon = z.infer<typeof retentionHorizon>

@@ -67,7 +67,7 @@ export const insight = z.object({
 export type Insight = z.infer<typeof insight>
 
 const replicas = z.number().int().nullable().describe('Null if the kind has no such count or it cannot be read.')
-/** Pod counts from the object. For a Job, desired is completions, current is active and available is succeeded. */
+/** The object's Pod counts. For a Job, `desired` is completions, `current` is active and `available` is succeeded. */
 const replicaCounts = { desired: replicas, current: replicas, updated: replicas, ready: replicas, available: replicas }
 
 /** Identifies an object. Use `key` to look up its history and values. */
@@ -325,7 +325,7 @@ export const workloadEvent = z.object({
   revision: int64,
 })
 
-/** A container's startup configuration, aggregated over all Pods. The pod-config endpoint lists each Pod. */
+/** A ConfigMap or Secret that a container started with, summarised over all Pods. See pod-config for each Pod. */
 export const workloadConfig = z.object({
   container: z.string(),
   kind: z.enum(['ConfigMap', 'Secret']),

@@ -4,7 +4,7 @@ export type ClusterLabels = Readonly<Record<string, string>>
 
 export const labelText = (name: string, value: string): string => `${name}=${value}`
 
-/** Returns the labels for display. A value without a word in it, such as a number, is prefixed with its name. */
+/** Formats labels for display, such as `production`. A value with no word in it gets its name, such as `tier 1`. */
 export const labelCaptions = (labels: ClusterLabels): readonly string[] =>
   Object.entries(labels).map(([name, value]) => (/[a-z]{2}/i.test(value) ? value : `${name} ${value}`))
 

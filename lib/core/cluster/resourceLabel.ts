@@ -1,6 +1,6 @@
 /**
- * Whether the resource comes from an application profile, such as `patroni/members`. Only these resources have a slash
- * after their first character.
+ * Whether the resource comes from an application profile, such as `patroni/members`. No other kind of resource name
+ * contains a slash, except as its first character.
  */
 export const isApplicationResource = (resource: string | null): boolean => (resource ?? '').includes('/', 1)
 

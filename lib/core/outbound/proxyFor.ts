@@ -48,7 +48,7 @@ function proxyUrl(value: string): URL | null {
   const text = value.includes('://') ? value : `http://${value}`
   const url = URL.canParse(text) ? new URL(text) : null
   if (url === null || !['http:', 'https:'].includes(url.protocol)) return null
-  // An unescaped "/", "?" or "#" in the password makes the credentials parse as the host, which appears in messages.
+  // Reject a password with an unescaped "/", "?" or "#". Part of the credentials would be logged as the host.
   return `${url.pathname}${url.search}${url.hash}`.includes('@') ? null : url
 }
 

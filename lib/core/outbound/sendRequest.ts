@@ -51,7 +51,7 @@ function viaProxy(url: URL, proxy: OutboundProxy, { signal, servername, checkSer
   if (url.protocol !== 'https:') return { agent: new HttpProxyAgent(proxy.origin, options) }
   return {
     agent: new HttpsProxyAgent(proxy.origin, options),
-    // If the target is an IP address, the agent would check the certificate against the name of the proxy.
+    // For an IP address target, the agent would otherwise check the certificate against the proxy's name.
     checkServerIdentity: checkServerIdentity ?? tlsIdentity(servername || bareHost(url.hostname)).checkServerIdentity,
   }
 }

@@ -20,7 +20,7 @@ export function compileLinearRegex(pattern: string): LinearRegex {
     const regex = RE2JS.compile(pattern, RE2JS.DOTALL)
     return { matches: (text) => regex.matches(text), replaceAll: (text, template) => replaceAll(regex, text, template) }
   } catch (error) {
-    // RE2JS prepends the flags to the pattern that its message quotes.
+    // RE2JS quotes the pattern with a `(?s)` flag that the user did not write, so the flag is removed.
     const cleanMessage = (message: string) => message.replace('error parsing regexp: ', '').replace('`(?s)', '`')
     if (error instanceof RE2JSException) throw new InvalidRegexError(cleanMessage(error.message))
     throw error

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 
 /**
- * Identifies this machine. The boot ID distinguishes a container that was restarted with the same host name.
- * The owner name of a cluster lease adds the PID and a random suffix. The suffix is needed because PIDs are reused.
+ * Identifies this machine. The boot ID is included, because a PID from before a reboot means nothing. The owner name of
+ * a cluster lease adds the PID and a random suffix. The suffix is needed because PIDs are reused.
  */
 const machine = `${hostname()}/${bootId()}`
 
@@ -29,7 +29,7 @@ function isProcessRunning(pid: number): boolean {
   }
 }
 
-/** PIDs are comparable only within one boot and PID namespace. If that is uncertain, this returns a random ID. */
+/** Returns the kernel's boot ID. Returns a random ID if /proc is missing or belongs to another PID namespace. */
 function bootId(): string {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim().slice(0, 8)

@@ -51,7 +51,7 @@ export async function every(clock: Clock, intervalMs: number, signal: AbortSigna
     await job()
 }
 
-/** A wait that other code can end early. A `wake` call while the loop is working ends its next wait at once. */
+/** A sleep that other code can end early with `wake`. If nothing is sleeping, the next sleep returns at once. */
 export class Waker {
   #isWoken = false
   #wake: (() => void) | null = null

@@ -1,7 +1,7 @@
 /**
- * A timestamp found in a write. The order of writes is certain, but a claimed time can be wrong, for example because a
- * clock was ahead. Of all sets of claims whose times never decrease, the one with the greatest total weight is
- * accepted. The other claims are ignored, so one wrong timestamp affects only its own write.
+ * A timestamp found in a write. The order of writes is certain, but a timestamp can be wrong, for example because a
+ * clock was ahead. The accepted claims are those that never go back in time and have the greatest total weight. The
+ * other claims are ignored, so one wrong timestamp affects only its own write.
  */
 
 export interface TimeClaim {

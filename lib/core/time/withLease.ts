@@ -6,7 +6,7 @@ export interface LeaseOptions<Lease> {
   readonly signal: AbortSignal
   /** Takes the lease, or extends it if this process holds it. Returns null while another process holds it. */
   acquire(ttlMs: number): Promise<Lease | null>
-  /** Extends the lease instead of `acquire`. Returns null if it was lost. */
+  /** If set, it is called instead of `acquire` to extend the lease. Returns null if the lease was lost. */
   renew?(lease: Lease, ttlMs: number): Promise<Lease | null>
   release(lease: Lease): Promise<unknown>
 }
@@ -17,8 +17,8 @@ export const leaseRenewMs = 3_000
 
 /**
  * Runs `work` while renewing a lease, and then releases the lease. Returns null without running `work` if another
- * process holds the lease. The signal of `work` aborts if the lease is lost or a renewal fails. A failed renewal then
- * rejects the call.
+ * process holds the lease. The signal that `work` receives aborts if the lease is lost or a renewal fails. If a renewal
+ * failed, this function rejects.
  */
 export async function withLease<Lease, Result>(
   options: LeaseOptions<Lease>,
