@@ -39,6 +39,7 @@ interface ClusterStatus {
   readonly members: readonly Member[]
   readonly firing: readonly Alert[]
   readonly pending: readonly Alert[]
+  /** Only the incidents that are still open. */
   readonly incidents: readonly Incident[]
 }
 

@@ -38,6 +38,7 @@ export class Table<Row> {
     this.#widest = this.#columns.map(({ head }) => stringWidth(head))
   }
 
+  /** Formats rows. The first output includes the header. */
   lines(rows: readonly Row[]): string {
     if (rows.length === 0) return ''
     const cells = rows.map((row) => this.#columns.map(({ text }) => visibleText(text(row))))
