@@ -18,9 +18,9 @@ export function leaderlessText({ classification, leaderlessMs }: LeaderChange): 
 
 /** Counts leader changes by classification: ["1 unplanned", "2 planned"]. Imported changes are counted separately. */
 export function classificationCounts(changes: readonly Pick<LeaderChange, 'classification' | 'imported'>[]): string[] {
-  return ['unplanned', 'unknown', 'planned', 'from Prometheus'].flatMap((name) => {
+  return ['unplanned', 'unknown', 'planned', 'imported'].flatMap((name) => {
     const count = changes.filter(
-      ({ classification, imported }) => (imported ? 'from Prometheus' : classification) === name,
+      ({ classification, imported }) => (imported ? 'imported' : classification) === name,
     ).length
     return count === 0 ? [] : [`${count} ${name}`]
   })

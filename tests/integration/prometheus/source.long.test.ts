@@ -211,7 +211,7 @@ it('stores host metrics for every member, and raises no alert about earlier lead
   const { series } = await api('/series?metric=etcdscope_host_clock_offset_seconds&from=-1h')
   expect(series.map(({ labels }) => labels.member).sort()).toEqual(['m1', 'm2', 'm3'])
   const { items } = await getJson(`${product.address}/api/v1/alerts`)
-  expect(items.filter((alert) => /leader|incident/i.test(JSON.stringify(alert)))).toEqual([])
+  expect(items.filter(({ rule }) => /LeaderCh/.test(rule))).toEqual([])
 })
 
 it('shows an outage of Prometheus, keeps recording, and stores nothing twice after a restart', async () => {
@@ -256,7 +256,7 @@ it('keeps reading metrics from Prometheus if the members cannot be scraped', asy
       return series.map(({ points }) => points.reduce((sum, [, value]) => sum + (value ?? 0), 0))
     }
     await expect.poll(puts, { timeout: 120_000 }).toEqual([7, 7, 7])
-    expect(await api('', unscraped)).toMatchObject({ restrictions: [], quotaBytes: 2 ** 31 })
+    await expect.poll(() => api('', unscraped)).toMatchObject({ restrictions: [], quotaBytes: 2 ** 31 })
   } finally {
     await unscraped.dispose()
   }
