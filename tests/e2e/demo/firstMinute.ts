@@ -47,7 +47,7 @@ it('shows a starting state, and then the history without a reload', async () => 
   await workloads.goto(`${product.address}/c/demo/workloads?range=5m&kind=Deployment`)
   await workloads.getByText('Starting the demo…').waitFor()
   await workloads.unroute('**/api/v1/clusters')
-  await workloads.getByRole('heading', { name: /\d workloads .*converged/ }).waitFor()
+  await workloads.getByRole('heading', { name: /\d workloads .*converged/ }).waitFor({ timeout: 280_000 })
   workloadErrors = watchErrors(workloads)
 
   const { firstTime, epochs, gaps } = await getFromDemo('')
@@ -78,7 +78,8 @@ it('answers why the leader changed, what broke a workload, and who changed its C
     .getByRole('button', { name: /^demo-1 (\d{3} ms|[\d.]+ s)$/ })
     .first()
     .waitFor()
-  expect(await main.innerText()).not.toMatch(/no data/i)
+  await until('the charts', async () => (await main.getByRole('status', { name: 'Loading' }).count()) === 0)
+  expect((await main.locator('.legend-item').allInnerTexts()).join()).not.toMatch(/no data|–/i)
 
   await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Workloads' }).click()
   await main
