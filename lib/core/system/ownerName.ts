@@ -1,13 +1,11 @@
 import { randomUUID } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 
-/**
- * Identifies this machine. The boot ID is included, because a PID from before a reboot means nothing. The owner name of
- * a cluster lease adds the PID and a random suffix. The suffix is needed because PIDs are reused.
- */
-const machine = `${hostname()}/${bootId()}`
+/** Identifies the processes whose PIDs this process can check. */
+const machine = `${hostname()}/${pidSpace()}`
 
+/** Returns a name for the owner of a lease. It has a random suffix, because PIDs are reused. */
 export function ownerName(): string {
   return `${machine}:${process.pid}:${randomUUID().slice(0, 8)}`
 }
@@ -29,12 +27,15 @@ function isProcessRunning(pid: number): boolean {
   }
 }
 
-/** Returns the kernel's boot ID. Returns a random ID if /proc is missing or belongs to another PID namespace. */
-function bootId(): string {
+/**
+ * Identifies the boot and the PID namespace. Containers on the host's network share a host name, but cannot see each
+ * other's processes. Returns a random ID if /proc is missing or belongs to another PID namespace.
+ */
+function pidSpace(): string {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim().slice(0, 8)
-    const namespace = readFileSync('/proc/self/stat', 'utf8').split(' ')[0]
-    return namespace === String(process.pid) ? boot : randomUUID().slice(0, 8)
+    const pid = readFileSync('/proc/self/stat', 'utf8').split(' ')[0]
+    return pid === String(process.pid) ? `${boot}-${statSync('/proc/self/ns/pid').ino}` : randomUUID().slice(0, 8)
   } catch {
     return randomUUID().slice(0, 8)
   }

@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process'
+import { readlinkSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { isOwnerGone, ownerName } from '@/lib/core/system/ownerName'
 
@@ -15,6 +16,14 @@ describe('lease owner names', () => {
     const ended = spawnSync(process.execPath, ['-e', '']).pid
     expect(isOwnerGone(ownerName().replace(`:${process.pid}:`, `:${ended}:`))).toBe(true)
   })
+
+  // Other systems have no PID namespaces.
+  if (process.platform === 'linux') {
+    it('never reports an owner in another PID namespace as gone', () => {
+      const [namespace] = /\d+/.exec(readlinkSync('/proc/self/ns/pid'))
+      expect(isOwnerGone(ownerName().replace(namespace, '1'), () => false)).toBe(false)
+    })
+  }
 
   it.each([
     ['another machine', 'elsewhere/0123abcd:1:00000000'],
