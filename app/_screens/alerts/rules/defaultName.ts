@@ -9,7 +9,7 @@ export function defaultName(measure: AlertMeasure, taken: readonly string[]): st
     subject
       .replace(/[\s\p{Cc}]+/gu, ' ')
       .slice(0, 110)
-      
+
       .trim() || 'Custom rule'
   let name = base
   for (let number = 2; taken.includes(name); number++) name = `${base} ${number}`
