@@ -15,7 +15,7 @@ export interface AuditFileBatch {
 
 /** The format is detected from this many characters at the start of the file. */
 const sampleLength = 4 * 1024 * 1024
-/** Limits JSON nesting, because each level needs memory. The API server's Go decoder accepts only 10,000 levels. */
+/** Limits JSON nesting, because each level needs memory. This is twice what the API server accepts. */
 const maxDepth = 20_000
 
 export async function* readAuditBatches(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {

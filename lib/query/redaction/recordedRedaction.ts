@@ -7,7 +7,7 @@ import type { StoreReader } from '../../store'
 
 const step = z.union([z.string(), z.number(), z.object({ every: z.literal(true) }), z.object({ name: z.string() })])
 
-/** The collector stores these settings with its status. The API schema lacks them, so no response exposes them. */
+/** The collector stores these settings with its status. The API's schema omits them to keep them private. */
 const recorded = clusterSnapshot.pick({ profiles: true }).extend({
   kubernetesPrefixes: z.array(z.string()),
   redact: z

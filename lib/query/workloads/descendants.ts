@@ -3,7 +3,7 @@ import type { SpanSource } from './span'
 
 /** The objects that a workload owned in a range, directly or indirectly, including deleted ones. */
 export interface Descendants {
-  /** Intermediate owners, such as ReplicaSets and Jobs, by start revision. */
+  /** The owners between the workload and its Pods, such as ReplicaSets and Jobs. */
   readonly intermediates: readonly OwnedRow[]
   /** The lifetimes of the newest Pods, oldest first. */
   readonly pods: readonly OwnedRow[]

@@ -6,6 +6,7 @@ import { serverManagedLines } from './serverManagedLines'
  * Converts two values to side-by-side rows. Changed lines come from the server's unified diff, which runs in bounded
  * time. Everything between its hunks is equal.
  */
+
 export interface Line {
   /** Starts at 1. */
   readonly number: number
@@ -203,7 +204,7 @@ export interface DiffCounts {
   readonly unimportant: number
 }
 
-/** Counts changed lines. Rows that `sections` marks as server-managed are counted separately, folded or not. */
+/** Counts changed lines. Rows that `sections` marks as server-managed are counted separately. */
 export function countLines(rows: readonly LineRow[], sections: readonly (string | null)[] = []): DiffCounts {
   let added = 0
   let removed = 0

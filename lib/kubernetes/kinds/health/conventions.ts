@@ -189,7 +189,7 @@ export function conventionalHealth(
     return assessment('Progressing', ['NoConditions'], 'The controller has not reported any condition yet.')
   // If the phase is not recognized, ready replicas are not enough to report healthy.
   if (hasPhase(status) && stated.length === 0 && !isReady) return null
-  // A true condition of an unknown type may be a warning. If its reason names a failure, the health is unknown.
+  // An unfamiliar condition may be a warning if its status is True and its reason names a failure.
   if (
     conditions.some(
       (one) => one.status === 'True' && conditionHealth(one) === null && healthFromKeywords(one.reason) === 'Degraded',

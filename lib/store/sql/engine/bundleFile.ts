@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ScopeError } from '@/lib/core/errors'
 
-/** The path of a thread's program. It is next to the running bundle, or in `dist` when this runs from source. */
+/** Finds the script of a worker thread. It is next to the running bundle, or in `dist` when this runs from source. */
 export function bundleFile(name: string): string {
   for (let folder = dirname(fileURLToPath(import.meta.url)); ; folder = dirname(folder)) {
     const found = [join(folder, name), join(folder, 'dist', name)].find((candidate) => existsSync(candidate))

@@ -1,7 +1,7 @@
 import { int, text } from './columns'
 import type { Statements } from './statements'
 
-/** Allocates row IDs before the insert, because a row refers to other rows by the difference between their IDs. */
+/** Allocates row IDs before the insert. A row stores a reference as an offset from its own ID, so it needs that ID. */
 export interface IdAllocator {
   /** Call at the start of each transaction. */
   begin(): void
@@ -53,7 +53,7 @@ function sequenceIds(statements: Statements): IdAllocator {
     reserved = [...reserved, ...found.map(Number)].sort((a, b) => b - a)
   }
   return {
-    // After a large transaction, reserve IDs now. A request during the next one would wait for its queued writes.
+    // Reserve IDs at the start. Later in the transaction, that query would have to wait for the queued writes.
     begin() {
       wanted = Math.min(maxReserved, Math.max(minReserved, 4 * used))
       if (used > minReserved && reserved.length < 2 * used) fetch()
