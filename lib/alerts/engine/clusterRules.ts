@@ -1,6 +1,7 @@
+import { isDeepStrictEqual } from 'node:util'
 import { errorMessage } from '../../core/errors'
 import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError } from '../../store'
-import { evaluateRule, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
+import { evaluateRule, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
 import type { ClusterView } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
@@ -30,10 +31,14 @@ interface RuleEntry {
   readonly effective: EffectiveRule
   readonly prepared: PreparedRule
   state: RuleState | null
+  /** When this process first evaluated the rule's current measure. */
+  firstCycleMs: number | null
 }
 
 /** A long evaluation cycle yields to the event loop this often. */
 const yieldEveryMs = 8
+/** How long a new rule may wait for its first samples. Prometheus waits for one evaluation interval, by default as long. */
+const firstSamplesMs = 60_000
 
 export class ClusterRules {
   readonly cluster: ClusterRef
@@ -56,11 +61,16 @@ export class ClusterRules {
   /** Sets the rules for the following cycles. An existing rule keeps its state, even if it was edited. */
   setRules(rules: readonly EffectiveRule[]): void {
     const before = new Map(this.#entries.map((entry) => [entry.effective.id, entry]))
-    this.#entries = rules.map((effective) => ({
-      effective,
-      prepared: prepareRule(effective.rule),
-      state: before.get(effective.id)?.state ?? restoreRuleState(this.#open.get(effective.id) ?? []),
-    }))
+    this.#entries = rules.map((effective) => {
+      const last = before.get(effective.id)
+      const isSameMeasure = isDeepStrictEqual(last?.effective.rule.measure, effective.rule.measure)
+      return {
+        effective,
+        prepared: prepareRule(effective.rule),
+        state: last?.state ?? restoreRuleState(this.#open.get(effective.id) ?? []),
+        firstCycleMs: isSameMeasure ? (last?.firstCycleMs ?? null) : null,
+      }
+    })
     this.#view.setDependencies(this.#entries.map((entry) => entry.prepared.dependencies))
   }
 
@@ -76,6 +86,12 @@ export class ClusterRules {
     let yieldAtMs = performance.now() + yieldEveryMs
     for (const [index, current] of this.#entries.entries()) {
       const { effective, prepared } = current
+      const last = this.#open.get(effective.id)
+      current.firstCycleMs = Math.min(nowMs, current.firstCycleMs ?? nowMs)
+      if (nowMs - current.firstCycleMs < firstSamplesMs && lacksSamples(prepared, view)) {
+        if (last !== undefined) open.set(effective.id, last)
+        continue
+      }
       try {
         const result = evaluateRule(prepared, view, current.state, { maxStepMs })
         states[index] = result.state
@@ -86,7 +102,6 @@ export class ClusterRules {
         steps.push(...found.steps)
       } catch (error) {
         // A rule that cannot be evaluated keeps its open alerts.
-        const last = this.#open.get(effective.id)
         if (last !== undefined) open.set(effective.id, last)
         const sinceMs = this.#failingSinceMs.get(effective.id) ?? nowMs
         faults.push({ ruleId: effective.id, clusterId: this.cluster.id, error: errorMessage(error), sinceMs })

@@ -3,12 +3,12 @@ import { median } from '../../core/median'
 import type { Expression } from '../../promql/expression'
 import { expressionOf } from '../rules/expressionOf'
 import { unitOf } from '../rules/unitOf'
-import { type Dependencies, ruleDependencies } from './dependencies'
+import { type Dependencies, lookbackMs, ruleDependencies } from './dependencies'
 import { evaluate } from './evaluate'
 import type { Measured } from './measured'
 import type { RuleState, RuleUpdate } from './ruleState'
 import { advanceRuleState, type StepOptions } from './stateMachine'
-import type { View } from './view'
+import type { SampleSeries, View } from './view'
 
 /** A rule that is compiled once and evaluated many times. */
 export interface PreparedRule {
@@ -61,6 +61,16 @@ function hasRecentScrape(view: View): boolean {
     return times.slice(-1).map((atMs) => view.nowMs - atMs - graceMs)
   })
   return overdueMs.length === 0 || overdueMs.some((beyondMs) => beyondMs <= 0)
+}
+
+/** The PromQL functions and operators that return a result because other series are missing. */
+const detectsAbsence = /\b(absent|absent_over_time|unless|vector)\b/i
+
+/** Whether the rule could fire only because one of its metrics has no recent samples. */
+export function lacksSamples({ rule: { measure }, dependencies }: PreparedRule, view: View): boolean {
+  if (measure.kind !== 'promql' || !detectsAbsence.test(measure.expr)) return false
+  const isRecent = ({ rows }: SampleSeries) => (rows.at(-1)?.atMs ?? 0) > view.nowMs - lookbackMs
+  return [...dependencies.metrics.keys()].some((metric) => !view.series(metric).some(isRecent))
 }
 
 /**

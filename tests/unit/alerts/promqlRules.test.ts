@@ -3,7 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { openAlert } from '@/lib/alerts/engine/alertRows'
+import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
+import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
 import { ScrapeTarget } from '@/lib/alerts/evaluation/scrapeTarget'
 import { advanceRuleState } from '@/lib/alerts/evaluation/stateMachine'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
@@ -236,6 +238,42 @@ describe('job and instance', () => {
     const range = { fromMs: atMinute(1), toMs: atMinute(9), intervalMs: 60_000 }
     const options = { reader, cluster, ...range, series: false, thresholds: [], elapsedMs: () => 0 }
     expect(await backtest({ ...options, rule: ruleOf(expr) })).toMatchObject({ totalFirings, metricsWithoutData })
+  })
+})
+
+describe('a rule that detects missing series', () => {
+  /** Evaluates the expression every 15 s from minute 1 to 3. Returns the minutes at which it has an open alert. */
+  async function firingMinutes(exprAt: (minutes: number) => string, firstSampleMinute: number) {
+    const history = new FakeHistory(4)
+      .gauge('up', memberLabels('a'), () => 1)
+      .gauge('go_threads', memberLabels('a'), (minutes) => (minutes < firstSampleMinute ? null : 9))
+    const rules = new ClusterRules(cluster, openClusterView(history.reader(), cluster), [])
+    const firing: number[] = []
+    for (let minutes = 1; minutes <= 3; minutes += 0.25) {
+      const rule = ruleOf(exprAt(minutes))
+      rules.setRules([{ id: 'a', source: 'database', modified: false, rule, updatedMs: null, unused: null }])
+      const options = { nowMs: atMinute(minutes), maxStepMs: 60_000, signal: new AbortController().signal }
+      const cycle = await rules.evaluateCycle(options, 0)
+      cycle.commit()
+      if (cycle.alerts.some(({ phase }) => phase === 'firing')) firing.push(minutes)
+    }
+    return firing
+  }
+
+  it.each(['absent(go_threads)', 'up unless go_threads', '(sum(go_threads) or vector(0)) < 1'])(
+    '%s waits up to a minute for the first samples',
+    async (expr) => {
+      expect(await firingMinutes(() => expr, 1.5)).toEqual([])
+      expect(await firingMinutes(() => expr, Infinity)).toEqual([2, 2.25, 2.5, 2.75, 3])
+    },
+  )
+
+  it('waits again after its expression is edited', async () => {
+    expect(await firingMinutes((minutes) => (minutes < 2.25 ? 'absent(up)' : 'absent(go_threads)'), 2.75)).toEqual([])
+  })
+
+  it('does not wait if its metrics have samples', async () => {
+    expect(await firingMinutes(() => 'absent(go_threads > 10)', 0)).toContain(1)
   })
 })
 
