@@ -119,6 +119,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     prometheus = context.startPrometheus?.({
       ...{ cluster, writer, clock, signal, failureLog, settings: settings.prometheus, saveStatus: snapshot.write },
       members: api === null ? members : null,
+      namedMetrics: context.namedMetrics,
       storedCursor: clusterSnapshot.pick({ prometheusCursor: true }).safeParse(lastSnapshot).data?.prometheusCursor,
       log: (message, level) => log(`${settings.name}: ${message}`, level),
     })

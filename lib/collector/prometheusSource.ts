@@ -5,6 +5,7 @@ import type { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
 import type { ClusterRef, StoreWriter } from '../store'
 import type { MemberWatch } from './members'
+import type { NamedMetrics } from './members/metrics/namedMetrics'
 
 /** The collector's interface to Prometheus. `lib/archive` implements it, and the collector cannot import that layer. */
 
@@ -14,6 +15,7 @@ export interface PrometheusContext {
   readonly writer: StoreWriter
   /** Null if the cluster has no etcd endpoints. */
   readonly members: Pick<MemberWatch, 'view' | 'scrapedMs'> | null
+  readonly namedMetrics: () => NamedMetrics
   /** The `prometheusCursor` of the last snapshot, not validated. */
   readonly storedCursor: unknown
   /** Writes the snapshot now. */

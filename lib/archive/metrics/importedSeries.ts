@@ -1,4 +1,5 @@
 import { type WantedMetric, wantedMetric } from '../../collector/members/metrics/wantedMetrics'
+import { metricKind } from '../../promql/exposedMetrics'
 import { type ExposedSeries, InvalidLineError } from './exposedLine'
 
 /** A Prometheus series that belongs in the metric history of an etcd member. */
@@ -33,12 +34,22 @@ export const defaultReadOptions: MetricReadOptions = { match: {}, instance: null
 /** The labels that etcd itself sets, by metric name prefix. All other labels come from Prometheus. */
 const ownLabels: readonly (readonly [start: string, labels: readonly string[]])[] = [
   ['grpc_', ['grpc_code', 'grpc_method', 'grpc_service', 'grpc_type']],
+  ['etcd_network_server_stream_failures_total', ['Type', 'API']],
   ['etcd_network_', ['To', 'From', 'Local', 'Remote']],
   ['etcd_server_apply_duration_seconds', ['op', 'success', 'version']],
   ['etcd_server_client_requests_total', ['client_api_version', 'type']],
   ['etcd_server_feature_enabled', ['name', 'stage']],
   ['etcd_server_id', ['server_id']],
   ['etcd_debugging_server_alarms', ['alarm_type', 'server_id']],
+  ['etcd_cluster_version', ['cluster_version']],
+  ['etcd_server_version', ['server_version']],
+  ['etcd_server_go_version', ['server_go_version']],
+  ['etcd_server_learner_promote_failures', ['Reason']],
+  ['etcd_server_range_duration_seconds', ['success']],
+  ['etcd_debugging_store_', ['action']],
+  ['etcd_http_', ['method', 'code']],
+  ['promhttp_', ['code']],
+  ['go_gc_duration_seconds', ['quantile']],
 ]
 
 function labelsOf(metric: string, labels: Readonly<Record<string, string>>): Record<string, string> {
@@ -52,11 +63,19 @@ const upMetric: WantedMetric = { kind: 'gauge' }
 /** This metric identifies the member at a target. */
 export const serverIdMetric = 'etcd_server_id'
 
-/** Returns null for metrics of other programs and for etcd metrics that are not stored. Throws InvalidLineError. */
-export function importedSeries({ name, labels }: ExposedSeries, reading: MetricReadOptions): ImportedSeries | null {
+/**
+ * Returns null for metrics of other programs and for etcd metrics that are not stored. `named` has the additional
+ * families that rules read. Throws InvalidLineError.
+ */
+export function importedSeries(
+  { name, labels }: ExposedSeries,
+  reading: MetricReadOptions,
+  named?: ReadonlyMap<string, WantedMetric>,
+): ImportedSeries | null {
   if (Object.entries(reading.match).some(([label, value]) => labels[label] !== value)) return null
   const { metric, part } = partOf(name)
-  const wanted = metric === 'up' ? upMetric : metric === serverIdMetric ? upMetric : wantedMetric(metric)
+  const wanted =
+    metric === 'up' ? upMetric : metric === serverIdMetric ? upMetric : (wantedMetric(metric) ?? named?.get(metric))
   if (wanted === undefined || (wanted.kind === 'histogram') !== (part !== 'value')) return null
   const target = labels.instance ?? labels.endpoint ?? reading.instance
   if (target === null || target === '') {
@@ -70,7 +89,7 @@ export function importedSeries({ name, labels }: ExposedSeries, reading: MetricR
 
 function partOf(name: string): { metric: string; part: ImportedSeries['part'] } {
   const [, family, suffix] = /^(.*)_(bucket|sum|count)$/.exec(name) ?? []
-  if (family === undefined || wantedMetric(family)?.kind !== 'histogram') return { metric: name, part: 'value' }
+  if (family === undefined || metricKind(family) !== 'histogram') return { metric: name, part: 'value' }
   return { metric: family, part: suffix === 'bucket' ? 'bucket' : suffix === 'sum' ? 'sum' : 'count' }
 }
 

@@ -75,6 +75,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
   async function copy(known: PrometheusCursor, identity: ClusterIdentity, period: Period, keep: 'oldest' | 'newest') {
     const data = await readPeriod(query, {
       ...{ identity, period, keep, firstLeader },
+      named: context.namedMetrics(),
       lacksStates: (atMs) => atMs < known.firstStateMs || (members === null && atMs >= known.startedMs),
       lacksMetrics: (id, fromMs, toMs) =>
         toMs < known.firstMetricMs || (members === null ? toMs : fromMs) > scrapedUntilMs(id, known),
@@ -100,6 +101,8 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
 
   /** Reads the newest samples if they are due, and one period of the backfill. Returns true if more is waiting. */
   async function step(): Promise<boolean> {
+    // The getter loads the rules in the background. This call starts that before the first period is read.
+    context.namedMetrics()
     const current = members?.view()?.members ?? null
     if (members !== null && !current?.length) return false
     const identity = { match, members: current }

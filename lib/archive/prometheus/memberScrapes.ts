@@ -1,7 +1,9 @@
 import { derivedSeries } from '../../collector/members/metrics/derivedSeries'
+import { type NamedMetrics, namedTotalOf, noNamedMetrics } from '../../collector/members/metrics/namedMetrics'
 import { type Scrape, seriesKey, sortedLabels } from '../../collector/members/metrics/scrape'
-import { wantedFamilies, wantedMetric } from '../../collector/members/metrics/wantedMetrics'
+import { wantedFamilies } from '../../collector/members/metrics/wantedMetrics'
 import { groupBy } from '../../core/groupBy'
+import { metricKind } from '../../promql/exposedMetrics'
 import { defaultReadOptions, importedSeries } from '../metrics/importedSeries'
 import { SampleBuffer } from '../metrics/sampleBuffer'
 import { scrapesOf } from '../metrics/targetScrapes'
@@ -15,16 +17,21 @@ const callsMetric = 'grpc_server_handled_total'
 const streamMethods = ['Watch', 'LeaseKeepAlive', 'Snapshot']
 
 const patternsOf = (families: readonly string[]) =>
-  families.map((name) => (wantedMetric(name)?.kind === 'histogram' ? `${name}_(bucket|sum)` : name))
+  families.map((name) => (metricKind(name) === 'histogram' ? `${name}_(bucket|sum)` : name))
 
 export function readMetrics(query: Query, target: Target, metrics: readonly string[], period: Period) {
   return query(selector({ ...target.labels, __name__: patternsOf(metrics) }) + rangeOf(period), period.toMs)
 }
 
 /** Reads every metric that the collector stores. */
-export async function readAllMetrics(query: Query, target: Target, period: Period): Promise<RemoteSeries[]> {
+export async function readAllMetrics(
+  query: Query,
+  target: Target,
+  period: Period,
+  named: NamedMetrics,
+): Promise<RemoteSeries[]> {
   const isGrpc = (name: string) => name.startsWith('grpc_')
-  const families = [...wantedFamilies, 'up']
+  const families = [...wantedFamilies, ...named.families.keys(), 'up']
   const range = rangeOf(period)
   // etcd exposes about 900 gRPC series, most of which stay 0. Only the methods and codes in use are read.
   const used = await query(`max_over_time(${callsMetric}${selector(target.labels)}${range}) > 0`, period.toMs)
@@ -44,6 +51,7 @@ export function* scrapesFrom(
   found: readonly RemoteSeries[],
   target: Target,
   names: ReadonlyMap<string, string>,
+  named = noNamedMetrics,
 ): Generator<Scrape> {
   const buffer = new SampleBuffer()
   const successful = new Set(target.scrapesMs)
@@ -51,7 +59,11 @@ export function* scrapesFrom(
     labels: { __name__: name = '', ...labels },
     samples,
   } of found) {
-    const series = importedSeries({ name, labels: { ...labels, instance: target.instance } }, defaultReadOptions)
+    const series = importedSeries(
+      { name, labels: { ...labels, instance: target.instance } },
+      defaultReadOptions,
+      named.families,
+    )
     if (series === null || (series.wanted.streamsOnly && labels.grpc_type === 'unary')) continue
     if (series.wanted.sparse && series.part === 'value' && samples.every(([, value]) => value === 0)) continue
     for (const [atMs, value] of samples) {
@@ -59,15 +71,19 @@ export function* scrapesFrom(
       if (successful.has(atMs) || (name === 'up' && value === 0)) buffer.push(series, atMs, value)
     }
   }
-  for (const scrape of scrapesOf(buffer.of(target.instance), target, names)) yield withDerivedSeries(scrape, target)
+  for (const scrape of scrapesOf(buffer.of(target.instance), target, names))
+    yield withDerivedSeries(scrape, target, named)
 }
 
-function withDerivedSeries(scrape: Scrape, { id, name }: Target): Scrape {
+function withDerivedSeries(scrape: Scrape, { id, name }: Target, named: NamedMetrics): Scrape {
   const families = [...groupBy(scrape.series.values(), ({ metric }) => metric)]
   const series = new Map(scrape.series)
   for (const derived of derivedSeries(families.map(([metric, points]) => ({ name: metric, series: points })))) {
     const labels = sortedLabels({ ...derived.labels, member: name, member_id: id })
     series.set(seriesKey(derived.metric, labels), { ...derived, labels })
+  }
+  for (const total of [...scrape.series.values()].flatMap((one) => namedTotalOf(one, named))) {
+    series.set(seriesKey(total.metric, total.labels), total)
   }
   return { ...scrape, series }
 }

@@ -1,4 +1,5 @@
 import { maxSpanMs } from '../../collector/members/metrics/counterRates'
+import type { NamedMetrics } from '../../collector/members/metrics/namedMetrics'
 import type { Scrape } from '../../collector/members/metrics/scrape'
 import type { LeaderChangeInput, MemberStateInterval } from '../../store'
 import { Increases } from '../metrics/increases'
@@ -24,6 +25,7 @@ const dayMs = 86_400_000
 
 export interface PeriodRequest {
   readonly identity: ClusterIdentity
+  readonly named: NamedMetrics
   readonly period: Period
   /** Which part of the period to read if the whole period has too many scrapes. */
   readonly keep: 'oldest' | 'newest'
@@ -45,7 +47,7 @@ export interface PeriodData {
 }
 
 export async function readPeriod(query: Query, request: PeriodRequest): Promise<PeriodData> {
-  const { identity, lacksMetrics, lacksStates, firstLeader } = request
+  const { identity, named, lacksMetrics, lacksStates, firstLeader } = request
   let { fromMs, toMs } = request.period
   const found = await findTargets(query, identity, { fromMs: fromMs - maxSpanMs, toMs })
   const intervals = intervalsOf(found)
@@ -67,8 +69,9 @@ export async function readPeriod(query: Query, request: PeriodRequest): Promise<
     if (host)
       samples.push((await readHostSamples(query, host, target, { fromMs: fromMs - maxSpanMs, toMs })).filter(isInside))
     const isWanted = [fromMs, toMs].some((atMs) => lacksStates(atMs) || lacksMetrics(target.id, atMs, atMs))
-    if (isWanted)
-      scraped.set(target, await inSlices(scrapesFrom(await readAllMetrics(query, target, read), target, names)))
+    if (!isWanted) continue
+    const series = await readAllMetrics(query, target, read, named)
+    scraped.set(target, await inSlices(scrapesFrom(series, target, names, named)))
   }
 
   const isConfirmedDown = downReports([...scraped.values()].flat(), 2 * Math.max(...intervals))

@@ -11,6 +11,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { withoutBackfill } from '@/lib/alerts/engine/withoutBackfill'
 import { followPrometheus } from '@/lib/archive/prometheus/followPrometheus'
 import { createCollectorStatus, snapshotOf } from '@/lib/collector'
+import { namedMetricsOf } from '@/lib/collector/members/metrics/namedMetrics'
 import { environmentPrometheus } from '@/lib/config/clusters/prometheusSettings'
 import { hostMetrics } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
@@ -52,8 +53,14 @@ function openMetrics(): string {
     { extra: { cluster: 'eu', replica: 'b' }, delayMs: 7_000 },
     { extra: { cluster: 'us', replica: 'a' }, delayMs: 0, only: 'etcd_server_id' },
   ]
+  // The recording has no metric that is collected only on demand, so one with a label of its own is added.
+  const onDemand = recording.series
+    .filter(({ metric }) => metric.__name__ === 'etcd_server_id')
+    .map(({ metric: { server_id: _, ...labels }, values }) => {
+      return { metric: { ...labels, __name__: 'etcd_cluster_version', cluster_version: '3.5' }, values }
+    })
   const lines = copies.flatMap(({ extra, delayMs, only }) =>
-    recording.series.flatMap(({ metric: { __name__: name, ...labels }, values }) => {
+    [...recording.series, ...onDemand].flatMap(({ metric: { __name__: name, ...labels }, values }) => {
       if (only !== undefined && name !== only) return []
       const text = Object.entries({ ...labels, ...extra }).map(([label, value]) => `${label}="${value}"`)
       return values.map(([seconds, value]) => {
@@ -104,13 +111,15 @@ interface RunOptions {
   readonly listed?: readonly unknown[] | null
   /** Stops after this many periods of the backfill, as a restart would. */
   readonly steps?: number
+  /** The PromQL expression of an enabled rule. */
+  readonly expr?: string
 }
 
 /** Runs the source with a clock that stands at `nowMs`, until it waits for the next poll. Returns the saved snapshot. */
 async function run(
   cluster: ClusterRef,
   nowMs: number,
-  { variables, listed = members, steps = Infinity }: RunOptions = {},
+  { variables, listed = members, steps = Infinity, expr = 'up' }: RunOptions = {},
 ) {
   const named = Object.entries({ ...env, ...variables }).map(([name, value]) => [`ETCDSCOPE_PROMETHEUS_${name}`, value])
   const abort = new AbortController()
@@ -121,6 +130,7 @@ async function run(
     ...{ cluster, writer, signal: abort.signal, clock: { nowMs: () => nowMs, sleep }, saveStatus: async () => {} },
     settings: environmentPrometheus(Object.fromEntries(named), { folder, hasEtcd: listed !== null }),
     members: listed && { view: () => ({ members: listed }), scrapedMs: () => nowMs },
+    namedMetrics: () => namedMetricsOf([{ measure: { kind: 'promql', expr } }]),
     storedCursor: (await writer.snapshotDocument(cluster))?.prometheusCursor,
     log: (line) => log.push(line),
     failureLog: new FailureLog((line) => log.push(line)),
@@ -232,6 +242,27 @@ it('follows a cluster without etcd endpoints, and catches up after an outage', a
   expect(await changesOf(cluster)).toMatchObject(elections.map(({ to }) => ({ toMemberId: idOf(to) })))
   const live = await withoutBackfill(reader, () => true).leaderChanges(cluster, 0, endMs)
   expect(live).toHaveLength(elections.length - 1)
+})
+
+it('reads the totals and the additional metrics that a rule names', async () => {
+  const counter = 'etcd_server_leader_changes_seen_total'
+  const cluster = await writer.ensureCluster('named', 'apiserver', false)
+  const options = { listed: null, variables: { MATCH: 'cluster=eu,job=kube-etcd', BACKFILL: '0' } }
+  await run(cluster, endMs - 10 * minuteMs, options)
+  expect(await samplesOf(cluster, `${counter}:total`)).toEqual([])
+  await run(cluster, endMs + minuteMs, { ...options, expr: `max(${counter}) * max(etcd_cluster_version)` })
+
+  const totals = await samplesOf(cluster, `${counter}:total`)
+  expect(totals).toHaveLength(members.length)
+  for (const { labels, samples } of totals) {
+    const { instance } = recording.series.find(({ metric }) => metric.server_id === labels.member_id).metric
+    const { values } = recording.series.find(
+      ({ metric }) => metric.__name__ === counter && metric.instance === instance,
+    )
+    expect(samples.at(-1).value).toBe(Number(values.at(-1)[1]))
+  }
+  const versions = await samplesOf(cluster, 'etcd_cluster_version')
+  expect(versions.map(({ labels }) => labels.cluster_version)).toEqual(['3.5', '3.5', '3.5'])
 })
 
 it.each([

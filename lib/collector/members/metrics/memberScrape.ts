@@ -1,9 +1,8 @@
-import { totalSuffix } from '../../../promql/exposedMetrics'
 import { type MemberAlarm, scrapedAlarms } from '../alarms'
 import type { IndexReading } from '../consistency/revisionCheck'
 import type { ScrapedFamily, ScrapedPoint } from '../memberTransport'
 import { derivedSeries } from './derivedSeries'
-import { noNamedMetrics } from './namedMetrics'
+import { namedTotalOf, noNamedMetrics } from './namedMetrics'
 import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from './scrape'
 import { processStartMetric, serverIdMetric, type WantedMetric, wantedMetric } from './wantedMetrics'
 
@@ -57,13 +56,7 @@ export function memberScrape(
     for (const point of family.series) {
       const kept = keep(family.name, wanted, point, member, names)
       if (kept === null) continue
-      const total = {
-        metric: kept.metric + totalSuffix,
-        kind: 'gauge' as const,
-        labels: kept.labels,
-        value: kept.value,
-      }
-      for (const one of named.totals.has(kept.metric) ? [kept, total] : [kept]) {
+      for (const one of [kept, ...namedTotalOf(kept, named)]) {
         if (series.size >= seriesPerMemberLimit) overLimit++
         else series.set(seriesKey(one.metric, one.labels), one)
       }

@@ -2,6 +2,7 @@ import type { Clock } from '../../../core/clock'
 import { metricKind, totalSuffix } from '../../../promql/exposedMetrics'
 import { metricsNamedBy } from '../../../promql/namedMetrics'
 import type { StoreWriter } from '../../../store'
+import type { ScrapedSeries } from './scrape'
 import { type WantedMetric, wantedMetric } from './wantedMetrics'
 
 /** The metrics that are collected only because an alert rule reads them. */
@@ -24,6 +25,11 @@ export function namedMetricsOf(rules: readonly unknown[]): NamedMetrics {
     if (kind !== undefined && wantedMetric(family) === undefined) families.set(family, { kind })
   }
   return { families, totals }
+}
+
+/** Returns a counter's total as a gauge, or nothing if no rule reads it. */
+export function namedTotalOf({ metric, labels, value }: ScrapedSeries, { totals }: NamedMetrics): ScrapedSeries[] {
+  return totals.has(metric) ? [{ metric: metric + totalSuffix, kind: 'gauge', labels, value }] : []
 }
 
 const refreshMs = 10_000
