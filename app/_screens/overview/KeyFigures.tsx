@@ -1,6 +1,6 @@
 'use client'
 
-import { useAlerts } from '@/app/_client/queries'
+import { useAlerts, useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -21,14 +21,17 @@ export function KeyFigures({
   facts: ClusterFacts
   applications: readonly Application[] | undefined
 }) {
-  const { nowMs } = useRange()
+  const { nowMs, params, isSettled } = useRange()
   const search = useSharedSearch()
   const mayReadMembers = useDenialReason('members') === null
   const pending = unsuppressed(useAlerts({ state: 'pending', cluster: cluster.name }).data?.items ?? [])
+  // `facts` has the leader changes of the last day, but the figure counts those in the page's range.
+  const enabled = useDenialReason('leaderChanges') === null && isSettled && cluster.source !== 'apiserver'
+  const leaderChanges = useLeaderChanges(cluster.name, params, { enabled }).data
   const nodes = useNodes(cluster.name, 1, cluster.source === 'apiserver').data
   return (
     <section className="key-figures" aria-label="Key figures">
-      {prepareKeyFigures(cluster, facts, nowMs, applications, pending, nodes)
+      {prepareKeyFigures(cluster, { ...facts, leaderChanges }, nowMs, applications, pending, nodes)
         .filter(({ screen }) => mayReadMembers || (screen !== 'members' && screen !== 'metrics'))
         .map(({ title, screen, tone, value, detail }) => (
           <a key={title} className="panel key-figure" href={screenHref(cluster.name, screen, {}, search)}>
