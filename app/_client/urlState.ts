@@ -165,13 +165,21 @@ const fittedDurations = '1m 90s 2m 3m 4m 5m 7m 10m 15m 20m 30m 45m 1h 90m 2h 3h 
 export const fittedDuration = (ms: number): string =>
   fittedDurations.find((one) => (durationMs(one) ?? 0) >= ms) ?? durationCovering(ms)
 
+/** Returns the time of the oldest sample that was backfilled from Prometheus, or infinity if there is none. */
+export function backfilledSinceMs(cluster: Partial<Pick<Cluster, 'prometheus'>> | undefined): number {
+  const oldest = cluster?.prometheus?.backfill.oldestSample
+  return oldest == null ? Number.POSITIVE_INFINITY : Date.parse(oldest)
+}
+
 /**
  * Returns the last six hours, or the age of the data if that is shorter. An archive is shown in full.
- * `fits` selects where the data starts: at the first recorded change (`history`), or when etcdscope first connected
- * (`members`). History can be older than the first connection.
+ * `fits` selects where the data starts: at the first recorded change (`history`), or at the first member sample
+ * (`members`), which is from the first connection or from Prometheus. History can be older than the first connection.
  */
 export function defaultRange(
-  cluster: (Pick<Cluster, 'state' | 'firstTime' | 'since'> & Partial<Pick<Cluster, 'epochs' | 'source'>>) | undefined,
+  cluster:
+    | (Pick<Cluster, 'state' | 'firstTime' | 'since'> & Partial<Pick<Cluster, 'epochs' | 'source' | 'prometheus'>>)
+    | undefined,
   nowMs: number,
   fits: 'history' | 'members' = 'history',
 ): Range {
@@ -187,7 +195,8 @@ export function defaultRange(
   const startsAtConnection = fits === 'members' || firstMs === null || cluster?.source === 'apiserver'
   const startMs = connected !== undefined && startsAtConnection ? Date.parse(connected) : firstMs
   const ageMs = startMs === null ? DEFAULT_RANGE_MS : nowMs - startMs
-  return { kind: 'relative', duration: fittedDuration(Math.min(DEFAULT_RANGE_MS, ageMs)) }
+  const backfilledMs = fits === 'members' ? nowMs - backfilledSinceMs(cluster) : 0
+  return { kind: 'relative', duration: fittedDuration(Math.min(DEFAULT_RANGE_MS, Math.max(ageMs, backfilledMs))) }
 }
 
 /** Doubles a span around its centre, within `limit`. Returns null if the result would cover all of `limit`. */

@@ -5,11 +5,14 @@ import { Chart } from '@/app/_charts/Chart'
 import { ChartScope } from '@/app/_charts/ChartScope'
 import { leaderMarks } from '@/app/_charts/prepareMarks'
 import { useStableValue } from '@/app/_charts/useStableValue'
+import { ApiProblem } from '@/app/_client/apiProblem'
 import { useBacktest, useCluster, useLeaderChanges } from '@/app/_client/queries'
 import { useClock } from '@/app/_client/range'
+import { backfilledSinceMs } from '@/app/_client/urlState'
 import { useUrlParam } from '@/app/_client/useUrlState'
+import { errorForField } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
-import { queryState, StaleNote } from '@/app/_ui/States'
+import { EmptyState, queryState, StaleNote } from '@/app/_ui/States'
 import type { AlertRuleInput, LeaderChange } from '@/lib/contract'
 import { FiringsTable } from './FiringsTable'
 import { OtherThresholds } from './OtherThresholds'
@@ -32,6 +35,8 @@ interface BacktestPanelProps {
   readonly rule: AlertRuleInput
   readonly unit: string
   readonly onUnit: (unit: string) => void
+  /** Called with the server's reason for rejecting the PromQL expression, or with null. */
+  readonly onExpressionError: (message: string | null) => void
   /** Called when the user drags or picks a threshold. Null if the rule is read-only. */
   readonly onThreshold: ((index: number, value: number) => void) | null
 }
@@ -39,10 +44,11 @@ interface BacktestPanelProps {
 const noChanges: readonly LeaderChange[] = []
 
 /** Previews a rule on recorded data. It charts the measured values, the firings and the draggable thresholds. */
-export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: BacktestPanelProps) {
+export function BacktestPanel({ cluster, rule, unit, onUnit, onExpressionError, onThreshold }: BacktestPanelProps) {
   const nowMs = useClock(5_000)
   const [chosen, choose] = useUrlParam('back')
-  const firstMs = Date.parse(useCluster(cluster).data?.firstTime ?? '1970-01-01')
+  const info = useCluster(cluster).data
+  const firstMs = Math.min(Date.parse(info?.firstTime ?? '1970-01-01'), backfilledSinceMs(info))
   const lookback: Lookback = lookbacks.find((one) => one === chosen) ?? defaultLookback(nowMs, firstMs)
   const span = useStableValue(lookbackSpan(lookback, nowMs, firstMs))
   const query = useBacktest(backtestRequest(rule, cluster, span))
@@ -55,6 +61,8 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
   useEffect(() => {
     if (result !== undefined && result.unit !== unit) onUnit(result.unit)
   }, [result, unit, onUnit])
+  const expressionError = errorForField(query.error instanceof ApiProblem ? query.error : null, 'measure.expr')
+  useEffect(() => onExpressionError(expressionError), [expressionError, onExpressionError])
   const summary = result === undefined ? null : backtestSummary(result, lookback)
   const isStale = query.isFetching || query.isError
   return (
@@ -89,12 +97,18 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onThreshold }: Back
               severity: severity === 'critical' ? 'critical' : 'warn',
               ...(onThreshold === null ? {} : { onMove: (next: number) => onThreshold(index, next) }),
             }))}
-            state={queryState(query, {
-              plot: true,
-              failed: 'The rule could not be previewed',
-              isEmpty: series.every(({ points }) => points.every(([, value]) => value === null)),
-              empty: { title: 'No data in this range', children: 'Try a longer range.' },
-            })}
+            state={
+              expressionError !== null ? (
+                <EmptyState plot title="Correct the expression to see a preview" />
+              ) : (
+                queryState(query, {
+                  plot: true,
+                  failed: 'The rule could not be previewed',
+                  isEmpty: series.every(({ points }) => points.every(([, value]) => value === null)),
+                  empty: { title: 'No data in this range', children: 'Try a longer range.' },
+                })
+              )
+            }
           />
         </ChartScope>
       </div>

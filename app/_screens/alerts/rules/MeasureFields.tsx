@@ -27,8 +27,10 @@ type MeasureOf<K extends AlertMeasure['kind']> = Extract<AlertMeasure, { kind: K
 type SetMeasure = (next: AlertMeasure) => void
 type Grouping = MeasureOf<'changes'>['by']
 
+type MeasureProps = FieldProps & { readonly cluster: string; readonly expressionError: string | null }
+
 /** Edits what a rule measures, laid out as a sentence: "When WAL fsync p99 of each member over 5 min …". */
-export function MeasureFields({ cluster, draft, change }: FieldProps & { cluster: string }) {
+export function MeasureFields({ cluster, draft, change, expressionError }: MeasureProps) {
   const { measure } = draft
   const set = (next: AlertMeasure) => change({ measure: next })
   return (
@@ -49,11 +51,17 @@ export function MeasureFields({ cluster, draft, change }: FieldProps & { cluster
         <div className="rule-expression">
           <textarea
             aria-label="PromQL expression"
+            aria-invalid={expressionError !== null}
             rows={Math.min(18, measure.expr.split('\n').length + 2)}
             spellCheck={false}
             value={measure.expr}
             onChange={({ target }) => set({ kind: 'promql', expr: target.value })}
           />
+          {expressionError !== null && (
+            <p className="form-error" role="alert">
+              {expressionError}
+            </p>
+          )}
         </div>
       )}
       {measure.kind === 'expression' && <ExpressionField measure={measure} set={set} />}

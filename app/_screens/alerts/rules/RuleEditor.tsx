@@ -37,6 +37,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
   // The backtest uses a deferred draft, so that typing stays responsive.
   const deferredDraft = useDeferredValue(draft)
   const [unit, setUnit] = useState(rule?.unit ?? (draft.measure.kind === 'metric' ? 'seconds' : 'count'))
+  const [expressionError, setExpressionError] = useState<string | null>(null)
   const change = (part: Partial<AlertRuleInput>) => setDraft((before) => ({ ...before, ...part }))
   const saving = useSaving(cluster, rule)
   const denialReason = useDenialReason('changeAlertRule')
@@ -77,7 +78,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
         )}
         <fieldset className="rule-sentence" disabled={readOnly}>
           <legend className="visually-hidden">When the rule fires</legend>
-          <MeasureFields cluster={cluster} {...fieldProps} />
+          <MeasureFields cluster={cluster} expressionError={expressionError} {...fieldProps} />
           <ThresholdFields unit={unit} {...fieldProps} />
           {errorOf('thresholds') !== null && <FieldError>{errorOf('thresholds')}</FieldError>}
           <NotifyLine cluster={cluster} draft={named} onOpenChannel={setChannelId} />
@@ -87,6 +88,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
           rule={deferredDraft}
           unit={unit}
           onUnit={setUnit}
+          onExpressionError={setExpressionError}
           onThreshold={
             readOnly
               ? null

@@ -88,7 +88,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       id: 'term',
       head: 'Term',
       align: 'end',
-      width: 'minmax(70px, 0.6fr)',
+      width: 'minmax(88px, 0.6fr)',
       sort: (change) => BigInt(change.term),
       cell: (change) => (change.imported ? <span className="dim">Unknown</span> : change.term),
     },

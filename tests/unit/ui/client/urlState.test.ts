@@ -125,4 +125,17 @@ describe('default time range', () => {
   ])('covers %s', (_, cluster, range) => {
     expect(defaultRange(cluster, to)).toEqual(range)
   })
+
+  it.each([
+    ['members', '2026-03-01T12:20:00Z', '45m'],
+    ['members', '2026-02-22T12:00:00Z', '6h'],
+    ['members', null, '2m'],
+    ['history', '2026-03-01T12:20:00Z', '2m'],
+  ] as const)('of %s with samples from Prometheus since %s is %s', (fits, oldestSample, duration) => {
+    const cluster = {
+      ...clusterSince(new Date(to - 120_000).toISOString()),
+      prometheus: { backfill: { oldestSample } },
+    }
+    expect(defaultRange(cluster, to, fits)).toEqual({ kind: 'relative', duration })
+  })
 })
