@@ -92,7 +92,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
         label={props.label}
         table={() => seriesTable(series)}
         legend={track === undefined && !legend ? series : undefined}
-        description={description}
+        description={props.state == null ? description : ''}
         heightPx={heightPx}
         onPick={props.onPick}
         onEnlarge={props.onEnlarge}

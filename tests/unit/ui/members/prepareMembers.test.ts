@@ -148,6 +148,10 @@ describe('changes per second', () => {
     ).toEqual([[0, 10]])
   })
 
+  it('keeps the previous rates while another range loads', () => {
+    expect(ratePerSecond(counts([[0, 100]]), 0)).toEqual([[0, 10]])
+  })
+
   it('leaves unrecorded buckets empty', () => {
     expect(
       ratePerSecond(
