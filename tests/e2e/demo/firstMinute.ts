@@ -1,29 +1,10 @@
+import { Etcd3 } from 'etcd3'
 import type { Page } from 'playwright-core'
-import { afterAll, beforeAll, expect, it } from 'vitest'
-import { watchErrors } from '../../support/browser/browser'
+import { expect, it, onTestFinished } from 'vitest'
 import { until } from '../../support/until'
-import { context, getFromDemo, openPage, product } from './fixture'
+import { getFromDemo, newPage, openPage, product } from './fixture'
 
 /** What a new user sees right after the start, while the demo is the only cluster. */
-
-/** This tab stays open from the start, and notes each Deployment that it has shown as Progressing. */
-let workloads: Page
-let workloadErrors: string[]
-const progressing = new Set<string>()
-
-beforeAll(async () => {
-  workloads = await context.newPage()
-  await workloads.exposeFunction('noteProgressing', (name: string) => progressing.add(name))
-  await workloads.addInitScript(() =>
-    new MutationObserver(() => {
-      for (const row of document.querySelectorAll('[aria-label=Workloads] [role=row]')) {
-        const isProgressing = row.querySelector('[role=gridcell]')?.textContent === 'Progressing'
-        if (isProgressing) Reflect.get(window, 'noteProgressing')(row.querySelector('a')?.pathname)
-      }
-    }).observe(document, { subtree: true, childList: true, characterData: true }),
-  )
-})
-afterAll(() => workloads.close())
 
 /** Follows a link in the page, which is much cheaper than loading the application again. */
 async function goTo(page: Page, path: string): Promise<void> {
@@ -43,12 +24,12 @@ it('shows a starting state, and then the history without a reload', async () => 
   expect(list).toEqual(
     list.items.length === 0 ? starting : { items: [expect.objectContaining({ state: 'live' })], nextCursor: null },
   )
+  const workloads = await newPage()
   await workloads.route('**/api/v1/clusters', (route) => route.fulfill({ json: starting }))
   await workloads.goto(`${product.address}/c/demo/workloads?range=5m&kind=Deployment`)
   await workloads.getByText('Starting the demo…').waitFor()
   await workloads.unroute('**/api/v1/clusters')
   await workloads.getByRole('heading', { name: /\d workloads .*converged/ }).waitFor({ timeout: 280_000 })
-  workloadErrors = watchErrors(workloads)
 
   const { firstTime, epochs, gaps } = await getFromDemo('')
   expect(Date.now() - Date.parse(firstTime)).toBeGreaterThan(3_600_000)
@@ -138,10 +119,36 @@ it('has data in every panel of every screen', async () => {
 })
 
 it('shows a rollout converging live', async () => {
-  const path = await until('a live rollout', () => [...progressing][0])
-  const row = workloads.getByRole('row').filter({ has: workloads.locator(`a[href^="${path}"]`), hasText: 'Healthy' })
-  await row.getByRole('link').click()
-  await workloads.getByRole('heading', { name: /^Healthy for .*: \d of \d available/ }).waitFor()
-  await workloads.getByRole('grid', { name: 'Rollouts, newest first' }).getByText('converged').first().waitFor()
-  expect(workloadErrors).toEqual([])
+  // The test writes the rollout itself, because a slow machine could miss one of the demo's own.
+  const { members } = await getFromDemo('')
+  const etcd = new Etcd3({ hosts: members.flatMap(({ clientUrls }) => clientUrls) })
+  const key = '/registry/deployments/live/banner'
+  onTestFinished(() =>
+    etcd
+      .delete()
+      .key(key)
+      .exec()
+      .finally(() => etcd.close()),
+  )
+  const write = (generation: number, updatedReplicas: number) => {
+    const template = { spec: { containers: [{ name: 'app', image: `banner:${generation}` }] } }
+    const deployment = {
+      ...{ apiVersion: 'apps/v1', kind: 'Deployment' },
+      metadata: { namespace: 'live', name: 'banner', uid: 'banner', generation },
+      spec: { replicas: 2, template },
+      status: { observedGeneration: generation, replicas: 2, readyReplicas: 2, availableReplicas: 2, updatedReplicas },
+    }
+    return etcd.put(key).value(JSON.stringify(deployment)).exec()
+  }
+  const { page, errors } = await openPage('/c/demo/workloads?range=5m&kind=Deployment')
+  const row = (health: string) => page.getByRole('row').filter({ hasText: 'banner' }).filter({ hasText: health })
+  await write(1, 2)
+  await row('Healthy').waitFor()
+  await write(2, 1)
+  await row('Progressing').waitFor()
+  await write(2, 2)
+  await row('Healthy').getByRole('link').click()
+  await page.getByRole('heading', { name: /^Healthy for .*: 2 of 2 available/ }).waitFor()
+  await page.getByRole('grid', { name: 'Rollouts, newest first' }).getByText('converged').first().waitFor()
+  expect(errors).toEqual([])
 })
