@@ -206,6 +206,24 @@ describe("charts in a browser outside the server's time zone", () => {
     await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor()
   })
 
+  it('counts no leader change in a range after the last one', async () => {
+    const { page } = await open(`/c/default/overview?zoom=${iso(window.toMs - 15_000)}..${iso(window.toMs)}`)
+    await page.getByRole('link', { name: /Leader changes in range.*None observed/ }).waitFor()
+  })
+
+  it('shows a PromQL error below the expression until it is corrected', async () => {
+    // `open` is not used, because it fails on the console error for the rejected request.
+    const page = await browser.newPage()
+    onTestFinished(() => page.close())
+    await page.goto(`${product.address}/c/default/alerts/rules/new`)
+    await page.getByRole('radio', { name: 'PromQL' }).click()
+    const error = page.getByRole('alert').filter({ hasText: 'At 1:6, ">" is not expected here.' })
+    await page.getByLabel('PromQL expression').fill('up > > 1')
+    await error.waitFor()
+    await page.getByLabel('PromQL expression').fill('up > 1')
+    await error.waitFor({ state: 'detached' })
+  })
+
   it('provides a tooltip, a shared crosshair, zoom, legend toggles and an enlarged view', async () => {
     const { page, plot, moveTo, param } = await open('/c/default/metrics')
     const size = plot('DB size')
