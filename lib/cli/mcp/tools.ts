@@ -71,7 +71,7 @@ function summaryOf(one: Cluster) {
 
 export const tools: Readonly<Record<string, Tool>> = {
   status: tool(
-    'Get the health, leader, members, recording gaps, alerts and open incidents of a cluster. Members and incidents are empty if the token may not see them. If there are several clusters and none is named, list only their names and the health of etcd.',
+    'Get the health, leader, members, recording gaps, alerts and open incidents of a cluster. The fields health and problems do not cover workloads, so use the workloads tool for those. Members and incidents are empty if the token may not see them. If there are several clusters and none is named, list only their names and the health of etcd.',
     { cluster },
     async (input, source) => {
       const { items } = await source.request('clusters', {})
