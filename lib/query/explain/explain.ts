@@ -1,5 +1,6 @@
 import type { Change, Explanation, ExplanationStep, InputOf } from '../../contract'
 import { ScopeError } from '../../core/errors'
+import { maxBigInt } from '../../core/int64'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
 import { textIn } from '../../kubernetes/dependencies/paths'
 import type { AuditRequest } from '../../store'
@@ -84,8 +85,10 @@ export async function explainDenial(scope: Scope, cluster: ClusterRow, point: Ex
 }
 
 export async function subjectOf(history: ObjectHistory, key: string, revision: bigint) {
-  const row = await history.rowAt(key, revision)
-  const version = row && (await history.at(key, row.op === 'delete' ? row.revision - 1n : revision))
+  // A workload that was only listed can have a later revision than the Pod whose problem it shows.
+  const row = (await history.rowAt(key, revision)) ?? (await history.rowAt(key, history.now.revision))
+  const version =
+    row && (await history.at(key, row.op === 'delete' ? row.revision - 1n : maxBigInt(revision, row.revision)))
   const [name = key, namespace = null] = row === null ? key.split('/').reverse() : [row.name ?? key, row.namespace]
   // `row` is null only for a Service that never existed.
   return {

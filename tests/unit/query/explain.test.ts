@@ -120,6 +120,34 @@ describe('an explanation', () => {
     )
   })
 
+  it.each([
+    ['still reports that it is ready', {}],
+    ['cannot finish terminating', { deletionTimestamp: '2026-01-01T00:01:41Z' }],
+  ])('names the failed Node of a Pod that %s', async (_name, metadata) => {
+    const stranded = podOf('web-1-a', 'web-1', running(true, 13))
+    const history = await recorded([
+      ...healthyStart().slice(0, -1),
+      [12, pod('web-1-a', 'web-1', { phase: 'Pending' }, ''), status],
+      [13, stranded, status],
+      [100, node('node-1', false), status],
+      [101, { ...stranded, metadata: { ...stranded.metadata, ...metadata } }, status],
+      [102, webWith(0), status],
+    ])
+    expect(chainText(await history.explain(web))).toBe(
+      'Deployment shop/web has a Pod that is on Node node-1, which is not ready → Node node-1 is not ready.',
+    )
+  })
+
+  it('keeps the kind of a workload that was first listed at a later revision than its Pod', async () => {
+    const listed = { origin: 'resync' }
+    const history = await recorded([
+      [11, replicaSetOf('web-1', webWith(0)), listed],
+      [12, podOf('web-1-a', 'web-1', crashing()), listed],
+      [13, webWith(0), listed],
+    ])
+    expect(chainText(await history.explain(web))).toMatch(/^Deployment shop\/web has a Pod that is crashing/)
+  })
+
   it('is the same in a notification about the workload', async () => {
     const history = await recorded([...healthyStart(), ...badImage()])
     const text = await history.notified({ kind: 'Deployment', namespace: 'shop', name: 'web' })

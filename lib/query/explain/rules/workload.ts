@@ -15,13 +15,14 @@ import { type Chain, chainTo, type Finding, firstRooted, noCause, problem } from
 import { originOf } from '../follow'
 import { changeOf, lastBreakOf, onsetOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import { healthStepsOf, livePodsOf, podsOf, workloadOf } from '../ownership'
+import { healthStepsOf, livePodsOf, type PodLife, podsOf, workloadOf } from '../ownership'
 import { soleCause, suspectsIn } from '../suspects'
 import type { Version } from '../version'
 import { admissionCause, obstacleIn } from './admission'
 import { belowMinimumFinding } from './autoscaler'
 import { controllerOutageCause } from './controller'
 import { runawayFinding } from './mutation'
+import { isNodeDown } from './nodeState'
 import { denialFinding } from './permissions'
 import { podFinding } from './pod'
 import { lostPodCause } from './podRemoval'
@@ -97,7 +98,11 @@ export async function podsFinding(history: ObjectHistory, workload: Version, at:
   const ignored = ['ready', 'succeeded', ...(hasFailed ? [] : ['failed'])]
   // A terminating Pod is a problem only for a StatefulSet, which cannot replace it until it is gone.
   if (workload.resource !== 'statefulsets') ignored.push('terminating')
-  const unready = pods.filter((one) => !ignored.includes(one.steps.at(-1)?.phase ?? '')).map(({ key }) => key)
+  // A Node that is down reports nothing, so its Pods can stay ready or terminating.
+  const stranded = step?.healthReason === 'NodeNotReady' ? await podsOnFailedNodes(history, pods, at) : []
+  const unready = pods
+    .filter((one) => stranded.includes(one) || !ignored.includes(one.steps.at(-1)?.phase ?? ''))
+    .map(({ key }) => key)
   const versions = await Promise.all(unready.slice(0, maxExaminedPods).map((key) => history.at(key, at)))
   const found = await Promise.all(
     versions.map((pod) =>
@@ -157,6 +162,11 @@ export async function podsFinding(history: ObjectHistory, workload: Version, at:
     cause,
   )
   return { ...finding, state: isStalled ? 'problem' : 'progressing' }
+}
+
+async function podsOnFailedNodes(history: ObjectHistory, pods: readonly PodLife[], at: bigint): Promise<PodLife[]> {
+  const nodes = await Promise.all(pods.map(({ node }) => (node === null ? null : history.get('nodes', null, node, at))))
+  return pods.filter((_pod, index) => isNodeDown(nodes[index]?.object ?? {}))
 }
 
 /** A custom resource stalls if its controller is down, and fails if the controller rejects its new spec. */
