@@ -1,5 +1,6 @@
 import type { Cluster } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
+import { recordedSince } from '@/lib/format/clusterStatus'
 import type { Span } from '../_client/urlState'
 import type { ChartGap } from './prepareSeries'
 
@@ -30,10 +31,9 @@ function openGap(cluster: Cluster, span: Span): readonly ChartGap[] {
 }
 
 function gapBeforeHistory(cluster: Cluster, span: Span): readonly ChartGap[] {
-  if (cluster.firstTime === null) return []
-  // Objects in an API server's first list can be older than the recording, so use the time of the first connection.
-  const connected = cluster.source === 'apiserver' && cluster.epoch === 1 ? cluster.epochs[0]?.startedAt : undefined
-  const firstMs = Date.parse(connected ?? cluster.firstTime)
+  const since = recordedSince(cluster)
+  if (since === null) return []
+  const firstMs = Date.parse(since)
   if (firstMs <= span.fromMs) return []
   const reason = cluster.epoch > 1 ? `Epoch ${cluster.epoch} begins here` : 'Recording starts here'
   return [{ fromMs: span.fromMs, toMs: Math.min(firstMs, span.toMs), reason, kind: 'before' }]

@@ -1,6 +1,6 @@
 import { type Cluster, hasLeader } from '../contract/plain'
 import type { StatusTone } from './statusTone'
-import { formatBytes, formatRoundedDuration, plural } from './units'
+import { formatBytes, formatRoundedDuration, formatTimestamp, plural } from './units'
 
 /** A cluster's health as text. Overview, Members and `status` all take their headline from here. */
 
@@ -15,6 +15,9 @@ export interface Problem extends Health {
   /** Completes a sentence that starts with the cluster's name. */
   readonly predicate: string
 }
+
+/** The start of a cluster's `error` if its collector has stopped reporting. */
+export const staleCollectorPrefix = 'No collector has reported for'
 
 /** A collector starts in the state `reconnecting`. For this long, that is not a problem unless it has an error. */
 const connectingMs = 30_000
@@ -159,10 +162,19 @@ export const hasNeverConnected = ({ state, coverage, storedRevision, demo }: Clu
 
 export const sourceName = ({ source }: Pick<Cluster, 'source'>) => (source === 'etcd' ? 'etcd' : 'the API server')
 
+/** Says when a collector that has stopped reporting sent its last data. Null if a more specific error is known. */
+export function noDataSince({ error, since }: Pick<Cluster, 'error' | 'since'>, nowMs: number): string | null {
+  return error?.startsWith(staleCollectorPrefix) ? `No data since ${formatTimestamp(Date.parse(since), nowMs)}` : null
+}
+
 function recordingProblems(cluster: Cluster, nowMs: number): Problem[] {
   const { state, quorum } = cluster
   if (state !== 'stopped' && state !== 'reconnecting') return []
   if (state === 'reconnecting' && cluster.error === null && nowMs - Date.parse(cluster.since) < connectingMs) return []
+  const noData = noDataSince(cluster, nowMs)
+  if (noData !== null) {
+    return critical(noData, 'the collector is not reporting', `has ${noData.replace('No', 'no')}`)
+  }
   const detail = causeOf(cluster, state === 'stopped' ? 'the collector is not running' : 'reconnecting')
   const tone = state === 'stopped' || quorum.voters === 0 ? 'critical' : 'warn'
   if (hasNeverConnected(cluster)) {

@@ -5,6 +5,14 @@ import { formatBytes, formatCount, formatLag, formatSpan, plural } from './units
 
 /** Formats the quota, backup, recording and workload status of a cluster. */
 
+/** When the current epoch's recording began. Null if nothing is recorded. */
+export function recordedSince(cluster: Pick<Cluster, 'firstTime' | 'source' | 'epoch' | 'epochs'>): string | null {
+  if (cluster.firstTime === null) return null
+  // Objects in an API server's first list can be older than the recording, so use the time of the first connection.
+  const connected = cluster.source === 'apiserver' && cluster.epoch === 1 ? cluster.epochs[0]?.startedAt : undefined
+  return connected ?? cluster.firstTime
+}
+
 /** The label for a cluster without a known quota. etcd defaults to 2 GiB if no quota is configured. */
 export const missingQuotaLabel = ({ noQuota }: { noQuota: boolean }) =>
   noQuota ? 'no quota' : 'quota unknown (default 2 GiB)'

@@ -5,6 +5,7 @@ import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
 import { LoadingState } from '@/app/_ui/States'
+import { recordedSince } from '@/lib/format/clusterStatus'
 import { CoveragePanel } from './CoveragePanel'
 import { NoHistoryPanel } from './NoHistoryPanel'
 import { coverageHeadline } from './prepareRecord'
@@ -17,6 +18,7 @@ export function RecordScreen({ cluster: name }: { cluster: string }) {
   if (unknown) return <UnknownCluster name={name} />
   if (cluster === undefined) return <LoadingState />
   const { tone, sentence } = coverageHeadline(cluster)
+  const since = recordedSince(cluster)
   const [oldest] = cluster.coverage
   return (
     <div className="stack">
@@ -27,9 +29,9 @@ export function RecordScreen({ cluster: name }: { cluster: string }) {
           oldest === undefined ? undefined : (
             <>
               Revision <Revision value={oldest.fromRevision} /> to <Revision value={cluster.storedRevision} />
-              {cluster.firstTime !== null && (
+              {since !== null && (
                 <>
-                  , since <Time value={cluster.firstTime} as="moment" />
+                  , since <Time value={since} as="moment" />
                 </>
               )}
               .

@@ -9,6 +9,7 @@ import { GrowthPanel } from '@/app/_screens/GrowthPanel'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Deferred } from '@/app/_ui/Deferred'
 import { Headline } from '@/app/_ui/Headline'
+import { recordedSince } from '@/lib/format/clusterStatus'
 import { ActivityPanel } from './ActivityPanel'
 import { ConflictsPanel } from './ConflictsPanel'
 import { HotLoopsPanel } from './HotLoopsPanel'
@@ -23,7 +24,7 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   const clusterQuery = useCluster(cluster)
   const mayReadGrowth = useDenialReason('growth') === null
   const spanMs = span.toMs - span.fromMs
-  const recordedMs = recordedSpan(spanMs, span.toMs, clusterQuery.data?.firstTime ?? null)
+  const recordedMs = recordedSpan(spanMs, span.toMs, clusterQuery.data ? recordedSince(clusterQuery.data) : null)
   const stepMs = stepForSpan(spanMs, 60)
   const changes = useActivity(cluster, { metric: 'changes', by: 'significance', top: 5, stepMs, ...params })
   const bytes = useActivity(cluster, { metric: 'bytes', by: 'significance', top: 5, stepMs, ...params })

@@ -75,9 +75,7 @@ export function RetentionClassRow({ info, retention, totalBytes, keptMs, freed, 
         ) : cost?.oldest == null ? (
           <span className="dim">none recorded</span>
         ) : (
-          <span>
-            the start, <Time value={cost.oldest} as="moment" />
-          </span>
+          <span>the start of recording</span>
         )}
       </td>
     </tr>

@@ -1,5 +1,6 @@
 import { formatLag, plural } from '@/app/_client/format'
 import type { Cluster } from '@/lib/contract'
+import { noDataSince } from '@/lib/format/clusterHealth'
 import { backfillProgress, formatBacklog } from '@/lib/format/clusterStatus'
 import type { StatusTone } from '../StatusMark'
 
@@ -35,7 +36,7 @@ function statusOfCluster(cluster: Cluster): RecordingStatus {
   return {
     tone: formatBacklog(cluster) === null ? toneOf[state] : 'progress',
     title: backfill?.heldBack ? 'Throttled' : titleOf[state],
-    detail: state === 'live' || state === 'backfilling' ? behind : (error ?? ''),
+    detail: state === 'live' || state === 'backfilling' ? behind : (noDataSince(cluster, Date.now()) ?? error ?? ''),
   }
 }
 

@@ -3,7 +3,7 @@ import { isMissing } from '../../contract/history/gaps'
 import { scopeText } from '../../core/cluster/recordingScope'
 import { ScopeError } from '../../core/errors'
 import { clusterHealth, clusterProblems, formatHealth } from '../../format/clusterHealth'
-import { formatBackupStatus, formatRecordingStatus, quotaStatus } from '../../format/clusterStatus'
+import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince } from '../../format/clusterStatus'
 import { etcdctlSetup, maintenanceProcedures, type Procedure } from '../../format/maintenance'
 import { attentionReasons, incidentProblems } from '../../format/overviewSummary'
 import { prometheusNote } from '../../format/prometheusStatus'
@@ -172,7 +172,8 @@ function formatDatabase(cluster: Cluster, nowMs: number): string {
 }
 
 function formatHistory(cluster: Cluster): string {
-  const { storedRevision, firstTime } = cluster
+  const { storedRevision } = cluster
+  const firstTime = recordedSince(cluster)
   const gaps = cluster.gaps.filter(isMissing)
   // The headline or a problem line already shows why recording stopped.
   const isInterrupted = cluster.state === 'reconnecting' || cluster.state === 'stopped'

@@ -1,4 +1,5 @@
 import { type ClusterSnapshot, clusterSnapshot } from '../../contract'
+import { staleCollectorPrefix } from '../../format/clusterHealth'
 import type { ClusterRow } from '../../store/store'
 import { timeOf } from './instant'
 
@@ -57,7 +58,7 @@ export function stalenessMessage(row: ClusterRow, snapshot: RecordedSnapshot | n
   if (snapshot?.fresh) return null
   if (snapshot) {
     const seconds = Math.round((nowMs - snapshot.atMs) / 1000)
-    return `No collector has reported for ${ageOf(seconds)}. Showing the last recorded state.`
+    return `${staleCollectorPrefix} ${ageOf(seconds)}. Showing the last recorded state.`
   }
   if (!row.snapshot) return 'No collector has reported on this cluster yet.'
   const where = clusterSnapshot.safeParse(row.snapshot.document).error?.issues[0]?.path.join('.') ?? ''

@@ -59,7 +59,7 @@ it('offers eight read-only tools', async () => {
 it('answers questions about a cluster', async () => {
   const failed = expect.objectContaining({ summary: 'The rollout of Deployment media/captions has failed' })
   expect(await call('status')).toMatchObject({
-    health: expect.stringContaining('Not recorded'),
+    health: expect.stringContaining('No data since'),
     cluster: { storedRevision: '10928' },
     firing: expect.arrayContaining([failed]),
   })

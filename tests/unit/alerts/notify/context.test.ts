@@ -212,7 +212,7 @@ describe('a notification', () => {
       recordOf({ state: 'reconnecting', error }),
     )
     expect(stopped.surroundings).toBe(`Cause: ${error}`)
-    expect(stopped.health).toContain('Not recorded')
+    expect(stopped.health).toContain(`Cannot connect to etcd: ${error}`)
   })
 
   it('lists only the member events near the start of the alert', async () => {

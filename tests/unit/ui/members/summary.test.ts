@@ -213,7 +213,10 @@ describe('members summary', () => {
   it('does not report members as unhealthy while no collector is running', () => {
     const last = threeMembers().map((one) => ({ ...one, healthy: false, isLeader: false, latencyMs: null }))
     const found = summarize(last, { state: 'stopped', error: 'No collector has reported for 40 s.' })
-    expect(found).toMatchObject({ tone: 'critical', sentence: 'Not recorded: No collector has reported for 40 s' })
+    expect(found).toMatchObject({
+      tone: 'critical',
+      sentence: expect.stringMatching(/^No data since .*\d\d:\d\d, the collector is not reporting$/),
+    })
     expect(found.notes).toEqual([expect.stringMatching(/^Member health has been unknown since /)])
     expect(found.leader).toBeNull()
   })

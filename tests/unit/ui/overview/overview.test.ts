@@ -8,7 +8,7 @@ import { recordingStatus } from '@/app/_ui/frame/recordingStatus'
 import type { Change, Cluster, LeaderChange, Severity } from '@/lib/contract'
 import { quorumOf } from '@/lib/contract/clusters/quorum'
 import { clusterHealth } from '@/lib/format/clusterHealth'
-import { formatRecordingStatus, quotaStatus } from '@/lib/format/clusterStatus'
+import { formatRecordingStatus, quotaStatus, recordedSince } from '@/lib/format/clusterStatus'
 import { type ClusterFacts, overviewSummary } from '@/lib/format/overviewSummary'
 import { member, unreachableMember } from '../membersFixtures'
 
@@ -71,6 +71,20 @@ const leaderChangeAgo = (agoMs: number, planned = false): LeaderChange => ({
   elections: 1,
   revision: null,
   causes: [],
+})
+
+it.each([
+  ['etcd', 0],
+  ['apiserver', 60_000],
+] as const)('dates a recording from %s by its own data, not by objects that were only listed', (source, ms) => {
+  const epochs = [{ epoch: 1, startedAt: iso(now + 60_000), reason: 'first' }]
+  expect(recordedSince(cluster({ source, firstTime: iso(now), epoch: 1, epochs }))).toBe(iso(now + ms))
+})
+
+it('says since when a stopped collector has sent no data, in the headline and the sidebar', () => {
+  const stopped = cluster({ state: 'stopped', since: iso(now - 5000), error: 'No collector has reported for 5 s.' })
+  expect(clusterHealth(stopped, now)).toMatchObject({ tone: 'critical', label: 'No data since 11:59:55' })
+  expect(recordingStatus([stopped], null).detail).toMatch(/^No data since .*11:59/)
 })
 
 describe('cluster health', () => {
