@@ -79,7 +79,7 @@ function quantileOf(values: readonly number[], q: number): number | null {
 export function percentilesOf(values: readonly number[]) {
   return {
     count: values.length,
-    p50Ms: quantileOf(values, 0.5),
+    p50Ms: usualDuration(values),
     p90Ms: quantileOf(values, 0.9),
     p99Ms: quantileOf(values, 0.99),
   }
