@@ -5,7 +5,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { alertHref } from '@/lib/contract/plain'
-import { alertDurationText } from './prepareAlerts'
+import { alertDurationText, alertSummaryText } from './prepareAlerts'
 
 /** Lists the alerts whose pending period has not ended yet. Renders nothing if there are none. */
 export function PendingPanel({ alerts }: { alerts: readonly Alert[] }) {
@@ -20,7 +20,7 @@ export function PendingPanel({ alerts }: { alerts: readonly Alert[] }) {
             <div>
               <a href={alertHref(alert)}>{alert.rule}</a>
               <small>
-                {alert.severity}: {alert.summary}
+                {alert.severity}: {alertSummaryText(alert)}
               </small>
             </div>
             <time dateTime={alert.activeAt}>{alertDurationText(alert, nowMs)}</time>

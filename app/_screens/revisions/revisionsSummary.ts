@@ -1,4 +1,4 @@
-import { formatBytes, formatCount, formatShare, plural } from '@/app/_client/format'
+import { formatBytes, formatNumber, formatShare, plural } from '@/app/_client/format'
 import type { LedgerRow, SeriesResponse } from '@/lib/contract'
 
 /** A key that is rewritten repeatedly, almost always without a meaningful change. */
@@ -50,7 +50,7 @@ export function revisionsSummary(input: {
       ? 'No object is rewritten in a loop.'
       : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopBytes / Math.max(1, totalBytes))} of all bytes.`
   return {
-    sentence: `${formatCount(total / seconds)} changes/s, ${formatBytes(totalBytes / seconds)}/s`,
+    sentence: `${formatNumber(total / seconds)} changes/s, ${formatBytes(totalBytes / seconds)}/s`,
     reasons: `${formatShare(configuration / total)} change configuration. ${loopText}`,
   }
 }

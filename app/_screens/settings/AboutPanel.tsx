@@ -59,7 +59,7 @@ export function AboutPanel() {
               <dt>Cluster {name}</dt>
               <dd>
                 {endpoints.length === 0 ? (
-                  <span className="dim">Demo or API server source</span>
+                  <span className="dim">No etcd endpoints are configured</span>
                 ) : (
                   <>
                     <code>{endpoints.join(', ')}</code>

@@ -116,7 +116,7 @@ function updateDetails(
     const manager = writer?.manager ?? null
     const significance =
       routineSignificance(resource, name, after, manager) ?? (writer?.subresource === 'status' ? 'status' : 'spec')
-    return { manager, significance, summary: 'changed; the version before is not known' }
+    return { manager, significance, summary: 'created or changed; no previous version is known' }
   }
   const difference = withUndecoded(changeOfObject(before, after), earlier, now)
   const manager =

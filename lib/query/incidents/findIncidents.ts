@@ -159,6 +159,6 @@ function impactOf(trouble: Trouble, symptoms: readonly Symptom[], { observed }: 
       ? ''
       : all.every((name) => members.includes(name))
         ? 'Clients of all members were affected. '
-        : `Only clients of ${listText(members)} were affected. `
+        : `Clients of ${listText(members)} were affected. `
   return { level: first.kind === 'quorum' ? 'unavailable' : 'degraded', members, summary: extent + first.text }
 }

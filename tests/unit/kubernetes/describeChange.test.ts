@@ -428,7 +428,7 @@ describe('creates and deletes', () => {
       'an update with an unknown previous version',
       { key: configMap, after: object('ConfigMap'), unknown: true },
       'spec',
-      'changed; the version before is not known',
+      'created or changed; no previous version is known',
     ],
   ])('summarises %s', (_name, given, significance, summary) => {
     expect(describeChange(given)).toMatchObject({ significance, summary })

@@ -19,7 +19,8 @@ export function ConnectAuditLog({ cluster, webhook }: { cluster: string; webhook
       <div className="connect-audit">
         <p>
           The API server’s audit log adds the user, address and client to each change. You can also follow a log file
-          with <code>audit.logFile</code>, or load one with <code>etcdscope import-audit</code>.
+          with <code>audit.logFile</code>, or load one with <code>etcdscope import-audit</code>. A managed cluster such
+          as EKS does not accept these flags, so export its audit log from the provider and load that.
         </p>
         {webhook.needsToken && !isHttps ? (
           <p>

@@ -128,7 +128,7 @@ function headlineOf(proof: OperatorLogResponse['proof']) {
   }
   return {
     tone: 'ok' as const,
-    sentence: `${plural(proof.entries, 'change')} by users`,
+    sentence: `${plural(proof.entries, 'change')} logged`,
     reasons: 'The hash chain of the log is intact.',
   }
 }

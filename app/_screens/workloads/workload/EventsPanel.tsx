@@ -21,10 +21,12 @@ interface EventsPanelProps {
   readonly cluster: string | null
   readonly events: WorkloadResponse['events']
   readonly endMs: number
+  /** The API server returns all Events, including those that it keeps in a separate etcd. */
+  readonly isFromApiServer: boolean
 }
 
 /** Lists the Kubernetes Events of the workload and the objects that it owns, newest first. */
-export function EventsPanel({ cluster, events, endMs }: EventsPanelProps) {
+export function EventsPanel({ cluster, events, endMs, isFromApiServer }: EventsPanelProps) {
   const shared = useSharedSearch()
   const [param, setParam] = useUrlParam('events')
   const only = param === 'warnings' || param === 'all-warnings'
@@ -56,7 +58,9 @@ export function EventsPanel({ cluster, events, endMs }: EventsPanelProps) {
     >
       <ul className="note-list">
         {shown.length === 0 && (
-          <li className="note-none">{cluster === null ? NONE_RECORDED : 'No events in this range.'}</li>
+          <li className="note-none">
+            {cluster === null && !isFromApiServer ? NONE_RECORDED : 'No events in this range.'}
+          </li>
         )}
         {shown.map((event) => (
           <li key={event.key}>

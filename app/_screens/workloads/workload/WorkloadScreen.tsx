@@ -91,6 +91,7 @@ interface WorkloadDetailsProps extends WorkloadRef {
 }
 
 function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsProps) {
+  const isFromApiServer = useCluster(cluster).data?.source === 'apiserver'
   const { nowMs } = useRange()
   const { endMs, live } = useRangeEnd()
   const [selected, select] = useUrlParam('rollout')
@@ -128,7 +129,14 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
           <div className="workload-tabs">
             <Segmented label="Details" value={tab} options={tabs} onChange={(next) => setTab(next, 'replace')} />
           </div>
-          {tab === 'events' && <EventsPanel cluster={workload.eventsCluster} events={workload.events} endMs={endMs} />}
+          {tab === 'events' && (
+            <EventsPanel
+              cluster={workload.eventsCluster}
+              events={workload.events}
+              isFromApiServer={isFromApiServer}
+              endMs={endMs}
+            />
+          )}
           {tab === 'ownership' && <OwnershipPanel cluster={cluster} workload={workload} />}
           {tab === 'status' && current !== null && <StatusPanel cluster={cluster} item={current} endMs={endMs} />}
         </div>

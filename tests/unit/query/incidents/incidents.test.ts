@@ -151,7 +151,7 @@ it('a long incident keeps its ID, leads the overview and fires one alert', async
     ['600 pending', '620 firing', '1560 resolved'].map((step) => `${step} ${id} Slow disk on m2`),
   )
   expect((await incidentText(otherReader(), cluster, id, at(620))).text).toMatch(
-    /^Likely cause: The disk of m2 is slow: .* Impact: Only clients of m2 were affected\. .* Next step: Run `iostat/,
+    /^Likely cause: The disk of m2 is slow: .* Impact: Clients of m2 were affected\. .* Next step: Run `iostat/,
   )
 
   const { items } = await overview(scopeAt(at(1_490), otherReader()), {

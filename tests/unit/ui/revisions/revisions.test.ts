@@ -119,6 +119,11 @@ describe('revisions summary', () => {
     expect(revisionsSummary({ changes: undefined, bytes: by(1, 1), loops: [], spanMs: 1000 })).toBeNull()
   })
 
+  it('does not round a low rate to zero', () => {
+    const summary = revisionsSummary({ changes: by(1, 3), bytes: by(50, 50), loops: [], spanMs: 10_000 })
+    expect(summary?.sentence).toBe('0.4 changes/s, 10 B/s')
+  })
+
   it('reports the rate, the share of configuration changes and hot loops', () => {
     const summary = revisionsSummary({
       changes: by(10, 90),
