@@ -1,5 +1,6 @@
 import type { Cluster } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
+import { noDataSince } from '@/lib/format/clusterHealth'
 import { recordedSince } from '@/lib/format/clusterStatus'
 import type { Span } from '../_client/urlState'
 import type { ChartGap } from './prepareSeries'
@@ -27,7 +28,8 @@ function openGap(cluster: Cluster, span: Span): readonly ChartGap[] {
   if (cluster.state === 'archived')
     return [{ fromMs, toMs: span.toMs, reason: 'The archive ends here', kind: 'before' }]
   if (cluster.state !== 'reconnecting' && cluster.state !== 'stopped') return []
-  return [{ fromMs, toMs: span.toMs, reason: `Not recorded yet: ${cluster.error ?? cluster.state}` }]
+  const reason = noDataSince(cluster, Date.now()) ?? `Not recorded yet: ${cluster.error ?? cluster.state}`
+  return [{ fromMs, toMs: span.toMs, reason }]
 }
 
 function gapBeforeHistory(cluster: Cluster, span: Span): readonly ChartGap[] {
