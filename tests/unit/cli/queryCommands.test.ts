@@ -107,7 +107,7 @@ describe('changes of several clusters', () => {
   it('lists all clusters together and names the cluster of each change', async () => {
     const { code, out, err } = await runOnAll('changes --limit 3')
     expect(code).toBe(0)
-    expect(out.split('\n')[0]).toMatch(/^TIME +CLUSTER +REVISION/)
+    expect(out.split('\n')[0]).toMatch(/^TIME\(UTC\) +CLUSTER +REVISION/)
     expect([...out.matchAll(/ (demo|other) +(\d+) /g)].map((found) => found.slice(1))).toEqual([
       ['demo', '874'],
       ['other', '2'],
