@@ -61,8 +61,12 @@ function Nodes({ cluster }: { cluster: string }) {
                     </a>
                   </td>
                   <td>
-                    <Status tone={status === 'Current' ? 'ok' : 'warn'}>
-                      {status === 'Current' ? 'Ready' : status === 'Terminating' ? status : 'NotReady'}
+                    <Status tone={status === 'Current' ? 'ok' : status === 'Unknown' ? 'unknown' : 'warn'}>
+                      {status === 'Current'
+                        ? 'Ready'
+                        : status === 'Terminating' || status === 'Unknown'
+                          ? status
+                          : 'NotReady'}
                     </Status>
                   </td>
                   <td className="mid">{healthSinceIsBound ? 'Before the recording' : <Time value={healthSince} />}</td>

@@ -9,9 +9,13 @@ export const useNodes = (cluster: string, limit: number, enabled = true) =>
 
 /** Summarizes how many Nodes are ready. If `isLive` is false, the counts are labelled as the last recorded state. */
 export function nodesStatus({ counts, items }: Pick<WorkloadsResponse, 'counts' | 'items'>, isLive: boolean) {
-  const notReady = counts.total - counts.Current
+  const notReady = counts.total - counts.Current - counts.Unknown
   const value = `${formatCount(counts.Current)} of ${formatCount(counts.total)} ready`
   if (!isLive) return { tone: 'unknown', value, detail: 'Last recorded state' } as const
+  if (counts.Unknown > 0) {
+    const detail = `${formatCount(counts.Unknown)} unknown, ${formatCount(notReady)} not ready`
+    return { tone: notReady === 0 ? 'unknown' : 'warn', value, detail } as const
+  }
   if (notReady === 0) return { tone: 'ok', value, detail: '' } as const
   const subject =
     notReady === 1 ? `${items[0]?.name} is` : `${items[0]?.name} and ${formatCount(notReady - 1)} more are`
