@@ -25,20 +25,28 @@ export function StorageChart({ cluster, query, mergedAs, ...chart }: StorageChar
   const stepMs = Math.max(apiServerScrapeMs / 2, stepForSpan(span.toMs - span.fromMs))
   const result = useSeries(cluster, { ...query, by: mergedAs === undefined ? undefined : 'member', ...params, stepMs })
   const series = useMemo(() => largestSeries(result.data, mergedAs), [result.data, mergedAs])
+  const total = result.data?.series.length ?? 0
   return (
-    <Chart
-      {...chart}
-      kind="line"
-      unit={result.data?.unit ?? ''}
-      series={series}
-      heightPx={130}
-      state={queryState(result, {
-        plot: true,
-        failed: 'The metric could not be loaded',
-        isEmpty: isUnmeasured(series),
-        empty: { title: 'No data in this range' },
-      })}
-    />
+    <>
+      {total > MAX_LINES && (
+        <p className="metric-normal">
+          Showing the {MAX_LINES} largest of {total} series.
+        </p>
+      )}
+      <Chart
+        {...chart}
+        kind="line"
+        unit={result.data?.unit ?? ''}
+        series={series}
+        heightPx={130}
+        state={queryState(result, {
+          plot: true,
+          failed: 'The metric could not be loaded',
+          isEmpty: isUnmeasured(series),
+          empty: { title: 'No data in this range' },
+        })}
+      />
+    </>
   )
 }
 
