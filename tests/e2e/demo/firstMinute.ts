@@ -61,6 +61,7 @@ it('answers why the leader changed, what broke a workload, and who changed its C
     .waitFor()
   await until('the charts', async () => (await main.getByRole('status', { name: 'Loading' }).count()) === 0)
   expect((await main.locator('.legend-item').allInnerTexts()).join()).not.toMatch(/no data|–/i)
+  expect(await main.innerText()).not.toMatch(/no data|No change in this range/i)
 
   await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Workloads' }).click()
   await main

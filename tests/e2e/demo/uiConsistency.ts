@@ -166,6 +166,9 @@ describe('a cluster that was never reached', () => {
         expect(await main.innerText()).toMatch(/refused/)
         expect(await main.innerText()).not.toMatch(/in this range|longer time range/)
       }
+      await page.goto(`${unconnected.address}/c/default/record`)
+      await main.getByRole('heading', { name: 'Cannot connect to etcd' }).waitFor()
+      expect(await main.innerText()).not.toMatch(/Every revision|Complete/)
       await page.getByRole('link', { name: 'Try other settings' }).click()
       await page.getByRole('button', { name: 'Test default' }).click()
       await page.getByText('This cluster cannot be recorded yet').waitFor()
