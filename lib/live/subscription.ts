@@ -22,7 +22,7 @@ const spacingMs: Readonly<Record<StreamTopic, number>> = {
 }
 /** A client that reads nothing for this long while frames are waiting is disconnected. */
 export const stalledAfterMs = 15_000
-/** If more frames are waiting, the client is told to refetch everything. One frame waits per cluster and topic. */
+/** The most queued frames, at one per cluster and topic. Above this limit, the client must refetch everything. */
 export const waitingLimit = 256
 
 interface WaitingFrame {

@@ -16,7 +16,7 @@ import { runCli } from '../../support/product/runCli'
 /**
  * Restores the final state of the captured cluster behind a real API server, and dry-runs the exports of earlier
  * revisions. The API server must accept every object, except those that the export marks as immutable. The same API
- * server then stands in for a managed cluster, because starting one is expensive.
+ * server is then used as a managed cluster, because starting a second one is expensive.
  */
 
 const fixture = path.join(import.meta.dirname, '../../fixtures/kubernetes/snapshot.db.gz')
