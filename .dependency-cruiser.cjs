@@ -46,6 +46,7 @@ const may = {
     'logs',
   ],
   archive: [
+    'promql',
     'core',
     'config',
     'contract',
