@@ -121,7 +121,7 @@ it('has data in every panel of every screen', async () => {
 
 it('shows a rollout converging live', async () => {
   // The test writes the rollout itself, because a slow machine could miss one of the demo's own.
-  const { members } = await getFromDemo('')
+  const { items: members } = await getFromDemo('/members')
   const etcd = new Etcd3({ hosts: members.flatMap(({ clientUrls }) => clientUrls) })
   const key = '/registry/deployments/live/banner'
   onTestFinished(() =>
