@@ -29,6 +29,8 @@ export interface ServerStores {
 /** The pool is larger and grows sooner on PostgreSQL, because its threads mostly wait for the network. */
 const maxThreads = { postgresql: 8, sqlite: 4 }
 const growAfterMs = { postgresql: 50, sqlite: 250 }
+const closedMessage = 'The client closed the request.'
+const maxAttempts = 3
 const outages: Partial<Record<DatabaseErrorKind, string>> = {
   busy: 'The database is locked by another transaction.',
   unavailable: 'The database cannot be reached.',
@@ -85,13 +87,21 @@ export function openServerStores(options: { databaseUrl: string; pollMs?: number
   const cancellable: ServerStores['cancellable'] = async (signal, deadlineMs, work) => {
     const own = new AbortController()
     setMaxListeners(0, own.signal)
-    const cancel = () => own.abort(unavailable('The client closed the request.'))
+    const cancel = () => own.abort(unavailable(closedMessage))
     const expire = () =>
       own.abort(unavailable(`The query took more than ${Number(deadlineMs) / 1_000} seconds. Narrow it or try again.`))
     const timer = deadlineMs === null ? undefined : setTimeout(expire, deadlineMs)
     signal.addEventListener('abort', cancel)
     try {
-      return await requests.run(own.signal, work)
+      for (let attempt = 1; ; attempt++) {
+        try {
+          return await requests.run(own.signal, work)
+        } catch (error) {
+          // Requests share cached reads. If another request started one and was then closed, this one must read again.
+          const isOthers = !own.signal.aborted && error instanceof Error && error.message === closedMessage
+          if (!isOthers || attempt === maxAttempts) throw error
+        }
+      }
     } finally {
       clearTimeout(timer)
       signal.removeEventListener('abort', cancel)
