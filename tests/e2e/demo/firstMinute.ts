@@ -137,7 +137,14 @@ it('shows a rollout converging live', async () => {
       ...{ apiVersion: 'apps/v1', kind: 'Deployment' },
       metadata: { namespace: 'live', name: 'banner', uid: 'banner', generation },
       spec: { replicas: 2, template },
-      status: { observedGeneration: generation, replicas: 2, readyReplicas: 2, availableReplicas: 2, updatedReplicas },
+      status: {
+        conditions: [{ type: 'Available', status: 'True' }],
+        observedGeneration: generation,
+        replicas: 2,
+        readyReplicas: 2,
+        availableReplicas: 2,
+        updatedReplicas,
+      },
     }
     return etcd.put(key).value(JSON.stringify(deployment)).exec()
   }
