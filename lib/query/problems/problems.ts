@@ -71,7 +71,8 @@ export async function currentProblems(
   searches.set(cluster.id, search)
   const end = (found: FoundProblems | null) => {
     search.known = found
-    search.untilMs = nowMs + (found?.isUnfinished ? 1 : reuseMs)
+    // A failed search is not reused. It also fails if the request that started it is closed.
+    search.untilMs = found === null ? Number.NEGATIVE_INFINITY : nowMs + (found.isUnfinished ? 1 : reuseMs)
   }
   result.then(end, () => end(null))
   return resultOf(search)

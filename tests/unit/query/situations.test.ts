@@ -46,6 +46,15 @@ describe('problems', () => {
     atEnd = await problemsAt(recording.endMs + 30_000)
   })
 
+  it('searches again after a search has failed', async () => {
+    const { reader, quietUntilMs } = histories.etcd
+    const flaky = { ...reader, trackedAt: () => Promise.reject(new Error('closed')) }
+    const current = () => problems({ reader: flaky, nowMs: quietUntilMs, version: '' }, { cluster: 'prod', at: 'now' })
+    await expect(current()).rejects.toThrow('closed')
+    flaky.trackedAt = reader.trackedAt
+    expect((await current()).items.length).toBeGreaterThan(0)
+  })
+
   it.each([
     ['podguard', ['webhook podguard', 'service admission', 'workload invoices', 'workload mailer']],
     ['certs', ['webhook certs', 'workload indexer']],
