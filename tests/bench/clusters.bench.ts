@@ -1,24 +1,26 @@
 /**
- * Two instances record 200 clusters in one PostgreSQL. The benchmark checks that recording and rule evaluation keep up,
- * and times queries that span all clusters. Members are polled every 10 s and scraped every minute.
+ * One instance records many idle clusters in PostgreSQL, with the default settings. `BENCH_CLUSTERS` sets their number.
+ * One etcd of three members is configured under many names, and etcdscope treats each name as a separate cluster.
  */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as passed } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
 import postgres from 'postgres'
-import { openReader } from '../../lib/store'
 import { startEtcd } from '../support/etcd/etcdServer'
-import { readRecordedHistory } from '../support/history/recordedHistory'
 import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
 import { startProduct } from '../support/product/product'
 import { until } from '../support/until'
-import { cpuSeconds, processesUnder, quantile, report, residentMiB } from './measure'
+import { cpuSeconds, processesUnder, programOf, pssMiB, quantile, report } from './measure'
 
-const clusters = Number(process.env.BENCH_CLUSTERS ?? 200)
-const seconds = 60
-const routes = ['overview?from=-15m&to=now', 'changes?limit=100', 'search?q=system', 'alerts', 'record-costs']
+const clusters = Number(process.env.BENCH_CLUSTERS ?? 100)
+/** Startup work, such as compilation and the first rollups, has ended after this time. */
+const settleSeconds = Number(process.env.BENCH_SETTLE_SECONDS ?? 90)
+/** A whole minute contains every periodic job, including the rollups. */
+const idleSeconds = 60
+const fleetRoutes = ['overview?from=-15m&to=now', 'clusters']
+const otherRoutes = ['changes?limit=100', 'search?q=system', 'alerts', 'record-costs']
 
 const cleanups: (() => unknown)[] = []
 try {
@@ -26,89 +28,87 @@ try {
   cleanups.push(() => rm(folder, { recursive: true, force: true }))
   const server = await startPostgres()
   cleanups.push(server.dispose)
-  // One etcd is configured under many names. etcdscope treats each as a separate cluster.
-  const etcd = await startEtcd({ version: '3.5', members: 1 })
+  const etcd = await startEtcd({ version: '3.5', members: 3 })
+  cleanups.push(() => etcd.stop())
   const client = new Etcd3({ hosts: [...etcd.endpoints] })
-  cleanups.push(
-    () => etcd.stop(),
-    () => client.close(),
-  )
-  const env = {
-    DATABASE_URL: await createDatabase(server.url),
-    ETCDSCOPE_CONFIG: path.join(folder, 'clusters.yaml'),
-    ETCDSCOPE_FINGERPRINT_KEY: Buffer.alloc(32, 7).toString('base64'),
-  }
-  const listed = Array.from(
-    { length: clusters },
-    (_, at) => `  - { name: c${at}, endpoints: [ ${etcd.endpoints} ], intervals: { status: 10s, metrics: 60s } }`,
-  )
+  cleanups.push(() => client.close())
+  await client.put('/system/first').value('1')
+  const env = { DATABASE_URL: await createDatabase(server.url), ETCDSCOPE_CONFIG: path.join(folder, 'clusters.yaml') }
+  const listed = Array.from({ length: clusters }, (_, at) => `  - { name: c${at}, endpoints: [ ${etcd.endpoints} ] }`)
   await writeFile(env.ETCDSCOPE_CONFIG, `clusters:\n${listed.join('\n')}\n`)
-  const first = await startProduct(env)
-  cleanups.push(first.dispose)
-  const second = await startProduct(env)
-  cleanups.push(second.dispose)
-  const reader = await openReader({ databaseUrl: env.DATABASE_URL })
-  cleanups.push(() => reader.close())
+  const product = await startProduct(env)
+  cleanups.push(product.dispose)
+  const sql = postgres(env.DATABASE_URL, { max: 1 })
+  cleanups.push(() => sql.end())
 
-  const puts = readRecordedHistory().filter(({ op }) => op === 'put')
-  const recordedEverywhere = async () => {
-    const { key = '', value = '' } = puts.shift() ?? {}
-    const revision = BigInt((await client.put(key).value(value)).header.revision)
-    const reached = async () =>
-      (await reader.clusters()).filter(({ epochs }) => (epochs.at(-1)?.storedRevision ?? 0n) >= revision)
-    await until('a change in all clusters', async () => (await reached()).length === clusters, 120_000)
-  }
   const get = async (route: string) => {
-    const response = await fetch(`${first.address}/api/v1/${route}`)
-    const text = await response.text()
-    if (!response.ok) throw new Error(`${route}: ${response.status} ${text}`)
+    const response = await fetch(`${product.address}/api/v1/${route}`)
+    if (!response.ok) throw new Error(`${route}: ${response.status} ${await response.text()}`)
+    return response.json()
   }
-  await recordedEverywhere()
-  // Waits for the two instances to divide the clusters between them.
-  await passed(15_000)
-  const pids = [first, second].flatMap((one) => processesUnder(one.serverPid() ?? 0))
-  const usedBefore = cpuSeconds(pids)
-  const [lags = [], ...latencies] = await Promise.all([
-    timeRepeatedly(1_000, recordedEverywhere),
-    ...routes.map((route) => timeRepeatedly(20_000, () => get(route))),
-  ])
-  const share = Math.round(((cpuSeconds(pids) - usedBefore) / seconds) * 100)
-  const memory = Math.round(pids.reduce((sum, pid) => sum + residentMiB(pid), 0))
-  const longest = (name: string, tookMs: number[]) =>
-    report(
-      `${name}, maximum`,
-      Math.max(...tookMs),
-      ' ms',
-      { bound: 5_000, sense: 'at most' },
-      `p50 ${Math.round(quantile(tookMs, 0.5))} ms`,
-    )
-  const results = [
-    longest('a change stored for all clusters', lags),
-    ...routes.map((one, at) => longest(one, latencies[at] ?? [])),
-  ]
-  const sql = postgres(env.DATABASE_URL)
-  const shares =
-    await sql`SELECT count(*), min(evaluated_ms) AS oldest FROM alert_lease WHERE token IS NOT NULL GROUP BY owner`
-  await sql.end()
-  const ages = shares.map(
-    ({ count, oldest }) => `${count} clusters, last evaluated ${Math.round((Date.now() - oldest) / 1_000)} s ago`,
-  )
-  console.log(`      Alert processes: ${ages.join('; ')}`)
-  console.log(`      etcdscope took ${share} % of a core and ${memory} MiB`)
-  for (const line of [...first.output, ...second.output])
-    if (/stalled|Warning| not /.test(line)) console.log(`      ${line}`)
-  if (results.includes(false)) process.exitCode = 1
-} finally {
-  for (const cleanup of cleanups.reverse()) await cleanup()
-}
+  const [{ directory }] = await sql`SELECT current_setting('data_directory') AS directory`
+  const postmaster = Number.parseInt(await readFile(path.join(directory, 'postmaster.pid'), 'utf8'), 10)
+  await passed(settleSeconds * 1_000)
 
-async function timeRepeatedly(pauseMs: number, work: () => Promise<void>): Promise<number[]> {
-  const tookMs: number[] = []
-  for (const endMs = performance.now() + seconds * 1_000; performance.now() + pauseMs < endMs; ) {
-    await passed(pauseMs)
+  const ours = processesUnder(product.serverPid())
+  const measure = async () => {
+    const [{ bytes, wal }] = await sql`SELECT pg_database_size(current_database()) AS bytes,
+      pg_current_wal_lsn() - '0/0' AS wal`
+    return {
+      seconds: performance.now() / 1_000,
+      web: cpuSeconds(ours.filter((pid) => programOf(pid) === 'web')),
+      collector: cpuSeconds(ours.filter((pid) => programOf(pid) === 'collector')),
+      etcd: cpuSeconds(etcd.members.map(({ pid }) => pid)),
+      postgresql: cpuSeconds(processesUnder(postmaster)),
+      bytes: Number(bytes),
+      wal: Number(wal),
+    }
+  }
+  const before = await measure()
+  const live: number[] = []
+  for (let check = 0; check < idleSeconds / 10; check++) {
+    await passed(10_000)
+    live.push((await get('health')).collectors.filter(({ state }) => state === 'live').length)
+  }
+  const after = await measure()
+  const rate = (of: keyof typeof before) => (after[of] - before[of]) / (after.seconds - before.seconds) / clusters
+  const share = (of: keyof typeof before) => `${of} ${(100 * rate(of)).toFixed(2)} %`
+  const perHour = (of: keyof typeof before) => `${((rate(of) * 3_600) / 2 ** 20).toFixed(1)} MiB`
+  const cpu = 100 * (rate('web') + rate('collector'))
+  const shares = `${share('collector')}, ${share('web')}. Not included: ${share('etcd')}, ${share('postgresql')}`
+  report('CPU per idle cluster', cpu, ' % of a core', { bound: 0.4, sense: 'at most' }, shares)
+  report('live clusters, minimum', Math.min(...live), '', { bound: clusters, sense: 'at least' }, live.join(' '))
+  const memory = ours.map((pid) => `${programOf(pid)} ${Math.round(pssMiB(pid))} MiB`).join(', ')
+  console.log(`      Memory (PSS): ${Math.round(ours.reduce((sum, pid) => sum + pssMiB(pid), 0))} MiB (${memory})`)
+  console.log(
+    `      Per cluster and hour, before samples are packed: ${perHour('bytes')} stored, ${perHour('wal')} WAL`,
+  )
+
+  const timed = async (work: () => Promise<unknown>) => {
     const fromMs = performance.now()
     await work()
-    tookMs.push(performance.now() - fromMs)
+    return Math.round(performance.now() - fromMs)
   }
-  return tookMs
+  for (const route of [...fleetRoutes, ...otherRoutes]) {
+    const isFleet = fleetRoutes.includes(route)
+    const tookMs: number[] = []
+    // The pause is that of an open page, so that a short-lived cache cannot answer every request.
+    for (let round = 0; round < (isFleet ? 5 : 1); round++) {
+      await passed(isFleet ? 2_000 : 0)
+      tookMs.push(await timed(() => get(route)))
+    }
+    const goal = { bound: isFleet ? 500 : 5_000, sense: 'at most' } as const
+    report(route, quantile(tookMs, 0.5), ' ms', goal, isFleet ? `median of ${tookMs.join(', ')}` : '')
+  }
+  const { revision } = (await client.put('/system/second').value('2')).header
+  const isStored = async () => (await get('health')).collectors.every((one) => one.storedRevision === revision)
+  const storedMs = await timed(() => until('a change in all clusters', isStored, 120_000))
+  report('a change stored for all clusters', storedMs, ' ms', { bound: 5_000, sense: 'at most' }, '')
+  const { items: alerts } = await get('alerts')
+  const rules = [...new Set(alerts.map(({ rule }) => rule))].join(', ')
+  report('pending or firing alerts', alerts.length, '', { bound: 0, sense: 'at most' }, rules)
+  for (const line of product.output.filter((one) => /stalled|overloaded|Warning| not /.test(one)).slice(0, 10))
+    console.log(`      ${line}`)
+} finally {
+  for (const cleanup of cleanups.reverse()) await cleanup()
 }
