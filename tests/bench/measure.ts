@@ -13,6 +13,11 @@ export function residentMiB(pid: number): number {
   return match?.[1] === undefined ? Number.NaN : Number(match[1]) / 1024
 }
 
+/** Returns the proportional set size of a process in MiB. Unlike resident memory, it can be summed over processes. */
+export function pssMiB(pid: number): number {
+  return Number(/^Pss:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]) / 1024
+}
+
 /** Returns the process and all its descendants. */
 export function processesUnder(pid: number): number[] {
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number)

@@ -1,15 +1,11 @@
-import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startEtcd } from '../../support/etcd/etcdServer'
-import { cpuSeconds, processesUnder } from '../measure'
+import { cpuSeconds, processesUnder, pssMiB } from '../measure'
 import { alternate, type Figure, pick, type Version, withCleanup } from './versions'
 
 /** Startup work, such as compilation and the first rollups, has ended after this time. */
 const settleMs = 60_000
 const [rounds, roundSeconds] = [3, 10]
-
-const pssMiB = (pid: number) =>
-  Number(/^Pss:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))[1]) / 1024
 
 /**
  * Watches an idle cluster of three members. The versions run one after the other, because PSS would divide the pages

@@ -1,0 +1,154 @@
+/**
+ * Measures the first read, the memory and the pages of one large cluster, with a real etcd and the complete product.
+ *
+ *   npm run bench large                          30,000 Pods, in about 60,000 objects
+ *   LARGE_PODS=150000 npm run bench large
+ *   LARGE_DIR=/some/folder npm run bench large   keeps etcd's data in `etcd`, and etcdscope's in `etcdscope`
+ *
+ * A kept folder is reused. Delete its `etcdscope` folder to measure the first read again.
+ */
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { Etcd3 } from 'etcd3'
+import { startEtcd } from '../support/etcd/etcdServer'
+import { type Product, startProduct } from '../support/product/product'
+import { until } from '../support/until'
+import { withCleanup } from './compare/versions'
+import { applicationOf, loadLargeCluster } from './largeCluster'
+import { cpuSeconds, processesUnder, programOf, pssMiB, report } from './measure'
+
+const pods = Number(process.env.LARGE_PODS ?? 30_000)
+const isLargest = pods > 30_000
+const atMost = (bound: number) => ({ bound, sense: 'at most' }) as const
+const memoryGoal = atMost(isLargest ? 2_048 : 700)
+const deadlineMs = 3_600_000
+
+const cluster = '/api/v1/clusters/default'
+const [deploymentKey, deployment] = applicationOf(0)[0]
+const pageRequests = (from: string) => [
+  '/api/v1/clusters',
+  '/api/v1/overview',
+  `${cluster}/problems`,
+  `${cluster}/workloads?limit=200`,
+  `${cluster}/workloads?limit=200&q=api`,
+  `${cluster}/workload-summary`,
+  `${cluster}/workloads/Deployment/${deploymentKey.split('/').slice(-2).join('/')}`,
+  `${cluster}/deletions`,
+  `${cluster}/releases`,
+  `${cluster}/pod-config`,
+  `${cluster}/changes?order=desc&limit=100`,
+  `${cluster}/keys?prefix=/registry/`,
+  `${cluster}/keys?prefix=/registry/pods/`,
+  `${cluster}/search?q=api-1`,
+  `${cluster}/compare?from=${from}`,
+  `${cluster}/activity`,
+  `${cluster}/ledger`,
+  `${cluster}/growth`,
+  `${cluster}/members`,
+  '/api/v1/alerts',
+  '/metrics',
+]
+
+await withCleanup(async (defer) => {
+  const folder = path.resolve(process.env.LARGE_DIR ?? (await mkdtemp(path.join(tmpdir(), 'etcdscope-large-'))))
+  if (process.env.LARGE_DIR === undefined) defer(() => rm(folder, { recursive: true, force: true }))
+  const [etcdFolder, dataFolder] = [path.join(folder, 'etcd'), path.join(folder, 'etcdscope')]
+  const [isLoaded, isRecorded] = [existsSync(etcdFolder), existsSync(dataFolder)]
+  await mkdir(dataFolder, { recursive: true })
+  const args = [`--data-dir=${etcdFolder}`, `--quota-backend-bytes=${8 * 1024 ** 3}`, '--snapshot-count=100']
+  const etcd = await startEtcd({ version: '3.5', args })
+  defer(etcd.stop)
+  const client = new Etcd3({ hosts: etcd.endpoints[0] })
+  defer(() => client.close())
+  if (!isLoaded) await loadLargeCluster(client, pods)
+  const objects = await client.getAll().count()
+  const etcdMiB = Number((await client.maintenance.status()).dbSize) / 1024 ** 2
+  console.log(`${objects} objects, of which ${pods} are copied Pods. etcd has ${Math.round(etcdMiB)} MiB.`)
+
+  const startedMs = performance.now()
+  const seconds = () => (performance.now() - startedMs) / 1000
+  const product = await startProduct({
+    ETCDCTL_ENDPOINTS: etcd.endpoints[0],
+    DATABASE_URL: `file:${path.join(dataFolder, 'etcdscope.db')}`,
+  })
+  defer(product.dispose)
+  const readyAfter = seconds()
+  const memory = samplePss(product)
+  defer(memory.stop)
+  const get = async (url: string) => (await fetch(`${product.address}${url}`)).json()
+  const cpu = () => `${cpuSeconds(processesUnder(product.serverPid())).toFixed(0)} s of CPU`
+  const reportPeak = (name: string) => {
+    const { total, detail } = memory.takePeak()
+    report(`Peak memory (PSS) ${name}`, total, ' MiB', memoryGoal, detail)
+  }
+  /** Writes a Deployment and waits for its state, which requires the collector to have loaded all workloads. */
+  const changeWorkload = async () => {
+    const revision = Number((await client.put(deploymentKey).value(deployment)).header.revision)
+    const isDerived = async () => Number((await get(`${cluster}/workloads?limit=1`)).derivedThrough) >= revision
+    await until('the change to be derived', isDerived, deadlineMs)
+    return revision
+  }
+
+  await until('member health', async () => (await get(cluster)).quorum?.healthy === 1, deadlineMs)
+  const ready = `after the server was ready, which took ${readyAfter.toFixed(1)} s`
+  report('Time to member health', seconds() - readyAfter, ' s', atMost(1), ready)
+  await until('a workload', async () => (await get(`${cluster}/workloads?limit=1`)).items?.length > 0, deadlineMs)
+  if (!isRecorded) {
+    report('Time to the first workload', seconds(), ' s', atMost(Math.max(15, pods / 500)), cpu())
+    reportPeak('during the first read')
+  }
+
+  const timings: { url: string; seconds: number }[] = []
+  for (const url of pageRequests(String((await changeWorkload()) - 1))) {
+    const sentAfter = seconds()
+    const response = await fetch(`${product.address}${url}`)
+    const body = await response.text()
+    if (!response.ok) throw new Error(`${url} responded with ${response.status}: ${body}`)
+    timings.push({ url: url.replace(`${cluster}/`, ''), seconds: seconds() - sentAfter })
+  }
+  const [slowest, ...others] = timings.sort((a, b) => b.seconds - a.seconds)
+  report('Slowest request', slowest.seconds, ' s', atMost(isLargest ? 2 : 1), slowest.url)
+  for (const { url, seconds } of others.slice(0, 5)) console.log(`        ${seconds.toFixed(2)} s  ${url}`)
+  const { total, detail } = memory.now()
+  report('Memory (PSS) after the pages', total, ' MiB', memoryGoal, detail)
+  reportPeak('during the pages')
+
+  await product.stop()
+  const sizes = await Promise.all((await readdir(dataFolder)).map((file) => stat(path.join(dataFolder, file))))
+  console.log(`      The database has ${Math.round(sizes.reduce((sum, { size }) => sum + size, 0) / 1024 ** 2)} MiB.`)
+  const stoppedAfter = seconds()
+  memory.takePeak()
+  await product.start()
+  await changeWorkload()
+  console.log(`      A change was derived ${(seconds() - stoppedAfter).toFixed(1)} s after a restart, with ${cpu()}.`)
+  reportPeak('after a restart')
+})
+
+/** Samples the sum over the product's processes, whose peaks do not occur at the same time. */
+function samplePss(product: Product) {
+  const none = { total: 0, detail: '' }
+  const now = () => {
+    const parts = processesUnder(product.serverPid()).map((pid) => ({ name: programOf(pid), mib: pssMiB(pid) }))
+    const detail = parts.map(({ name, mib }) => `${name} ${Math.round(mib)}`).join(', ')
+    return { total: Math.round(parts.reduce((sum, { mib }) => sum + mib, 0)), detail }
+  }
+  let peak = none
+  const sample = () => {
+    try {
+      const found = now()
+      if (found.total > peak.total) peak = found
+    } catch {
+      // The product is being restarted.
+    }
+  }
+  const timer = setInterval(sample, 500)
+  const takePeak = () => {
+    sample()
+    const found = peak
+    peak = none
+    return found
+  }
+  return { now, takePeak, stop: () => clearInterval(timer) }
+}
