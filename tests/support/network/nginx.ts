@@ -12,11 +12,11 @@ interface NginxOptions {
   readonly certificates: Certificates
 }
 
-/** Starts nginx with TLS and the `location` block from docs/operations/network.md. Only the upstream port differs. */
+/** Starts nginx with TLS and the `location` block from docs/operations/network.md. Only its path and port differ. */
 export function startNginx({ folder, port, upstreamPort, basePath, certificates }: NginxOptions) {
   const manual = readFileSync(path.resolve(import.meta.dirname, '../../../docs/operations/network.md'), 'utf8')
-  const location = new RegExp(`^location ${basePath}/ \\{[^}]+\\}`, 'm').exec(manual)?.[0]
-  if (location === undefined) throw new Error(`The manual has no nginx configuration for ${basePath}/.`)
+  const block = /^location \/ (\{[^}]+\})/m.exec(manual)?.[1]
+  if (block === undefined) throw new Error('The manual has no nginx configuration.')
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path ${name};`)
   const config = path.join(folder, 'nginx.conf')
   writeFileSync(
@@ -32,7 +32,7 @@ export function startNginx({ folder, port, upstreamPort, basePath, certificates 
         listen 127.0.0.1:${port} ssl;
         ssl_certificate ${certificates.serverCertFile};
         ssl_certificate_key ${certificates.serverKeyFile};
-        ${location.replace(':4380', `:${upstreamPort}`)}
+        location ${basePath}/ ${block.replace(':4380', `:${upstreamPort}`)}
       }
     }`,
   )
