@@ -6,7 +6,7 @@ export const role = z
   .enum(tokenRoles)
   .describe(
     'A viewer can read. An editor can also manage alerts, silences and channels. An admin can also manage ' +
-      'clusters, retention, users and tokens. A sender (tokens only) can only send audit events.',
+      'clusters, retention, users and tokens. A sender (tokens only) can only send audit events and logs.',
   )
 const namespaceName = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'the name of a Kubernetes namespace')
 

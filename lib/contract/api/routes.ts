@@ -92,7 +92,7 @@ export const routes = {
   backtestAlertRule: { method: 'POST', path: '/api/v1/alert-rules/backtest', ...viewer },
   alertRuleFile: { path: '/api/v1/alert-rules/export', ...viewer },
   alertRuleCode: { path: '/api/v1/alert-rule-code', ...viewer },
-  importAlertRules: { method: 'POST', path: '/api/v1/alert-rule-code', ...editor },
+  importAlertRules: { method: 'POST', path: '/api/v1/alert-rule-code', ...editorByCluster },
   grafanaDashboard: { path: '/api/v1/grafana-dashboard', ...viewer },
   alertRule: { path: '/api/v1/alert-rules/{id}', ...viewer },
   changeAlertRule: { method: 'PUT', path: '/api/v1/alert-rules/{id}', ...editorByCluster },

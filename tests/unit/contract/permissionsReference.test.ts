@@ -39,7 +39,7 @@ it('docs/reference/permissions.md matches the permissions of each endpoint', asy
 ${generatedNotice('permissionsReference')}
 
 An editor has all the permissions of a viewer, and an admin has all the permissions of an editor. The sender role is
-separate. It is for API tokens that only send audit events.
+separate. It is for API tokens that only send audit events and etcd's log.
 
 A user or token can also be limited to specific clusters or namespaces. The last two columns show whether such a caller
 can make the request. An allowed request covers only the caller's clusters and namespaces. See
