@@ -11,8 +11,6 @@ export type MarkKind =
   | 'planned'
   | 'unknown'
   | 'rollout'
-  | 'alert'
-  | 'alertWarn'
   | 'defrag'
   | 'restart'
   | 'compaction'
@@ -39,8 +37,6 @@ export const markLetter: Readonly<Record<MarkKind, string>> = {
   planned: 'L',
   unknown: '?',
   rollout: 'R',
-  alert: 'A',
-  alertWarn: 'A',
   defrag: 'D',
   restart: 'S',
   compaction: 'C',
@@ -50,9 +46,7 @@ export const markLetter: Readonly<Record<MarkKind, string>> = {
 
 /** If only one marker fits, unplanned events take priority over planned ones. */
 const rank: Readonly<Record<MarkKind, number>> = {
-  alert: 0,
   leader: 1,
-  alertWarn: 2,
   restart: 3,
   unknown: 3,
   planned: 4,
