@@ -17,7 +17,7 @@ export async function findDivergence(
   { writer, cluster }: { readonly cluster: ClusterRef; readonly writer: Pick<StoreWriter, 'lastChanged'> },
 ): Promise<string | null> {
   const { epoch, through } = recorded
-  if (header.revision < through) return `its head is revision ${header.revision}, below ${through} in the record`
+  if (header.revision < through) return `etcd is at revision ${header.revision}, but ${through} was already recorded`
   const changes = await writer.lastChanged(cluster, epoch, through, comparedKeys)
   const found = await Promise.all(
     changes.map(async (change) => contradictionAtRevision(change, await readKeyAtChange(connection, change, through))),

@@ -16,14 +16,16 @@ import type { LastChange, StoreWriter } from '../../store'
 export function contradictionAtRevision(recorded: LastChange, found: KeyEvent | undefined): string | null {
   const key = formatKey(recorded.key)
   const revision = `revision ${recorded.revision}`
-  if (recorded.isDelete) return found === undefined ? null : `${revision} deleted ${key} in the record and holds it now`
-  const recordedText = `${revision} held ${key} version ${recorded.version} in the record`
-  if (found === undefined) return `${recordedText} and does not hold it now`
-  if (found.version !== recorded.version) return `${recordedText} and holds version ${found.version} now`
-  if (found.modRevision !== recorded.revision || found.createRevision !== recorded.createRevision) {
-    return `${recordedText} and holds one that was written at revision ${found.modRevision} now`
+  if (recorded.isDelete) {
+    return found === undefined ? null : `${key} was recorded as deleted at ${revision}, but etcd still has it`
   }
-  return isSameValue(recorded, found) ? null : `${recordedText} and holds another value now`
+  const recordedText = `${key} was recorded with version ${recorded.version} at ${revision}`
+  if (found === undefined) return `${recordedText}, but etcd does not have it`
+  if (found.version !== recorded.version) return `${recordedText}, but etcd has version ${found.version}`
+  if (found.modRevision !== recorded.revision || found.createRevision !== recorded.createRevision) {
+    return `${recordedText}, but etcd has another write from revision ${found.modRevision}`
+  }
+  return isSameValue(recorded, found) ? null : `${recordedText}, but etcd has a different value`
 }
 
 /** Redacted values are compared only by length, because the redaction rules and key may have changed. */
@@ -56,7 +58,7 @@ export function contradictionInSnapshot(
   const unrecordedChange = (revision: bigint): Contradiction | null =>
     revision > through
       ? null
-      : { reason: `revision ${revision} changed something else in the record and ${key} now`, ifRecordedAt: revision }
+      : { reason: `revision ${revision} changed ${key} in etcd, but another key was recorded`, ifRecordedAt: revision }
   if (known === undefined) return unrecordedChange(found.createRevision)
   const isImpossible =
     found.modRevision < known.modRevision ||
@@ -66,7 +68,7 @@ export function contradictionInSnapshot(
         : found.version <= known.version
       : found.createRevision <= known.modRevision)
   if (isImpossible) {
-    const reason = `revision ${known.modRevision} held ${key} version ${known.version} in the record, and it is version ${found.version} of revision ${found.modRevision} now`
+    const reason = `${key} was recorded with version ${known.version} at revision ${known.modRevision}, but etcd has version ${found.version} from revision ${found.modRevision}`
     return { reason, ifRecordedAt: null }
   }
   if (found.modRevision === known.modRevision) return null

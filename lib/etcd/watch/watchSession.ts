@@ -264,7 +264,7 @@ class WatchSession {
     const divergence = await this.#options.continues?.(connection, header, this.#cursor, this.#options.signal)
     if (divergence) return divergence
     if (header.revision >= this.#cursor) return null
-    return `the cluster's head is revision ${header.revision}, below ${this.#cursor}, which was seen before`
+    return `etcd is at revision ${header.revision}, but ${this.#cursor} was already recorded`
   }
 
   /** True once several attempts have skipped the same revisions. Until then, another member may deliver them. */

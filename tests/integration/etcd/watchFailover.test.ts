@@ -86,7 +86,7 @@ describe('a restored or replaced cluster', () => {
       expect(watch.items.at(-1)).toMatchObject({
         kind: 'restored',
         headRevision: head - 5n,
-        reason: expect.stringMatching(/head is revision \d+, below/),
+        reason: expect.stringMatching(/etcd is at revision \d+, but \d+ was already recorded/),
       })
     })
   })

@@ -72,7 +72,7 @@ describe('a snapshot restore with the same cluster ID while the collector is sto
     const [first, second] = cluster.epochs
     expect(first).toMatchObject({ epoch: 1, storedRevision: end })
     expect(second?.etcdClusterId).toBe(first?.etcdClusterId)
-    expect(second?.reason).toMatch(/^restored from a backup: revision \d+ held app\/\S+ version \d+ in the record/)
+    expect(second?.reason).toMatch(/^restored from a backup: app\/\S+ was recorded with version \d+ at revision \d+/)
     expect(await recordedState(reader, cluster, 2, head)).toEqual(await witnessState(etcd, head))
     expect(Buffer.from((await reader.valueAt(cluster, 1, Buffer.from('app/quiet'), end))?.value ?? []).toString()).toBe(
       'old past',

@@ -35,41 +35,36 @@ function recorded(given: Partial<LastChange> = {}): LastChange {
   }
 }
 
-const recordedText = 'revision 30 held /registry/pods/a version 3 in the record'
+const recordedText = '/registry/pods/a was recorded with version 3 at revision 30'
 const deleted = { isDelete: true, version: 0n, createRevision: 0n, value: null, valueBytes: 0 }
 
 describe('contradictionAtRevision', () => {
   it.each<[string, LastChange, KeyEvent | undefined, string | null]>([
     ['the same', recorded(), found(), null],
-    ['another version', recorded(), found({ version: 1n }), `${recordedText} and holds version 1 now`],
-    ['missing', recorded(), undefined, `${recordedText} and does not hold it now`],
-    [
-      'older',
-      recorded(),
-      found({ modRevision: 28n }),
-      `${recordedText} and holds one that was written at revision 28 now`,
-    ],
+    ['another version', recorded(), found({ version: 1n }), `${recordedText}, but etcd has version 1`],
+    ['missing', recorded(), undefined, `${recordedText}, but etcd does not have it`],
+    ['older', recorded(), found({ modRevision: 28n }), `${recordedText}, but etcd has another write from revision 28`],
     [
       'another create revision',
       recorded(),
       found({ createRevision: 9n }),
-      `${recordedText} and holds one that was written at revision 30 now`,
+      `${recordedText}, but etcd has another write from revision 30`,
     ],
-    ['another value', recorded(), found({ value: text('w3') }), `${recordedText} and holds another value now`],
+    ['another value', recorded(), found({ value: text('w3') }), `${recordedText}, but etcd has a different value`],
     ['redacted, same length', recorded({ value: null, fingerprint: text('f') }), found({ value: text('w3') }), null],
     ['partly redacted, same length', recorded({ value: text('…'), fingerprint: text('f') }), found(), null],
     [
       'redacted, of another length',
       recorded({ value: null, fingerprint: text('f') }),
       found({ value: text('longer') }),
-      `${recordedText} and holds another value now`,
+      `${recordedText}, but etcd has a different value`,
     ],
     ['deleted and gone', recorded(deleted), undefined, null],
     [
       'deleted but present',
       recorded(deleted),
       found(),
-      'revision 30 deleted /registry/pods/a in the record and holds it now',
+      '/registry/pods/a was recorded as deleted at revision 30, but etcd still has it',
     ],
   ])('%s', (_, change, now, expected) => {
     expect(contradictionAtRevision(change, now)).toBe(expected)
@@ -77,7 +72,7 @@ describe('contradictionAtRevision', () => {
 
   it('formats a binary key as one line', () => {
     const key = new Uint8Array([0x61, 0x0a, 0x1b, 0x62])
-    expect(contradictionAtRevision(recorded({ key }), undefined)).toContain('held a··b version')
+    expect(contradictionAtRevision(recorded({ key }), undefined)).toContain('a··b was recorded')
   })
 })
 
