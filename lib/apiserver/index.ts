@@ -1,6 +1,6 @@
 /** The Kubernetes API server as a read-only source: discovery, lists, and watches in revision order. */
 export { type ApiClient, createApiClient } from './apiClient'
-export { type ApiResource, namespacedPrefix, resourceName } from './apiEvent'
+export { type ApiResource, namespacedPrefix, pathOf, resourceName } from './apiEvent'
 export { discover } from './discovery'
 export { type ApiLimits, apiLimits } from './limits'
 export { headOf, listResource } from './listResource'

@@ -95,7 +95,7 @@ export function createLiveEtcd(
     },
     async check(input) {
       const settings = input.cluster === undefined ? clusterFromInput(input) : settingsOf(input.cluster)
-      if (settings === undefined || (settings.endpoints.length === 0 && settings.prometheus === undefined)) {
+      if (settings === undefined || (settings.endpoints.length === 0 && !settings.kubernetes && !settings.prometheus)) {
         const message = `This instance has no endpoints configured for ${JSON.stringify(input.cluster)}.`
         throw new ScopeError('BAD_REQUEST', message, { subject: 'cluster' })
       }
@@ -103,8 +103,10 @@ export function createLiveEtcd(
       const working = endpoints.filter(({ steps }) => steps.every(({ outcome }) => outcome !== 'failed'))
       const workingEndpoints = working.map(({ endpoint }) => endpoint)
       const discovered = await otherMembers(workingEndpoints, settings, clock)
+      const { checkApiServer } = await import('../collector/apiserver/checkApiServer')
+      const apiServer = await checkApiServer(settings, clock)
       const prometheus = await checkPrometheus(settings, clock)
-      return { endpoints, discovered, ...(prometheus && { prometheus }) }
+      return { endpoints: [...endpoints, ...apiServer], discovered, ...(prometheus && { prometheus }) }
     },
   }
 }

@@ -9,7 +9,7 @@ import { screenHref } from '@/lib/contract/plain'
 
 /** Shown for a cluster without history. Gives the error, if any, and links to the connection test. */
 export function NoHistoryPanel({ cluster }: { cluster: Cluster }) {
-  const mayTestConnection = useDenialReason('checkConnection') === null && cluster.source === 'etcd'
+  const mayTestConnection = useDenialReason('checkConnection') === null
   return (
     <Panel title="What is recorded">
       <EmptyState

@@ -14,9 +14,9 @@ const tones: Readonly<Record<keyof typeof signs, Tone>> = {
 export const check = command(
   {
     name: 'check',
-    summary: 'test the connection to each configured etcd endpoint',
+    summary: 'test the connection to each configured etcd endpoint or API server',
     about:
-      'Checks DNS, TCP, TLS, authentication, permissions and the etcd version, and suggests a fix for the ' +
+      'Checks DNS, TCP, TLS, authentication, permissions and the version, and suggests a fix for the ' +
       'first failure. It also tests Prometheus, if that is configured. The command writes nothing and does not need a database.',
     examples: [
       { line: 'etcdscope check', description: 'test the endpoints in ETCDCTL_ENDPOINTS or the configuration file' },
@@ -26,16 +26,14 @@ export const check = command(
   async (_, { terminal, env }) => {
     const { checkEndpoints } = await import('../../etcd')
     const { checkPrometheus } = await import('../../archive/prometheus/checkPrometheus')
+    const { checkApiServer } = await import('../../collector/apiserver/checkApiServer')
     const { discoverEndpoints, readSettings } = await import('../../runtime/readSettings')
     const { clusters } = await discoverEndpoints(readSettings(env).settings)
     let failures = 0
     for (const cluster of clusters) {
-      const { name, endpoints } = cluster
-      if (endpoints.length === 0)
-        await terminal.write(`${name} is recorded through its API server and has no etcd endpoints.\n`)
-      const [checked, prometheus] = await Promise.all([checkEndpoints(cluster), checkPrometheus(cluster)])
-      for (const { endpoint, steps } of [...checked, ...(prometheus ? [prometheus] : [])]) {
-        await terminal.write(`${name}, ${endpoint}\n`)
+      const checked = await Promise.all([checkEndpoints(cluster), checkApiServer(cluster), checkPrometheus(cluster)])
+      for (const { endpoint, steps } of checked.flatMap((one) => one ?? [])) {
+        await terminal.write(`${cluster.name}, ${endpoint}\n`)
         for (const { step, outcome, detail, remedy } of steps) {
           if (outcome === 'not-tried') continue
           const sign = terminal.paint(tones[outcome], signs[outcome])

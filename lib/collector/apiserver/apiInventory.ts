@@ -116,7 +116,11 @@ function isDeniedOrMissing(error: unknown): boolean {
 }
 
 /** Runs `work` on all items, at most `limit` at a time. Rejects with the first failure. */
-async function mapConcurrently<T, R>(items: readonly T[], limit: number, work: (item: T) => Promise<R>): Promise<R[]> {
+export async function mapConcurrently<T, R>(
+  items: readonly T[],
+  limit: number,
+  work: (item: T) => Promise<R>,
+): Promise<R[]> {
   const results: R[] = new Array(items.length)
   let next = 0
   const worker = async () => {

@@ -186,7 +186,7 @@ function reportUnreadable({ log, cluster, view }: Shared, { unreadable }: ApiInv
   if (message !== null) log(`${cluster.name}: ${message}`)
 }
 
-function unreadableMessage(unreadable: ReadonlyMap<string, string>): string | null {
+export function unreadableMessage(unreadable: ReadonlyMap<string, string>): string | null {
   if (unreadable.size === 0) return null
   const shown = [...unreadable].slice(0, 4).map(([name, reason]) => `${name} (${reason})`)
   const rest = unreadable.size > shown.length ? ` and ${unreadable.size - shown.length} more` : ''
@@ -198,7 +198,7 @@ function prefixOf({ kubernetesPrefixes }: ClusterSettings, resource: Pick<ApiRes
 }
 
 /** Maps a resource to what is watched: the whole resource, one part per included namespace, or nothing. */
-function inScope(settings: ClusterSettings): (resource: ApiResource) => ApiResource[] {
+export function inScope(settings: ClusterSettings): (resource: ApiResource) => ApiResource[] {
   const { scope = null } = settings
   const namespaces = scope?.namespaces ?? []
   return (resource) =>

@@ -59,7 +59,7 @@ export async function watchStorage(context: StorageContext): Promise<void> {
   }
 }
 
-function restrictionOf(error: unknown): Restriction {
+export function restrictionOf(error: unknown): Restriction {
   if (!(error instanceof ScopeError && error.code === 'PERMISSION_DENIED')) {
     return { what: `${storageMetricsMessage}. ${errorMessage(error).replace(/\.$/, '')}`, remedy: null }
   }

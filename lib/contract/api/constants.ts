@@ -5,8 +5,9 @@ export const streamPositionHeader = 'etcdscope-stream-position'
 
 /** The steps of a connection check. Each step depends on the previous one. */
 export const connectionSteps = ['name', 'tcp', 'tls', 'sign-in', 'permission', 'cluster', 'version'] as const
+export const apiServerSteps = ['credentials', 'tcp', 'tls', 'sign-in', 'permission', 'metrics', 'version'] as const
 export const prometheusSteps = ['query', 'members', 'hosts'] as const
-export type ConnectionStep = (typeof connectionSteps | typeof prometheusSteps)[number]
+export type ConnectionStep = (typeof connectionSteps | typeof apiServerSteps | typeof prometheusSteps)[number]
 
 export const severities = ['info', 'warning', 'critical'] as const
 export const comparisons = ['>', '>=', '<', '<=', '==', '!='] as const

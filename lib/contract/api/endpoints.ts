@@ -739,7 +739,7 @@ export const endpoints = {
   checkConnection: {
     ...bodyEndpoint(
       routes.checkConnection,
-      'Test an etcd connection: DNS, TCP, TLS, authentication, permissions and version',
+      'Test the connection to etcd or an API server: DNS, TCP, TLS, authentication, permissions and version',
       none,
       connectionInput,
       connectionResponse,

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { int64, keyFields, time } from '../api/common'
-import { connectionSteps, prometheusSteps } from '../api/constants'
+import { apiServerSteps, connectionSteps, prometheusSteps } from '../api/constants'
 
 /** Fields shared by responses that are read from etcd on demand. This data is not recorded. */
 
@@ -65,7 +65,7 @@ const checkedEndpoint = z.object({
   endpoint: z.string(),
   steps: z.array(
     z.object({
-      step: z.enum([...connectionSteps, ...prometheusSteps]),
+      step: z.enum([...new Set([...connectionSteps, ...apiServerSteps, ...prometheusSteps])]),
       outcome: z.enum(['passed', 'failed', 'not-needed', 'not-tried']),
       detail: z.string(),
       remedy: z.string().nullable().describe('How to fix the failure.'),
@@ -74,7 +74,7 @@ const checkedEndpoint = z.object({
 })
 
 export const connectionResponse = z.object({
-  endpoints: z.array(checkedEndpoint),
+  endpoints: z.array(checkedEndpoint).describe('The etcd endpoints, or the API server if that is the source.'),
   prometheus: checkedEndpoint.optional().describe('Present for a configured cluster that uses Prometheus.'),
   discovered: z
     .array(z.string())

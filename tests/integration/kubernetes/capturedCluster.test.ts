@@ -10,6 +10,7 @@ import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '..
 import { type ControlPlane, startControlPlane } from '../../support/kubernetes/controlPlane'
 import { documentedAccount } from '../../support/kubernetes/documentedAccount'
 import { byRun } from '../../support/longRun'
+import { freePorts } from '../../support/network/freePorts'
 import { startProduct } from '../../support/product/product'
 import { runCli } from '../../support/product/runCli'
 
@@ -51,6 +52,44 @@ describe('an API server with the captured cluster', () => {
     expect(accepted.size).toBeGreaterThan(150)
     const rejected = documents.filter((one) => !accepted.has(nameOf(one)))
     expect(rejected.map(nameOf).filter((name) => !markedImmutable.map(nameOf).includes(name))).toEqual([])
+  })
+
+  it('stops the connection test at the step that fails', async () => {
+    const check = async (kubeconfig: string, edit = (text: string) => text) => {
+      await writeFile(`${kubeconfig}-edited`, edit(await readFile(kubeconfig, 'utf8')))
+      const { code, out } = await runCli(['check'], { env: { ETCDSCOPE_KUBECONFIG: `${kubeconfig}-edited` } })
+      expect(out).not.toContain('wr0ng')
+      return `${code} ${out}`
+    }
+    const [closedPort] = await freePorts(1)
+    const edits: [RegExp, string, RegExp][] = [
+      [/^/, '}', /✗ Credentials/],
+      [/127\.0\.0\.1:\d+/, `127.0.0.1:${closedPort}`, /✓ Credentials.*\n {2}✗ Connection .*ECONNREFUSED/],
+      [/certificate-authority/, 'ignored', /✓ Connection.*\n {2}✗ TLS .*not trusted/],
+      [/token-of-[\w-]+/, 'wr0ng', /✓ TLS.*\n {2}✗ Login .*\(401\)/],
+    ]
+    for (const [from, to, expected] of edits) {
+      const out = await check(plane.kubeconfig, (text) => text.replace(from, to))
+      expect(out).toMatch(expected)
+      expect(out).toMatch(/^1 /)
+      expect(out).not.toContain('Version')
+    }
+
+    // A changed role takes effect shortly after it is applied.
+    const expectOutput = (kubeconfig: string, expected: RegExp) =>
+      expect.poll(() => check(kubeconfig), { timeout: 60_000, interval: 500 }).toMatch(expected)
+    const kubeconfig = await documentedAccount(plane, () => false)
+    await expectOutput(kubeconfig, /^1 [^✗]*✗ Permission .*cannot list/)
+    const grant = (verbs: string[]) => {
+      const rules = [{ apiGroups: [''], resources: ['pods', 'namespaces'], verbs }]
+      return plane.kubectl(['patch', 'clusterrole/etcdscope', '-p', JSON.stringify({ rules })])
+    }
+    await grant(['list'])
+    await expectOutput(kubeconfig, /^1 [^✗]*✗ Permission +No resource can be recorded/)
+    await grant(['list', 'watch'])
+    const { gitVersion } = JSON.parse(await plane.kubectl(['get', '--raw', '/version']))
+    const rest = `.*Not recorded: .*\\n  - Metrics .*\\n +kubectl create .*\\n  ✓ Version +Kubernetes ${gitVersion.slice(1)}`
+    await expectOutput(kubeconfig, new RegExp(`^0 [^✗]*✓ Permission +2 of \\d+ resources${rest}`))
   })
 
   it('fills the dashboard as its only source, with the role from the manual', { tags: ['browser'] }, async () => {
@@ -96,6 +135,10 @@ describe('an API server with the captured cluster', () => {
     await expectNoEmptyPanel()
     await page.goto(`${product.address}/c/default/incidents`)
     await main.getByText('Incidents are not visible through the API server').waitFor()
+    await page.goto(`${product.address}/c/default/settings/connect`)
+    await main.getByRole('button', { name: 'Test default' }).click()
+    await main.getByText('All checks passed').waitFor()
+    await main.getByText('/metrics is readable').waitFor()
     expect(errors).toEqual([])
 
     const { dbSizeBytes } = await cluster()

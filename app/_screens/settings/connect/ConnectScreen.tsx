@@ -30,12 +30,12 @@ const empty: Draft = { endpoints: '', user: '', password: '', caFile: '', certFi
 
 const kubeconfigCommand = 'ETCDSCOPE_KUBECONFIG=~/.kube/config npm start'
 
-/** Tests a connection to etcd step by step, and says how to fix the step that failed. */
+/** Tests a connection step by step, and says how to fix the step that failed. */
 export function ConnectScreen() {
   const refusal = useDenialReason('checkConnection')
   const [draft, setDraft] = useState(empty)
   const check = useMutation({ mutationFn: (body: ConnectionInput) => request('checkConnection', { body }) })
-  const watched = (useClusters().data ?? []).filter(({ source, state }) => source === 'etcd' && state !== 'archived')
+  const watched = (useClusters().data ?? []).filter(({ state }) => state !== 'archived')
   const problem = check.error instanceof ApiProblem ? check.error : null
   const isFormError = check.error !== null && !fields.some(({ name }) => errorForField(problem, name) !== null)
   const submit = (event: FormEvent) => {
@@ -52,7 +52,7 @@ export function ConnectScreen() {
     <div className="stack">
       <Headline
         sentence="Connect your own cluster"
-        reasons="The test runs on the etcdscope server. Nothing is written to etcd."
+        reasons="The test runs on the etcdscope server. Nothing is written to the cluster."
       />
       <div className="grid-12">
         <Panel title="etcd connection" className="col-span-12 lg:col-span-5">
@@ -92,7 +92,7 @@ export function ConnectScreen() {
         <Panel title="Result" className="col-span-12 lg:col-span-7">
           {check.isPending && <p role="status">Testing …</p>}
           {!check.isPending && check.data === undefined && (
-            <p className="mid">The test checks DNS, TCP, TLS, authentication, permissions and the etcd version.</p>
+            <p className="mid">The test checks DNS, TCP, TLS, authentication, permissions and the version.</p>
           )}
           {!check.isPending && check.data !== undefined && (
             <ConnectionOutcome

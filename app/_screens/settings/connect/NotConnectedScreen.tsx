@@ -25,19 +25,12 @@ export function NotConnectedScreen({ cluster: name }: { cluster: string }) {
       <p className="mid">
         Nothing is recorded for {name} yet. etcdscope keeps retrying, and this page updates when it connects.
       </p>
-      {cluster.source === 'apiserver' ? (
-        <Panel title="Connection test" className="connect-kubeconfig">
-          <p className="mid">Run this where etcdscope runs, with the same kubeconfig and context or service account:</p>
-          <pre>kubectl auth can-i watch pods --all-namespaces</pre>
-        </Panel>
-      ) : (
-        mayTest && <ConnectionTest cluster={name} />
-      )}
+      {mayTest && <ConnectionTest cluster={name} isEtcd={cluster.source === 'etcd'} />}
     </div>
   )
 }
 
-function ConnectionTest({ cluster }: { cluster: string }) {
+function ConnectionTest({ cluster, isEtcd }: { cluster: string; isEtcd: boolean }) {
   const test = useQuery({
     queryKey: ['connection-test', cluster],
     queryFn: ({ signal }) => request('checkConnection', { body: { cluster } }, signal),
@@ -53,7 +46,7 @@ function ConnectionTest({ cluster }: { cluster: string }) {
           <Button icon="check" disabled={test.isFetching} onClick={() => void test.refetch()}>
             Test again
           </Button>
-          <LinkButton href={screenHref(cluster, 'settings/connect')}>Try other settings</LinkButton>
+          {isEtcd && <LinkButton href={screenHref(cluster, 'settings/connect')}>Try other settings</LinkButton>}
         </div>
       </div>
     </Panel>

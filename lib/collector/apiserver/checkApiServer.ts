@@ -1,0 +1,109 @@
+import { type ApiClient, apiLimits, createApiClient, pathOf, resourceName } from '../../apiserver'
+import { type ClusterSettings, sourceOf } from '../../config/settings'
+import type { ConnectionResponse } from '../../contract'
+import { apiServerSteps } from '../../contract/api/constants'
+import { type Clock, systemClock } from '../../core/clock'
+import { errorMessage, ScopeError } from '../../core/errors'
+import { mapConcurrently, takeInventory, versionOf } from './apiInventory'
+import { inScope, unreadableMessage } from './apiSource'
+import { restrictionOf } from './watchStorage'
+
+type Checked = ConnectionResponse['endpoints'][number]
+type Step = (typeof apiServerSteps)[number]
+type Outcome = Pick<Checked['steps'][number], 'outcome' | 'detail'> & { readonly remedy?: string | null }
+
+/** The timeouts are shorter than those of recording, because a user is waiting. */
+const limits = { ...apiLimits, responseTimeoutMs: 10_000 }
+const deadlineMs = 90_000
+
+const remedies: Readonly<Partial<Record<Step, string>>> = {
+  tcp: "Check the server's address, and that DNS, firewalls and the API server's list of allowed networks let etcdscope reach it.",
+  tls: 'Check certificate-authority, tls-server-name and the client certificate in the kubeconfig.',
+}
+
+/** Tests the API server that a cluster is recorded through. Returns an empty list if etcd is the source. */
+export async function checkApiServer(cluster: ClusterSettings, clock: Clock = systemClock): Promise<Checked[]> {
+  const { kubernetes } = cluster
+  if (!kubernetes || sourceOf(cluster) !== 'apiserver') return []
+  const client = createApiClient({ settings: kubernetes, clock, limits })
+  const signal = AbortSignal.timeout(deadlineMs)
+  // One real request covers the first four steps, so that they use the same proxy and TLS settings as recording.
+  // Every authenticated user may read /api.
+  const failure = await client.json('/api', {}, signal).then(
+    () => null,
+    (error: unknown) => ({ error, step: client.server() === null ? 'credentials' : stepOf(error) }),
+  )
+  const endpoint = client.server() || (kubernetes.kubeconfig ?? 'The service account')
+  const passed = async (detail: string): Promise<Outcome> => ({ outcome: 'passed', detail })
+  const checks: Readonly<Record<Step, () => Promise<Outcome>>> = {
+    credentials: () => passed(`Read from ${kubernetes.kubeconfig ?? 'the service account of the Pod'}`),
+    tcp: () => passed('The API server accepts connections'),
+    tls: async () =>
+      endpoint.startsWith('https:')
+        ? passed('The TLS handshake succeeded')
+        : { outcome: 'not-needed', detail: 'The API server does not use TLS' },
+    'sign-in': () => passed('The API server accepts the credentials'),
+    permission: async () => passed(await describePermissions(client, cluster, signal)),
+    metrics: () => checkMetrics(client, signal),
+    version: async () => {
+      const version = await versionOf(client, signal)
+      return version === null
+        ? { outcome: 'not-needed', detail: 'The API server does not report its version' }
+        : passed(`Kubernetes ${version}`)
+    },
+  }
+  const steps: Checked['steps'] = []
+  for (const step of apiServerSteps) {
+    const failed = (error: unknown): Outcome => ({
+      outcome: 'failed',
+      detail: errorMessage(error).replace(/\.$/, ''),
+      remedy: remedies[step] ?? null,
+    })
+    let found: Outcome = { outcome: 'not-tried', detail: '' }
+    if (failure?.step === step) found = failed(failure.error)
+    else if (steps.every(({ outcome }) => outcome !== 'failed')) found = await checks[step]().catch(failed)
+    steps.push({ step, remedy: null, ...found })
+  }
+  return [{ endpoint, steps }]
+}
+
+function stepOf(error: unknown): Step {
+  const code = error instanceof ScopeError ? error.code : null
+  if (code === 'TLS') return 'tls'
+  return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED' ? 'sign-in' : 'tcp'
+}
+
+/** Says which resources in the scope can be listed and watched. Throws if none can. */
+async function describePermissions(client: ApiClient, cluster: ClusterSettings, signal: AbortSignal): Promise<string> {
+  const inventory = await takeInventory(client, limits, signal, new Set(), inScope(cluster))
+  const unreadable = new Map(inventory.unreadable)
+  const query = { watch: 'true', resourceVersion: String(inventory.head), timeoutSeconds: '1' }
+  await mapConcurrently(inventory.readable, limits.requests, async (resource) => {
+    try {
+      const response = await client.open(pathOf(resource), query, signal)
+      response.destroy()
+    } catch (error) {
+      const isDenied = error instanceof ScopeError && error.code === 'PERMISSION_DENIED'
+      unreadable.set(resourceName(resource), isDenied ? 'watch not permitted' : 'not responding')
+    }
+  })
+  const recorded = inventory.served.size - unreadable.size
+  const rest = unreadableMessage(unreadable)
+  if (recorded === 0) {
+    const message = `No resource can be recorded. Grant the list and watch permissions. ${rest ?? ''}`
+    throw new ScopeError('PERMISSION_DENIED', message.trim())
+  }
+  return `${recorded} of ${inventory.served.size} resources can be listed and watched${rest === null ? '' : `. ${rest}`}`
+}
+
+/** This step never fails, because history is recorded without the metrics. */
+async function checkMetrics(client: ApiClient, signal: AbortSignal): Promise<Outcome> {
+  try {
+    const response = await client.open('/metrics', {}, signal, 'text/plain')
+    response.destroy()
+    return { outcome: 'passed', detail: '/metrics is readable' }
+  } catch (error) {
+    const { what, remedy } = restrictionOf(error)
+    return { outcome: 'not-needed', detail: what, remedy }
+  }
+}
