@@ -1,5 +1,6 @@
 import type { InputOf, ResponseOf, StorageCost } from '../../contract'
 import type { ClusterRow } from '../../store/store'
+import { writesRecordedFromMs } from '../common/coverage'
 import { parseRange } from '../common/instant'
 import type { Scope } from '../common/scope'
 import { selectClusters } from './selectClusters'
@@ -27,7 +28,7 @@ async function costOf(
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
   limit: number,
 ): Promise<StorageCost> {
-  const firstMs = cluster.epochs.find((epoch) => epoch.firstMs !== null)?.firstMs ?? fromMs
+  const firstMs = writesRecordedFromMs(cluster) ?? fromMs
   const overMs = Math.round(Math.max(minSpanMs, Math.min(toMs, nowMs) - Math.max(fromMs, firstMs)))
   const written = await reader.ledger(cluster, { by: 'resource', fromMs, toMs, limit: allResources })
   const sizes = await reader.storedSizes(cluster, { fromMs, toMs })

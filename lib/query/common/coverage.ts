@@ -49,6 +49,17 @@ export function stateCoverage(row: ClusterRow, snapshot: RecordedSnapshot | null
   })
 }
 
+/**
+ * Returns the time from which writes are recorded, or null if nothing is. A history that begins with a gap has keys
+ * that are dated earlier, at their last write. Its writes begin when the gap was found, or with the backfill after it.
+ */
+export function writesRecordedFromMs(row: ClusterRow): number | null {
+  const epoch = row.epochs.find(({ firstMs }) => firstMs !== null)
+  if (epoch === undefined) return null
+  const [gap] = gapsOf(row, epoch.epoch)
+  return gap?.beforeMs === null ? Math.min(gap.atMs, gap.afterMs ?? gap.atMs) : epoch.firstMs
+}
+
 /** `step` is 0 to include a gap's last revision in the range that follows it, and 1 to exclude it. */
 function rangesBetweenGaps(epoch: EpochRow, gaps: readonly GapRow[], step: 0n | 1n) {
   const found: { fromRevision: bigint; toRevision: bigint; after: GapRow | null; before: GapRow | null }[] = []

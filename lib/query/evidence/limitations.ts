@@ -1,5 +1,5 @@
 import type { ChangeFilter, ClusterRow, GapRow } from '../../store/store'
-import { rangeItem, stateCoverage } from '../common/coverage'
+import { rangeItem, stateCoverage, writesRecordedFromMs } from '../common/coverage'
 import { timeOf } from '../common/instant'
 import { prunedSince } from '../common/pruned'
 import { scopeNotice } from '../common/recordedScope'
@@ -25,7 +25,7 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
     .map((gap) => ({ ...rangeItem(gap), reason: gap.reason, keyPrefixes: gap.keyPrefixes ?? null }))
 
   const snapshot = snapshotOf(cluster, scope.nowMs)
-  const firstMs = cluster.epochs[0]?.firstMs ?? null
+  const firstMs = writesRecordedFromMs(cluster)
   const lastMs = stateCoverage(cluster, snapshot).at(-1)?.toMs ?? null
   const hasAudit = (await scope.reader.auditSpan(cluster)) !== null
   const warnings = [

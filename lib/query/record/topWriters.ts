@@ -1,6 +1,7 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import type { ClusterRow } from '../../store/store'
 import { activityGrainMs } from '../changes/activity'
+import { writesRecordedFromMs } from '../common/coverage'
 import { parseRange } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { timeGrid } from '../common/timeGrid'
@@ -17,7 +18,7 @@ export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promis
     scope.reader.ledger(cluster, { by: input.by, fromMs, toMs, limit: input.limit }),
     bytesWritten(scope, cluster, fromMs, toMs),
   ])
-  const firstMs = cluster.epochs.find((epoch) => epoch.firstMs !== null)?.firstMs ?? fromMs
+  const firstMs = writesRecordedFromMs(cluster) ?? fromMs
   const spanMs = Math.max(minSpanMs, Math.min(toMs, scope.nowMs) - Math.max(fromMs, firstMs))
   const items = rows.map((row) => ({
     ...row,

@@ -6,6 +6,7 @@ import { forecastOf, growthOf, sinceLastShrink } from '@/lib/query/members/quota
 import { onGrid, series } from '@/lib/query/members/series'
 import { upSeries } from '@/lib/query/members/upSeries'
 import { topWriters } from '@/lib/query/record/topWriters'
+import { storageCosts } from '../../../lib/query/allClusters/storageCosts'
 import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
 
 const hour = 3_600_000
@@ -193,6 +194,26 @@ describe('topWriters', () => {
     expect(response.items).toEqual([
       { label: 'pods', changes: 10, bytes: 250, bytesPerDay: 500, share: 0.25, meaningless: 3 },
     ])
+  })
+
+  it.each([
+    ['the first list', 23 * hour, 23.5 * hour],
+    ['the first backfilled change', 24 * hour, 23 * hour],
+  ])('measures daily rates from %s, and not from the age of the oldest key', async (_, atMs, afterMs) => {
+    const record = emptyRecord()
+    const firstList = { epoch: 1, fromRevision: 1n, toRevision: 5n, reason: 'before this record began' }
+    record.clusters.push(
+      clusterRow({
+        epochs: [epochRow({ storedRevision: 9n, firstMs: 0, lastMs: 24 * hour, firstRevision: 1n })],
+        gaps: [{ ...firstList, atMs, beforeMs: null, afterMs }],
+      }),
+    )
+    record.ledger = [{ label: 'pods', changes: 10, bytes: 250, meaningless: 3 }]
+    const reader = { ...fakeReader(record), storedSizes: async () => [] }
+    const scope: Scope = { reader, nowMs: 24 * hour, version: 'test' }
+    const range = { from: '-12h', to: 'now', limit: 1 }
+    expect((await topWriters(scope, { cluster: 'prod', by: 'resource', ...range })).items[0].bytesPerDay).toBe(6000)
+    expect((await storageCosts(scope, range)).items).toMatchObject([{ overMs: hour, changesPerDay: 240 }])
   })
 })
 
