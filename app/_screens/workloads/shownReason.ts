@@ -11,3 +11,9 @@ export function shownReason({ healthReason: reason, healthMessage, insights }: W
   if (healthMessage === null) return kind === undefined ? reason : insightLabels[kind]
   return kind !== undefined || isCountReason(reason) ? null : reason
 }
+
+/** Returns a workload's message. Null if it only spells out the reason, as "Progress deadline exceeded" does. */
+export function shownMessage(item: WorkloadItem): string | null {
+  const letters = (text: string | null) => text?.replace(/[ .]/g, '').toLowerCase()
+  return letters(item.healthMessage) === letters(shownReason(item)) ? null : item.healthMessage
+}

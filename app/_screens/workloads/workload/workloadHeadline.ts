@@ -1,7 +1,7 @@
 import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Explanation, WorkloadResponse } from '@/lib/contract'
-import { shownReason } from '../shownReason'
+import { shownMessage, shownReason } from '../shownReason'
 import { formatReplicaProgress, healthForMs, healthTone } from '../workloadLabels'
 
 /** The headline of one workload: its health, for how long, and its usual time to converge. */
@@ -42,7 +42,7 @@ export function workloadHeadline({ workload, endMs, live, nowMs, symptom }: Work
   }
   const progress = formatReplicaProgress(current)
   const usual = current.usualConvergeMs === null ? null : `Usually converges in ${formatSpan(current.usualConvergeMs)}`
-  const { healthMessage } = current
+  const healthMessage = shownMessage(current)
   const isBrief = healthMessage !== null && healthMessage.length <= HEADLINE_LENGTH
   const cause = [shownReason(current), isBrief ? healthMessage.replace(/\.$/, '') : null]
   const detail = cause.filter((part) => part !== null && part !== current.health).join(', ') || progress

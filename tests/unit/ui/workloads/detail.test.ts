@@ -61,6 +61,16 @@ describe('workload headline', () => {
       'Progressing for 12 min: Available: 4/6',
       '4 of 6 available. Usually converges in 48 s.',
     ],
+    [
+      'a reason once, if the message only spells it out',
+      unhealthyItem('checkout', 'Degraded', {
+        healthReason: 'ProgressDeadlineExceeded',
+        healthMessage: 'Progress deadline exceeded',
+      }),
+      'critical',
+      'Degraded for 12 min: ProgressDeadlineExceeded',
+      '4 of 6 available. Usually converges in 48 s.',
+    ],
     ['a healthy workload', item('checkout'), 'ok', 'Healthy for 1 h: 6 of 6 available', 'Usually converges in 48 s.'],
     [
       'a kind without replicas',
