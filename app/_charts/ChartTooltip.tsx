@@ -1,7 +1,7 @@
 'use client'
 
 import type { ReactNode } from 'react'
-import { formatTimestampWithSeconds } from '../_client/format'
+import { formatTimestamp } from '../_client/format'
 import { useDebouncedRevision } from '../_client/useRevisions'
 import { Revision } from '../_ui/Figures'
 import { useChartScope } from './ChartScope'
@@ -22,7 +22,7 @@ export function ChartTooltip({ rows }: { rows: (ms: number) => ReactNode }) {
   return (
     <div role="tooltip" className="plot-tooltip" style={{ left: `${position * 100}%` }} data-flipped={position > 0.5}>
       <p>
-        <b>{formatTimestampWithSeconds(ms, Date.now())}</b>
+        <b>{formatTimestamp(ms, Date.now())}</b>
         {revision !== null && (
           <small>
             revision <Revision value={revision} />

@@ -15,10 +15,10 @@ import {
   YAxis,
   type YAxisTickContentProps,
 } from 'recharts'
-import { formatNumber } from '../_client/format'
 import type { Threshold } from './Overlays'
 import type { LinePoint, PreparedLine, PreparedLines } from './prepareLines'
 import type { ChartKind } from './prepareSeries'
+import { tickLabel } from './printedUnit'
 import { ThresholdHandle } from './ThresholdHandle'
 import type { XScale } from './xScale'
 
@@ -70,8 +70,7 @@ export default memo(function Drawing(props: DrawingProps) {
   }
   const yTick = ({ x, y, payload }: YAxisTickContentProps) => (
     <text x={x} y={y} dy={3.5} textAnchor="end" className="plot-tick" data-axis="y">
-      {formatNumber(payload.value)}
-      {payload.value === 0 ? '' : /^[/%]|^$/.test(unit) ? unit : ` ${unit}`}
+      {tickLabel(payload.value, unit)}
     </text>
   )
   const axis = { tickLine: false, tickSize: 3, interval: 0, stroke: 'var(--chart-axis)', type: 'number' } as const

@@ -1,3 +1,5 @@
+import { formatNumber } from '../_client/format'
+
 export interface PrintedUnit {
   /** For example "ms" or "MiB". Empty for counts. */
   readonly unit: string
@@ -23,4 +25,11 @@ export function printedUnit(unit: string, high: number, log = false): PrintedUni
     default:
       return { unit: '', scale: 1 }
   }
+}
+
+/** Labels a tick whose value is in the printed unit. "10,000 ms" becomes "10 s", because it is wider than the axis. */
+export function tickLabel(value: number, unit: string): string {
+  if (value === 0) return '0'
+  if (unit === 'ms' && value >= 1000) return tickLabel(value / 1000, 's')
+  return `${formatNumber(value)}${/^[/%]|^$/.test(unit) ? '' : ' '}${unit}`
 }

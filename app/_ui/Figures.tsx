@@ -10,7 +10,6 @@ import {
   formatDuration,
   formatSpan,
   formatTimestamp,
-  formatTimestampWithSeconds,
 } from '../_client/format'
 import { useTimeZone } from '../_client/useTimeZone'
 
@@ -42,11 +41,8 @@ export function Revision({ value }: { value: string | null }) {
 export interface TimeProps {
   /** RFC 3339. */
   readonly value: string | null
-  /**
-   * `clock` shows 14:02:11, and `ago` shows 41 min. `moment` and `second` show the time to the minute or second, with
-   * the date unless it is today.
-   */
-  readonly as?: 'clock' | 'moment' | 'second' | 'ago'
+  /** `clock` shows 14:02:11, and `ago` shows 41 min. `moment` adds the date to the clock, unless it is today. */
+  readonly as?: 'clock' | 'moment' | 'ago'
   /** The current time for `ago`, from useRange(). */
   readonly nowMs?: number
 }
@@ -58,13 +54,7 @@ export function Time({ value, as = 'moment', nowMs }: TimeProps) {
   const ms = Date.parse(value)
   const now = nowMs ?? (inBrowser ? Date.now() : ms)
   const text =
-    as === 'clock'
-      ? formatClock(ms)
-      : as === 'ago'
-        ? formatSpan(Math.max(0, now - ms))
-        : as === 'second'
-          ? formatTimestampWithSeconds(ms, now)
-          : formatTimestamp(ms, now)
+    as === 'clock' ? formatClock(ms) : as === 'ago' ? formatSpan(Math.max(0, now - ms)) : formatTimestamp(ms, now)
   return (
     <time dateTime={value} title={inBrowser ? exactTimestamp(ms) : undefined}>
       {inBrowser ? text : ''}

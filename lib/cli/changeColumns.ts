@@ -1,5 +1,5 @@
 import type { Change } from '../contract'
-import { formatTimestampWithSeconds, zoneOffsetMs } from '../format/units'
+import { formatTimestamp, zoneOffsetMs } from '../format/units'
 import type { Column } from './terminal/table'
 import type { Tone } from './terminal/terminal'
 
@@ -10,7 +10,7 @@ export const timeHead = (head: string): string => `${head}(${isUtc ? 'UTC' : 'lo
 
 export const timeColumn: Column<{ readonly at: string }> = {
   head: timeHead('TIME'),
-  text: ({ at }) => formatTimestampWithSeconds(Date.parse(at), Date.now()),
+  text: ({ at }) => formatTimestamp(Date.parse(at), Date.now()),
 }
 
 export function changeTone({ op, significance }: Change): Tone | null {

@@ -163,13 +163,8 @@ export function formatDay(ms: number): string {
 /** Returns the number of days since 1970 in the chosen time zone. */
 export const dayOf = (ms: number) => Math.floor(wallClock(ms).getTime() / DAY_MS)
 
-/** 14:02:11 for today, and 21 Nov 14:02 for another day. */
+/** 14:02:11 for today, and 21 Nov 14:02:11 for another day. */
 export function formatTimestamp(ms: number, nowMs: number): string {
-  return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClockShort(ms)}`
-}
-
-/** Like `formatTimestamp`, but always with seconds. */
-export function formatTimestampWithSeconds(ms: number, nowMs: number): string {
   return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClock(ms)}`
 }
 

@@ -90,20 +90,20 @@ function AlertDetails({ alert }: { alert: Alert }) {
               </dd>
               <dt>Active since</dt>
               <dd>
-                <Time value={alert.activeAt} as="second" />
+                <Time value={alert.activeAt} />
               </dd>
               {alert.state !== 'pending' && (
                 <>
                   <dt>Fired</dt>
                   <dd>
-                    <Time value={alert.startsAt} as="second" />
+                    <Time value={alert.startsAt} />
                   </dd>
                 </>
               )}
               {isResolved && <dt>Resolved</dt>}
               {isResolved && (
                 <dd>
-                  <Time value={alert.endsAt} as="second" />
+                  <Time value={alert.endsAt} />
                 </dd>
               )}
               {annotations.map(([name, text]) => [
@@ -152,7 +152,7 @@ function Timeline({ alert }: { alert: Alert }) {
                 {note !== null && note !== '' && <small>{note}</small>}
               </div>
               <time dateTime={at}>
-                <Time value={at} as="second" />
+                <Time value={at} />
                 {value !== null && kind !== 'acknowledged' && (
                   <>
                     <br />

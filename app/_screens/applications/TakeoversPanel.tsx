@@ -55,7 +55,7 @@ export function TakeoversPanel({
                   title={change.estimated ? 'Not seen live. It happened at or before this time.' : undefined}
                 >
                   {change.estimated && '≈'}
-                  <Time value={change.at} as="second" />
+                  <Time value={change.at} />
                 </td>
                 <td>
                   <span className="dim">{application.title} </span>

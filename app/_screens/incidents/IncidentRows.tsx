@@ -1,6 +1,6 @@
 'use client'
 
-import { formatTimestampWithSeconds } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Incident } from '@/lib/contract'
@@ -27,7 +27,7 @@ export function IncidentRows({ cluster, incidents }: { cluster: string; incident
               {incident.to === null && cause !== undefined && <p>Next step: {cause.nextStep}</p>}
             </div>
             <small>
-              <time dateTime={incident.from}>{formatTimestampWithSeconds(Date.parse(incident.from), nowMs)}</time>
+              <time dateTime={incident.from}>{formatTimestamp(Date.parse(incident.from), nowMs)}</time>
               <span>
                 {impactLabels[incident.impact.level]}, {incidentDuration(incident, nowMs)}
               </span>

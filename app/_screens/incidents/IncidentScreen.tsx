@@ -2,7 +2,7 @@
 
 import { useState } from 'react'
 import { leaderChangeLabels, termText } from '@/app/_charts/leaderChangeLabels'
-import { formatClock, formatTimestampWithSeconds } from '@/app/_client/format'
+import { formatClock, formatTimestamp } from '@/app/_client/format'
 import { useIncident } from '@/app/_client/incidentQueries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
@@ -33,7 +33,7 @@ export function IncidentScreen({ cluster, parts: [id = ''] }: ScreenProps) {
 function Incident({ cluster, incident }: { cluster: string; incident: IncidentDetail }) {
   const { nowMs, params } = useRange()
   useRangeAround(incident)
-  const start = formatTimestampWithSeconds(Date.parse(incident.from), nowMs)
+  const start = formatTimestamp(Date.parse(incident.from), nowMs)
   return (
     <div className="stack">
       <Headline

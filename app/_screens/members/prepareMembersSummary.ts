@@ -1,5 +1,5 @@
 import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
-import { formatClock, formatSpan, formatTimestamp } from '@/app/_client/format'
+import { formatSpan, formatTimestamp } from '@/app/_client/format'
 import type { SteadyCluster } from '@/app/_client/queries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import { type Cluster, clusterWideMemberId, type LeaderChange, type Member } from '@/lib/contract/plain'
@@ -28,7 +28,6 @@ export interface MembersSummaryInput {
 }
 
 /** Times within this period are shown without a date. */
-const HALF_DAY_MS = 12 * 3_600_000
 
 const isResponding = (member: Member) => member.latencyMs !== null && member.revision !== null
 
@@ -78,7 +77,7 @@ function describeLeader({ cluster, changes, nowMs }: MembersSummaryInput): Membe
   const since = leaderSince(cluster, changes ?? [])
   if (since === null) return { name: name || memberId, words: `since before the collector started${term}` }
   const sinceMs = Date.parse(since)
-  const clock = nowMs - sinceMs < HALF_DAY_MS ? formatClock(sinceMs) : formatTimestamp(sinceMs, nowMs)
+  const clock = formatTimestamp(sinceMs, nowMs)
   return { name: name || memberId, words: `since ${clock}, ${formatSpan(Math.max(0, nowMs - sinceMs))}${term}` }
 }
 

@@ -130,7 +130,7 @@ function VerifyResult({ cluster, result, head }: { cluster: string; result: Veri
           </span>
           {range.missing.map((one) => (
             <small key={one.from} className="proof-missing">
-              <Time value={one.from} as="second" /> to <Time value={one.to} as="second" />: {one.reason}
+              <Time value={one.from} /> to <Time value={one.to} />: {one.reason}
             </small>
           ))}
           {range.thinned.length > 0 && (

@@ -14,7 +14,7 @@ import { Segmented } from '../Segmented'
 export function rangeLabel(state: RangeState, nowMs: number): string {
   const span = state.zoom ?? (state.range.kind === 'absolute' ? state.range : null)
   if (span === null) return state.range.kind === 'relative' ? durationLabel(state.range.duration) : ''
-  const short = (ms: number) => formatTimestamp(ms, nowMs).replace(/^(\d\d:\d\d):00$/, '$1')
+  const short = (ms: number) => formatTimestamp(ms, nowMs).replace(/:00$/, '')
   return `${short(span.fromMs)} to ${short(span.toMs)}`
 }
 

@@ -1,5 +1,5 @@
 import type { Alert } from '../../contract'
-import { formatTimestampWithSeconds } from '../../format/units'
+import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
@@ -56,7 +56,7 @@ export const alerts = queryCommand(
 const columns: readonly Column<Alert>[] = [
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
   { head: 'STATE', text: formatState },
-  { head: timeHead('SINCE'), text: ({ startsAt }) => formatTimestampWithSeconds(Date.parse(startsAt), Date.now()) },
+  { head: timeHead('SINCE'), text: ({ startsAt }) => formatTimestamp(Date.parse(startsAt), Date.now()) },
   { head: 'CLUSTER', text: ({ cluster }) => cluster, wideOnly: true },
   { head: 'RULE', text: ({ rule }) => rule, wideOnly: true, minWidth: 12 },
   { head: 'SUMMARY', text: ({ summary }) => summary, minWidth: 20 },

@@ -1,6 +1,6 @@
 import type { Incident } from '../../contract'
 import { impactLabels, incidentDuration } from '../../format/incident'
-import { formatTimestampWithSeconds } from '../../format/units'
+import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { queryCommand } from '../queryCommand'
@@ -41,7 +41,7 @@ export const incidents = queryCommand(
   },
 )
 
-const timeOf = (time: string) => formatTimestampWithSeconds(Date.parse(time), Date.now())
+const timeOf = (time: string) => formatTimestamp(Date.parse(time), Date.now())
 
 const columns: readonly Column<Incident>[] = [
   { head: 'ID', text: ({ id }) => id },

@@ -1,6 +1,6 @@
 import type { LogLine } from '../../contract/clusters/etcdLog'
 import { logText } from '../../format/logLine'
-import { formatTimestampWithSeconds } from '../../format/units'
+import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
@@ -40,7 +40,7 @@ export const logs = queryCommand(
 )
 
 const columns: readonly Column<LogLine>[] = [
-  { head: timeHead('TIME'), text: ({ at }) => formatTimestampWithSeconds(Date.parse(at), Date.now()) },
+  { head: timeHead('TIME'), text: ({ at }) => formatTimestamp(Date.parse(at), Date.now()) },
   { head: 'MEMBER', text: ({ member }) => member },
   { head: 'LEVEL', text: ({ level }) => level },
   { head: 'MESSAGE', text: logText, minWidth: 30 },

@@ -9,7 +9,7 @@ import { attentionReasons, incidentProblems } from '../../format/overviewSummary
 import { prometheusNote } from '../../format/prometheusStatus'
 import { severitiesDescending, unsuppressed } from '../../format/severity'
 import type { StatusTone } from '../../format/statusTone'
-import { formatBytes, formatDuration, formatSpan, formatTimestampWithSeconds } from '../../format/units'
+import { formatBytes, formatDuration, formatSpan, formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems } from '../pages'
@@ -179,13 +179,13 @@ function formatHistory(cluster: Cluster): string {
   const isInterrupted = cluster.state === 'reconnecting' || cluster.state === 'stopped'
   const text = isInterrupted ? cluster.state : formatRecordingStatus(cluster, gaps)
   if (storedRevision === null) return `empty, ${text}`
-  const since = firstTime === null ? '' : ` since ${formatTimestampWithSeconds(Date.parse(firstTime), Date.now())}`
+  const since = firstTime === null ? '' : ` since ${formatTimestamp(Date.parse(firstTime), Date.now())}`
   return `up to revision ${storedRevision}${since}, ${text}`
 }
 
 const alertColumns: readonly Column<Alert>[] = [
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
-  { head: timeHead('SINCE'), text: ({ startsAt }) => formatTimestampWithSeconds(Date.parse(startsAt), Date.now()) },
+  { head: timeHead('SINCE'), text: ({ startsAt }) => formatTimestamp(Date.parse(startsAt), Date.now()) },
   { head: 'ALERT', text: ({ summary }) => summary, minWidth: 20 },
 ]
 

@@ -42,15 +42,15 @@ export function ObjectName({
 }
 
 /** Shows the time of a change, marked with ≈ if it is an estimate because the change was not observed live. */
-export function ChangeTime({ change, as = 'moment' }: { change: Change; as?: 'clock' | 'moment' | 'second' }) {
-  if (change.atSource === 'observed') return <Time value={change.at} as={as} />
+export function ChangeTime({ change }: { change: Change }) {
+  if (change.atSource === 'observed') return <Time value={change.at} />
   const tooltip = `Estimated time. etcd stores no timestamps, and this change was not observed live. This is the latest known time up to this revision. ${exactTimestamp(Date.parse(change.at))}`
   return (
     <span className="bound-time" title={tooltip}>
       <span role="img" aria-label="about">
         ≈
       </span>
-      <Time value={change.at} as={as} />
+      <Time value={change.at} />
     </span>
   )
 }

@@ -30,7 +30,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
     width: 'var(--time-width, 142px)',
     cell: (change) => (
       <span className="mono dim">
-        <ChangeTime change={change} as="second" />
+        <ChangeTime change={change} />
       </span>
     ),
     text: (change) => change.at,

@@ -76,7 +76,7 @@ const columns: readonly Column<AuditRequestItem>[] = [
     narrow: 'side',
     head: 'Time',
     width: '142px',
-    cell: ({ at }) => <Time value={at} as="second" />,
+    cell: ({ at }) => <Time value={at} />,
     text: ({ at }) => at,
   },
   {

@@ -59,7 +59,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       id: 'at',
       narrow: 'side',
       head: 'Time',
-      width: 'minmax(104px, 0.8fr)',
+      width: 'minmax(128px, 0.8fr)',
       sort: (change) => change.at,
       cell: (change) => <Time value={change.at} as="moment" nowMs={nowMs} />,
     },

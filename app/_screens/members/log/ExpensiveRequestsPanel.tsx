@@ -115,7 +115,7 @@ const others: readonly Column<LogRequestGroup>[] = [
   {
     id: 'last',
     head: 'Last',
-    width: '112px',
+    width: '128px',
     cell: ({ lastAt }) => <Time value={lastAt} />,
     sort: ({ lastAt }) => lastAt,
   },

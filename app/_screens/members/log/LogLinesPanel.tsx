@@ -124,7 +124,7 @@ const columns: readonly Column<LogLine>[] = [
     narrow: 'side',
     head: 'Time',
     width: '128px',
-    cell: ({ at }) => <Time value={at} as="second" />,
+    cell: ({ at }) => <Time value={at} />,
     text: ({ at }) => at,
   },
   {

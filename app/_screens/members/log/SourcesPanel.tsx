@@ -84,8 +84,7 @@ const columns: readonly Column<LogSource>[] = [
     id: 'last',
     head: 'Last line',
     width: '128px',
-    cell: ({ lastLineAt }) =>
-      lastLineAt === null ? <span className="dim">none</span> : <Time value={lastLineAt} as="second" />,
+    cell: ({ lastLineAt }) => (lastLineAt === null ? <span className="dim">none</span> : <Time value={lastLineAt} />),
     sort: ({ lastLineAt }) => lastLineAt,
   },
 ]

@@ -25,7 +25,7 @@ export function StopsPanel({ cluster, range }: { cluster: string; range: RangePa
             <summary>
               <StatusMark tone={stop.outcome === 'signal' ? 'info' : 'critical'} />{' '}
               <span className="mid">
-                <Time value={stop.at} as="second" />
+                <Time value={stop.at} />
               </span>{' '}
               {stopText(stop)}
             </summary>
@@ -34,7 +34,7 @@ export function StopsPanel({ cluster, range }: { cluster: string; range: RangePa
               {stop.lines.map((line) => (
                 <li key={line.id}>
                   <span className="dim">
-                    <Time value={line.at} as="second" />
+                    <Time value={line.at} />
                   </span>
                   <span title={line.level}>
                     <StatusMark tone={levelTones[line.level]} size={8} />

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { prepareLines } from '@/app/_charts/prepareLines'
 import { readingOf } from '@/app/_charts/prepareSeries'
+import { tickLabel } from '@/app/_charts/printedUnit'
 import { timeScale } from '@/app/_charts/xScale'
 import { dateTimeField, formatTimestamp, readDateTimeField, setTimeZone } from '@/app/_client/format'
 import { defaultRange, durationMs, zoomedOut } from '@/app/_client/urlState'
@@ -51,6 +52,16 @@ describe('chart points', () => {
 
   it('draws zero at the bottom of a logarithmic axis', () => {
     expect(prepareLines([series([0, 4])], { ...options, log: true }).lines[0].points[0].y).toBe(4)
+  })
+
+  it('labels the ticks of a millisecond axis in seconds from one second on', () => {
+    expect([0, 0.1, 100, 1000, 10_000].map((value) => tickLabel(value, 'ms'))).toEqual([
+      '0',
+      '0.1 ms',
+      '100 ms',
+      '1 s',
+      '10 s',
+    ])
   })
 
   it('holds a step until the next one and stops at a gap', () => {
@@ -169,7 +180,7 @@ describe('time ranges and zones', () => {
     const ms = Date.UTC(2026, 10, 22, 23, 30, 5)
     expect(readDateTimeField(dateTimeField(ms))).toBe(ms)
     setTimeZone('utc')
-    expect([dateTimeField(ms), formatTimestamp(ms, ms + 3_600_000)]).toEqual(['2026-11-22T23:30:05', '22 Nov 23:30'])
+    expect([dateTimeField(ms), formatTimestamp(ms, ms + 3_600_000)]).toEqual(['2026-11-22T23:30:05', '22 Nov 23:30:05'])
     expect(readDateTimeField('2026-11-22T23:30:05')).toBe(ms)
   })
 })
