@@ -21,14 +21,14 @@ export async function migrateDatabase(options: {
 }): Promise<MigrationResult> {
   const { env, terminal, signal } = options
   const { readSettings } = await import('../runtime/readSettings')
-  const { requireExistingDatabase: recordFile } = await import('./source/requireExistingDatabase')
+  const { requireExistingDatabase } = await import('./source/requireExistingDatabase')
   const { settings } = readSettings(env)
   const directories = { cwd: process.cwd(), dataDir: settings.dataDir }
   if (options.to === undefined)
     throw new ScopeError('BAD_REQUEST', '--to is required. Set it to the target database.', { subject: 'to' })
   const from = options.from === undefined ? settings : resolveDatabaseUrl('--from', options.from, directories)
   const to = resolveDatabaseUrl('--to', options.to, directories)
-  recordFile(from.databaseUrl)
+  requireExistingDatabase(from.databaseUrl)
   if (from.databaseUrl === to.databaseUrl) {
     throw new ScopeError(
       'BAD_REQUEST',

@@ -12,18 +12,18 @@ export const adminLink = command(
     ],
   },
   async (_, { terminal, env }) => {
-    const { createSignInLink: makeSignInLink } = await import('../../access/signInLink')
+    const { createSignInLink } = await import('../../access/signInLink')
     const { systemClock } = await import('../../core/clock')
     const { addressOf } = await import('../../runtime/startupLines')
     const { readSettings } = await import('../../runtime/readSettings')
-    const { openOperatorWriter, upgradeDatabase: upgradeRecord } = await import('../../store')
-    const { requireExistingDatabase: recordFile } = await import('../source/requireExistingDatabase')
+    const { openOperatorWriter, upgradeDatabase } = await import('../../store')
+    const { requireExistingDatabase } = await import('../source/requireExistingDatabase')
     const { databaseUrl, externalUrls, ...listener } = readSettings(env).settings
-    recordFile(databaseUrl)
-    await upgradeRecord({ databaseUrl, clock: systemClock })
+    requireExistingDatabase(databaseUrl)
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
     const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
     try {
-      const { path } = await makeSignInLink(operator, null, systemClock.nowMs())
+      const { path } = await createSignInLink(operator, null, systemClock.nowMs())
       await terminal.write(`${externalUrls[0] ?? addressOf(listener)}${path}\n`)
     } finally {
       await operator.close()

@@ -34,11 +34,11 @@ export const backup = command(
   ({ file, 'with-keys': withKeys, force }, { terminal, env, abort }) =>
     runInterruptible(abort, async () => {
       const { readSettings } = await import('../../runtime/readSettings')
-      const { requireExistingDatabase: recordFile } = await import('../source/requireExistingDatabase')
+      const { requireExistingDatabase } = await import('../source/requireExistingDatabase')
       const { backUp, copyKeys, keyFilesIn } = await import('../backup')
       const { databaseUrl, dataDir, secretKeys } = readSettings(env).settings
       const to = resolve(file)
-      checkTarget(to, recordFile(databaseUrl), force)
+      checkTarget(to, requireExistingDatabase(databaseUrl), force)
       const keys = keyFilesIn(dataDir)
       if (withKeys) copyKeys(keys, dirname(to))
       const { bytes, changes, broken } = await backUp({ databaseUrl, to, terminal, signal: abort.signal })
@@ -69,7 +69,7 @@ function checkTarget(to: string, sourcePath: string, force: boolean): void {
 export const copy = command(
   { name: '__copy', summary: 'copy a database', examples: [], hidden: true },
   async (_, { env }) => {
-    const { copyDatabase: copyRecord } = await import('../../store')
-    await copyRecord({ databaseUrl: env.ETCDSCOPE_COPY_FROM ?? '', to: env.ETCDSCOPE_COPY_TO ?? '' })
+    const { copyDatabase } = await import('../../store')
+    await copyDatabase({ databaseUrl: env.ETCDSCOPE_COPY_FROM ?? '', to: env.ETCDSCOPE_COPY_TO ?? '' })
   },
 )

@@ -29,8 +29,8 @@ export const migrateStore = command(
   },
   ({ from, to }, { terminal, env, abort }) =>
     runInterruptible(abort, async () => {
-      const { migrateDatabase: migrateRecord } = await import('../migrateDatabase')
-      const result = await migrateRecord({ from, to, env, terminal, signal: abort.signal })
+      const { migrateDatabase } = await import('../migrateDatabase')
+      const result = await migrateDatabase({ from, to, env, terminal, signal: abort.signal })
       for (const { name, changes, head } of result.clusters) {
         await terminal.write(`${name}: ${exactNumber(changes)} changes copied, head hash ${head}\n`)
       }

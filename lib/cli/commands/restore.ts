@@ -28,13 +28,13 @@ export const restore = command(
       const { prepareDataFolder } = await import('../../runtime/dataFolder')
       const { readSettings } = await import('../../runtime/readSettings')
       const { copyKeys, keyFilesIn } = await import('../backup')
-      const { migrateDatabase: migrateRecord } = await import('../migrateDatabase')
+      const { migrateDatabase } = await import('../migrateDatabase')
       const { databaseUrl, dataDir } = readSettings(env).settings
       // Copy the keys before the restore, because the copy fails if the data directory has another database's keys.
       prepareDataFolder(dataDir)
       copyKeys(keyFilesIn(dirname(from)), dataDir)
       const given = { from: `file:${from}`, to: databaseUrl }
-      const result = await migrateRecord({ ...given, env, terminal, signal: abort.signal })
+      const result = await migrateDatabase({ ...given, env, terminal, signal: abort.signal })
       for (const { name, changes } of result.clusters) {
         await terminal.write(`${name}: ${exactNumber(changes)} changes restored\n`)
       }

@@ -28,8 +28,8 @@ export async function openSource(
     throw new ScopeError('BAD_REQUEST', message, { subject: '--server' })
   }
   if (url === null) {
-    const { openDatabaseSource: openRecordSource } = await import('./databaseSource')
-    return openRecordSource({ settings, version: version(), signal })
+    const { openDatabaseSource } = await import('./databaseSource')
+    return openDatabaseSource({ settings, version: version(), signal })
   }
   const { openServerSource } = await import('./serverSource')
   return openServerSource({ url: baseUrlOf(url), token: apiToken, signal })
