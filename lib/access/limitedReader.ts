@@ -1,6 +1,6 @@
 import { type Grant, needsAllClustersMessage, needsAllNamespacesMessage } from '../contract'
 import { ScopeError } from '../core/errors'
-import type { AlertRow, ClusterRef, KeyPage, StoreReader } from '../store'
+import type { AlertRow, ClusterRef, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
 import { isSilenceShown } from './limitedOperator'
 
@@ -47,7 +47,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
 
   const inNamespaces = namespaces === null ? {} : { namespaces }
   /** Intersects the requested namespaces with the allowed ones. */
-  const restrictPage = (page: KeyPage): KeyPage =>
+  const restrict = <T extends { readonly namespaces?: readonly string[] | undefined }>(page: T): T =>
     namespaces === null
       ? page
       : { ...page, namespaces: namespaces.filter((name) => page.namespaces?.includes(name) ?? true) }
@@ -118,7 +118,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     changes: visibleChanges,
     history: (cluster, key, page) => visibleChanges(cluster, { key }, { ...page, order: 'desc' }),
     keysAt: (cluster, epoch, revision, range, page) =>
-      requireCluster(reader.keysAt)(cluster, epoch, revision, range, restrictPage(page)),
+      requireCluster(reader.keysAt)(cluster, epoch, revision, range, restrict(page)),
     namedKeys: async (cluster, resources, options) => {
       const found = await requireCluster(reader.namedKeys)(cluster, resources, options)
       // A namespace-limited caller gets only the resource names, because a key can belong to a forbidden namespace.
@@ -152,19 +152,21 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       }
     },
 
-    trackedAt: async (cluster, epoch, revision, role) =>
-      (await requireCluster(reader.trackedAt)(cluster, epoch, revision, role)).filter(isVisible),
+    trackedAt: (cluster, epoch, revision, role, filter = {}) =>
+      requireCluster(reader.trackedAt)(cluster, epoch, revision, role, restrict(filter)),
+    trackedPage: (cluster, epoch, revision, role, query) =>
+      requireCluster(reader.trackedPage)(cluster, epoch, revision, role, restrict(query)),
+    workloadDeltas: (cluster, epoch, query) => requireCluster(reader.workloadDeltas)(cluster, epoch, restrict(query)),
+    terminatingPods: async (cluster, epoch, revision) =>
+      (await requireCluster(reader.terminatingPods)(cluster, epoch, revision)).filter(isVisible),
     async findTracked(cluster, epoch, wanted) {
       const found = await requireCluster(reader.findTracked)(cluster, epoch, wanted)
       return isVisible(found) ? found : null
     },
-    statusSteps: async (cluster, epoch, role, range) =>
-      (await requireCluster(reader.statusSteps)(cluster, epoch, role, range)).filter(isVisible),
-    async rolloutsWithin(cluster, epoch, range) {
-      const found = await requireCluster(reader.rolloutsWithin)(cluster, epoch, range)
-      const visible = await visibleKeyNames(found.map(({ keyId }) => keyId))
-      return found.filter(({ keyId }) => visible.has(keyId))
-    },
+    troubledLanes: async (cluster, epoch, role, range) =>
+      (await requireCluster(reader.troubledLanes)(cluster, epoch, role, range)).filter(isVisible),
+    rolloutsWithin: async (cluster, epoch, range) =>
+      (await requireCluster(reader.rolloutsWithin)(cluster, epoch, range)).filter(isVisible),
     lastVersions: async (cluster, epoch, keys, range) =>
       (await requireCluster(reader.lastVersions)(cluster, epoch, keys, range)).filter(isVisible),
     keyNames: visibleKeyNames,

@@ -8,3 +8,4 @@ usePostgresql()
 // These unit tests run on SQLite by default. Importing them runs them again on PostgreSQL.
 describe('kubernetesSemantics', async () => void (await import('../unit/workloads/kubernetesSemantics.test')))
 describe('derivation', async () => void (await import('../unit/workloads/derivation.test')))
+describe('paging', async () => void (await import('../unit/workloads/paging.test')))

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { healthStatuses } from '../../core/cluster/healthRule'
+import { workloadSections, workloadSorts } from '../../core/cluster/workloadOrder'
 import { atParam, clusterName, instantParam, int64, pageParams, time } from '../api/common'
 import { point } from '../clusters/series'
 import { change } from '../history/change'
@@ -174,6 +175,11 @@ export const workloadsQuery = z.object({
     .optional()
     .describe('Case-insensitive substring of the kind, namespace, name, reason or insight.'),
   from: instantParam.optional().describe('Includes the state transitions of each workload from this time on.'),
+  sort: z
+    .enum([...workloadSorts, ...workloadSorts.map((sort) => `-${sort}` as const)])
+    .optional()
+    .describe('Sorts within each section. A leading minus reverses the order. `insights` puts the most first.'),
+  offset: z.coerce.number().int().min(0).max(10_000_000).optional().describe('Rows to skip. A cursor overrides it.'),
   ...pageParams,
 })
 
@@ -192,13 +198,21 @@ const derivedThrough = int64.describe(
     'database is being reprocessed.',
 )
 
-/** Items are sorted by health (worst first), then by whether they have an insight, then by namespace and name. */
+/** By default, items are sorted by health (worst first), then by whether they have an insight, then by namespace and name. */
 export const workloadsResponse = z.object({
   revision: int64,
   at: time,
+  total: count.describe('Number of workloads that match all filters, on all pages.'),
+  sectionCounts: z
+    .record(z.enum(workloadSections), count)
+    .describe(
+      'The total by section, in list order: Degraded or Progressing, Unknown or Suspended, Healthy with an insight, ' +
+        'and Healthy without one.',
+    ),
   counts: statusCounts.describe('Counts after applying the kind, namespace and q filters.'),
   healthCounts,
   withInsight: z.number().int().describe('Number of workloads with an insight, using the same filters as counts.'),
+  insightCounts: z.partialRecord(insightKind, count).describe('Like withInsight, for each kind of insight.'),
   derivedThrough,
   items: z.array(workloadItem),
   nextCursor: z.string().nullable(),

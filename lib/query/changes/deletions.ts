@@ -7,6 +7,7 @@ import { timeAt } from '../../kubernetes/kinds/identity'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { textOfBytes } from '../common/keyBytes'
+import { mapInBatches } from '../common/mapInBatches'
 import { clusterOf, type Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { kindNameOf } from '../workloads/insightItems'
@@ -19,10 +20,7 @@ export interface DeletionRequest {
   readonly goneMs: number | null
 }
 
-type Reader = Pick<
-  StoreReader,
-  'changes' | 'cluster' | 'keyNames' | 'ownedBy' | 'podSteps' | 'revisionAt' | 'trackedAt' | 'valueAt'
->
+type Reader = Pick<StoreReader, 'changes' | 'cluster' | 'revisionAt' | 'terminatingPods' | 'valueAt'>
 
 interface CacheEntry {
   readonly atMs: number
@@ -78,9 +76,6 @@ export async function deletionRequests(
 }
 
 const significances = ['spec', 'metadata', 'status'] as const
-/** The depth of the search from a workload to its Pods, as in custom resource, Deployment, ReplicaSet, Pod. */
-const maxOwnerDepth = 4
-const maxObjects = 200_000
 /** A Pod counts as stuck if it still exists this long after its grace period. A working kubelet is faster. */
 const overdueMs = 60_000
 
@@ -90,29 +85,15 @@ async function stuckPods(reader: Reader, cluster: ClusterRef, toMs: number): Pro
   const epoch = row?.epochs.at(-1)?.epoch
   const revision = epoch === undefined ? null : await reader.revisionAt(cluster, epoch, toMs)
   if (epoch === undefined || revision === null) return []
-  let owners = (await reader.trackedAt(cluster, epoch, revision, 'workload')).map(({ keyId }) => keyId)
-  const seen = new Set(owners)
-  for (let level = 0; level < maxOwnerDepth && owners.length > 0; level++) {
-    const owned = await reader.ownedBy(cluster, epoch, owners, { from: revision, to: revision, limit: maxObjects })
-    owners = owned.map(({ keyId }) => keyId).filter((keyId) => !seen.has(keyId))
-    for (const keyId of owners) seen.add(keyId)
-  }
-  const terminatingSince = new Map<number, bigint | null>()
-  for (const { keyId, status, revision: at } of await reader.podSteps(cluster, epoch, [...seen], revision)) {
-    terminatingSince.set(keyId, status === 'Terminating' ? (terminatingSince.get(keyId) ?? at) : null)
-  }
-  const terminating = [...terminatingSince].flatMap(([keyId, at]) => (at === null ? [] : [{ keyId, at }]))
-  const names = await reader.keyNames(terminating.map(({ keyId }) => keyId))
   const found: DeletionRequest[] = []
-  for (const { keyId, at } of terminating) {
-    const key = names.get(keyId)?.key
-    const version = key === undefined ? null : await reader.valueAt(cluster, epoch, key, revision)
+  await mapInBatches(await reader.terminatingPods(cluster, epoch, revision), async ({ key, sinceRevision }) => {
+    const version = await reader.valueAt(cluster, epoch, key, revision)
     const object = version === null || version.op === 'delete' ? null : recordedObject(version)
-    if (key === undefined || object === null || (deletionTimestampMs(object) ?? toMs) + overdueMs > toMs) continue
+    if (object === null || (deletionTimestampMs(object) ?? toMs) + overdueMs > toMs) return
     const newest = { order: 'desc', limit: 1, after: null } as const
-    const [request] = await reader.changes(cluster, { key, epoch, toRevision: at }, newest)
+    const [request] = await reader.changes(cluster, { key, epoch, toRevision: sinceRevision }, newest)
     if (request !== undefined) found.push({ row: request, goneMs: null })
-  }
+  })
   return found
 }
 

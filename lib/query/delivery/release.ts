@@ -49,10 +49,7 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
   const changes = await ownChanges(scope, cluster, found, rows)
   const byOf = await authorsOf(scope, cluster, changes)
 
-  const changed = new Set(changes.map(({ key }) => Buffer.from(key).toString('latin1')))
-  const tracked = (await reader.trackedAt(cluster, epoch, to, 'workload')).filter(({ key }) =>
-    changed.has(Buffer.from(key).toString('latin1')),
-  )
+  const tracked = await reader.trackedAt(cluster, epoch, to, 'workload', { keys: changes.map(({ key }) => key) })
   const point = { epoch, revision: to, atMs: toMs, uncovered: null }
   const withRejections = await withPodRejections(reader, cluster, point, tracked)
   const states = await workloadItems(scope, cluster, point, withRejections, null)

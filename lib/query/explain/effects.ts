@@ -83,7 +83,7 @@ async function candidatesAfter(history: ObjectHistory, row: ChangeRow) {
     from: row.revision,
     to: untilMs === now.atMs ? now.revision : await history.revisionBefore({ atMs: untilMs }, 0),
   }
-  const lanes = await reader.statusSteps(cluster, now.epoch, 'workload', range)
+  const lanes = await reader.troubledLanes(cluster, now.epoch, 'workload', range)
   const troubled = lanes.flatMap((lane) => problemTimes(lane, row.atMs, untilMs).map((atMs) => ({ lane, atMs })))
   const names = await reader.keyNames(troubled.map(({ lane }) => lane.keyId))
   const workloads = troubled.map(({ lane, atMs }) => ({
@@ -104,8 +104,12 @@ async function candidatesAfter(history: ObjectHistory, row: ChangeRow) {
     next === undefined ? Number.POSITIVE_INFINITY : Math.max(row.atMs, next.atMs - 1),
   )
   const emptyServicesAt = async (atMs: number): Promise<Candidate[]> =>
-    (await reader.trackedAt(cluster, now.epoch, await history.revisionBefore({ atMs }, 0), 'service'))
-      .filter(({ step }) => step.ready === 0 && step.revision >= row.revision)
+    (
+      await reader.trackedAt(cluster, now.epoch, await history.revisionBefore({ atMs }, 0), 'service', {
+        that: 'haveNoneReady',
+      })
+    )
+      .filter(({ step }) => step.revision >= row.revision)
       .map((service) => ({ key: keyTextOf(service), namespace: service.namespace, atMs }))
   const services = (await Promise.all([...new Set([settledMs, untilMs])].map(emptyServicesAt))).flat()
   const listed = async (resource: string, namespace: string | null, atMs: number) =>

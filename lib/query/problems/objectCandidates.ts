@@ -12,13 +12,18 @@ const rolloutMs = 30_000
 const unusedServiceMs = 7 * dayMs
 /** How many recent transitions of an empty Service are searched to see whether it once had a ready endpoint. */
 const stepsPerService = 50
+/** Far more than a search examines, because some of them are in a normal rollout. */
+const maxUnhealthy = 2_000
 const maxWebhookConfigurations = 100
 
 const newestFirst = (a: TrackedRow, b: TrackedRow) => Number(b.step.revision - a.step.revision)
 
 export const workloadCandidates: CandidateSource = async (search) => {
   const { epoch, revision, atMs } = search.point
-  const rows = await search.scope.reader.trackedAt(search.cluster, epoch, revision, 'workload')
+  const rows = await search.scope.reader.trackedAt(search.cluster, epoch, revision, 'workload', {
+    that: 'needAttention',
+    newest: maxUnhealthy,
+  })
   const isSuspect = ({ step: { health, healthSinceMs } }: TrackedRow) =>
     health === 'Degraded' || (health === 'Progressing' && atMs - healthSinceMs >= rolloutMs)
   return rows
@@ -32,8 +37,10 @@ export const serviceCandidates: CandidateSource = async (search) => {
   const { scope, cluster, point } = search
   const { reader } = scope
   const { epoch, revision, atMs } = point
-  const services = await reader.trackedAt(cluster, epoch, revision, 'service')
-  const empty = services.filter(({ step }) => step.ready === 0).sort(newestFirst)
+  const empty = (await reader.trackedAt(cluster, epoch, revision, 'service', { that: 'haveNoneReady' })).sort(
+    newestFirst,
+  )
+  const { counts } = await reader.trackedPage(cluster, epoch, revision, 'service', { atMs, offset: 0, limit: 0 })
   const recent = empty.filter(({ step }) => atMs - step.atMs < unusedServiceMs)
   const range = { from: 0n, to: revision, limit: stepsPerService }
   const steps = await Promise.all(recent.map(({ keyId }) => reader.workloadSteps(cluster, epoch, keyId, range)))
@@ -41,7 +48,7 @@ export const serviceCandidates: CandidateSource = async (search) => {
 
   const resources = ['validatingwebhookconfigurations', 'mutatingwebhookconfigurations']
   const webhooks = await reader.namedKeys(cluster, resources, { limit: maxWebhookConfigurations, liveAt: point })
-  const servicesMarker = `${services.length} ${empty.map(({ keyId }) => keyId).sort()}`
+  const servicesMarker = `${counts.total} ${empty.map(({ keyId }) => keyId).sort()}`
   return [
     ...lost.map(({ key, step }) => objectCandidate(search, key, String(step.revision))),
     // For a user who may see only some namespaces, these cluster-wide objects have empty keys. Skip them.

@@ -3,6 +3,7 @@ import { needsAttention } from '../../core/cluster/healthRule'
 import { isCordoned } from '../../kubernetes/dependencies/nodeFit'
 import type { TrackedRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
+import { bytesOfText } from '../common/keyBytes'
 import type { Scope } from '../common/scope'
 import { effectsOf } from '../explain/effects'
 import { explainAt, historyFor } from '../explain/explain'
@@ -40,9 +41,9 @@ export async function causeOf(
     }
   }
   const { items, truncated } = await effectsOf(scope, cluster, point, BigInt(root.revision))
-  const affected = new Set(items.map((item) => item.key))
-  const others = await scope.reader.trackedAt(cluster, span.epoch, span.to, 'workload')
-  const workloads = others.filter((one) => one.keyId !== workload.keyId && affected.has(keyTextOf(one))).map(identityOf)
+  const keys = items.map((item) => bytesOfText(item.key))
+  const affected = await scope.reader.trackedAt(cluster, span.epoch, span.to, 'workload', { keys })
+  const workloads = affected.filter((one) => one.keyId !== workload.keyId).map(identityOf)
   const problem = root.change === null ? 'notReady' : 'drained'
   return { change: null, node: { name: root.name, problem, change: root.change, workloads, truncated } }
 }

@@ -6,13 +6,6 @@ import type { KeyName, StoredInsight } from '../../store/interfaces/workloads'
 
 const infoKinds: ReadonlySet<InsightKind> = new Set(['PodsGated', 'RolloutPaused', 'StaleConfig', 'HealthCheck'])
 
-/** Returns the insights that apply at the given time. */
-export function insightsAt(insights: readonly StoredInsight[], atMs: number): StoredInsight[] {
-  return insights.filter(
-    ({ fromMs, untilMs }) => (fromMs === null || fromMs <= atMs) && (untilMs === null || atMs < untilMs),
-  )
-}
-
 export function insightItem(stored: StoredInsight, names: ReadonlyMap<number, KeyName>): Insight {
   return {
     kind: stored.kind,

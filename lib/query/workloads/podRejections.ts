@@ -1,6 +1,7 @@
 import type { StoredInsight, TrackedRow } from '../../store/interfaces/workloads'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { prefixRange } from '../common/keyBytes'
+import { mapInBatches } from '../common/mapInBatches'
 import { eventOf, prefixOf } from './events'
 
 /**
@@ -8,6 +9,7 @@ import { eventOf, prefixOf } from './events'
  * creation Event therefore has to be read. Deployments report it in their conditions instead.
  */
 const eventOnlyResources: ReadonlySet<string> = new Set(['daemonsets', 'jobs', 'statefulsets'])
+const eventOnlyKinds = ['DaemonSet', 'Job', 'StatefulSet']
 
 /** Older rejections are ignored. Controllers retry at least every 17 minutes, and Events expire after an hour. */
 const freshMs = 3_600_000
@@ -15,25 +17,52 @@ const freshMs = 3_600_000
 const maxWorkloads = 50
 const maxEvents = 20
 
+interface Point {
+  readonly epoch: number
+  readonly revision: bigint
+  readonly atMs: number
+}
+
 /** Adds a `PodsRefused` insight to the workloads whose Pods are rejected. */
 export async function withPodRejections(
   reader: Pick<StoreReader, 'lastVersions'>,
   cluster: ClusterRow,
-  { epoch, revision, atMs }: { readonly epoch: number; readonly revision: bigint; readonly atMs: number },
+  point: Point,
   rows: readonly TrackedRow[],
 ): Promise<TrackedRow[]> {
+  return addInsights(rows, await podRejections(reader, cluster, point, rows))
+}
+
+/** The `PodsRefused` insights of the whole cluster, by key ID. */
+export async function allPodRejections(reader: StoreReader, cluster: ClusterRow, point: Point) {
+  // The store's condition is broader than `lacksPods`, so it also matches running Jobs.
+  const filter = { kinds: eventOnlyKinds, that: 'lackPods', newest: 20 * maxWorkloads } as const
+  const rows = await reader.trackedAt(cluster, point.epoch, point.revision, 'workload', filter)
+  return podRejections(reader, cluster, point, rows)
+}
+
+async function podRejections(
+  reader: Pick<StoreReader, 'lastVersions'>,
+  cluster: ClusterRow,
+  { epoch, revision, atMs }: Point,
+  rows: readonly TrackedRow[],
+): Promise<Map<number, StoredInsight>> {
   const found = new Map<number, StoredInsight>()
-  for (const row of rows.filter(lacksPods).slice(0, maxWorkloads)) {
+  await mapInBatches(rows.filter(lacksPods).slice(0, maxWorkloads), async (row) => {
     const keys = prefixRange(`${prefixOf(row) ?? ''}events/${row.namespace ?? ''}/${row.name ?? ''}.`)
     const versions = await reader.lastVersions(cluster, epoch, keys, { from: 0n, to: revision, limit: maxEvents })
     const [newest] = versions
       .flatMap((version) => eventOf(version, new Set([row.name ?? ''])))
       .filter(({ reason, regarding }) => regarding.kind === row.kind && /^(Failed|Successful)Create$/.test(reason))
       .sort((a, b) => (a.at < b.at ? 1 : -1))
-    if (newest?.reason !== 'FailedCreate' || Date.parse(newest.at) < atMs - freshMs) continue
+    if (newest?.reason !== 'FailedCreate' || Date.parse(newest.at) < atMs - freshMs) return
     const about = { fromMs: null, untilMs: null, count: 0, keyIds: [] }
     found.set(row.keyId, { kind: 'PodsRefused', detail: newest.message, ...about })
-  }
+  })
+  return found
+}
+
+export function addInsights(rows: readonly TrackedRow[], found: ReadonlyMap<number, StoredInsight>): TrackedRow[] {
   return rows.map((row) => {
     const rejection = found.get(row.keyId)
     return rejection === undefined

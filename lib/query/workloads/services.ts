@@ -21,9 +21,9 @@ export async function workloadServices(source: SpanSource, workload: KeyName): P
   if (object === null) return []
   const template = objectAt(objectAt(object, 'spec'), 'template')
   const labels = labelsIn(metadataOf(workload.resource === 'pods' ? object : template), 'labels')
-  const all = await reader.trackedAt(cluster, span.epoch, span.to, 'service')
+  const namespaces = workload.namespace === null ? [] : [workload.namespace]
   const items: ServiceItem[] = []
-  for (const service of all.filter(({ namespace }) => namespace === workload.namespace)) {
+  for (const service of await reader.trackedAt(cluster, span.epoch, span.to, 'service', { namespaces })) {
     const stored = await reader.valueAt(cluster, span.epoch, service.key, span.to)
     const spec = objectAt((stored?.value && decodeValue(stored.value).object) || {}, 'spec')
     if (!selects(labelsIn(spec, 'selector'), labels) && !(await hasSelected(source, service, labels))) {

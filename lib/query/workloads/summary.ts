@@ -1,22 +1,14 @@
 import type { InputOf, ResponseOf, WorkloadGroup } from '../../contract'
 import { needsAttention } from '../../core/cluster/healthRule'
-import type { RolloutRow, StatusStepRow } from '../../store/interfaces/workloads'
+import type { RolloutRow, StateDelta } from '../../store/interfaces/workloads'
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
-import { shownStatus } from './items'
-import { countsOf, healthCountsOf } from './list'
-import { replicaTotals } from './replicaTotals'
+import { groupedBy, shownStatus } from './items'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { type Span, spanOf } from './span'
 import { steppedPoints } from './steppedPoints'
 
 /** Aggregates by namespace or kind: the number of workloads that are not Current over time, and rollout durations. */
-
-interface Tally {
-  readonly label: string | null
-  readonly lanes: (readonly StatusStepRow[])[]
-  readonly rollouts: RolloutRow[]
-}
 
 export async function workloadSummary(
   scope: Scope,
@@ -28,66 +20,60 @@ export async function workloadSummary(
   const listing = cluster.gaps.find((gap) => gap.epoch === requested.epoch && gap.beforeMs === null && !gap.keyPrefixes)
   const span = { ...requested, fromMs: Math.max(requested.fromMs, Math.min(listing?.atMs ?? 0, requested.toMs)) }
   const { reader } = scope
-  const lanes = await reader.statusSteps(cluster, span.epoch, 'workload', { from: span.from, to: span.to })
-  const rollouts = await reader.rolloutsWithin(cluster, span.epoch, { from: span.from, to: span.to })
-  const all: Tally = emptyTally(null)
-  const groups = new Map<string | null, Tally>()
-  const labelOf = new Map<number, string | null>()
-  for (const lane of lanes) {
-    const label = input.by === 'kind' ? lane.kind : lane.namespace
-    labelOf.set(lane.keyId, label)
-    const tally = groups.get(label) ?? emptyTally(label)
-    groups.set(label, tally)
-    for (const into of [all, tally]) into.lanes.push(lane.steps)
-  }
-  for (const row of rolloutsAsOf(rollouts, span.to)) {
-    const label = labelOf.get(row.keyId)
-    if (label === undefined) continue
-    all.rollouts.push(row)
-    groups.get(label)?.rollouts.push(row)
-  }
-  const { label: _, ...clusterTotals } = groupOf(all, span)
+  const { epoch, from, to, fromMs } = span
+  const { states, replicas } = await reader.workloadDeltas(cluster, epoch, { from, to, fromMs, by: input.by })
+  const rollouts = await reader.rolloutsWithin(cluster, epoch, { from, to })
+  const rolloutsByLabel = groupedBy(rollouts, (row) => row[input.by])
+  const replicaPoints = (field: 'desired' | 'available', extreme: typeof Math.max) =>
+    replicas.length === 0
+      ? []
+      : steppedPoints(
+          replicas.map((one) => [one.atMs, one[field]]),
+          span,
+          extreme,
+        )
   return {
-    revision: String(span.to),
+    revision: String(to),
     at: timeOf(span.toMs),
-    derivedThrough: String((await reader.derivedThrough(cluster, span.epoch)) ?? 0n),
-    cluster: clusterTotals,
-    replicas: replicaTotals(lanes, span),
-    groups: [...groups.values()]
-      .map((tally) => groupOf(tally, span))
+    derivedThrough: String((await reader.derivedThrough(cluster, epoch)) ?? 0n),
+    cluster: totalsOf(states, rollouts, span),
+    replicas: { desired: replicaPoints('desired', Math.max), available: replicaPoints('available', Math.min) },
+    groups: [...groupedBy(states, ({ label }) => label)]
+      .map(([label, own]) => ({ label, ...totalsOf(own, rolloutsByLabel.get(label) ?? [], span) }))
       .sort((a, b) => unhealthy(b) - unhealthy(a) || order(a.label ?? '', b.label ?? '')),
   }
 }
 
 const order = (a: string, b: string) => (a < b ? -1 : a > b ? 1 : 0)
 const unhealthy = ({ healthCounts }: WorkloadGroup) => healthCounts.Degraded + healthCounts.Progressing
-const exists = ({ status }: StatusStepRow) => status !== 'gone' && status !== 'unrecorded'
 
-function emptyTally(label: string | null): Tally {
-  return { label, lanes: [], rollouts: [] }
-}
-
-/** How many workloads match over time. Deleted and unrecorded ones do not count. */
-function countOverTime(lanes: Tally['lanes'], span: Span, matches: (step: StatusStepRow) => boolean) {
-  const deltas = lanes.flatMap((steps) => {
-    const states = steps.map((step) => exists(step) && matches(step))
-    return steps.flatMap(({ atMs }, at): [number, 1 | -1][] =>
-      states[at] === (states[at - 1] ?? false) ? [] : [[Math.max(span.fromMs, atMs), states[at] ? 1 : -1]],
-    )
-  })
-  return steppedPoints(deltas, span, Math.max)
-}
-
-function groupOf({ label, lanes, rollouts }: Tally, span: Span): WorkloadGroup {
-  const latest = lanes.flatMap((steps) => steps.slice(-1)).filter(exists)
+function totalsOf(
+  states: readonly StateDelta[],
+  stored: readonly RolloutRow[],
+  span: Span,
+): Omit<WorkloadGroup, 'label'> {
+  const existing = states.filter(({ status }) => status !== 'gone' && status !== 'unrecorded')
+  const counts = { total: 0, Current: 0, InProgress: 0, Failed: 0, Terminating: 0, Unknown: 0 }
+  const healthCounts = { total: 0, Healthy: 0, Progressing: 0, Degraded: 0, Suspended: 0, Unknown: 0 }
+  for (const { status, health, count } of existing) {
+    counts.total += count
+    counts[shownStatus(status)] += count
+    healthCounts.total += count
+    healthCounts[health] += count
+  }
+  const overTime = (matches: (state: StateDelta) => boolean) => {
+    const byTime = new Map<number, number>()
+    for (const { atMs, count } of existing.filter(matches)) byTime.set(atMs, (byTime.get(atMs) ?? 0) + count)
+    return steppedPoints([...byTime], span, Math.max)
+  }
+  const rollouts = rolloutsAsOf(stored, span.to)
   const outcomes = { 'in-progress': 0, converged: 0, superseded: 0, failed: 0, 'rolled-back': 0, deleted: 0 }
   for (const { outcome } of rollouts) outcomes[outcome]++
   return {
-    label,
-    counts: countsOf(latest.map(({ status }) => shownStatus(status))),
-    healthCounts: healthCountsOf(latest.map(({ health }) => health)),
-    unhealthy: countOverTime(lanes, span, ({ health }) => needsAttention(health)),
-    notCurrent: countOverTime(lanes, span, ({ status }) => status !== 'Current'),
+    counts,
+    healthCounts,
+    unhealthy: overTime(({ health }) => needsAttention(health)),
+    notCurrent: overTime(({ status }) => status !== 'Current'),
     converge: percentilesOf(convergedBy(rollouts, span.to)),
     outcomes,
   }

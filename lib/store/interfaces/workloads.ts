@@ -1,12 +1,15 @@
 import type {
   ChangeOp,
+  HealthCounts,
   InsightKind,
   PodPhase,
   RolloutCause,
   RolloutOutcome,
+  StatusCounts,
   WorkloadHealth,
   WorkloadStatus,
 } from '../../contract'
+import type { WorkloadSection, WorkloadSort } from '../../core/cluster/workloadOrder'
 import type { ClusterRef, Ownership } from './identity'
 
 /**
@@ -29,6 +32,13 @@ export interface StoredInsight {
   readonly count: number
   readonly detail: string
   readonly keyIds: readonly number[]
+}
+
+/** Returns the insights that apply at the given time. */
+export function insightsAt(insights: readonly StoredInsight[], atMs: number): StoredInsight[] {
+  return insights.filter(
+    ({ fromMs, untilMs }) => (fromMs === null || fromMs <= atMs) && (untilMs === null || atMs < untilMs),
+  )
 }
 
 /** The object's Pod counts. For a Service, `current` counts its endpoints and `ready` the ready ones. */
@@ -269,12 +279,25 @@ export interface StatusLane {
   readonly namespace: string | null
   readonly name: string
   readonly steps: readonly StatusStepRow[]
-  /** A row for each change of the replica counts. A count is null if the object does not report it. */
-  readonly replicas: readonly {
-    readonly atMs: number
-    readonly desired: number | null
-    readonly available: number | null
-  }[]
+}
+
+/** From `atMs` on, `count` more workloads of a namespace or kind are in this state. It can be negative. */
+export interface StateDelta {
+  readonly label: string | null
+  readonly atMs: number
+  readonly status: StepStatus
+  readonly health: WorkloadHealth
+  count: number
+}
+
+/**
+ * A change of the replica totals of Deployments, StatefulSets and DaemonSets. Each workload's available count is capped
+ * at its desired count, so that a surplus in one workload cannot hide a shortage in another.
+ */
+export interface ReplicaDelta {
+  readonly atMs: number
+  desired: number
+  available: number
 }
 
 /** A tracked object and its state at a revision. */
@@ -284,12 +307,66 @@ export interface TrackedRow extends KeyName {
   readonly step: WorkloadStepRow
 }
 
+export interface TrackedFilter {
+  readonly namespaces?: readonly string[] | undefined
+  readonly kinds?: readonly string[] | undefined
+  readonly keyIds?: readonly number[] | undefined
+  /** An alternative to `keyIds`. */
+  readonly keys?: readonly Uint8Array[] | undefined
+  /** Objects that `lackPods` have fewer than desired, and have neither failed nor been deleted. */
+  readonly that?: 'needAttention' | 'haveNoneReady' | 'lackPods'
+  /** Keeps only this many objects: those with the newest transitions. */
+  readonly newest?: number
+}
+
+/** Selects a page of a list. `statuses`, `healths` and `withInsight` affect only the rows and `sectionCounts`. */
+export interface TrackedQuery {
+  readonly atMs: number
+  readonly namespaces?: readonly string[] | undefined
+  readonly notNamespaces?: readonly string[] | undefined
+  /** Each is `kind` or `kind.group`, in lower case. */
+  readonly kinds?: readonly string[] | undefined
+  /** In lower case. It must occur in the kind, namespace, name, a reason or an insight. */
+  readonly text?: string | undefined
+  /** Insights that are not stored, by key ID. They count like the others, but are not added to the rows. */
+  readonly addedInsights?: ReadonlyMap<number, StoredInsight>
+  readonly statuses?: readonly WorkloadStatus[] | undefined
+  readonly healths?: readonly WorkloadHealth[] | undefined
+  readonly withInsight?: boolean
+  readonly sort?: { readonly by: WorkloadSort; readonly descending: boolean } | undefined
+  readonly offset: number
+  readonly limit: number
+}
+
+export interface TrackedPage {
+  readonly rows: TrackedRow[]
+  readonly counts: StatusCounts
+  readonly healthCounts: HealthCounts
+  /** How many objects have any insight, and how many have each kind. */
+  readonly insightCounts: { total: number; byKind: Partial<Record<InsightKind, number>> }
+  readonly sectionCounts: Record<WorkloadSection, number>
+}
+
 export interface WorkloadReader {
   derivedThrough(cluster: ClusterRef, epoch: number): Promise<bigint | null>
   /** True until an epoch's history has been derived again with the current health rules. */
   isRebuilding(cluster: ClusterRef, epoch: number): Promise<boolean>
   /** The objects that exist at the revision, with their newest transition at or below it, in no particular order. */
-  trackedAt(cluster: ClusterRef, epoch: number, revision: bigint, role: TrackedRole): Promise<TrackedRow[]>
+  trackedAt(
+    cluster: ClusterRef,
+    epoch: number,
+    revision: bigint,
+    role: TrackedRole,
+    filter?: TrackedFilter,
+  ): Promise<TrackedRow[]>
+  /** One page of those objects, with exact counts of all of them. */
+  trackedPage(
+    cluster: ClusterRef,
+    epoch: number,
+    revision: bigint,
+    role: TrackedRole,
+    query: TrackedQuery,
+  ): Promise<TrackedPage>
   /** The transition in effect at the revision. Null before the first one, after a deletion and in a gap. */
   trackedStep(cluster: ClusterRef, epoch: number, keyId: number, revision: bigint): Promise<WorkloadStepRow | null>
   /** Finds an object by name, even if it was deleted. */
@@ -305,15 +382,25 @@ export interface WorkloadReader {
     keyId: number,
     range: { from: bigint; to: bigint; limit: number },
   ): Promise<WorkloadStepRow[]>
-  /** The status changes of every object with this role that existed during the range. */
-  statusSteps(
+  /** The status changes of the objects that needed attention or were unreadable at some time in the range. */
+  troubledLanes(
     cluster: ClusterRef,
     epoch: number,
     role: TrackedRole,
     range: { from: bigint; to: bigint },
   ): Promise<StatusLane[]>
-  /** The rollouts of all workloads that overlap the range. */
-  rolloutsWithin(cluster: ClusterRef, epoch: number, range: { from: bigint; to: bigint }): Promise<RolloutRow[]>
+  /** How the totals of all workloads changed in the range. The state at its start is a change at `fromMs`. */
+  workloadDeltas(
+    cluster: ClusterRef,
+    epoch: number,
+    query: { from: bigint; to: bigint; fromMs: number; by: 'namespace' | 'kind'; namespaces?: readonly string[] },
+  ): Promise<{ states: StateDelta[]; replicas: ReplicaDelta[] }>
+  /** The rollouts of all workloads that overlap the range. Baselines and Job runs are left out. */
+  rolloutsWithin(
+    cluster: ClusterRef,
+    epoch: number,
+    range: { from: bigint; to: bigint },
+  ): Promise<(RolloutRow & Pick<TrackedRow, 'kind' | 'namespace'>)[]>
   /** The rollouts of these keys that started at or before `through`, sorted by key and start. */
   rollouts(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<RolloutRow[]>
   /** The objects that these owners had during the range, in order of acquisition. `limit` drops the oldest ones. */
@@ -335,5 +422,11 @@ export interface WorkloadReader {
   ): Promise<ObjectRow[]>
   /** The transitions of these Pods up to the revision, sorted by key and revision. */
   podSteps(cluster: ClusterRef, epoch: number, keyIds: readonly number[], through: bigint): Promise<PodStepRow[]>
+  /** The Pods that exist at the revision although their deletion was requested. */
+  terminatingPods(
+    cluster: ClusterRef,
+    epoch: number,
+    revision: bigint,
+  ): Promise<{ key: Uint8Array; namespace: string | null; sinceRevision: bigint }[]>
   keyNames(keyIds: readonly number[]): Promise<Map<number, KeyName>>
 }

@@ -64,7 +64,8 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'alertTransitionsAfter', 'alertEngine', 'auditSpan', 'authorsOf', 'notableRequests', 'clientLoads', 'verifyAudit',
     'logEntries', 'logCounts', 'logSources', 'outboxCounts', 'notifiedOf', 'notifyState', 'derivedThrough',
     'notifyGroups',
-    'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'statusSteps', 'rolloutsWithin',
+    'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
+    'trackedPage', 'workloadDeltas', 'terminatingPods',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'pulses', 'writeError', 'verify',
   ],
 })

@@ -1,3 +1,4 @@
+import { PageCollector } from '@/lib/store/sql/workloads/pageCollector'
 import type {
   ChangeFilter,
   ChangeRow,
@@ -232,7 +233,11 @@ export function fakeReader(record: FakeRecord): StoreReader {
     findTracked: () => read(() => null),
     workloadSteps: () => read(() => []),
     isRebuilding: () => read(() => false),
-    statusSteps: () => read(() => []),
+    trackedPage: (_cluster, _epoch, _revision, _role, query) =>
+      read(() => ({ ...new PageCollector(query).counts, rows: [] })),
+    troubledLanes: () => read(() => []),
+    workloadDeltas: () => read(() => ({ states: [], replicas: [] })),
+    terminatingPods: () => read(() => []),
     rolloutsWithin: () => read(() => []),
     rollouts: () => read(() => []),
     ownedBy: () => read(() => []),

@@ -133,7 +133,7 @@ export class FakeHistory {
               .map(({ atMs, value }) => [atMs - (atMs % stepMs), value] as const),
           })),
       revisionAt: async () => 99n,
-      statusSteps: async (_cluster, _epoch, role) =>
+      troubledLanes: async (_cluster, _epoch, role) =>
         this.#lanes.filter(({ kind }) => (kind === 'Node') === (role === 'node')),
       rollouts: async () => this.#rollouts,
       leaderChanges: async (_cluster, fromMs, toMs) =>

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import type { ResponseOf } from '@/lib/contract'
+import type { ResponseOf, WorkloadItem } from '@/lib/contract'
 import { endpoints } from '@/lib/contract'
 import { decodeValue } from '@/lib/kubernetes/decode/decodedObjectCache'
 import { statusOf } from '@/lib/kubernetes/kinds/statusOf'
@@ -174,11 +174,21 @@ describe('rollouts', () => {
   })
 })
 
+it.each([
+  ['usualDuration', (item: WorkloadItem) => item.usualConvergeMs],
+  ['rolloutAge', (item: WorkloadItem) => item.lastRollout && -Date.parse(item.lastRollout.startedAt)],
+])('sorts the list by the %s that its items show', async (sort, sortValue) => {
+  const { items } = await listAt({ at: '12001', health: 'Healthy', sort })
+  const values = items.filter(({ insights }) => insights.length === 0).map(sortValue)
+  expect(new Set(values).size).toBeGreaterThan(2)
+  expect(values).toEqual(values.toSorted((a, b) => (a ?? 1e15) - (b ?? 1e15)))
+})
+
 describe('the node that failed', () => {
   const node = 'ip-10-20-2-21.eu-west-1.compute.internal'
 
   it("is not ready from the node controller's report until the kubelet returns", async () => {
-    const lanes = await record.reader.statusSteps(record.cluster, 1, 'node', { from: 0n, to: 12_001n })
+    const lanes = await record.reader.troubledLanes(record.cluster, 1, 'node', { from: 0n, to: 12_001n })
     const steps = lanes.find(({ name }) => name === node)?.steps ?? []
     const outageSteps = steps
       .filter(({ atMs }) => atMs > Date.parse('2026-11-22T11:56:00Z'))

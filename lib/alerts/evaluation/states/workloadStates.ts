@@ -1,6 +1,6 @@
 import { needsAttention } from '@/lib/core/cluster/healthRule'
 import { ScopeError } from '@/lib/core/errors'
-import { insightMessage, insightsAt } from '@/lib/query/workloads/insightItems'
+import { insightMessage } from '@/lib/query/workloads/insightItems'
 import { withPodRejections } from '@/lib/query/workloads/podRejections'
 import type {
   ClusterRef,
@@ -11,6 +11,7 @@ import type {
   StoreReader,
   TrackedRole,
 } from '@/lib/store'
+import { insightsAt } from '@/lib/store/interfaces/workloads'
 import type { Measured } from '../measured'
 import { sharedProblems } from './problemStates'
 import type { RecordedState, StateRange } from './state'
@@ -94,7 +95,7 @@ async function readEpochStatuses(
     const to = isNow ? storedRevision : await reader.revisionAt(cluster, epoch, toMs)
     if (to === null) continue
     const from = (await reader.revisionAt(cluster, epoch, fromMs)) ?? 0n
-    const stored = await reader.statusSteps(cluster, epoch, role, { from, to })
+    const stored = await reader.troubledLanes(cluster, epoch, role, { from, to })
     const lanes = isNow
       ? stored.map((lane) => ({ ...lane, steps: lane.steps.map((step) => clampTimes(step, fromMs)) }))
       : stored
@@ -105,8 +106,8 @@ async function readEpochStatuses(
       if (known === undefined) rollouts.set(rollout.keyId, [rollout])
       else known.push(rollout)
     }
-    const tracked = isNow && unhealthyIds.length > 0 ? await reader.trackedAt(cluster, epoch, to, role) : []
-    const unhealthy = tracked.filter(({ keyId }) => unhealthyIds.includes(keyId))
+    const unhealthy =
+      isNow && unhealthyIds.length > 0 ? await reader.trackedAt(cluster, epoch, to, role, { keyIds: unhealthyIds }) : []
     const explained =
       row === null ? [] : await withPodRejections(reader, row, { epoch, revision: to, atMs: toMs }, unhealthy)
     const insights = new Map(explained.map(({ keyId, step }) => [keyId, step.insights]))

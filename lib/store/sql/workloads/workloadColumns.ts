@@ -1,3 +1,4 @@
+import { needsAttention } from '@/lib/core/cluster/healthRule'
 import {
   causeCodes,
   codeOf,
@@ -27,19 +28,21 @@ export const keyNameColumns = (labels: LabelReader) =>
 export const insightsColumn = mapped(text.orNull, insightsOfText)
 const noInsights: Column<readonly StoredInsight[]> = { expressions: [], isBig: false, read: () => none }
 
-/** The insights that apply at a revision. Binds the revision after any placeholders in `keyId` and `epochId`. */
-export const insightsAt = (keyId: string, epochId: string) =>
+/** The stored insights at a revision. Each argument is an SQL expression. */
+export const insightsAt = (keyId: string, epochId: string, revision: string) =>
   mapped(
     text.orNull(`(SELECT insights FROM workload_insight
-      WHERE key_id = ${keyId} AND epoch_id = ${epochId} AND revision <= ? ORDER BY revision DESC LIMIT 1)`),
+      WHERE key_id = ${keyId} AND epoch_id = ${epochId} AND revision <= ${revision} ORDER BY revision DESC LIMIT 1)`),
     insightsOfText,
   )
 
 /** Older rows have no health, and cannot be derived again once pruned. Their health is mapped from their status. */
+const healthSql = 'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)'
+
+export const needsAttentionSql = `${healthSql} IN (${healthCodes.filter(needsAttention).map((one) => codeOf(healthCodes, one))})`
+
 export const healthColumns = (labels: LabelReader) => ({
-  health: code(healthCodes)(
-    'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)',
-  ),
+  health: code(healthCodes)(healthSql),
   healthReason: labels.column('CASE WHEN s.health IS NULL THEN s.reason_id ELSE s.health_reason_id END'),
   healthSinceMs: int('s.at_ms - coalesce(s.health_since, s.since)'),
 })
@@ -104,6 +107,10 @@ export const podStepColumns = (labels: LabelReader) => ({
   restarts: int,
   reason: labels.column('reason_id'),
 })
+
+/** Whether the row `r` is a rollout, and not a baseline, a Job run or an edit that replaces no Pod. */
+export const isRolloutSql = `r.cause NOT IN (${codeOf(causeCodes, 'baseline')}, ${codeOf(causeCodes, 'run')})
+  AND NOT (r.cause = ${codeOf(causeCodes, 'other')} AND r.template IS NOT NULL)`
 
 export const rolloutColumns = {
   keyId: int,

@@ -1,23 +1,16 @@
 import { minBigInt } from '@/lib/core/int64'
-import { codeOf, FIRST_NO_STATUS, OP_DELETE, opCodes, roleCodes, stepStatusCodes } from '../../codes'
-import type {
-  KeyName,
-  ObjectRow,
-  OwnedRow,
-  StatusLane,
-  StatusStepRow,
-  TrackedRow,
-  WorkloadReader,
-} from '../../interfaces/workloads'
+import { codeOf, OP_DELETE, opCodes, stepStatusCodes } from '../../codes'
+import type { ObjectRow, OwnedRow, WorkloadReader } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { keyPages, keysPerPage } from '../changes/keyRange'
 import { findEpochId } from '../clusters/epochReader'
 import { batchCalls } from '../engine/batchCalls'
-import { code, int, int64, mapped, type RowOf } from '../engine/columns'
+import { blob, code, int, int64, type RowOf } from '../engine/columns'
 import type { Query } from '../engine/statements'
+import { createRangeReader } from './rangeReader'
+import { createTrackedReader } from './trackedReader'
 import {
-  healthColumns,
   insightsAt,
   keyNameColumns,
   ownedColumns,
@@ -28,15 +21,12 @@ import {
 
 /** The objects read per batch, before yielding to the event loop. */
 const batchSize = 2_000
-/** A lane is one object's status over time. Each can have thousands of transitions, so these batches are smaller. */
-const lanesPerBatch = 100
 
-export function createWorkloadReader({ statements, labels, values }: ReadParts): WorkloadReader {
+export function createWorkloadReader(parts: ReadParts): WorkloadReader {
+  const { statements, labels, values } = parts
   const { dialect } = statements
   const keyName = keyNameColumns(labels)
   const keyById = statements.select(keyName).from('key AS k WHERE k.id = ?')
-  const labelOf = (sql: string) => mapped(labels.column(sql), (label) => label ?? '')
-  const laneStep = { ...laneColumns, ...healthColumns(labels) }
   const epochIds = new Map<string, number>()
 
   /** Cached, because an epoch's ID never changes. */
@@ -49,30 +39,6 @@ export function createWorkloadReader({ statements, labels, values }: ReadParts):
     return epochIds.get(name) ?? -1
   }
 
-  function laneOf(kind: string, key: KeyName, rows: readonly RowOf<typeof laneStep>[]): StatusLane {
-    const { keyId, namespace, name } = key
-    const steps: StatusStepRow[] = []
-    const replicas: StatusLane['replicas'][number][] = []
-    for (const row of rows) {
-      const { atMs, status, health, healthReason, healthSinceMs } = row
-      const exists = status !== 'gone' && status !== 'unrecorded'
-      const [desired, available] = exists ? [row.desired, row.available] : [null, null]
-      const last = replicas.at(-1)
-      if (last?.desired !== desired || last.available !== available) replicas.push({ atMs, desired, available })
-      if (steps.at(-1)?.status === status && steps.at(-1)?.health === health) continue
-      steps.push({
-        atMs,
-        sinceMs: atMs - row.since,
-        status,
-        reason: labels.textOf(row.reasonId),
-        health,
-        healthReason,
-        healthSinceMs,
-      })
-    }
-    return { keyId, kind, namespace, name: name ?? '', steps, replicas }
-  }
-
   async function forEachKey<T>(keyIds: readonly number[], queryOf: (keyId: number) => Query<T>): Promise<T[]> {
     const found: T[] = []
     for (let from = 0; from < keyIds.length; from += batchSize) {
@@ -83,6 +49,9 @@ export function createWorkloadReader({ statements, labels, values }: ReadParts):
   }
 
   return {
+    ...createTrackedReader(parts, epochIdOf),
+    ...createRangeReader(parts, epochIdOf),
+
     async derivedThrough(cluster, epoch) {
       const select = statements.select(int64('through')).from('derivation WHERE epoch_id = ?')
       return select.get(epochIdOf(cluster, epoch)) ?? null
@@ -95,37 +64,9 @@ export function createWorkloadReader({ statements, labels, values }: ReadParts):
       return select.get(epochIdOf(cluster, epoch)) !== undefined
     },
 
-    async trackedAt(cluster, epoch, revision, role) {
-      const epochId = epochIdOf(cluster, epoch)
-      const stepAtRevision = `s.key_id = w.key_id AND s.epoch_id = w.epoch_id AND s.revision =
-           (SELECT revision FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= ?
-            ORDER BY revision DESC LIMIT 1)`
-      const page = statements
-        .select({
-          keyName,
-          kind: labelOf('w.kind_id'),
-          group: labelOf('w.group_id'),
-          step: stepColumns(labels, insightsAt('w.key_id', 'w.epoch_id')),
-        })
-        .from(`workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
-         ${dialect.lookupJoin('workload_step', 's', stepAtRevision)}
-         WHERE w.epoch_id = ? AND w.role = ? AND w.key_id > ? AND (w.ended_revision IS NULL OR w.ended_revision > ?)
-           AND s.status < ${FIRST_NO_STATUS}
-         ORDER BY w.key_id LIMIT ${batchSize}`)
-      const found: TrackedRow[] = []
-      for (let after = 0; ; ) {
-        const rows = page.all(revision, revision, epochId, codeOf(roleCodes, role), after, revision)
-        for (const { keyName, kind, group, step } of rows) found.push(Object.assign(keyName, { kind, group, step }))
-        const last = found.at(-1)
-        if (rows.length < batchSize || last === undefined) return found
-        after = last.keyId
-        await new Promise(setImmediate)
-      }
-    },
-
     async trackedStep(cluster, epoch, keyId, revision) {
       const step = statements
-        .select(stepColumns(labels, insightsAt('?', '?')))
+        .select(stepColumns(labels, insightsAt('?', '?', '?')))
         .from(`workload_step AS s WHERE s.key_id = ? AND s.epoch_id = ? AND s.revision <= ?
            ORDER BY s.revision DESC LIMIT 1`)
         .get(...[0, 1].flatMap(() => [keyId, epochIdOf(cluster, epoch), revision]))
@@ -169,37 +110,6 @@ export function createWorkloadReader({ statements, labels, values }: ReadParts):
       })
       return (at) => (found[at] ?? []).toReversed()
     }),
-
-    async statusSteps(cluster, epoch, role, { from, to }) {
-      const epochId = epochIdOf(cluster, epoch)
-      const workloads = statements
-        .select({ kind: labelOf('w.kind_id'), keyName })
-        .from(`workload AS w ${dialect.lookupJoin('key', 'k', 'k.id = w.key_id')}
-           WHERE w.epoch_id = ? AND w.role = ? AND (w.ended_revision IS NULL OR w.ended_revision >= ?)`)
-        .all(epochId, codeOf(roleCodes, role), from)
-      const select = statements
-        .select(laneStep)
-        .from(`workload_step AS s WHERE ${transitionsInRange} ORDER BY revision`)
-      const lanes: StatusLane[] = []
-      for (let at = 0; at < workloads.length; at += lanesPerBatch) {
-        if (at > 0) await new Promise(setImmediate)
-        const some = workloads.slice(at, at + lanesPerBatch)
-        const keyIds = some.map((row) => row.keyName.keyId)
-        const steps = statements.each(keyIds, (keyId) => [select, keyId, epochId, to, keyId, epochId, from])
-        lanes.push(...some.map((row, index) => laneOf(row.kind, row.keyName, steps[index] ?? [])))
-      }
-      return lanes
-    },
-
-    async rolloutsWithin(cluster, epoch, { from, to }) {
-      const epochId = epochIdOf(cluster, epoch)
-      const keyIds = statements.select(int('key_id')).from('workload WHERE epoch_id = ? AND role = 0').all(epochId)
-      const select = statements
-        .select(rolloutColumns)
-        .from(`rollout WHERE key_id = ? AND epoch_id = ? AND from_revision <= ?
-           AND (ended_revision IS NULL OR ended_revision >= ?) ORDER BY from_revision`)
-      return forEachKey(keyIds, (keyId) => [select, keyId, epochId, to, from])
-    },
 
     async rollouts(cluster, epoch, keyIds, through) {
       const epochId = epochIdOf(cluster, epoch)
@@ -251,6 +161,22 @@ export function createWorkloadReader({ statements, labels, values }: ReadParts):
       return forEachKey(keyIds, (keyId) => [select, keyId, epochId, through])
     },
 
+    async terminatingPods(cluster, epoch, revision) {
+      const epochId = epochIdOf(cluster, epoch)
+      const ofPod = 'key_id = k.id AND epoch_id = @epochId AND revision <= @revision'
+      const terminating = codeOf(stepStatusCodes, 'Terminating')
+      const since = `(SELECT min(revision) FROM pod_step WHERE ${ofPod} AND revision > coalesce(
+        (SELECT max(revision) FROM pod_step WHERE ${ofPod} AND status <> ${terminating}), 0))`
+      // CASE fixes the order of the two lookups. Few Pods that exist need the second one.
+      return statements
+        .select({ key: blob('k.key'), namespace: labels.column('k.namespace_id'), sinceRevision: int64(since) })
+        .from(`key AS k WHERE k.cluster_id = @clusterId AND k.resource_id ${dialect.inLiterals(labels.idsOf(['pods']))}
+           AND CASE WHEN (SELECT status FROM pod_step WHERE ${ofPod} ORDER BY revision DESC LIMIT 1) = ${terminating}
+             THEN (SELECT op FROM change ${dialect.indexedBy('change_key')} WHERE ${ofPod} ORDER BY revision DESC LIMIT 1)
+           END <> ${OP_DELETE}`)
+        .all({ clusterId: cluster.id, epochId, revision })
+    },
+
     async keyNames(keyIds) {
       const found = await forEachKey([...new Set(keyIds)], (keyId) => [keyById, keyId])
       return new Map(found.map((one) => [one.keyId, one]))
@@ -262,14 +188,6 @@ export function createWorkloadReader({ statements, labels, values }: ReadParts):
 const transitionsInRange = `s.key_id = ? AND s.epoch_id = ? AND s.revision <= ? AND s.revision >= coalesce(
   (SELECT revision FROM workload_step WHERE key_id = ? AND epoch_id = ? AND revision <= ? ORDER BY revision DESC LIMIT 1), 0)`
 
-const laneColumns = {
-  atMs: int,
-  status: code(stepStatusCodes),
-  since: int,
-  reasonId: int.orNull,
-  desired: int.orNull,
-  available: int.orNull('coalesce(available, ready)'),
-}
 const versionColumns = {
   keyId: int,
   revision: int64,

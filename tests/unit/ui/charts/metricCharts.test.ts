@@ -11,7 +11,6 @@ import { markRecordingStart } from '@/app/_screens/members/prepareStates'
 import { metricPanels } from '@/app/_screens/metrics/metricPanels'
 import { DAY_MS, electionsPerDay, labelledSeries } from '@/app/_screens/metrics/prepareMetrics'
 import { alertMeasure, metricCatalogue } from '@/lib/contract'
-import { replicaTotals } from '@/lib/query/workloads/replicaTotals'
 import { steppedPoints } from '@/lib/query/workloads/steppedPoints'
 
 const series = (values: (number | null)[], firstMs = 0) => ({
@@ -114,29 +113,6 @@ describe('overview charts', () => {
       [0, 11],
       [5, null],
     ])
-  })
-
-  it('sums replicas without letting a surplus hide a shortage', () => {
-    const lane = (kind: string, ...steps: (number | null)[][]) => ({
-      kind,
-      replicas: steps.map(([atMs, desired, available]) => ({ atMs, desired, available })),
-    })
-    const lanes = [
-      lane('Deployment', [0, 2, 3], [30, null, null]),
-      lane('StatefulSet', [0, 3, 2], [20, 3, 3]),
-      lane('Job', [0, 9, 0]),
-    ]
-    expect(replicaTotals(lanes, { fromMs: 10, toMs: 50 })).toEqual({
-      desired: [
-        [10, 5],
-        [30, 3],
-      ],
-      available: [
-        [10, 4],
-        [20, 5],
-        [30, 3],
-      ],
-    })
   })
 
   it('keeps a short dip and the value after it when downsampling', () => {

@@ -19,10 +19,15 @@ import {
 import type { Insight, WorkloadItem } from '@/lib/contract'
 import { workloadHref, workloadName } from '@/lib/contract/plain'
 import { workloadsStatus } from '@/lib/format/clusterStatus'
-import { healthCountsOf } from '@/lib/query/workloads/list'
 import { ago, END_MS, item, MINUTE_MS, unhealthyItem } from '../workloadFixtures'
 
 const insight: Insight = { kind: 'HpaAtLimit', severity: 'info', message: '12 of 12 replicas', objects: [] }
+
+function healthCountsOf(healths: readonly WorkloadItem['health'][]) {
+  const counts = { total: healths.length, Healthy: 0, Progressing: 0, Degraded: 0, Suspended: 0, Unknown: 0 }
+  for (const health of healths) counts[health]++
+  return counts
+}
 
 function listOf(items: readonly WorkloadItem[]): WorkloadList {
   return {

@@ -1,0 +1,27 @@
+import { type HealthStatus, needsAttention } from './healthRule'
+
+/** How the workload list is grouped and sorted. The server pages by this order, and the UI shows it. */
+
+export const workloadSections = ['notConverged', 'other', 'withInsight', 'converged'] as const
+export type WorkloadSection = (typeof workloadSections)[number]
+
+export function sectionOf(health: HealthStatus, hasInsight: boolean): WorkloadSection {
+  if (health !== 'Healthy') return needsAttention(health) ? 'notConverged' : 'other'
+  return hasInsight ? 'withInsight' : 'converged'
+}
+
+export const worstHealthFirst: readonly HealthStatus[] = ['Degraded', 'Progressing', 'Unknown', 'Suspended', 'Healthy']
+
+export const workloadSorts = [
+  'health',
+  'name',
+  'namespace',
+  'missingReplicas',
+  'reason',
+  'insights',
+  'healthAge',
+  'usualDuration',
+  'rolloutAge',
+  'revision',
+] as const
+export type WorkloadSort = (typeof workloadSorts)[number]

@@ -1,0 +1,150 @@
+import { codeOf, roleCodes, stepStatusCodes } from '../../codes'
+import type {
+  ReplicaDelta,
+  StateDelta,
+  StatusLane,
+  StatusStepRow,
+  TrackedRole,
+  WorkloadReader,
+} from '../../interfaces/workloads'
+import type { ClusterRef } from '../../store'
+import type { ReadParts } from '../changes/changeColumns'
+import { code, int, mapped, ofTable, type RowOf, type Shape } from '../engine/columns'
+import { healthColumns, isRolloutSql, keyNameColumns, needsAttentionSql, rolloutColumns } from './workloadColumns'
+
+/** Reads what happened to all tracked objects during a range of revisions (ADR 0044). */
+
+/** An object can have thousands of transitions, so the batches are small. The reader yields between them. */
+const objectsPerBatch = 1_000
+
+/** The transitions `s` of the object `w`, from the one in effect at the start of the range to its end. */
+const inRange = `s.key_id = w.key_id AND s.epoch_id = w.epoch_id AND s.revision <= span.last AND s.revision >= coalesce(
+  (SELECT revision FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= span.first
+   ORDER BY revision DESC LIMIT 1), 0)`
+
+/** Other kinds either run to completion, or own one of these kinds and would be counted twice. */
+const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
+
+export function createRangeReader(
+  { statements, labels }: ReadParts,
+  epochIdOf: (cluster: ClusterRef, epoch: number) => number,
+): Pick<WorkloadReader, 'rolloutsWithin' | 'troubledLanes' | 'workloadDeltas'> {
+  const { dialect } = statements
+  const kind = mapped(labels.column('w.kind_id'), (label) => label ?? '')
+  const namespace = labels.column('k.namespace_id')
+  const state = { keyId: int('w.key_id'), atMs: int('s.at_ms'), status: code(stepStatusCodes)('s.status') }
+  const withKey = dialect.lookupJoin('key', 'k', 'k.id = w.key_id')
+  const withSteps = dialect.lookupJoin('workload_step', 's', inRange)
+
+  /** Runs a query for each batch of the objects `w` that existed in the range `span`. `rest` can refer to both. */
+  async function* scan<S extends Shape>(
+    { epochId, role, from, to }: { epochId: number; role: TrackedRole; from: bigint; to: bigint },
+    columns: S,
+    { joins, rest }: { joins: string; rest: string },
+  ): AsyncGenerator<RowOf<S>> {
+    const objects = 'w.epoch_id = ? AND w.role = ? AND w.key_id > ?'
+    const endOfBatch = statements
+      .select(int('w.key_id'))
+      .from(`workload AS w WHERE ${objects} ORDER BY w.key_id LIMIT 1 OFFSET ${objectsPerBatch - 1}`)
+    const select = statements
+      .select(columns)
+      .from(`(SELECT CAST(? AS BIGINT) AS first, CAST(? AS BIGINT) AS last) AS span CROSS JOIN workload AS w ${joins}
+         WHERE ${objects} AND w.key_id <= ? AND (w.ended_revision IS NULL OR w.ended_revision >= span.first) ${rest}`)
+    for (let after = 0; ; await new Promise(setImmediate)) {
+      const batch = [epochId, codeOf(roleCodes, role), after]
+      const end = endOfBatch.get(...batch)
+      yield* select.all(from, to, ...batch, end ?? Number.MAX_SAFE_INTEGER)
+      if (end === undefined) return
+      after = end
+    }
+  }
+
+  return {
+    async troubledLanes(cluster, epoch, role, range) {
+      const columns = {
+        ...state,
+        kind,
+        keyName: keyNameColumns(labels),
+        sinceMs: int('s.at_ms - s.since'),
+        reason: labels.column('s.reason_id'),
+        ...healthColumns(labels),
+      }
+      const troubled = `(${needsAttentionSql} OR s.status = ${codeOf(stepStatusCodes, 'Unknown')})`
+      const rest = `AND (SELECT 1 FROM workload_step AS s WHERE ${inRange} AND ${troubled} LIMIT 1) = 1
+        ORDER BY w.key_id, s.revision`
+      const lanes: (StatusLane & { steps: StatusStepRow[] })[] = []
+      const at = { epochId: epochIdOf(cluster, epoch), role, ...range }
+      for await (const { keyId, kind, keyName, ...step } of scan(at, columns, {
+        joins: `${withKey} ${withSteps}`,
+        rest,
+      })) {
+        const lane = lanes.at(-1)
+        const last = lane?.steps.at(-1)
+        if (lane?.keyId !== keyId)
+          lanes.push({ keyId, kind, namespace: keyName.namespace, name: keyName.name ?? '', steps: [step] })
+        else if (last?.status !== step.status || last.health !== step.health) lane.steps.push(step)
+      }
+      return lanes
+    },
+
+    async workloadDeltas(cluster, epoch, { fromMs, by, namespaces, ...range }) {
+      const needsKey = by === 'namespace' || namespaces !== undefined
+      const columns = {
+        ...state,
+        kind,
+        label: by === 'kind' ? kind : namespace,
+        health: healthColumns(labels).health,
+        desired: int('coalesce(s.desired, 0)'),
+        available: int('coalesce(s.available, s.ready, 0)'),
+      }
+      const joins = `${needsKey ? withKey : ''} ${withSteps}`
+      const rest = `${namespaces ? `AND k.namespace_id ${dialect.inLiterals(labels.idsOf(namespaces))}` : ''}
+        ORDER BY w.key_id, s.revision`
+      const states = new Map<string, StateDelta>()
+      const replicas = new Map<number, ReplicaDelta>()
+      /** Adds a transition's state to the totals from this time on, or with -1 removes it. */
+      const count = (
+        { label, status, health, kind, desired, available }: RowOf<typeof columns>,
+        atMs: number,
+        sign: 1 | -1,
+      ) => {
+        const id = `${atMs} ${status} ${health} ${label ?? ''}`
+        const delta = states.get(id)
+        if (delta === undefined) states.set(id, { label, atMs, status, health, count: sign })
+        else delta.count += sign
+        if (!replicatedKinds.includes(kind)) return
+        const sum = replicas.get(atMs) ?? { atMs, desired: 0, available: 0 }
+        replicas.set(atMs, sum)
+        if (status === 'gone' || status === 'unrecorded') return
+        sum.desired += sign * desired
+        sum.available += sign * Math.min(desired, available)
+      }
+      let previous: RowOf<typeof columns> | undefined
+      const at = { epochId: epochIdOf(cluster, epoch), role: 'workload', ...range } as const
+      for await (const row of scan(at, columns, { joins, rest })) {
+        const atMs = Math.max(fromMs, row.atMs)
+        if (previous?.keyId === row.keyId) count(previous, atMs, -1)
+        count(row, atMs, 1)
+        previous = row
+      }
+      return { states: [...states.values()].filter((one) => one.count !== 0), replicas: [...replicas.values()] }
+    },
+
+    async rolloutsWithin(cluster, epoch, range) {
+      const rollouts = dialect.lookupJoin(
+        'rollout',
+        'r',
+        `r.key_id = w.key_id AND r.epoch_id = w.epoch_id AND r.from_revision <= span.last
+           AND (r.ended_revision IS NULL OR r.ended_revision >= span.first) AND ${isRolloutSql}`,
+      )
+      const columns = { rollout: ofTable('r', rolloutColumns), kind, namespace }
+      const found = []
+      const at = { epochId: epochIdOf(cluster, epoch), role: 'workload', ...range } as const
+      const rest = 'ORDER BY w.key_id, r.from_revision'
+      for await (const { rollout, ...owner } of scan(at, columns, { joins: `${rollouts} ${withKey}`, rest })) {
+        found.push(Object.assign(rollout, owner))
+      }
+      return found
+    },
+  }
+}

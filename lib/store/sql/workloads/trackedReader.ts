@@ -1,0 +1,146 @@
+import type { WorkloadSort } from '@/lib/core/cluster/workloadOrder'
+import { median } from '@/lib/core/median'
+import type { SortValue } from '@/lib/core/text/compareValues'
+import { causeCodes, codeOf, FIRST_NO_STATUS, roleCodes, stepStatusCodes } from '../../codes'
+import type { TrackedFilter, TrackedRole, TrackedRow, WorkloadReader } from '../../interfaces/workloads'
+import type { ClusterRef } from '../../store'
+import type { ReadParts } from '../changes/changeColumns'
+import { type Column, code, columnOf, int, mapped, type RowOf, type Shape, text } from '../engine/columns'
+import { PageCollector } from './pageCollector'
+import {
+  healthColumns,
+  insightsAt,
+  isRolloutSql,
+  keyNameColumns,
+  needsAttentionSql,
+  stepColumns,
+} from './workloadColumns'
+
+/** Reads the workloads, Services or Nodes that exist at a revision (ADR 0044). */
+
+/** The rows that are in memory at once. The reader yields to the event loop between batches. */
+const batchSize = 2_000
+
+const conditions: Readonly<Record<NonNullable<TrackedFilter['that']>, string>> = {
+  needAttention: needsAttentionSql,
+  haveNoneReady: 's.ready = 0',
+  lackPods: `coalesce(s.current, 0) < s.desired AND coalesce(s.available, 0) < s.desired
+    AND s.status NOT IN (${codeOf(stepStatusCodes, 'Failed')}, ${codeOf(stepStatusCodes, 'Terminating')})`,
+}
+
+const constant = <T>(value: T): Column<T> => ({ expressions: [], isBig: false, read: () => value })
+
+export function createTrackedReader(
+  { statements, labels }: ReadParts,
+  epochIdOf: (cluster: ClusterRef, epoch: number) => number,
+): Pick<WorkloadReader, 'trackedAt' | 'trackedPage'> {
+  const { dialect } = statements
+  const labelOf = (sql: string) => mapped(labels.column(sql), (label) => label ?? '')
+  const kindColumns = { kind: labelOf('w.kind_id'), group: labelOf('w.group_id') }
+  const insights = insightsAt('w.key_id', 'w.epoch_id', 'point.revision')
+  const trackedColumns = { keyName: keyNameColumns(labels), ...kindColumns, step: stepColumns(labels, insights) }
+  const { health, healthReason } = healthColumns(labels)
+
+  const ofRollouts = (aggregate: string, condition: string) => `(SELECT ${aggregate} FROM rollout AS r
+    WHERE r.key_id = w.key_id AND r.epoch_id = w.epoch_id AND ${isRolloutSql} AND ${condition})`
+  const convergedMs = ofRollouts(
+    "string_agg(CAST(r.converged_ms AS TEXT), ',')",
+    `r.ended_revision <= point.revision AND r.cause <> ${codeOf(causeCodes, 'scale')}`,
+  )
+  /** The values of the sorts that need a column of their own. */
+  const sortColumns: Partial<Record<WorkloadSort, Column<SortValue>>> = {
+    missingReplicas: mapped({ kind: kindColumns.kind, ...replicaColumns }, ({ kind, desired, available, present }) => {
+      const actual = kind === 'Job' ? available : present
+      return desired === null || actual === null ? null : desired - actual
+    }),
+    reason: healthReason,
+    healthAge: int('coalesce(s.health_since, s.since) - s.at_ms'),
+    usualDuration: mapped(text.orNull(convergedMs), (list) => median(list?.split(',').map(Number) ?? [])),
+    rolloutAge: int.orNull(ofRollouts('-max(r.started_ms)', 'r.from_revision <= point.revision')),
+    revision: mapped(text('CAST(s.revision AS TEXT)'), BigInt),
+  }
+
+  /** Yields the matching objects in batches. `columns` can use `w`, its transition `s`, its key `k` and `point`. */
+  async function* scan<S extends Shape>(
+    { epochId, revision, role }: { epochId: number; revision: bigint; role: TrackedRole },
+    { namespaces, kinds, that, keyIds }: TrackedFilter,
+    columns: S,
+  ): AsyncGenerator<RowOf<S>[]> {
+    const step = dialect.lookupJoin(
+      'workload_step',
+      's',
+      `s.key_id = w.key_id AND s.epoch_id = w.epoch_id AND s.revision = (SELECT revision FROM workload_step
+         WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= point.revision ORDER BY revision DESC LIMIT 1)`,
+    )
+    const needsKey = namespaces !== undefined || columnOf(columns).expressions.includes('k.key')
+    const key = needsKey ? dialect.lookupJoin('key', 'k', 'k.id = w.key_id') : ''
+    const where = [
+      ['AND k.namespace_id', namespaces && labels.idsOf(namespaces)],
+      ['AND w.kind_id', kinds && labels.idsOf(kinds)],
+      ['AND w.key_id', keyIds],
+    ].filter(([, ids]) => ids !== undefined)
+    // The table that can reject a row is joined first.
+    const select = statements
+      .select({ after: int('w.key_id'), row: columns })
+      .from(`(SELECT CAST(? AS BIGINT) AS revision) AS point CROSS JOIN workload AS w
+         ${namespaces === undefined ? `${step} ${key}` : `${key} ${step}`}
+         WHERE w.epoch_id = ? AND w.role = ? AND w.key_id > ? AND s.status < ${FIRST_NO_STATUS}
+           AND (w.ended_revision IS NULL OR w.ended_revision > point.revision)
+           ${where.map(([column]) => `${column} ${dialect.inIntegers}`).join(' ')}
+           ${that === undefined ? '' : `AND ${conditions[that]}`}
+         ORDER BY w.key_id LIMIT ${batchSize}`)
+    const lists = where.map(([, ids]) => JSON.stringify(ids))
+    for (let after = 0; ; await new Promise(setImmediate)) {
+      const rows = select.all(revision, epochId, codeOf(roleCodes, role), after, ...lists)
+      yield rows.map(({ row }) => row)
+      const last = rows[batchSize - 1]
+      if (last === undefined) return
+      after = last.after
+    }
+  }
+
+  const trackedAt: WorkloadReader['trackedAt'] = async (cluster, epoch, revision, role, filter = {}) => {
+    const { keys, newest = Number.POSITIVE_INFINITY } = filter
+    const idOfKey = statements.select(int('id')).from(`key WHERE cluster_id = ? AND ${dialect.keyEquals}`)
+    const keyIds = keys ? statements.each(keys, (key) => [idOfKey, cluster.id, key]).flat() : filter.keyIds
+    const found: TrackedRow[] = []
+    const at = { epochId: epochIdOf(cluster, epoch), revision, role }
+    for await (const rows of scan(at, { ...filter, keyIds }, trackedColumns)) {
+      for (const { keyName, ...rest } of rows) found.push(Object.assign(keyName, rest))
+      if (found.length > newest) found.sort((a, b) => Number(b.step.revision - a.step.revision)).length = newest
+    }
+    return found
+  }
+
+  return {
+    trackedAt,
+
+    async trackedPage(cluster, epoch, revision, role, query) {
+      const needsName = query.limit > 0 || query.text !== undefined || query.notNamespaces !== undefined
+      const columns = {
+        keyId: int('w.key_id'),
+        ...kindColumns,
+        keyName: needsName ? trackedColumns.keyName : constant({ namespace: null, name: null }),
+        status: code(stepStatusCodes)('s.status'),
+        health,
+        insights,
+        reason: query.text === undefined ? constant(null) : labels.column('s.reason_id'),
+        healthReason: query.text === undefined ? constant(null) : healthReason,
+        sortValue: sortColumns[query.sort?.by ?? 'health'] ?? constant(null),
+      }
+      const collector = new PageCollector(query)
+      const at = { epochId: epochIdOf(cluster, epoch), revision, role }
+      for await (const rows of scan(at, { namespaces: query.namespaces }, columns)) collector.add(rows)
+      const keyIds = collector.keyIds()
+      const rows = keyIds.length === 0 ? [] : await trackedAt(cluster, epoch, revision, role, { keyIds })
+      const byId = new Map(rows.map((row) => [row.keyId, row]))
+      return { ...collector.counts, rows: keyIds.flatMap((keyId) => byId.get(keyId) ?? []) }
+    },
+  }
+}
+
+const replicaColumns = {
+  desired: int.orNull('s.desired'),
+  available: int.orNull('s.available'),
+  present: int.orNull('coalesce(s.available, s.ready, s.current)'),
+}

@@ -1,0 +1,99 @@
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { limitedReader } from '@/lib/access/limitedReader'
+import { endpoints } from '@/lib/contract'
+import { clusterOf } from '@/lib/query/common/scope'
+import { workloadCounts, workloads } from '@/lib/query/workloads/list'
+import { workloadSummary } from '@/lib/query/workloads/summary'
+import { openWorkloadDatabase, type WorkloadDatabase } from '../../support/history/workloadDatabase'
+import { change, deployment, timeOf } from './testObjects'
+
+/** The cluster has more workloads than the store reads in one batch. Every tenth is in `bank` and lacks replicas. */
+
+const size = 2_100
+let record: WorkloadDatabase
+beforeAll(async () => {
+  record = await openWorkloadDatabase()
+  const created = Array.from({ length: size }, (_, index) => {
+    const [name, isShort] = [`web-${index}`, index % 10 === 0]
+    const namespace = isShort ? 'bank' : 'shop'
+    const object = deployment(name, { generation: 1, replicas: isShort ? 2 + index : 2, ready: isShort ? 1 : 2 })
+    const key = Buffer.from(`/registry/deployments/${namespace}/${name}`)
+    return change(index + 1, 'deployments', { ...object, metadata: { ...object.metadata, namespace } }, name, {
+      namespace,
+      key,
+    })
+  })
+  const surplus = deployment('web-1', { generation: 1, replicas: 2, ready: 3 })
+  await record.append([
+    ...created,
+    change(size + 1, 'deployments', surplus, 'web-1'),
+    change(size + 2, 'deployments', null, 'web-2'),
+  ])
+  await record.derive()
+})
+afterAll(() => record.close())
+
+const scopeOf = (reader = record.reader) => ({ reader, nowMs: timeOf(size + 2), version: 'test' })
+const list = async (query: Record<string, string>, scope = scopeOf()) =>
+  endpoints.workloads.response.parse(
+    await workloads(scope, { cluster: 'prod', ...endpoints.workloads.query.parse({ at: String(size), ...query }) }),
+  )
+const names = async (query: Record<string, string>) =>
+  (await list({ limit: '3', ...query })).items.map(({ name }) => name)
+const summary = (scope = scopeOf()) =>
+  workloadSummary(scope, { cluster: 'prod', from: '-24h', to: 'now', by: 'namespace' })
+
+it('counts all workloads on any page', async () => {
+  expect(await list({ limit: '1', offset: '2099' })).toMatchObject({
+    total: size,
+    sectionCounts: { notConverged: 210, other: 0, withInsight: 0, converged: 1_890 },
+    items: [{ name: 'web-999' }],
+    nextCursor: null,
+  })
+  expect(await list({ health: 'Progressing', q: 'WEB-20', limit: '1' })).toMatchObject({
+    total: 12,
+    counts: { total: 111 },
+  })
+  expect(await list({ namespace: '-bank', offset: '5000' })).toMatchObject({
+    total: 1_890,
+    items: [],
+    nextCursor: null,
+  })
+})
+
+it('continues with the cursor where an offset would', async () => {
+  const { nextCursor } = await list({ sort: 'name', offset: '207', limit: '2' })
+  expect(await names({ sort: 'name', cursor: nextCursor ?? '' })).toEqual(['web-2090', 'web-1', 'web-2'])
+})
+
+it.each([
+  ['name', ['web-0', 'web-10', 'web-20']],
+  ['-name', ['web-2090', 'web-2080', 'web-2070']],
+  ['-missingReplicas', ['web-2090', 'web-2080', 'web-2070']],
+  ['healthAge', ['web-2090', 'web-2080', 'web-2070']],
+  ['revision', ['web-0', 'web-10', 'web-20']],
+])('sorts the whole list by %s, with unconverged workloads first', async (sort, expected) => {
+  expect(await names({ sort })).toEqual(expected)
+})
+
+it('gives the same counts in the list, the overview and the summary', async () => {
+  const { counts, healthCounts } = await list({ at: String(size + 2), limit: '1' })
+  expect(counts.total).toBe(size - 1)
+  expect(await workloadCounts(scopeOf(), await clusterOf(scopeOf(), 'prod'))).toEqual({
+    byStatus: counts,
+    byHealth: healthCounts,
+  })
+  expect((await summary()).cluster).toMatchObject({ counts, healthCounts })
+})
+
+it('sums replicas without letting a surplus hide a shortage', async () => {
+  const { available } = (await summary()).replicas
+  expect(available.at(-1)?.[1]).toBe(210 + 2 * 1_889)
+})
+
+it('counts only the namespaces that the caller may see', async () => {
+  const scope = scopeOf(limitedReader(record.reader, { role: 'viewer', clusters: null, namespaces: ['bank'] }))
+  expect(await list({ limit: '1' }, scope)).toMatchObject({ total: 210, counts: { total: 210 } })
+  expect(await list({ namespace: 'shop' }, scope)).toMatchObject({ total: 0, counts: { total: 0 }, items: [] })
+  expect((await summary(scope)).groups).toMatchObject([{ label: 'bank', counts: { total: 210 } }])
+})
