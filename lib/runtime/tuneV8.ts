@@ -5,6 +5,10 @@ import { every } from '../core/time/scheduler'
 const checkEveryMs = 4_000
 /** A process that uses less than this share of a core is idle. */
 const idleShare = 0.08
+/** By default, a busy heap grows to four times its live size before it is collected. */
+const busyFlags = '--no-optimize-for-size --heap-growing-percent=50'
+/** These flags make V8 return unused memory, but cost about a quarter more CPU under load. */
+const idleFlags = '--optimize-for-size --heap-growing-percent=0'
 
 /** Sets V8 flags for all threads of this process. The process must then end with `process.exit` (see ADR 0033). */
 export function tuneV8(): void {
@@ -12,14 +16,14 @@ export function tuneV8(): void {
   setFlagsFromString('--no-parallel-scavenge --max-inlined-bytecode-size-cumulative=150')
   // V8 11 spends CPU on optimizing rarely called functions. This flag delays that. Later versions lack the flag.
   if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=600000')
+  setFlagsFromString(busyFlags)
   let before = process.cpuUsage()
   let wasIdle = false
   void every(systemClock, checkEveryMs, new AbortController().signal, () => {
     const { user, system } = process.cpuUsage(before)
     before = process.cpuUsage()
     const isIdle = (user + system) / 1_000 < idleShare * checkEveryMs
-    // This flag makes V8 return unused memory, but costs about a quarter more CPU under load.
-    if (isIdle !== wasIdle) setFlagsFromString(isIdle ? '--optimize-for-size' : '--no-optimize-for-size')
+    if (isIdle !== wasIdle) setFlagsFromString(isIdle ? idleFlags : busyFlags)
     wasIdle = isIdle
   })
 }

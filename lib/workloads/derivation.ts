@@ -67,15 +67,13 @@ export class Derivation {
     const ignored = new Set<Entry>()
     for (const row of objects) {
       const facts = readFacts(row, null, this.healthRules)
-      if (facts === null) continue
-      const entry = this.#model.put(identityOf(row), facts, ignored)
-      if (facts.pod !== null) entry.podStep = podStepOf(entry, row)
+      if (facts !== null) this.#model.put(identityOf(row), facts, ignored)
     }
+    this.#model.adopted.clear()
   }
 
   /** Resumes from the last stored rows. `lost` lists the resources that were not being recorded at that point. */
   restore(saved: DerivationResumeState, gaps: readonly DerivationGap[], lost: readonly string[]): void {
-    this.#model.adopted.clear()
     for (const resource of lost) this.#model.unrecorded.add(resource)
     for (const known of saved.tracked) {
       const resource = this.#model.entries.get(known.keyId)?.resource
@@ -99,20 +97,28 @@ export class Derivation {
     this.#nextDueMs = Number.NEGATIVE_INFINITY
   }
 
-  /** Starts, or restarts after a gap, from the complete state at a revision. */
-  begin(saved: DerivationResumeState, at: RevisionTime, lost: readonly string[]): void {
+  /**
+   * Starts, or restarts after a gap, from the complete state at a revision. This derives rows for every object, so it
+   * yields after each one, and the caller can store the rows in batches.
+   */
+  *begin(saved: DerivationResumeState, at: RevisionTime, lost: readonly string[]): Generator<void> {
     this.restore(saved, [], lost)
     for (const track of this.#tracks.values()) resetAfterGap(track)
     for (const entry of this.#model.entries.values()) {
       this.#links.link(entry, this.#model.isListed(entry), at)
-      entry.podStep = null
-      this.#recordPodStep(entry, at)
+      this.#recordPodStep(entry, null, at)
       this.#resume(entry, at)
+      yield
     }
     // End the tracking of objects that were deleted during the gap.
-    for (const { identity } of [...this.#tracks.values()]) if (!this.#isTracked(identity)) this.#end(identity.keyId, at)
-    for (const keyId of this.#links.keyIds()) if (!this.#model.entries.has(keyId)) this.#links.unlink(keyId, at)
-    this.#evaluate(this.#model.entries.values(), at)
+    for (const { identity } of [...this.#tracks.values()]) {
+      if (!this.#isTracked(identity)) yield this.#end(identity.keyId, at)
+    }
+    for (const keyId of this.#links.keyIds()) if (!this.#model.entries.has(keyId)) yield this.#links.unlink(keyId, at)
+    for (const entry of this.#model.entries.values()) {
+      this.#evaluate([entry], at)
+      if (this.#tracks.has(entry.keyId)) yield
+    }
   }
 
   /** Reconciles a workload's rollouts after a gap, during which its desired state may have changed. */
@@ -151,7 +157,8 @@ export class Derivation {
       // Overwrite the last insight row. That is safe, because each insight states the time from which it applies.
       else this.#updateInsights(entry, track, null, { revision: track.insightRevision, atMs: toMs })
     }
-    this.#nextDueMs = Math.min(Number.POSITIVE_INFINITY, ...this.#dueMs.values())
+    this.#nextDueMs = Number.POSITIVE_INFINITY
+    for (const dueMs of this.#dueMs.values()) this.#nextDueMs = Math.min(this.#nextDueMs, dueMs)
   }
 
   /** Marks all objects as unrecorded until {@link begin} is called. */
@@ -216,7 +223,7 @@ export class Derivation {
     this.#links.link(entry, this.#model.isListed(entry), at)
     for (const moved of this.#model.adopted) this.#links.link(moved, this.#model.isListed(moved), at)
     this.#model.adopted.clear()
-    this.#recordPodStep(entry, at)
+    this.#recordPodStep(entry, replaced ? null : factsBefore, at)
     this.#recordRun(entry, replaced ? null : factsBefore, at)
     const role = this.#roleOf(entry)
     if (role === null || this.#isLost(entry)) return
@@ -331,7 +338,7 @@ export class Derivation {
 
   #recordPodFailures(entry: Entry, track: Track, at: RevisionTime): void {
     if (track.rollouts?.open == null) return
-    for (const [pod, problem] of [...entry.podProblems].sort(([a], [b]) => a.keyId - b.keyId)) {
+    for (const [pod, problem] of [...(entry.podProblems ?? [])].sort(([a], [b]) => a.keyId - b.keyId)) {
       // Every Pod starts out not ready, so that is not a failure. Other problems count only once their grace period has
       // ended, except that an unschedulable Pod counts immediately.
       if (problem.kind === 'PodsNotReady' && problem.fromMs !== null) continue
@@ -353,12 +360,10 @@ export class Derivation {
     }
   }
 
-  #recordPodStep(entry: Entry, at: RevisionTime): void {
-    if (entry.facts.pod === null) return
-    const step = podStepOf(entry, at)
-    if (entry.podStep !== null && samePodStep(entry.podStep, step)) return
-    entry.podStep = step
-    this.#out.podSteps.push(step)
+  #recordPodStep({ keyId, facts }: Entry, before: ObjectFacts | null, at: RevisionTime): void {
+    if (facts.pod === null) return
+    const step = podStepOf(keyId, facts, at)
+    if (before === null || !samePodStep(podStepOf(keyId, before, at), step)) this.#out.podSteps.push(step)
   }
 
   #isLost({ resource }: Entry): boolean {

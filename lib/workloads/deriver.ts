@@ -24,7 +24,8 @@ import { createScriptedHealth } from './scripts/scriptedHealth'
 /**
  * Derives and stores workload state from a cluster's stored changes, resuming from its cursor. It handles live changes,
  * backfills, older databases and imported archives in the same way. It works in bounded batches and yields between
- * them. Invariant: the rows and `derivedThrough` commit in one transaction.
+ * them. Invariant: the rows and `derivedThrough` commit in one transaction. Only the rows at the end of a gap can
+ * commit earlier, and they are deleted if the derivation resumes before that gap.
  */
 
 export interface DeriverContext {
@@ -59,6 +60,8 @@ export interface Deriver {
 const rowsPerBatch = 150
 /** Several batches share one transaction, because each commit costs an fsync. */
 const batchesPerWrite = 20
+/** The objects per transaction at the end of a gap. Member health and leases are written between transactions. */
+const objectsPerWrite = 2_000
 /** Changes that arrive during this delay share one transaction. */
 const debounceMs = 200
 /** A rewind processes changes again from an earlier revision. It is expensive, so this is the minimum interval. */
@@ -108,7 +111,7 @@ export function createDeriver(context: DeriverContext): Deriver {
       await followAll()
     } catch (error) {
       current = null
-      throw error
+      if (error !== signal.reason) throw error
     }
   }
 
@@ -152,14 +155,23 @@ export function createDeriver(context: DeriverContext): Deriver {
       if (signal.aborted || gap === undefined || gap.toRevision > epoch.storedRevision) return
       current.derivation.beginGap({ revision: gap.fromRevision, atMs: gap.beforeMs ?? gap.atMs })
       // Keep the cursor before the gap, so that a restart at this point handles the gap again.
-      await write(current, maxBigInt(current.through, gap.fromRevision - 1n))
-      current = await beginAfterGap(epoch, gap, partial)
+      const before = maxBigInt(current.through, gap.fromRevision - 1n)
+      await write(current, before)
+      // Release the old objects before the new ones are loaded.
+      current = null
+      current = await beginAfterGap(epoch, gap, partial, before)
     }
   }
 
   async function resume(epoch: DerivationEpoch): Promise<Position> {
     const derivation = new Derivation(healthRules)
     const through = epoch.derivedThrough ?? 0n
+    const isAtGap = (gap: DerivationGap) =>
+      gap.resources === null && gap.fromRevision - 1n <= through && through < gap.toRevision
+    if (epoch.derivedThrough !== null && epoch.gaps.some(isAtGap)) {
+      const ownership = context.ownership()
+      await writer.rewindDerived({ cluster, epoch: epoch.epoch, ownership, through, chainSeq: epoch.chainSeq, rules })
+    }
     if (through > 0n) {
       const saved = await writer.derivationResumeState(cluster, epoch.epoch, flapWindowMs)
       const gaps = epoch.gaps.filter((gap) => (gap.resources === null ? gap.toRevision : gap.fromRevision) <= through)
@@ -169,20 +181,33 @@ export function createDeriver(context: DeriverContext): Deriver {
     return { epoch: epoch.epoch, derivation, through, written: through, chainSeq: epoch.chainSeq }
   }
 
-  async function beginAfterGap(epoch: DerivationEpoch, gap: DerivationGap, partial: PartialGaps): Promise<Position> {
+  async function beginAfterGap(
+    epoch: DerivationEpoch,
+    gap: DerivationGap,
+    partial: PartialGaps,
+    before: bigint,
+  ): Promise<Position> {
     const derivation = new Derivation(healthRules)
     const saved = await writer.derivationResumeState(cluster, epoch.epoch, 0)
     const revision = gap.toRevision
     await loadObjects(derivation, epoch.epoch, revision)
-    derivation.begin(saved, { revision, atMs: gap.atMs }, partial.lostAt(revision))
     const position = { epoch: epoch.epoch, derivation, through: revision, written: -1n, chainSeq: epoch.chainSeq }
+    let objects = 0
+    for (const _ of derivation.begin(saved, { revision, atMs: gap.atMs }, partial.lostAt(revision))) {
+      if (++objects % objectsPerWrite !== 0) continue
+      await write(position, before)
+      await new Promise(setImmediate)
+      signal.throwIfAborted()
+    }
     await write(position, revision)
     return position
   }
 
   async function loadObjects(derivation: Derivation, epoch: number, revision: bigint): Promise<void> {
-    for await (const page of writer.objectsAt(cluster, epoch, revision, filter))
+    for await (const page of writer.objectsAt(cluster, epoch, revision, filter)) {
+      signal.throwIfAborted()
       derivation.load(await withScripts(page))
+    }
   }
 
   async function changesUpTo(position: Position, end: bigint, partial: PartialGaps): Promise<void> {

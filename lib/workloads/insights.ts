@@ -88,7 +88,7 @@ const podKinds = [
 function podInsights(workload: Entry, atMs: number): InsightResult {
   let nextMs: number | null = null
   const due: [Entry, PodProblem][] = []
-  for (const [pod, problem] of workload.podProblems) {
+  for (const [pod, problem] of workload.podProblems ?? []) {
     const { fromMs } = problem
     // A Job that completed has retried its failed Pods successfully.
     if (problem.kind === 'PodsFailed' && pod.parent?.facts.job?.outcome === 'complete') continue
@@ -171,7 +171,7 @@ function cronInsights({ facts, children }: Entry): StoredInsight[] {
   const { cron } = facts
   if (cron === null) return []
   const found: StoredInsight[] = []
-  const ended = [...children]
+  const ended = [...(children ?? [])]
     .filter((job) => job.facts.job?.endedMs != null)
     .sort((a, b) => (a.facts.job?.endedMs ?? 0) - (b.facts.job?.endedMs ?? 0) || a.keyId - b.keyId)
   const last = ended.at(-1)
@@ -209,7 +209,7 @@ function expectedStartMs(cron: CronFacts, createdMs: number | null, unblockedMs:
 function jobInsights(workload: Entry, runs: readonly number[]): StoredInsight[] {
   const medianMs = runs.length < minRuns ? null : median(runs)
   if (medianMs === null) return []
-  const jobs = workload.facts.job === null ? [...workload.children] : [workload]
+  const jobs = workload.facts.job === null ? [...(workload.children ?? [])] : [workload]
   const running = sorted(jobs.filter(({ facts }) => facts.job?.outcome === 'running' && facts.job.startedMs !== null))
   if (running.length === 0) return []
   const longAfterMs = Math.max(medianMs * longFactor, minLongRunMs)

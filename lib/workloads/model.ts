@@ -2,7 +2,6 @@ import type { ObjectFacts } from '../kubernetes/kinds/facts'
 import { selects } from '../kubernetes/kinds/identity'
 import { listingOf, ownsWorkloads } from '../kubernetes/kinds/kinds'
 import type { PodProblem } from '../kubernetes/kinds/podState'
-import type { PodStepRow } from '../store'
 import { KeyedSets } from './keyedSets'
 
 /**
@@ -18,13 +17,12 @@ export interface Entry {
   facts: ObjectFacts
   /** The controlling owner, if it is in the model. */
   parent: Entry | null
-  readonly children: Set<Entry>
+  /** Null until the first one is added, because an empty collection would be larger than the entry. */
+  children: Set<Entry> | null
   /** For a Pod, the listed workload that it belongs to. */
   workload: Entry | null
-  /** For a workload, its Pods that have a problem. */
-  readonly podProblems: Map<Entry, PodProblem>
-  /** For a Pod, the last state row that was derived. */
-  podStep: PodStepRow | null
+  /** For a workload, its Pods that have a problem. Null until the first one is added. */
+  podProblems: Map<Entry, PodProblem> | null
 }
 
 export type EntryIdentity = Pick<Entry, 'keyId' | 'resource' | 'namespace' | 'name' | 'createRevision'>
@@ -56,14 +54,19 @@ export class WorkloadModel {
       this.#replace(kept, facts, touched)
       return kept
     }
+    // V8 stores the fields of a literal more compactly than those of a spread object.
+    const { keyId, resource, namespace, name, createRevision } = identity
     const entry: Entry = {
-      ...identity,
+      keyId,
+      resource,
+      namespace,
+      name,
+      createRevision,
       facts,
       parent: null,
-      children: new Set(),
+      children: null,
       workload: null,
-      podProblems: new Map(),
-      podStep: null,
+      podProblems: null,
     }
     this.entries.set(identity.keyId, entry)
     this.#byUid.set(facts.uid, entry)
@@ -98,7 +101,7 @@ export class WorkloadModel {
     const entry = this.entries.get(keyId)
     if (entry === undefined) return null
     this.#touch(entry, touched)
-    const children = [...entry.children]
+    const children = [...(entry.children ?? [])]
     this.#unindex(entry)
     this.entries.delete(keyId)
     if (this.#byUid.get(entry.facts.uid) === entry) this.#byUid.delete(entry.facts.uid)
@@ -191,7 +194,7 @@ export class WorkloadModel {
       const parent = this.#byUid.get(facts.owner.uid) ?? null
       entry.parent = parent === entry ? null : parent
       if (entry.parent === null) this.#orphans.add(facts.owner.uid, entry)
-      else entry.parent.children.add(entry)
+      else entry.parent.children = (entry.parent.children ?? new Set<Entry>()).add(entry)
     }
     if (facts.desired !== null && this.isListed(entry)) this.#workloads.add(namespace, entry)
     if (facts.service !== null) {
@@ -216,7 +219,7 @@ export class WorkloadModel {
     const { facts, namespace, name, resource } = entry
     if (reparent) {
       for (const pod of podsUnder(entry)) detachFromWorkload(pod)
-      entry.parent?.children.delete(entry)
+      entry.parent?.children?.delete(entry)
       if (facts.owner !== null) this.#orphans.delete(facts.owner.uid, entry)
       entry.parent = null
     }
@@ -242,7 +245,9 @@ export class WorkloadModel {
       detachFromWorkload(pod)
       pod.workload = this.workloadOf(pod)
       const problem = this.#problemOf(pod)
-      if (problem !== null) pod.workload?.podProblems.set(pod, problem)
+      if (problem === null || pod.workload === null) continue
+      pod.workload.podProblems ??= new Map()
+      pod.workload.podProblems.set(pod, problem)
     }
   }
 
@@ -301,14 +306,14 @@ export class WorkloadModel {
 const maxHops = 8
 
 function detachFromWorkload(pod: Entry): void {
-  pod.workload?.podProblems.delete(pod)
+  pod.workload?.podProblems?.delete(pod)
   pod.workload = null
 }
 
 /** Yields the object if it is a Pod, and all Pods that it owns directly or indirectly. */
 export function* podsUnder(entry: Entry, hops = 0): Generator<Entry> {
   if (entry.facts.pod !== null) yield entry
-  if (hops < maxHops) for (const child of entry.children) yield* podsUnder(child, hops + 1)
+  if (hops < maxHops) for (const child of entry.children ?? []) yield* podsUnder(child, hops + 1)
 }
 
 function nameKey(resource: string, namespace: string, name: string): string {

@@ -4,6 +4,7 @@ import { factsOf, type ObjectFacts } from '../kubernetes/kinds/facts'
 import { assessment } from '../kubernetes/kinds/health/assessment'
 import { unknown } from '../kubernetes/kinds/objectStatus'
 import type { AssessedRow } from './scripts/scriptedHealth'
+import { shareFacts } from './shareFacts'
 
 /**
  * Extracts the facts of a stored version, or returns null if it is irrelevant to workloads. An unreadable version keeps
@@ -22,5 +23,6 @@ export function readFacts(
     const status = unknown('Unreadable', `The object cannot be evaluated: ${why}.`)
     return before && { ...before, health: assessment('Unknown', ['Unreadable']), status }
   }
-  return factsOf(row.resource ?? '', decoded.object, row.atMs, before, rules, row.scripted)
+  const facts = factsOf(row.resource ?? '', decoded.object, row.atMs, before, rules, row.scripted)
+  return facts && shareFacts(facts)
 }

@@ -1,5 +1,6 @@
 import type { WorkloadStatus } from '../contract'
 import { needsAttention } from '../core/cluster/healthRule'
+import type { ObjectFacts } from '../kubernetes/kinds/facts'
 import type { PodStepRow, StepStatus, StoredInsight, TrackedRole, WorkloadStepRow } from '../store'
 import { effectiveReplicaCounts, healthOf } from './health'
 import type { Entry, WorkloadModel } from './model'
@@ -102,10 +103,9 @@ export function departuresIn(steps: readonly WorkloadStepRow[]): number[] {
   return departures
 }
 
-export function podStepOf(entry: Entry, { revision, atMs }: RevisionTime): PodStepRow {
-  const { status, pod } = entry.facts
+export function podStepOf(keyId: number, { status, pod }: ObjectFacts, { revision, atMs }: RevisionTime): PodStepRow {
   return {
-    keyId: entry.keyId,
+    keyId,
     revision,
     atMs,
     phase: pod?.state.phase ?? 'unknown',

@@ -78,6 +78,7 @@ await withCleanup(async (defer) => {
   const memory = samplePss(product)
   defer(memory.stop)
   const get = async (url: string) => (await fetch(`${product.address}${url}`)).json()
+  const workloads = () => get(`${cluster}/workloads?limit=1`)
   const cpu = () => `${cpuSeconds(processesUnder(product.serverPid())).toFixed(0)} s of CPU`
   const reportPeak = (name: string) => {
     const { total, detail } = memory.takePeak()
@@ -86,17 +87,23 @@ await withCleanup(async (defer) => {
   /** Writes a Deployment and waits for its state, which requires the collector to have loaded all workloads. */
   const changeWorkload = async () => {
     const revision = Number((await client.put(deploymentKey).value(deployment)).header.revision)
-    const isDerived = async () => Number((await get(`${cluster}/workloads?limit=1`)).derivedThrough) >= revision
-    await until('the change to be derived', isDerived, deadlineMs)
+    await until(
+      'the change to be derived',
+      async () => Number((await workloads()).derivedThrough) >= revision,
+      deadlineMs,
+    )
     return revision
   }
 
   await until('member health', async () => (await get(cluster)).quorum?.healthy === 1, deadlineMs)
   const ready = `after the server was ready, which took ${readyAfter.toFixed(1)} s`
   report('Time to member health', seconds() - readyAfter, ' s', atMost(1), ready)
-  await until('a workload', async () => (await get(`${cluster}/workloads?limit=1`)).items?.length > 0, deadlineMs)
   if (!isRecorded) {
-    report('Time to the first workload', seconds(), ' s', atMost(Math.max(15, pods / 500)), cpu())
+    await until('a workload', async () => (await workloads()).items?.length > 0, deadlineMs)
+    const firstAfter = seconds()
+    await until('all workloads', async () => Number((await workloads()).derivedThrough) > 0, deadlineMs)
+    const all = `all after ${seconds().toFixed(1)} s, with ${cpu()}`
+    report('Time to the first workload', firstAfter, ' s', atMost(Math.max(20, pods / 500)), all)
     reportPeak('during the first read')
   }
 

@@ -96,6 +96,7 @@ async function pageChanges(page: PageToStore, known: readonly LiveKey[], context
       previous: before?.value ?? null,
       previousFingerprint: before?.fingerprint ?? null,
       previousLeaseId: before?.leaseId ?? 0n,
+      isSnapshot: true,
     })
     return changeOf(event, described, {
       // The store assigns the real ordinal, because the changes of one revision can be spread over several pages.

@@ -30,7 +30,11 @@ export interface ReadKeyspaceOptions extends CallOptions {
 
 /** The first page is small, because values can be 1.5 MiB. Later pages adapt to the observed sizes. */
 const firstPageKeys = 32
-const maxPageKeys = 10_000
+/**
+ * Small values can be followed by large ones, as Events are by Pods, so the number of keys is limited too. etcd counts
+ * all remaining keys for each page, so the limit is a hundredth of them, within these bounds.
+ */
+const maxPageKeys = { atLeast: 1_000, atMost: 10_000 }
 
 export async function* readKeyspace(
   connection: MemberConnection,
@@ -77,7 +81,8 @@ async function readPage(
 function nextLimit(used: number, response: RangeResponse, pageBytes: number): number {
   const meanBytes = Math.max(1, response.sizeBytes / Math.max(1, response.kvs.length))
   const fitting = Math.floor(pageBytes / meanBytes)
-  return Math.max(1, Math.min(fitting, used * 8, maxPageKeys))
+  const maxKeys = Math.min(maxPageKeys.atMost, Math.max(maxPageKeys.atLeast, Number(response.count / 100n)))
+  return Math.max(1, Math.min(fitting, used * 8, maxKeys))
 }
 
 /** Returns the smallest key that is greater than `key`. */

@@ -41,7 +41,7 @@ function describeObject(
   const earlier = op !== 'create' && change.previous !== null ? objects.decode(text, change.previous) : null
   const before = earlier?.object ?? null
   const now = op === 'delete' ? null : objects.decode(text, change.value)
-  if (now === null) objects.drop(text)
+  if (now === null || change.isSnapshot) objects.drop(text)
   else objects.keep(text, change.value, now)
   const resource = parsed?.resource ?? plainResourceOfText(text)
   // Under an unknown prefix, derive the resource from the kind so that heartbeats are still recognised.

@@ -20,6 +20,8 @@ export interface ChangeToDescribe {
   readonly position?: { readonly epoch: number; readonly revision: bigint }
   /** When the change was observed live, in epoch milliseconds. Null or absent if it was backfilled. */
   readonly observedMs?: number | null
+  /** Set during a read of the whole keyspace. Each key occurs once, so its decoded value is not cached. */
+  readonly isSnapshot?: true
 }
 
 export interface Described {

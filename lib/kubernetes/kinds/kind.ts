@@ -75,7 +75,6 @@ export const noKindFacts: KindFacts = {
 
 export interface PodFacts {
   readonly node: string | null
-  readonly labels: Labels
   readonly claims: readonly string[]
   readonly state: PodState
 }

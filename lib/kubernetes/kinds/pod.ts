@@ -1,6 +1,5 @@
 import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, objectAt, objectsAt, textAt } from './fields'
-import { labelsIn, metadataOf } from './identity'
 import { type Kind, noPodCounts, type PodFacts } from './kind'
 import { current, failed, inProgress, type ObjectStatus, unknown } from './objectStatus'
 import { podStateOf } from './podState'
@@ -60,7 +59,6 @@ function podFactsOf(object: JsonObject, spec: JsonObject, conditions: readonly C
   })
   return {
     node: textAt(spec, 'nodeName') || null,
-    labels: labelsIn(metadataOf(object), 'labels'),
     claims,
     state: podStateOf(object, conditions),
   }

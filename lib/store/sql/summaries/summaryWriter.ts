@@ -13,6 +13,7 @@ export const changesPerSummaryPage = 800
 const maxChangesPerPage = 1_200
 /** Limits the work of one transaction after a migration or a long resync left many changes without pages. */
 const maxPagesPerTransaction = 4
+const maxRemembered = maxPagesPerTransaction * maxChangesPerPage
 
 const freshRows: Insert = { table: 'summary_fresh', columns: ['epoch_id', 'id', 'text'] }
 
@@ -143,9 +144,11 @@ export function createSummaryWriter(statements: Statements) {
     },
     /** Returns the summary ID. If the revision already has a page, it is marked `late`. `key` comes from `byteText`. */
     add(epochId: number, { revision, summary, significance }: ChangeInput, keyId: number, key: string): number | null {
-      const { keys, buffered } = stateOf(epochId)
+      const { ids, keys, buffered } = stateOf(epochId)
+      // A resync seals nothing until it ends. A summary that is forgotten here is only stored again.
+      if (buffered === null && ids.size >= maxRemembered) ids.clear()
       const id = idOf(epochId, revision, summary)
-      if (keys.size >= maxPagesPerTransaction * maxChangesPerPage) keys.clear()
+      if (keys.size >= maxRemembered) keys.clear()
       keys.set(keyId, key)
       buffered?.push({ revision, keyId, summaryId: id, significance: codeOf(significanceCodes, significance) })
       return id
