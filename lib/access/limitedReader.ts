@@ -67,8 +67,8 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     return (await visibleChanges(cluster, { key }, { order: 'desc', limit: 1, after: null })).length > 0
   }
 
-  async function visibleKeyNames(keyIds: readonly number[]): ReturnType<StoreReader['keyNames']> {
-    const found = await reader.keyNames(keyIds)
+  async function visibleKeyNames(cluster: ClusterRef, keyIds: readonly number[]): ReturnType<StoreReader['keyNames']> {
+    const found = await requireCluster(reader.keyNames)(cluster, keyIds)
     return new Map([...found].filter(([, name]) => isVisible(name)))
   }
 

@@ -114,7 +114,7 @@ async function applyPolicy(due: ClusterPolicy, ownership: () => Ownership, optio
     const done = await writer.retain(cluster, run)
     total.changes += done.removedChanges
     total.keys += done.removedKeys
-    if (done.removedChanges > 0) await writer.sweepValues({ pause, signal })
+    if (done.removedChanges > 0) await writer.sweepValues({ pause, signal, cluster })
     return done
   }
   try {

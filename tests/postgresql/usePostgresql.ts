@@ -1,7 +1,20 @@
 import { beforeAll, vi } from 'vitest'
 import { systemClock } from '../../lib/core/clock'
 import { openWriter } from '../../lib/store'
+import { hasClusterSchemas, migrateSchema } from '../../lib/store/sql/citus/schemas'
+import { findMigrations, readMigrations } from '../../lib/store/sql/engine/migrations'
+import { openForWriting } from '../../lib/store/sql/engine/openDatabase'
 import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
+
+/** On Citus, creating a schema takes longer than most tests. New clusters take these instead. */
+function addUnusedSchemas(url: string): void {
+  const db = openForWriting(url)
+  if (hasClusterSchemas(db)) {
+    for (const id of [1, 2]) migrateSchema(db, id, readMigrations(findMigrations('postgresql')))
+    db.exec("SELECT setval(pg_get_serial_sequence('cluster', 'id'), 2)")
+  }
+  db.close()
+}
 
 /** Makes `emptyDatabase` return PostgreSQL databases in this test file. */
 export function usePostgresql(): void {
@@ -22,6 +35,7 @@ export function usePostgresql(): void {
     // Copying a template is faster than running the migrations for each test.
     const template = await createDatabase(server.url)
     await (await openWriter({ databaseUrl: template, clock: systemClock })).close()
+    addUnusedSchemas(template)
     vi.stubEnv('ETCDSCOPE_TEST_POSTGRESQL', server.url)
     vi.stubEnv('ETCDSCOPE_TEST_TEMPLATE', new URL(template).pathname.slice(1))
     return async () => {

@@ -92,7 +92,10 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
           }
         }
         // A page is finished only once the history is recorded past its last request. Until then it stays open.
-        await store.closePages(due.filter(({ lastMs }) => lastMs + toleranceMs <= recordedMs))
+        await store.closePages(
+          cluster,
+          due.filter(({ lastMs }) => lastMs + toleranceMs <= recordedMs),
+        )
         open = await store.openPages(cluster, { before: batch.at(-1) ?? null, limit: pagesPerBatch })
       }
       return true
@@ -101,7 +104,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
 
   /** Returns the time ranges that contain writes. A page's own range can span days if the log is quiet. */
   async function writeSpans(pages: readonly OpenPage[]): Promise<Interval[]> {
-    const writes = (await store.requestsOf(pages)).flatMap(writesOf).map(({ during }) => during)
+    const writes = (await store.requestsOf(cluster, pages)).flatMap(writesOf).map(({ during }) => during)
     const spans: Interval[] = []
     for (const during of writes.sort((a, b) => a.toMs - b.toMs)) {
       const last = spans.at(-1)

@@ -85,7 +85,10 @@ async function candidatesAfter(history: ObjectHistory, row: ChangeRow) {
   }
   const lanes = await reader.troubledLanes(cluster, now.epoch, 'workload', range)
   const troubled = lanes.flatMap((lane) => problemTimes(lane, row.atMs, untilMs).map((atMs) => ({ lane, atMs })))
-  const names = await reader.keyNames(troubled.map(({ lane }) => lane.keyId))
+  const names = await reader.keyNames(
+    cluster,
+    troubled.map(({ lane }) => lane.keyId),
+  )
   const workloads = troubled.map(({ lane, atMs }) => ({
     key: textOfKey(names.get(lane.keyId)),
     namespace: lane.namespace,

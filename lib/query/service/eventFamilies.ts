@@ -58,7 +58,10 @@ async function recentRollouts({ reader, nowMs }: Scope, cluster: ClusterRow): Pr
     .filter((rollout) => rollout.fromRevision > from && !isScaling(rollout))
     .sort((a, b) => b.startedMs - a.startedMs)
     .slice(0, maxEvents)
-  const names = await reader.keyNames(rollouts.map(({ keyId }) => keyId))
+  const names = await reader.keyNames(
+    cluster,
+    rollouts.map(({ keyId }) => keyId),
+  )
   return rollouts.map(({ keyId, fromRevision, startedMs }) => {
     const { namespace, resource, name } = names.get(keyId) ?? {}
     const workload = { namespace: namespace ?? '', resource: resource ?? '', name: name ?? '' }

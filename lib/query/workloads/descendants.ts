@@ -24,12 +24,15 @@ export async function descendantsOf(
 ): Promise<Descendants> {
   const pods: OwnedRow[] = []
   const intermediates: OwnedRow[] = []
-  let names = await reader.keyNames([keyId])
+  let names = await reader.keyNames(cluster, [keyId])
   let owners = [keyId]
   const seen = new Set(owners)
   for (let level = 0; level < maxOwnerDepth && owners.length > 0; level++) {
     const owned = await reader.ownedBy(cluster, epoch, owners, { from, to, limit: maxOwnedObjects })
-    const found = await reader.keyNames(owned.map((row) => row.keyId))
+    const found = await reader.keyNames(
+      cluster,
+      owned.map((row) => row.keyId),
+    )
     names = new Map([...names, ...found])
     const next = owned.filter((row) => found.get(row.keyId)?.resource !== 'pods')
     pods.push(...owned.filter((row) => found.get(row.keyId)?.resource === 'pods'))

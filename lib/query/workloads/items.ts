@@ -31,7 +31,7 @@ export async function workloadItems(
   const { reader } = scope
   const { epoch, revision, atMs } = point
   const relatedKeyIds = rows.flatMap(({ step }) => insightsAt(step.insights, atMs).flatMap(({ keyIds }) => keyIds))
-  const names = await reader.keyNames(relatedKeyIds)
+  const names = await reader.keyNames(cluster, relatedKeyIds)
   const rollouts = await reader.rollouts(
     cluster,
     epoch,

@@ -22,7 +22,10 @@ export async function rolloutItems(
   const overlapping = rows
     .filter((row) => row.endedRevision === null || row.endedRevision >= span.from)
     .slice(-maxRollouts)
-  const names = await scope.reader.keyNames(overlapping.flatMap(({ failures }) => failures.map(({ keyId }) => keyId)))
+  const names = await scope.reader.keyNames(
+    cluster,
+    overlapping.flatMap(({ failures }) => failures.map(({ keyId }) => keyId)),
+  )
   const { epoch } = span
   const byOf = await authorsOf(
     scope,

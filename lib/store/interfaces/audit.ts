@@ -79,9 +79,9 @@ export interface AuditStore extends LogWriter {
   append(cluster: ClusterRef, requests: readonly AuditRequest[]): Promise<{ stored: number; doubles: number }>
   /** Newest first. */
   openPages(cluster: ClusterRef, query: { before: OpenPage | null; limit: number }): Promise<OpenPage[]>
-  closePages(pages: readonly OpenPage[]): Promise<void>
+  closePages(cluster: ClusterRef, pages: readonly OpenPage[]): Promise<void>
   /** The requests in these pages, except get, list and watch requests. */
-  requestsOf(pages: readonly OpenPage[]): Promise<StoredRequest[]>
+  requestsOf(cluster: ClusterRef, pages: readonly OpenPage[]): Promise<StoredRequest[]>
   /** The requests that were running at some time in the interval, except get, list and watch requests. */
   requestsWithin(cluster: ClusterRef, interval: { fromMs: number; toMs: number }): Promise<StoredRequest[]>
   /** Replaces the stored authors of these revisions. */

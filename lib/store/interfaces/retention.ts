@@ -46,7 +46,12 @@ export interface RetentionWriter {
   /** Prunes changes older than the cutoffs, in short transactions. */
   retain(cluster: ClusterRef, options: RetainOptions): Promise<RetentionResult>
   /** Deletes values that no change in any cluster refers to, and returns their size. */
-  sweepValues(options: Pick<RetainOptions, 'pause' | 'signal'>): Promise<{ bytes: number; isComplete: boolean }>
+  sweepValues(
+    options: Pick<RetainOptions, 'pause' | 'signal'> & {
+      /** Limits the sweep to one cluster if clusters do not share values. */
+      readonly cluster?: ClusterRef | undefined
+    },
+  ): Promise<{ bytes: number; isComplete: boolean }>
   usage(): Promise<StoreUsage>
   /** Every cluster with the policy that was set in the UI. `policy` and `setMs` are null if none was set. */
   uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>

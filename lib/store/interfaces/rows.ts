@@ -68,7 +68,9 @@ export interface ClusterRow extends ClusterRef {
   readonly archivedMs?: number | null
   /** After a rename, the name that the configuration still uses. */
   readonly renamedFrom?: string | null
-  /** Newest last. Never empty. */
+  /** Why the cluster's Citus worker cannot be read. Its epochs and gaps are then unknown. Only `clusters` sets it. */
+  readonly storageError?: string
+  /** Newest last. Empty only with a `storageError`. */
   readonly epochs: readonly EpochRow[]
   readonly gaps: readonly GapRow[]
   /** The cluster's status document, not validated, and the time when it was written. */

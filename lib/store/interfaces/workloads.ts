@@ -428,5 +428,5 @@ export interface WorkloadReader {
     epoch: number,
     revision: bigint,
   ): Promise<{ key: Uint8Array; namespace: string | null; sinceRevision: bigint }[]>
-  keyNames(keyIds: readonly number[]): Promise<Map<number, KeyName>>
+  keyNames(cluster: ClusterRef, keyIds: readonly number[]): Promise<Map<number, KeyName>>
 }

@@ -2,7 +2,8 @@ import { ScopeError } from '@/lib/core/errors'
 import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { ClusterOperator } from '../interfaces/clusterLifecycle'
 import type { ClusterRef } from '../interfaces/identity'
-import { type Models, nameTaken } from './client'
+import { schemaOf } from '../sql/engine/postgresql/messages'
+import { type MetadataClient, type Models, nameTaken } from './client'
 import { grantsNaming, renameReferences } from './clusterReferences'
 import type { Announce, LoggedChanges, Subject } from './loggedChanges'
 
@@ -24,11 +25,24 @@ async function checkExists(db: Models, { id, name }: ClusterRef) {
   throw new ScopeError('NOT_FOUND', `Cluster "${name}" was not found.`, { subject: 'cluster' })
 }
 
+type Engine = MetadataClient['engine']
+
+/** On Citus, the lease is in the cluster's schema, which Prisma's models cannot name. */
+async function leaseTable(db: Models, engine: Engine, clusterId: number): Promise<string> {
+  const isShared =
+    engine === 'sqlite' || (await db.$queryRaw<unknown[]>`SELECT 1 WHERE to_regclass('lease') IS NOT NULL`).length > 0
+  return isShared ? 'lease' : `${schemaOf(clusterId)}.lease`
+}
+
 /** Throws if a running instance lists the cluster. Standby instances are found through their `alert_lease` rows. */
-async function checkUnused(db: Models, cluster: ClusterRef, nowMs: number): Promise<void> {
+async function checkUnused(db: Models, engine: Engine, cluster: ClusterRef, nowMs: number): Promise<void> {
   await checkExists(db, cluster)
   const where = { clusterId: cluster.id, expiresMs: { gt: Math.round(nowMs) } }
-  const leases = [...(await db.alertLease.findMany({ where })), ...(await db.lease.findMany({ where }))]
+  const recording = await db.$queryRawUnsafe<{ owner: string }[]>(
+    `SELECT owner FROM ${await leaseTable(db, engine, cluster.id)}
+     WHERE cluster_id = ${cluster.id} AND expires_ms > ${Math.round(nowMs)}`,
+  )
+  const leases = [...(await db.alertLease.findMany({ where })), ...recording]
   const user = leases.find(({ owner }) => !isOwnerGone(owner))
   if (user === undefined) return
   throw badRequest(
@@ -46,10 +60,11 @@ async function invalidate(db: Models, announce: Announce): Promise<void> {
 }
 
 /** Changes the lease's token, so that the next write of the collector that held it fails. */
-const revokeLease = (db: Models, clusterId: number) =>
-  db.lease.updateMany({ where: { clusterId }, data: { owner: '', expiresMs: 0, token: { increment: 1 } } })
+const revokeLease = async (db: Models, engine: Engine, clusterId: number) =>
+  db.$executeRawUnsafe(`UPDATE ${await leaseTable(db, engine, clusterId)}
+    SET owner = '', expires_ms = 0, token = token + 1 WHERE cluster_id = ${clusterId}`)
 
-export function createClusterOperator({ change, clock }: LoggedChanges): ClusterOperator {
+export function createClusterOperator({ change, clock, engine }: LoggedChanges): ClusterOperator {
   return {
     renameCluster: (cluster, name, { isArchived, groups }) =>
       change(clusterSubject(cluster.id), async (db, announce) => {
@@ -68,7 +83,7 @@ export function createClusterOperator({ change, clock }: LoggedChanges): Cluster
           where: { id },
           data: { name, renamedFrom: configuredName === name ? null : configuredName },
         })
-        await revokeLease(db, id)
+        await revokeLease(db, engine, id)
         const notes = await renameReferences(db, groups, oldName, name, clock.nowMs())
         await invalidate(db, announce)
         if (renamedFrom === name) return ['If recording does not resume, send SIGHUP or restart etcdscope.', ...notes]
@@ -81,7 +96,7 @@ export function createClusterOperator({ change, clock }: LoggedChanges): Cluster
     archiveCluster: (cluster) =>
       change(clusterSubject(cluster.id, 'archived'), async (db, announce) => {
         const nowMs = Math.round(clock.nowMs())
-        await checkUnused(db, cluster, nowMs)
+        await checkUnused(db, engine, cluster, nowMs)
         await db.cluster.update({ where: { id: cluster.id }, data: { archivedMs: nowMs, renamedFrom: null } })
         announce('state', cluster.id)
         return []
@@ -89,10 +104,10 @@ export function createClusterOperator({ change, clock }: LoggedChanges): Cluster
     deleteCluster: (cluster) =>
       change(clusterSubject(cluster.id), async (db, announce) => {
         const { id, name } = cluster
-        await checkUnused(db, cluster, clock.nowMs())
+        await checkUnused(db, engine, cluster, clock.nowMs())
         // Free the old name. The new name contains a colon, so it cannot collide with a valid cluster name.
         await db.cluster.update({ where: { id }, data: { name: `deleted:${id}`, deleted: true, renamedFrom: null } })
-        await revokeLease(db, id)
+        await revokeLease(db, engine, id)
         await db.retentionPolicy.deleteMany({ where: { clusterId: id } })
         await invalidate(db, announce)
         // Rules and grants keep the name. Without it, a rule could match all clusters, and a grant could be invalid.

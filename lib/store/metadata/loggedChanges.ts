@@ -24,7 +24,7 @@ export interface Subject {
 export type Announce = (topic: StreamTopic, clusterId?: number) => void
 
 /** The only way for an OperatorWriter to write. `change` adds the operator log entry in the same transaction. */
-export interface LoggedChanges extends Pick<MetadataClient, 'read'> {
+export interface LoggedChanges extends Pick<MetadataClient, 'engine' | 'read'> {
   readonly clock: Clock
   change<T>(subject: Subject, work: (db: Models, announce: Announce) => Promise<T>): Promise<T>
 }
@@ -33,6 +33,7 @@ export interface LoggedChanges extends Pick<MetadataClient, 'read'> {
 export function loggedChanges(client: MetadataClient, clock: Clock, by: string | null): LoggedChanges {
   return {
     clock,
+    engine: client.engine,
     read: client.read,
     async change({ kind, describe, note = null }, work) {
       const changed: Parameters<Announce>[] = []

@@ -13,7 +13,6 @@ export const metadataReads = [
   'channels',
   'channel',
   'channelHealth',
-  'memberStates',
   'operatorLog',
   'verifyOperatorLog',
 ] as const
@@ -21,7 +20,6 @@ export const metadataReads = [
 export type MetadataReader = Pick<StoreReader, (typeof metadataReads)[number]>
 
 const ruleSources = ['builtin', 'database', 'settings'] as const
-const memberStates = ['leader', 'follower', 'learner', 'no-leader', 'down'] as const
 const logPageSize = 500
 
 export function createMetadataReader({ read }: MetadataClient): MetadataReader {
@@ -49,19 +47,6 @@ export function createMetadataReader({ read }: MetadataClient): MetadataReader {
       return row && channelOf(row)
     },
     channelHealth: async () => (await read((db) => db.channelHealth.findMany())).map(withTimes),
-    async memberStates(cluster, fromMs, toMs) {
-      const rows = await read((db) =>
-        db.memberState.findMany({
-          omit: { id: true, clusterId: true },
-          where: { clusterId: cluster.id, toMs: { gte: Math.floor(fromMs) }, fromMs: { lte: Math.ceil(toMs) } },
-          orderBy: [{ memberId: 'asc' }, { fromMs: 'asc' }, { id: 'asc' }],
-        }),
-      )
-      return rows.map((row) => ({
-        ...withTimes(row),
-        state: memberStates.find((known) => known === row.state) ?? 'down',
-      }))
-    },
     async operatorLog({ limit, beforeSeq }) {
       const where = beforeSeq === null ? {} : { seq: { lt: Math.min(beforeSeq, 2 ** 31 - 1) } }
       const rows = await read((db) =>

@@ -1,6 +1,9 @@
 import { mkdirSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { systemClock } from '../../core/clock'
+import { ScopeError } from '../../core/errors'
+import { copyToSchemas } from './citus/copyToSchemas'
+import { hasClusterSchemas } from './citus/schemas'
 import { copyTables, notEmptyError } from './copyTables'
 import {
   databasePath,
@@ -21,10 +24,12 @@ export async function copyDatabase({ databaseUrl, to }: { readonly databaseUrl: 
   if (engineOf(source) === 'sqlite' && engineOf(target) === 'sqlite') return copyFile(source, target)
   // Migrates both databases to the current schema.
   await upgradeDatabase({ databaseUrl, clock: systemClock })
+  rejectCitus(source)
   await (await openWriter({ databaseUrl: to, clock: systemClock })).close()
   const [from, into] = [openForReading(source), openForWriting(target)]
   try {
-    copyTables(from, into, displayLocation(target))
+    const copy = hasClusterSchemas(into) ? copyToSchemas : copyTables
+    copy(from, into, displayLocation(target))
     // Leaves a single file without a write-ahead log.
     if (into.engine === 'sqlite') into.exec('PRAGMA journal_mode = DELETE')
   } catch (error) {
@@ -33,6 +38,20 @@ export async function copyDatabase({ databaseUrl, to }: { readonly databaseUrl: 
     from.close()
     into.close()
   }
+}
+
+/** The schemas of clusters use the same IDs, so their rows cannot share a table. */
+function rejectCitus(source: string): void {
+  const db = openForReading(source)
+  try {
+    if (!hasClusterSchemas(db)) return
+  } finally {
+    db.close()
+  }
+  throw new ScopeError(
+    'BAD_REQUEST',
+    `${displayLocation(source)} is a Citus database, which etcdscope cannot copy. Use PostgreSQL's backup tools.`,
+  )
 }
 
 /** `VACUUM INTO` omits unused pages. */

@@ -13,7 +13,7 @@ const parentTables = ['cluster', 'epoch']
 /** The largest tables. A resumed copy keeps their rows, unless {@link stampOf} shows that history was modified. */
 const appendOnlyTables = ['value', 'change']
 /** Kept small to bound memory, because a row with a chain link or packed data takes several kilobytes. */
-const rowsPerPage = 500
+export const rowsPerPage = 500
 /** A resumed copy compares row counts over ID ranges of this size. */
 const idsPerRange = 20_000
 const marker = 'copying'
@@ -26,7 +26,8 @@ export function notEmptyError(name: string): ScopeError {
   })
 }
 
-export function copyTables(from: Database, to: Database, name: string): void {
+/** `copyRest` runs in the same snapshot, for the tables that `to` does not list. Such a copy cannot be resumed. */
+export function copyTables(from: Database, to: Database, name: string, copyRest?: () => void): void {
   const tables = [...to.tables()]
     .filter(({ table }) => !table.startsWith('_') && !table.startsWith('sqlite_'))
     .sort((a, b) => rank(a.table) - rank(b.table))
@@ -36,7 +37,7 @@ export function copyTables(from: Database, to: Database, name: string): void {
   }
   from.exec('BEGIN')
   const stamp = stampOf(from)
-  const isResuming = unfinished?.[0] === stamp
+  const isResuming = copyRest === undefined && unfinished?.[0] === stamp
   to.writeTransaction(() => {
     // Staged resync rows that were copied earlier may have been deleted since.
     if (isResuming) to.prepare(`DELETE FROM change WHERE revision > ${cursorOf('change')}`).run()
@@ -45,7 +46,14 @@ export function copyTables(from: Database, to: Database, name: string): void {
     }
     to.prepare('INSERT INTO upkeep (name, value) VALUES (?, ?)').run(marker, stamp)
   })
-  for (const table of tables) copyTable(from, to, table, isResuming && appendOnlyTables.includes(table.table))
+  for (const table of tables) {
+    const insert = to.prepare(
+      `INSERT INTO "${table.table}" (${table.columns.map(quoted).join(', ')}) VALUES (${placeholders(table.columns)})`,
+    )
+    const store = (rows: readonly Row[]) => to.writeTransaction(() => rows.map((row) => insert.run(...row)))
+    copyTable(from, table, store, isResuming && appendOnlyTables.includes(table.table) ? to : undefined)
+  }
+  copyRest?.()
   to.writeTransaction(() => {
     to.prepare('DELETE FROM upkeep WHERE name = ?').run(marker)
     to.syncSequences()
@@ -64,11 +72,16 @@ function stampOf(db: Database): number {
   return crc32(JSON.stringify([Number(others?.[0] ?? 0), retention]))
 }
 
-function copyTable(from: Database, to: Database, { table, columns, primaryKey }: Table, isResuming: boolean): void {
+/** Passes the table's rows to `store`, page by page. With `resumed`, it skips those that this database already has. */
+export function copyTable(
+  from: Database,
+  { table, columns, primaryKey }: Table,
+  store: (rows: readonly Row[]) => unknown,
+  resumed?: Database,
+): void {
   const names = columns.map(quoted).join(', ')
   const key = primaryKey.map(quoted).join(', ')
   const keyAt = primaryKey.map((column) => columns.indexOf(column))
-  const insert = to.prepare(`INSERT INTO "${table}" (${names}) VALUES (${placeholders(columns)})`)
 
   /** Copies the rows after the primary key `last`, page by page. `only` restricts the rows. */
   function copyAfter(last: Row | undefined, only?: { readonly sql: string; readonly value: Cell }): void {
@@ -81,18 +94,17 @@ function copyTable(from: Database, to: Database, { table, columns, primaryKey }:
     let rows = last === undefined ? page(own).all(...value) : next.all(...value, ...last)
     while (rows.length > 0) {
       const batch = rows
-      to.writeTransaction(() => {
-        for (const row of batch) insert.run(...row)
-      })
+      store(batch)
       const end = batch.at(-1) ?? []
       rows = batch.length < rowsPerPage ? [] : next.all(...value, ...keyAt.map((at): Cell => end[at] ?? null))
     }
   }
 
-  if (!isResuming) {
+  if (resumed === undefined) {
     copyAfter(undefined)
     return
   }
+  const to = resumed
   const newest = (where: string) => {
     const order = primaryKey.map((column) => `${quoted(column)} DESC`).join(', ')
     return to.prepare(`SELECT ${key} FROM "${table}" ${where} ORDER BY ${order} LIMIT 1`, true)

@@ -14,6 +14,9 @@ import { createChangesReader } from './changes/read/changesReader'
 import { createCompareReader } from './changes/read/compareReader'
 import { createKeysReader } from './changes/read/keysReader'
 import { createRedactionReader } from './changes/read/redactionReader'
+import { readAcrossClusters } from './citus/acrossClusters'
+import { perCluster } from './citus/perCluster'
+import { outdatedSchemas } from './citus/schemas'
 import { readApiResources } from './clusters/apiResources'
 import { createClusterReader } from './clusters/clusterReader'
 import { createEpochReader } from './clusters/epochReader'
@@ -37,7 +40,6 @@ import {
   probeWrite,
   withStoreErrors,
 } from './engine/openDatabase'
-import { recreateOnFailover } from './engine/recreateOnFailover'
 import { createStatements } from './engine/statements'
 import { createLogReader } from './logs/logReader'
 import { createPrunedState } from './retention/prunedState'
@@ -75,7 +77,8 @@ export async function openReader(options: ReaderOptions): Promise<StoreReader> {
         const applied = withStoreErrors(path, () => appliedMigrations(db))
         // Fails immediately, because waiting for migrations cannot make an incompatible database usable.
         checkCompatible(path, applied, migrations)
-        if (pendingMigrations(applied, migrations).length === 0) return createReader(db, path)
+        const isCurrent = pendingMigrations(applied, migrations).length === 0
+        if (isCurrent && outdatedSchemas(db, migrations).length === 0) return createReader(db, path)
       } catch (error) {
         db.close()
         throw error
@@ -95,21 +98,18 @@ export async function openReader(options: ReaderOptions): Promise<StoreReader> {
 
 function createReader(db: Database, path: string): StoreReader {
   const metadata = createMetadataClient(path)
-  return Object.assign(
-    recreateOnFailover(db, () => createQueries(db)),
-    {
-      writeError: async (check?: 'locks') => (await probeWrite(path)) ?? (check === 'locks' ? probeLock(path) : null),
-      ...createMetadataReader(metadata),
-      // The import is lazy, because verification needs zod, which doubles the time that a thread takes to start.
-      verify: async (...args: Parameters<StoreReader['verify']>) =>
-        (await import('./chain/verify')).verify(path, ...args),
-      onCommit,
-      async close() {
-        await metadata.close()
-        db.close()
-      },
+  return Object.assign(perCluster<Queries>(db, createQueries, readAcrossClusters), {
+    writeError: async (check?: 'locks') => (await probeWrite(path)) ?? (check === 'locks' ? probeLock(path) : null),
+    ...createMetadataReader(metadata),
+    // The import is lazy, because verification needs zod, which doubles the time that a thread takes to start.
+    verify: async (...args: Parameters<StoreReader['verify']>) =>
+      (await import('./chain/verify')).verify(path, ...args),
+    onCommit,
+    async close() {
+      await metadata.close()
+      db.close()
     },
-  )
+  })
 }
 
 type Queries = Omit<StoreReader, 'writeError' | keyof MetadataReader | 'verify' | 'onCommit' | 'close'>

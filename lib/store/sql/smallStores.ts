@@ -6,8 +6,9 @@ import { type OperatorParts, operatorParts } from './access/operatorParts'
 import { createAlertWriter } from './alerts/alertWriter'
 import { createNotifyWriter } from './alerts/notifyWriter'
 import { createAuditWriter } from './audit/auditWriter'
-import { databasePath, openForWriting } from './engine/openDatabase'
-import { recreateOnFailover } from './engine/recreateOnFailover'
+import { perCluster } from './citus/perCluster'
+import type { Database } from './engine/database'
+import { databasePath, openForWriting, storeError } from './engine/openDatabase'
 import { createLogWriter } from './logs/logWriter'
 
 /** These stores open an existing, migrated database. Their transactions are short, so they do not delay the collector. */
@@ -17,12 +18,17 @@ type Options = { readonly databaseUrl: string; readonly clock: Clock }
 async function open<Store extends object>(
   options: Options,
   create: (parts: OperatorParts) => Store,
-  hasCaches = false,
+  usesClusterTables = false,
 ) {
   const path = databasePath(options.databaseUrl)
   const db = openForWriting(path)
-  const build = () => create(operatorParts(db, path, options.clock))
-  return Object.assign(hasCaches ? recreateOnFailover(db, build) : build(), { close: async () => db.close() })
+  const build = (own: Database) => create(operatorParts(own, path, options.clock))
+  try {
+    return Object.assign(usesClusterTables ? perCluster(db, build) : build(db), { close: async () => db.close() })
+  } catch (error) {
+    db.close()
+    throw storeError(path, error)
+  }
 }
 
 export const openAlertStore = (options: Options): Promise<AlertStore> => open(options, createAlertWriter)

@@ -11,6 +11,10 @@ import { createChangeRowWriter } from './changes/write/changeRowWriter'
 import { finishResync } from './changes/write/finishResync'
 import { lastChanged, liveKeys, newestVersions } from './changes/write/liveKeys'
 import { appendResyncInTransaction } from './changes/write/resync'
+import { writeAcrossClusters } from './citus/acrossClusters'
+import { perCluster } from './citus/perCluster'
+import { chooseLayout, migrateSchema, outdatedSchemas } from './citus/schemas'
+import { sqlFor } from './citus/tables'
 import { putApiResources } from './clusters/apiResources'
 import { createChangeCounterWriter } from './clusters/changeCounters'
 import { applyClusterList } from './clusters/clusterList'
@@ -22,10 +26,16 @@ import { createResourceCursorTable } from './clusters/resourceCursors'
 import { int, json, text } from './engine/columns'
 import { type Database, HEARTBEAT_SCOPE, statusScope } from './engine/database'
 import { databaseErrorKindOf } from './engine/databaseError'
-import { appliedMigrations, findMigrations, migrate, pendingMigrations, readMigrations } from './engine/migrations'
+import {
+  appliedMigrations,
+  findMigrations,
+  type Migration,
+  migrate,
+  pendingMigrations,
+  readMigrations,
+} from './engine/migrations'
 import { databasePath, engineOf, openForReading, openForWriting, storeError } from './engine/openDatabase'
 import { checkAdvisoryLocks } from './engine/postgresql/checkAdvisoryLocks'
-import { recreateOnFailover } from './engine/recreateOnFailover'
 import { createStatements } from './engine/statements'
 import { createRetentionWriter } from './retention/retentionWriter'
 import { createMemberWriter } from './samples/memberWriter'
@@ -55,9 +65,15 @@ export async function openWriter(options: WriterOptions): Promise<StoreWriter> {
   const db = openForWriting(path)
   try {
     if (db.engine === 'postgresql') checkAdvisoryLocks(path, () => openForWriting(path))
-    migrate(db, path, migrations, options.clock.nowMs)
+    const sqlOf = chooseLayout(db) ? (one: Migration) => sqlFor('coordinator', one, migrations) : undefined
+    migrate(db, path, migrations, options.clock.nowMs, sqlOf)
+    for (const clusterId of outdatedSchemas(db, migrations)) migrateSchema(db, clusterId, migrations)
     syncSequences(db)
-    return recreateOnFailover(db, () => createWriter(db, path, options.clock))
+    return perCluster(
+      db,
+      (own) => createWriter(own, path, options.clock),
+      (stores) => writeAcrossClusters(stores, migrations),
+    )
   } catch (error) {
     db.close()
     throw storeError(path, error)
@@ -71,7 +87,7 @@ export async function upgradeDatabase(options: WriterOptions): Promise<void> {
   let isOld: boolean
   try {
     const migrations = readMigrations(options.migrationsDir ?? findMigrations(engineOf(path)))
-    isOld = pendingMigrations(appliedMigrations(db), migrations).length > 0
+    isOld = pendingMigrations(appliedMigrations(db), migrations).length + outdatedSchemas(db, migrations).length > 0
   } catch (error) {
     throw storeError(path, error)
   } finally {
@@ -317,7 +333,10 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     if (found !== undefined) {
       const id = found
       statements.run('UPDATE cluster SET source = ?, demo = ? WHERE id = ?').run(source, demo ? 1 : 0, id)
-      if (chain.isEmpty(id)) adoptHistory(statements, chain, { id, name })
+      if (!chain.isEmpty(id)) return id
+      // With a schema per cluster, the cluster's row is stored before its first epoch.
+      if (db.clusterId === null || epochs.query(id)[0].get(id)) adoptHistory(statements, chain, { id, name })
+      else startHistory({ id, name })
       return id
     }
     const renamed = statements.select(text('name')).from('cluster WHERE renamed_from = ?').get(name)
@@ -329,9 +348,13 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     }
     const insert = statements.insert('cluster', 'name, source, demo')
     const id = Number(insert.run(name, source, demo ? 1 : 0).lastInsertRowid)
-    insertEpoch({ id, name }, 1, null, clock.nowMs(), null)
-    counters.bump(id, 'state')
+    startHistory({ id, name })
     return id
+  }
+
+  function startHistory(cluster: ClusterRef): void {
+    insertEpoch(cluster, 1, null, clock.nowMs(), null)
+    counters.bump(cluster.id, 'state')
   }
 
   function insertEpoch(cluster: ClusterRef, epoch: number, etcdId: string | null, atMs: number, reason: string | null) {

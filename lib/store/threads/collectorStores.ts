@@ -50,7 +50,7 @@ function writerOf(remote: RemoteWriter, isShared: boolean): StoreWriter {
     presentCollectors: isShared ? remote.presentCollectors : async () => 1,
     retain: (cluster, { ownership, cutoffs, pause, signal }) =>
       remote.retain(cluster, ownership(), cutoffs, pause, signal),
-    sweepValues: ({ pause, signal }) => remote.sweepValues(pause, signal),
+    sweepValues: ({ pause, signal, cluster }) => remote.sweepValues(pause, signal, cluster),
     objectsAt() {
       throw new TypeError("objectsAt can only be called in the writer's thread.")
     },

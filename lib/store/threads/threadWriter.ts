@@ -22,7 +22,8 @@ export async function openThreadWriter(options: WriterOptions) {
       writer.presentCollectors(owner, ttlMs, nowMs(), listId),
     retain: (cluster: ClusterRef, held: Ownership, cutoffs: Cutoffs, pause: Pause, signal: AbortSignal) =>
       writer.retain(cluster, { ownership: () => held, cutoffs, nowMs, pause, signal }),
-    sweepValues: (pause: Pause, signal: AbortSignal) => writer.sweepValues({ pause, signal }),
+    sweepValues: (pause: Pause, signal: AbortSignal, cluster?: ClusterRef) =>
+      writer.sweepValues({ pause, signal, cluster }),
   }
   // The writer replaces its methods after a failover, so they are looked up with each call.
   const forwarded = Object.keys(writer).map((name) => [

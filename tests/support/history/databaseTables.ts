@@ -1,3 +1,4 @@
+import { hasClusterSchemas } from '../../../lib/store/sql/citus/schemas'
 import type { Cell } from '../../../lib/store/sql/engine/database'
 import { databasePath, openForWriting } from '../../../lib/store/sql/engine/openDatabase'
 
@@ -21,10 +22,11 @@ const sqliteFunctions = `
   CREATE OR REPLACE FUNCTION json_set(TEXT, TEXT, BIGINT) RETURNS TEXT LANGUAGE sql
     AS 'SELECT regexp_replace($1, ''("'' || substr($2, 3) || ''":)[0-9]+'', ''\\1'' || $3)';`
 
-/** Opens a path or a DATABASE_URL. The caller must close the result. */
-export function openTables(pathOrUrl: string): DatabaseTables {
-  const db = openForWriting(databasePath(pathOrUrl))
-  if (db.engine === 'postgresql') db.exec(sqliteFunctions)
+/** Opens a path or a DATABASE_URL. On Citus, it sees the tables of one cluster. The caller must close the result. */
+export function openTables(pathOrUrl: string, clusterId = 1): DatabaseTables {
+  const root = openForWriting(databasePath(pathOrUrl))
+  if (root.engine === 'postgresql') root.exec(sqliteFunctions)
+  const db = hasClusterSchemas(root) ? root.ofCluster(clusterId) : root
   return {
     cell: (sql, ...values) => db.prepare(sql).get(...values)?.[0],
     column: (sql) =>
@@ -45,7 +47,7 @@ export function openTables(pathOrUrl: string): DatabaseTables {
     run: (sql, ...values) => db.prepare(sql).run(...values).changes,
     exec: (sql) => db.exec(sql),
     close: () => {
-      if (db.open) db.close()
+      if (root.open) root.close()
     },
   }
 }

@@ -152,18 +152,48 @@ async function nobody(): Promise<{ uid: number; gid: number }> {
   return { uid: uid ?? 65_534, gid: gid ?? 65_534 }
 }
 
-/** Creates a database from a template on a running server, and returns its URL. */
-export async function createDatabase(server: string, template = 'template1'): Promise<string> {
-  const name = `test_${randomUUID().replaceAll('-', '')}`
-  const sql = postgres(server, { max: 1, onnotice: () => undefined })
+/** Runs statements one after another on a new connection, and returns the rows of the last. */
+export async function runSql(url: string, ...statements: string[]): Promise<Record<string, unknown>[]> {
+  const sql = postgres(url, { max: 1, onnotice: () => undefined })
   try {
-    // Disconnects the template's sessions, such as the Citus worker, because a database in use cannot be copied.
-    await sql`SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = ${template}`
-    await sql.unsafe(`CREATE DATABASE ${name} TEMPLATE ${template}`)
+    let rows: Record<string, unknown>[] = []
+    for (const statement of statements) rows = await sql.unsafe(statement)
+    return [...rows]
   } finally {
     await sql.end()
   }
-  const url = new URL(server)
-  url.pathname = `/${name}`
-  return url.href
+}
+
+export const withDatabase = (url: string, name: string): string =>
+  Object.assign(new URL(url), { pathname: `/${name}` }).href
+
+/** The URLs of the Citus workers that the server's database has. Empty for plain PostgreSQL. */
+export async function workersOf(server: string): Promise<string[]> {
+  if ((await runSql(server, "SELECT FROM pg_extension WHERE extname = 'citus'")).length === 0) return []
+  const nodes = await runSql(
+    server,
+    "SELECT nodename || ':' || nodeport AS host FROM pg_dist_node WHERE groupid <> 0 ORDER BY nodeid",
+  )
+  return nodes.map(({ host }) => Object.assign(new URL(server), { host }).href)
+}
+
+/** Calls a Citus function that takes a node's host and port. */
+export const callWithNode = (name: string, node: string): string =>
+  `SELECT ${name}('${new URL(node).hostname}', ${new URL(node).port})`
+
+/** Creates a database from a template on a running server and its Citus workers, and returns its URL. */
+export async function createDatabase(server: string, template = 'template1'): Promise<string> {
+  const name = `test_${randomUUID().replaceAll('-', '')}`
+  const workers = await workersOf(server)
+  const isNewCitus = workers.length > 0 && template === 'template1'
+  // Disconnects the template's sessions, such as Citus's maintenance, because a database in use cannot be copied.
+  const disconnect = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '${template}'`
+  for (const node of [server, ...workers]) {
+    await runSql(node, disconnect, `CREATE DATABASE ${name} TEMPLATE ${template}`)
+    if (isNewCitus) await runSql(withDatabase(node, name), 'CREATE EXTENSION citus')
+  }
+  const url = withDatabase(server, name)
+  const addWorkers = workers.map((worker) => callWithNode('citus_add_node', worker))
+  if (isNewCitus) await runSql(url, callWithNode('citus_set_coordinator_host', server), ...addWorkers)
+  return url
 }

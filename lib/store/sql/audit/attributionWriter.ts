@@ -52,7 +52,7 @@ export function createAttributionWriter({ statements, pageOf, write, internStrin
   }
 
   return {
-    requestsOf,
+    requestsOf: (_cluster, pages) => requestsOf(pages),
     async openPages(cluster, { before, limit }) {
       const { lastMs, id } = before ?? { lastMs: Number.MAX_SAFE_INTEGER, id: 0 }
       return statements
@@ -61,7 +61,7 @@ export function createAttributionWriter({ statements, pageOf, write, internStrin
            WHERE cluster_id = ? AND joined = false AND (last_ms, id) < (?, ?) ORDER BY last_ms DESC, id DESC LIMIT ?`)
         .all(cluster.id, lastMs, id, limit)
     },
-    async closePages(pages) {
+    async closePages(_cluster, pages) {
       if (pages.length === 0) return
       const close = `UPDATE audit_page SET joined = true WHERE id ${dialect.inIntegers}`
       write(() => statements.run(close).run(JSON.stringify(pages.map(({ id }) => id))))

@@ -1,5 +1,6 @@
 import { ORIGIN_RESYNC } from '../../codes'
 import type { ClusterRef, StoreReader } from '../../store'
+import { hasClusterSchemas } from '../citus/schemas'
 import { int64 } from '../engine/columns'
 import { openForReading } from '../engine/openDatabase'
 import { createStatements, type Statements } from '../engine/statements'
@@ -15,8 +16,9 @@ import { verifyVersions } from './verifyVersions'
 export async function verify(path: string, ...[cluster, signal, knownHead]: Parameters<StoreReader['verify']>) {
   const db = openForReading(path)
   try {
-    db.exec('BEGIN')
-    return await verifySnapshot(createStatements(db), cluster, signal, knownHead)
+    const own = hasClusterSchemas(db) ? db.ofCluster(cluster.id) : db
+    own.exec('BEGIN')
+    return await verifySnapshot(createStatements(own), cluster, signal, knownHead)
   } finally {
     db.close()
   }

@@ -13,7 +13,8 @@ export function announceSql(topic: StreamTopic, clusterId?: number): string {
     ${replaceCounter}`
 }
 
-const replaceCounter = 'ON CONFLICT (cluster_id, topic) DO UPDATE SET seq = excluded.seq, cursor = excluded.cursor'
+export const replaceCounter =
+  'ON CONFLICT (cluster_id, topic) DO UPDATE SET seq = excluded.seq, cursor = excluded.cursor'
 
 export function createChangeCounterWriter(statements: Statements) {
   const upsert = statements.run(
@@ -28,6 +29,8 @@ export function createChangeCounterWriter(statements: Statements) {
      * blocks other writers. `cursor` defaults to the counter's value.
      */
     bump(clusterId: number, topic: StreamTopic, cursor?: string): void {
+      const { bumpAfterCommit } = statements.db
+      if (bumpAfterCommit) return void bumpAfterCommit(topic, cursor ?? null)
       // The lock makes counters commit in increasing order. Readers would miss a lower number that committed later.
       statements.lock('pulses')
       upsert.run(clusterId, topic, cursor ?? null)

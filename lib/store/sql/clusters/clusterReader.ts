@@ -1,11 +1,12 @@
 import { isLeaderTransition } from '../../../contract/clusters/leaderTransition'
+import { ScopeError } from '../../../core/errors'
 import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, StoreReader } from '../../store'
 import { flag, int, int64, json, mapped, ofTable, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { scopeColumn } from './epochs'
 
 /** Reads clusters with their epochs, gaps and latest status document. Every API query starts with these. */
-export type ClusterReader = Pick<StoreReader, 'clusters' | 'cluster' | 'leaderChanges'>
+export type ClusterReader = Pick<StoreReader, 'clusters' | 'cluster' | 'leaderChanges' | 'memberStates'>
 
 const epochFields = {
   ...ofTable('e', { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }),
@@ -57,7 +58,18 @@ const leaderChangeColumns = mapped(
     isLeaderTransition(transition) ? { ...change, transition } : change,
 )
 
-export function createClusterReader(statements: Statements): ClusterReader {
+const memberStates = ['leader', 'follower', 'learner', 'no-leader', 'down'] as const
+const memberStateColumns = {
+  memberId: text,
+  name: text,
+  state: mapped(text('state'), (state) => memberStates.find((known) => known === state) ?? 'down'),
+  term: int64.orNull,
+  fromMs: int,
+  toMs: int,
+}
+
+/** `statementsOf` is given if each cluster has its own schema. */
+export function createClusterReader(statements: Statements, statementsOf?: (id: number) => Statements): ClusterReader {
   /** Uses three statements regardless of the number of clusters. */
   function read(name: string | null): ClusterRow[] {
     const [here, values] = name === null ? ['WHERE NOT c.deleted', []] : ['WHERE c.name = ?', [name]]
@@ -71,6 +83,18 @@ export function createClusterReader(statements: Statements): ClusterReader {
     const clusterRows = statements
       .select(clusterColumns)
       .from(`cluster AS c LEFT JOIN snapshot AS s ON s.cluster_id = c.id ${here} ORDER BY c.name`)
+    if (statementsOf !== undefined) {
+      const all = clusterRows.all(...values).map((cluster) => {
+        try {
+          return { ...cluster, ...historyInSchema(statementsOf(cluster.id)) }
+        } catch (error) {
+          if (name !== null || !(error instanceof ScopeError)) throw error
+          return { ...cluster, epochs: [], gaps: [], storageError: error.message }
+        }
+      })
+      // A cluster without an epoch is still being created.
+      return all.filter((cluster) => cluster.epochs.length > 0 || 'storageError' in cluster)
+    }
     const [epochs, gaps, clusters] = statements.batch([
       [epochRows, ...values],
       [gapRows, ...values],
@@ -86,6 +110,12 @@ export function createClusterReader(statements: Statements): ClusterReader {
   return {
     clusters: async () => read(null),
     cluster: async (name) => read(name)[0] ?? null,
+    async memberStates(cluster, fromMs, toMs) {
+      return statements
+        .select(memberStateColumns)
+        .from('member_state WHERE cluster_id = ? AND to_ms >= ? AND from_ms <= ? ORDER BY member_id, from_ms, id')
+        .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs))
+    },
     async leaderChanges(cluster, fromMs, toMs) {
       return statements
         .select(leaderChangeColumns)
@@ -93,6 +123,18 @@ export function createClusterReader(statements: Statements): ClusterReader {
         .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs))
     },
   }
+}
+
+function historyInSchema(statements: Statements): Pick<ClusterRow, 'epochs' | 'gaps'> {
+  const [epochs, gaps] = statements.batch([
+    [statements.select(epochColumns).from('epoch AS e ORDER BY e.epoch')],
+    [
+      statements
+        .select(gapColumns)
+        .from('epoch AS e JOIN gap AS g ON g.epoch_id = e.id ORDER BY e.epoch, g.from_revision'),
+    ],
+  ])
+  return { gaps, epochs: epochs.map((epoch) => withGapStart(epoch, gaps)) }
 }
 
 function byCluster<T>(rows: readonly { clusterId: number; row: T }[]): ReadonlyMap<number, readonly T[]> {

@@ -59,12 +59,14 @@ export async function eraseDeletedClusters(parts: Parts, pacing: SweepOptions): 
   const { statements, write } = parts
   const deleted = statements.select({ id: int }).from('cluster WHERE deleted ORDER BY id').all()
   if (deleted.length === 0) return 0
+  // On Citus, only the coordinator's tables are left, because the cluster's schema has been dropped.
+  const present = new Set(parts.tables().map(({ table }) => table))
   for (const cluster of deleted) {
     const erase = createEraser(parts, cluster, pacing)
-    for (const table of clusterTables) await erase(table, JSON.stringify([cluster.id]))
+    for (const owned of clusterTables) if (present.has(owned.table)) await erase(owned, JSON.stringify([cluster.id]))
   }
   // Values are shared between clusters, so they cannot be deleted by cluster. A sweep deletes the unused ones.
-  if (pacing.signal.aborted || !(await parts.sweepValues(pacing)).isComplete) return 0
+  if (pacing.signal.aborted || (present.has('value') && !(await parts.sweepValues(pacing)).isComplete)) return 0
   const remove = statements.run(`DELETE FROM cluster WHERE id ${statements.dialect.inIntegers}`)
   return write(() => remove.run(JSON.stringify(deleted.map(({ id }) => id))).changes)
 }

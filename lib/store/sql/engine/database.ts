@@ -1,9 +1,11 @@
+import type { StreamTopic } from '@/lib/contract'
 import type { StoreUsage } from '../../interfaces/retention'
 
 /**
- * The data that transactions of different clusters share: interned strings (`words`) and change counters (`pulses`).
+ * The data that transactions of different clusters share: interned strings (`words`), change counters (`pulses`) and
+ * the rows of {@link METADATA_SCOPE}.
  */
-export type SharedLock = 'words' | 'pulses'
+export type SharedLock = 'words' | 'pulses' | 'metadata'
 
 /**
  * The scope for process heartbeats. A scope is a number that identifies the rows that a transaction may write.
@@ -45,6 +47,12 @@ export type Query = readonly [statement: Statement, ...values: unknown[]]
 export interface Database {
   readonly engine: 'sqlite' | 'postgresql'
   readonly open: boolean
+  /** Set in the result of {@link ofCluster}. */
+  readonly clusterId: number | null
+  /** The same connection, with the tables and locks of one cluster. It needs a schema per cluster (see ../citus). */
+  ofCluster(clusterId: number): Database
+  /** If set, a transaction calls it instead of updating the cluster's change counter. */
+  readonly bumpAfterCommit?: (topic: StreamTopic, cursor: string | null) => void
   /** Without `bigIntegers`, reading an integer that a double cannot hold throws. */
   prepare(sql: string, bigIntegers?: boolean): Statement
   /**

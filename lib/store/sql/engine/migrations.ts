@@ -108,8 +108,14 @@ function checksumOf(content: string | Buffer): string {
   return createHash('sha256').update(content).digest('hex')
 }
 
-/** Applies the pending migrations. It is safe to run in two processes at once. */
-export function migrate(db: Database, path: string, migrations: readonly Migration[], nowMs: () => number): void {
+/** Applies the pending migrations, or the part of each that `sqlOf` selects. Two processes can run it at once. */
+export function migrate(
+  db: Database,
+  path: string,
+  migrations: readonly Migration[],
+  nowMs: () => number,
+  sqlOf = ({ sql }: Migration) => sql,
+): void {
   const isSqlite = db.engine === 'sqlite'
   const time = isSqlite ? '?' : 'to_timestamp(?::float8 / 1000)'
   const applied = appliedMigrations(db)
@@ -119,7 +125,7 @@ export function migrate(db: Database, path: string, migrations: readonly Migrati
       db.exec(bookkeeping(isSqlite ? 'DATETIME' : 'TIMESTAMPTZ'))
       if (appliedMigrations(db).some(({ name }) => name === migration.name)) return
       const startedAt = nowMs()
-      db.exec(migration.sql)
+      db.exec(sqlOf(migration))
       db.prepare(
         `INSERT INTO _prisma_migrations (id, checksum, finished_at, migration_name, started_at, applied_steps_count)
          VALUES (?, ?, ${time}, ?, ${time}, 1)`,

@@ -116,7 +116,8 @@ export function probeLock(path: string, busyTimeoutMs = 5_000): string | null {
   let before: unknown
   try {
     before = commits()
-    db.exec('DELETE FROM change WHERE false')
+    // The coordinator of a Citus database has no table of changes.
+    db.exec(`DELETE FROM ${db.hasTable('change') ? 'change' : 'snapshot'} WHERE false`)
     return null
   } catch (error) {
     if (databaseErrorKindOf(error) !== 'busy') throw error

@@ -71,6 +71,10 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
         }
       }),
     syncSequences: () => undefined,
+    clusterId: null,
+    ofCluster() {
+      throw new TypeError('SQLite has no schemas.')
+    },
     onFailover: () => undefined,
     // Freed pages stay in the file and are reused by later writes.
     usage() {

@@ -23,6 +23,8 @@ type Results<Q> = { -readonly [At in keyof Q]: Q[At] extends Query<infer T> ? T[
 export interface Statements {
   /** Whether each statement is a round trip to a server, so that fewer and larger statements are faster. */
   readonly isRemote: boolean
+  /** The connection, or one cluster's part of it. */
+  readonly db: Database
   readonly dialect: Dialect
   readonly lock: Database['lock']
   readonly inserter: Database['inserter']
@@ -100,6 +102,7 @@ export function createStatements(db: Database): Statements {
 
   return {
     isRemote: db.engine === 'postgresql',
+    db,
     dialect: db.engine === 'postgresql' ? postgresDialect : sqliteDialect,
     lock: db.lock,
     inserter: db.inserter,

@@ -4,6 +4,7 @@ import type { ClusterRef } from '../../interfaces/identity'
 import type { PurgeOptions, Purger } from '../../interfaces/purge'
 import { appendToOperatorLog } from '../access/operatorLog'
 import { checksumBytes, createChainWriter } from '../chain/chainWriter'
+import { perCluster } from '../citus/perCluster'
 import { createChangeCounterWriter } from '../clusters/changeCounters'
 import { int } from '../engine/columns'
 import type { Database } from '../engine/database'
@@ -25,9 +26,16 @@ type Batch = readonly [LinkPlan, ...LinkPlan[]]
 
 /** Opens an existing, migrated database. */
 export async function openPurger(options: { databaseUrl: string; clock: Clock }): Promise<Purger> {
-  const { clock } = options
   const path = databasePath(options.databaseUrl)
   const db = openForWriting(path)
+  return perCluster(
+    db,
+    (own) => createPurger(own, path, options.clock),
+    ({ each }) => ({ erase: async (signal) => (await each((purger) => purger.erase(signal))).every(Boolean) }),
+  )
+}
+
+function createPurger(db: Database, path: string, clock: Clock): Purger {
   const statements = createStatements(db)
   const [chain, values, counters] = [
     createChainWriter(statements),

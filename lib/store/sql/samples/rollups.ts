@@ -41,7 +41,8 @@ export function createSampleMaintenance(statements: Statements, write: <T>(work:
   const moveMark = statements.run(
     'INSERT INTO upkeep (name, value) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET value = max(upkeep.value, excluded.value)',
   )
-  const clusters = () => statements.select(int('id')).from('cluster').all()
+  const { clusterId: only } = statements.db
+  const clusters = () => (only === null ? statements.select(int('id')).from('cluster').all() : [only])
   const seriesOf = (clusterId: number) =>
     statements.select(int('id')).from('series WHERE cluster_id = ?').all(clusterId)
   const keptRaw = (clusterId: number) => mark(keptRawMark(clusterId)) ?? -1

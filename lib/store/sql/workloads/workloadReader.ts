@@ -177,7 +177,7 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
         .all({ clusterId: cluster.id, epochId, revision })
     },
 
-    async keyNames(keyIds) {
+    async keyNames(_cluster, keyIds) {
       const found = await forEachKey([...new Set(keyIds)], (keyId) => [keyById, keyId])
       return new Map(found.map((one) => [one.keyId, one]))
     },

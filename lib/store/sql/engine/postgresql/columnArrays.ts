@@ -5,18 +5,38 @@ import { type PipelinedStatement, storedText } from './messages'
  * Inserts many rows with one statement that has an array per column. The server prepares it once for any number of
  * rows, and the thread and the driver handle a dozen strings instead of thousands of cells.
  */
-export function insertOfArrays(insert: Insert, cells: readonly Cell[], shape: TableShape): PipelinedStatement {
+export function insertOfArrays(
+  insert: Insert,
+  cells: readonly Cell[],
+  shape: TableShape,
+  isOnWorker: boolean,
+): PipelinedStatement {
   const { table, columns, update } = insert
   const arrays = columns.map((name, at) => `$${at + 1}::text::${shape.types[shape.columns.indexOf(name)]}[]`)
   const conflict = update === undefined ? '' : ` ON CONFLICT (${shape.primaryKey.join()}) DO UPDATE SET ${update}`
+  const rows = `unnest(${arrays.join()})`
+  const source = isOnWorker ? sourceOnWorker(insert, rows, shape) : `(${columns.join()}) SELECT * FROM ${rows}`
   return {
-    text: `INSERT INTO ${table} (${columns.join()}) SELECT * FROM unnest(${arrays.join()})${conflict}`,
+    text: `INSERT INTO ${table} ${source}${conflict}`,
     values: columns.map((_, column) => {
       const items: string[] = []
       for (let at = column; at < cells.length; at += columns.length) items.push(itemOf(cells[at]))
       return `{${items.join()}}`
     }),
   }
+}
+
+/**
+ * Citus sends an INSERT … SELECT to the worker only if it reads one of the worker's tables and uses no sequence.
+ * Otherwise, the rows go through the coordinator and the transaction needs a two-phase commit.
+ */
+function sourceOnWorker({ table, columns }: Insert, rows: string, shape: TableShape): string {
+  const names = columns.map((_, at) => `c${at}`).join()
+  if (columns.includes('id') || !shape.columns.includes('id')) {
+    return `(${columns.join()}) SELECT ${names} FROM ${rows} AS item (${names}), (SELECT count(*) FROM lease) AS worker`
+  }
+  return `(${columns.join()}, id) SELECT ${names}, newest + place FROM ${rows} WITH ORDINALITY AS item (${names}, place),
+    (SELECT coalesce(max(id), 0) AS newest FROM ${table}) AS worker`
 }
 
 function itemOf(cell: Cell | undefined): string {

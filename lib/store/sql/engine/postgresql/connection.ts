@@ -4,31 +4,18 @@ import {
   type Failure,
   type Message,
   type PipelinedStatement,
+  plannerSettings,
   type RowsRequest,
   readText,
   type Settings,
+  schemaOf,
   type ThreadRequest,
   type ThreadResponse,
 } from './messages'
-import { isConnectionLost } from './postgresError'
+import { isConnectionLost, workerUnavailable } from './postgresError'
 
 /** Bounds the wait for an unresponsive server or network. Our own statements are much shorter. */
 const statementSeconds = 60
-/**
- * The store's queries read few rows and are written for a fixed join order and index, as SQLite requires. These
- * settings make PostgreSQL's planner follow that. With stale statistics, it would scan entire tables and spend more
- * time on JIT compilation than it saves.
- */
-const plannerSettings = {
-  enable_seqscan: 'off',
-  enable_hashjoin: 'off',
-  enable_mergejoin: 'off',
-  join_collapse_limit: 1,
-  // Statistics show no rows for a new cluster or epoch, so a plan for specific values could pick the wrong index.
-  plan_cache_mode: 'force_generic_plan',
-  random_page_cost: 1.1,
-  jit: 'off',
-}
 
 const parseInteger = (text: string): bigint => BigInt(text)
 
@@ -38,6 +25,11 @@ function serializeBoolean(value: unknown): string {
 
 const maxRowCounts = 1_000
 
+interface SearchPath {
+  readonly clusterId: number | null
+  readonly isSet: Promise<unknown> | null
+}
+
 /** Identifies the server. A promoted standby has a new timeline, and a rebuilt copy has a new system identifier. */
 const identitySql = `SELECT (pg_control_system()).system_identifier, substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)`
 
@@ -45,6 +37,10 @@ function failureOf(error: unknown): Failure {
   const { message = String(error), code = '' } = error instanceof Error ? (error as Error & { code?: string }) : {}
   return { message, code }
 }
+
+/** Citus reports a worker's connection error at the level ERROR. The coordinator's own have the level FATAL or none. */
+const isWorkerLost = (error: unknown): boolean =>
+  Object(error).severity === 'ERROR' && isConnectionLost(failureOf(error).code)
 
 /** Checks first, because `IF NOT EXISTS` needs the permission to create schemas even if the schema exists. */
 async function createSchema(on: ReservedSql, quoted: string): Promise<void> {
@@ -100,7 +96,10 @@ export function serveConnection(options: Settings): void {
     fetch_types: false,
     max_lifetime: null,
     query_timeout: statementSeconds,
-    onnotice: () => undefined,
+    onnotice({ message = '' }) {
+      // If a worker fails during COMMIT, Citus only warns and reports success.
+      if (message.startsWith('failed to commit transaction on')) failure ??= { message, code: workerUnavailable }
+    },
     connection: { application_name: 'etcdscope' },
     types: {
       whole: { to: 20, from: [20, 21, 23, 26], serialize: String, parse: parseInteger },
@@ -137,6 +136,27 @@ export function serveConnection(options: Settings): void {
   const changed = new Map<number, number>()
   let runs = 0
 
+  /** Which cluster's schema is first in the search path. A transaction's own path overrides that of the session. */
+  let sessionPath: SearchPath | null = { clusterId: null, isSet: null }
+  let localPath: SearchPath | null = null
+
+  /** A result counts only if the returned promise resolves. Otherwise, it could come from another cluster's tables. */
+  function selectSchema(on: ReservedSql, clusterId: number | null, isLocal: boolean): SearchPath['isSet'] {
+    const current = localPath ?? sessionPath
+    if (current?.clusterId === clusterId) return current.isSet
+    const schemas = clusterId === null ? 'public' : `${schemaOf(clusterId)}, public`
+    const set = isLocal ? 'SET LOCAL' : 'SET'
+    // A Citus coordinator cannot make a generic plan. The workers still do.
+    const text = `${set} search_path = ${schemas}; ${set} plan_cache_mode = force_custom_plan`
+    const path = { clusterId, isSet: on.unsafe(text).simple().execute() }
+    if (isLocal) localPath = path
+    else sessionPath = path
+    path.isSet.catch(() => {
+      if (sessionPath === path) sessionPath = null
+    })
+    return path.isSet
+  }
+
   async function identify(on: ReservedSql): Promise<void> {
     const identity = await on
       .unsafe(identitySql)
@@ -150,6 +170,8 @@ export function serveConnection(options: Settings): void {
   function connected(): Promise<ReservedSql> {
     reservation ??= sql.reserve().then(async (reserved) => {
       try {
+        sessionPath = { clusterId: null, isSet: null }
+        localPath = null
         isPooled = options.isPooled ?? (await isBehindPooler(reserved))
         if (!isPooled) await reserved.unsafe(setSession).simple()
         if (quotedSchema !== null && !readOnly) await createSchema(reserved, quotedSchema)
@@ -165,7 +187,12 @@ export function serveConnection(options: Settings): void {
   }
 
   /** Keeps a transaction on one connection. If the connection breaks, the rest of the transaction fails. */
-  async function execute<T>(text: string, work: (on: ReservedSql) => Promise<T>, isRetry = false): Promise<T> {
+  async function execute<T>(
+    clusterId: number | null,
+    text: string,
+    statement: (on: ReservedSql) => Promise<T>,
+    isRetry = false,
+  ): Promise<T> {
     const ends = /^(COMMIT|ROLLBACK)/.test(text)
     if (broken !== null) {
       const { message, code } = broken
@@ -178,6 +205,11 @@ export function serveConnection(options: Settings): void {
     try {
       const reserved = await on
       const begins = text.startsWith('BEGIN')
+      const work = (on: ReservedSql): Promise<T> => {
+        if (ends || !wasOpen) localPath = null
+        const isSet = ends || (begins && isPooled) ? null : selectSchema(on, clusterId, wasOpen || isPooled)
+        return isSet === null ? statement(on) : Promise.all([statement(on), isSet]).then(([result]) => result)
+      }
       const isCovered = begins ? false : wasOpen || ends || text.startsWith('VACUUM')
       if (!isPooled || isCovered) return await work(reserved)
       const script = (statements: string) => reserved.unsafe(statements).simple().execute()
@@ -189,12 +221,13 @@ export function serveConnection(options: Settings): void {
       return result as T
     } catch (error) {
       const failed = failureOf(error)
+      if (clusterId !== null && isWorkerLost(error)) throw Object.assign(error as Error, { code: workerUnavailable })
       if (isConnectionLost(failed.code)) {
         // A concurrent request may already have opened the next connection.
         if (reservation === on) reservation = null
         if (isOpen && !ends) broken = failed
         // A read is retried once on a new connection, in case the server restarted.
-        else if (!isRetry && /^SELECT\b/.test(text)) return execute(text, work, true)
+        else if (!isRetry && /^SELECT\b/.test(text)) return execute(clusterId, text, statement, true)
       }
       throw error
     } finally {
@@ -202,9 +235,9 @@ export function serveConnection(options: Settings): void {
     }
   }
 
-  function begin(run: PipelinedStatement): void {
+  function begin(clusterId: number | null, run: PipelinedStatement): void {
     const number = ++runs
-    const done = execute(run.text, (on) => query(on, run)).then(
+    const done = execute(clusterId, run.text, (on) => query(on, run)).then(
       ({ count }) => {
         changed.set(number, count)
         if (changed.size > maxRowCounts) changed.delete(number - maxRowCounts)
@@ -216,8 +249,8 @@ export function serveConnection(options: Settings): void {
     pending.push(done)
   }
 
-  async function rowsOf(request: RowsRequest): Promise<Cell[][]> {
-    const rows = await execute(request.text, (on) => {
+  async function rowsOf(clusterId: number | null, request: RowsRequest): Promise<Cell[][]> {
+    const rows = await execute(clusterId, request.text, (on) => {
       const running = query(on, request)
       reads.add(running)
       return running.finally(() => reads.delete(running))
@@ -225,14 +258,17 @@ export function serveConnection(options: Settings): void {
     return cellsOf(rows as unknown as unknown[][], request.bigIntegers)
   }
 
-  async function respondTo(request: Exclude<ThreadRequest, { kind: 'cancel' }>): Promise<ThreadResponse> {
+  async function respondTo(
+    clusterId: number | null,
+    request: Exclude<ThreadRequest, { kind: 'cancel' }>,
+  ): Promise<ThreadResponse> {
     switch (request.kind) {
       case 'rows':
-        return { rows: await Promise.all(request.requests.map(rowsOf)) }
+        return { rows: await Promise.all(request.requests.map((one) => rowsOf(clusterId, one))) }
       case 'count':
-        return { count: (await execute(request.text, (on) => query(on, request))).count }
+        return { count: (await execute(clusterId, request.text, (on) => query(on, request))).count }
       case 'script':
-        await execute(request.text, (on) => on.unsafe(request.text).simple().execute())
+        await execute(clusterId, request.text, (on) => on.unsafe(request.text).simple().execute())
         return { count: 0 }
       case 'countOf':
         return { count: changed.get(request.run) ?? 0 }
@@ -242,15 +278,17 @@ export function serveConnection(options: Settings): void {
     }
   }
 
-  async function handleMessage({ runs: begun, request, number }: Message): Promise<void> {
-    for (const run of begun) begin(run)
+  async function handleMessage({ clusterId, runs: begun, request, number }: Message): Promise<void> {
+    for (const run of begun) begin(clusterId, run)
     if (request === null) return
     if (request.kind === 'cancel') return void Promise.allSettled([...reads].map((read) => read.cancel()))
     const waited = pending
     pending = []
     // A row count is known only after the statement finishes. Other requests are pipelined immediately.
     if (request.kind === 'countOf') await Promise.all(waited)
-    const responding = respondTo(request).catch((error: unknown): ThreadResponse => ({ failure: failureOf(error) }))
+    const responding = respondTo(clusterId, request).catch(
+      (error: unknown): ThreadResponse => ({ failure: failureOf(error) }),
+    )
     await Promise.all(waited)
     const response = await responding
     const first = failure

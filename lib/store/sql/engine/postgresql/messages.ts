@@ -4,6 +4,24 @@ import type { MessagePort } from 'node:worker_threads'
 
 export type Cell = bigint | number | string | Uint8Array | null
 
+/**
+ * The store's queries read few rows and are written for a fixed join order and index, as SQLite requires. These
+ * settings make PostgreSQL's planner follow that. With stale statistics, it would scan entire tables and spend more
+ * time on JIT compilation than it saves.
+ */
+export const plannerSettings = {
+  enable_seqscan: 'off',
+  enable_hashjoin: 'off',
+  enable_mergejoin: 'off',
+  join_collapse_limit: 1,
+  // Statistics show no rows for a new cluster or epoch, so a plan for specific values could pick the wrong index.
+  plan_cache_mode: 'force_generic_plan',
+  random_page_cost: 1.1,
+  jit: 'off',
+}
+
+export const schemaOf = (clusterId: number): string => `cluster_${clusterId}`
+
 export interface Settings {
   readonly url: string
   /** If null, the server's search path applies. */
@@ -43,6 +61,8 @@ export type ThreadRequest =
 export interface Message {
   /** The request number. It identifies a response that arrives after its timeout. */
   readonly number: number
+  /** The cluster whose schema the statements use. Null for the shared tables. */
+  readonly clusterId: number | null
   readonly runs: readonly PipelinedStatement[]
   readonly request: ThreadRequest | null
 }

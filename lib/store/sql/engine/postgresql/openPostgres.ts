@@ -1,4 +1,5 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker, workerData } from 'node:worker_threads'
+import { ScopeError } from '@/lib/core/errors'
 import { traced } from '@/lib/core/tracing'
 import { bundleFile } from '../bundleFile'
 import { isCancelled, throwIfCancelled } from '../cancellation'
@@ -19,7 +20,7 @@ import {
   type ThreadResponse,
 } from './messages'
 import { type Translated, translate } from './placeholders'
-import { PostgresError } from './postgresError'
+import { PostgresError, workerUnavailable } from './postgresError'
 import { usageOf } from './usage'
 
 /**
@@ -66,11 +67,13 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   let server = 0
   let isOpen = true
   let inTransaction = false
+  /** Set during a call to a database that `ofCluster` returned. */
+  let clusterId: number | null = null
   let waiting: PipelinedStatement[] = []
   const buffer = createRowBuffer(rowsPerMessage, (insert, cells) => {
     const rows = cells.length / insert.columns.length
     pipelined += rows
-    runLater(insertOfArrays(insert, cells, shapeOf(insert.table)))
+    runLater(insertOfArrays(insert, cells, shapeOf(insert.table), clusterId !== null))
     if (rows === rowsPerMessage) send(null)
   })
   let requestNumber = 0
@@ -78,7 +81,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   let pipelined = 0
 
   function send(request: ThreadRequest | null): void {
-    const message: Message = { runs: waiting, request, number: requestNumber }
+    const message: Message = { clusterId, runs: waiting, request, number: requestNumber }
     waiting = []
     port.postMessage(message)
   }
@@ -112,6 +115,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       }
       if (!('failure' in response)) return response
       const { message, code } = response.failure
+      if (code === workerUnavailable) throw workerError(message)
       const failed = request.kind === 'rows' && request.requests.length === 1 ? request.requests[0] : request
       throw new PostgresError(message, code, failed && 'text' in failed ? failed.text : null)
     }
@@ -134,10 +138,12 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   }
   const rows = (text: string, values: unknown[] = []) => rowsOf([{ text, values, bigIntegers: false }])[0] ?? []
 
-  let shapes: ReadonlyMap<string, TableShape> | null = null
+  /** The key is whether the tables are in a cluster's schema. All these schemas have the same tables. */
+  const shapes = new Map<boolean, ReadonlyMap<string, TableShape>>()
   const allShapes = () => {
-    shapes ??= readShapes(rows(shapesSql))
-    return shapes
+    const found = shapes.get(clusterId !== null) ?? readShapes(rows(shapesSql))
+    shapes.set(clusterId !== null, found)
+    return found
   }
   function shapeOf(table: string): TableShape {
     const shape = allShapes().get(table)
@@ -195,8 +201,48 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
 
   const begin = (text: string) => runLater({ text, values: [] })
 
-  return {
+  function ofCluster(id: number): Database {
+    const own =
+      <Args extends unknown[], Result>(work: (...args: Args) => Result) =>
+      (...args: Args): Result => {
+        const outer = clusterId
+        if (outer === id) return work(...args)
+        if (inTransaction) throw new TypeError('A write transaction must stay in one schema.')
+        clusterId = id
+        try {
+          return work(...args)
+        } finally {
+          clusterId = outer
+        }
+      }
+    return {
+      ...database,
+      clusterId: id,
+      prepare(sql, bigIntegers) {
+        const shared = prepare(sql, bigIntegers)
+        const all = own(shared.all)
+        const statement: Statement = {
+          run: own(shared.run),
+          get: own(shared.get),
+          all,
+          iterate: (...values) => all(...values).values(),
+        }
+        requestBuilders.set(statement, requestBuilders.get(shared) as (values: unknown[]) => RowsRequest)
+        return statement
+      },
+      batch: own(batch),
+      exec: own(exec),
+      writeTransaction: own(database.writeTransaction),
+      tables: own(database.tables),
+      syncSequences: own(database.syncSequences),
+      serverMs: own(database.serverMs),
+    }
+  }
+
+  const database: Database = {
     engine: 'postgresql',
+    clusterId: null,
+    ofCluster,
     get open() {
       return isOpen
     },
@@ -210,7 +256,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
         try {
           // Each statement must see what was committed while this transaction waited for its locks.
           begin('BEGIN ISOLATION LEVEL READ COMMITTED')
-          for (const text of transactionPreamble(scope)) begin(text)
+          for (const text of transactionPreamble(scope, clusterId)) begin(text)
           const result = work()
           sendAndWait({ kind: 'count', text: 'COMMIT', values: [] })
           return result
@@ -218,7 +264,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
           buffer.drop()
           try {
             sendAndWait({ kind: 'count', text: 'ROLLBACK', values: [] })
-            if (error instanceof PostgresError && error.code === lockTimeout) rows(endStalledWriters)
+            if (error instanceof PostgresError && error.code === lockTimeout) rows(endStalledWriters(clusterId))
           } catch {
             // The connection is lost, which has already ended the transaction.
           }
@@ -228,13 +274,14 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
         }
       }),
     readTransaction: (work) => work(),
-    lock: (part) => void begin(lockPart(part)),
+    lock: (part) => void begin(lockPart(part, clusterId)),
     hasTable: (name) => rows('SELECT to_regclass($1) IS NOT NULL', [`"${name}"`])[0]?.[0] === 1,
     tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),
     syncSequences() {
       for (const [table, column, sequence] of rows(identitiesSql)) {
         // Never lower a sequence, because a process may hold reserved IDs. Values share the sequence of keys.
-        const nextIdOf = (of: string) => `(SELECT coalesce(max("${column}"), 0) + 1 FROM "${of}")`
+        // The highest ID is read separately, because on Citus the table is on a worker and the sequence is not.
+        const nextIdOf = (of: string) => rows(`SELECT coalesce(max("${column}"), 0) + 1 FROM "${of}"`)[0]?.[0]
         const next = [
           'last_value + is_called::INT',
           nextIdOf(String(table)),
@@ -257,7 +304,14 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       port.close()
     },
   }
+  return database
 }
+
+const workerError = (cause: string) =>
+  new ScopeError(
+    'UNREACHABLE',
+    `The Citus worker that stores this cluster's history is unavailable (${cause.split('\n')[0]}).`,
+  )
 
 function bindValues({ names, places }: Translated, values: readonly unknown[], sourceSql: string): unknown[] {
   const [first] = values

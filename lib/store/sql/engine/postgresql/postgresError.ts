@@ -6,6 +6,9 @@ import type { DatabaseErrorKind } from '../databaseError'
  */
 export const isConnectionLost = (code: string): boolean => !/^[0-9A-Z]{5}$/.test(code) || /^(E|08|57P|25P03)/.test(code)
 
+/** Replaces the SQLSTATE if the coordinator responds but a Citus worker does not. PostgreSQL does not use this code. */
+export const workerUnavailable = '58W01'
+
 export class PostgresError extends Error {
   constructor(
     message: string,

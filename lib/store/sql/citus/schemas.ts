@@ -1,0 +1,78 @@
+import { int, text } from '../engine/columns'
+import type { Database } from '../engine/database'
+import type { Migration } from '../engine/migrations'
+import { plannerSettings, schemaOf } from '../engine/postgresql/messages'
+import { createStatements } from '../engine/statements'
+import { sqlFor } from './tables'
+
+/**
+ * On Citus, each cluster has its own schema, which Citus places on one worker (ADR 0046). This file creates, migrates
+ * and drops these schemas.
+ */
+
+/** Lists the schemas with the newest migration of each. A database that has this table uses a schema per cluster. */
+const registry = '_cluster_schema'
+export const createRegistrySql = `CREATE TABLE IF NOT EXISTS ${registry} (cluster_id BIGINT PRIMARY KEY, migration TEXT NOT NULL)`
+
+export const hasClusterSchemas = (db: Database): boolean => db.engine === 'postgresql' && db.hasTable(registry)
+
+/** Workers find the store's functions only in `public`. */
+export const hasCitus = (db: Database): boolean =>
+  db.prepare("SELECT 1 FROM pg_extension WHERE extname = 'citus' AND current_schema() = 'public'").get() !== undefined
+
+/** Returns whether the database uses a schema per cluster. A new one does if it has the Citus extension. */
+export function chooseLayout(db: Database): boolean {
+  if (db.engine === 'postgresql' && !db.hasTable('_prisma_migrations') && hasCitus(db)) {
+    db.writeTransaction(() => {
+      if (db.hasTable('_prisma_migrations')) return
+      db.exec(createRegistrySql)
+      // A session's settings do not reach the workers, but Citus copies those of a role, also to workers added later.
+      const name = db.prepare('SELECT quote_ident(current_database())').get()?.[0]
+      for (const [setting, value] of Object.entries(plannerSettings)) {
+        db.exec(`ALTER ROLE CURRENT_USER IN DATABASE ${name} SET ${setting} = ${value}`)
+      }
+    })
+  }
+  return hasClusterSchemas(db)
+}
+
+/** The IDs of the clusters whose schema lacks a migration. */
+export function outdatedSchemas(db: Database, migrations: readonly Migration[]): number[] {
+  if (!hasClusterSchemas(db)) return []
+  const select = createStatements(db).select(int('cluster_id'))
+  return select.from(`${registry} WHERE migration COLLATE "C" < ? ORDER BY cluster_id`).all(migrations.at(-1)?.name)
+}
+
+/** Creates the cluster's schema or applies its pending migrations. It is safe to run in two processes at once. */
+export function migrateSchema(root: Database, clusterId: number, migrations: readonly Migration[]): void {
+  const db = root.ofCluster(clusterId)
+  const statements = createStatements(db)
+  const isDistributed = hasCitus(root)
+  db.writeTransaction(() => {
+    const applied = statements.select(text('migration')).from(`${registry} WHERE cluster_id = ?`).get(clusterId)
+    if (applied === undefined) db.exec(`CREATE SCHEMA ${schemaOf(clusterId)}`)
+    for (const migration of migrations.filter(({ name }) => name > (applied ?? ''))) {
+      db.exec(sqlFor('cluster', migration, migrations))
+      statements.upsert(registry, 'cluster_id', 'migration').run(clusterId, migration.name)
+    }
+    if (applied === undefined && isDistributed) db.exec(`SELECT citus_schema_distribute('${schemaOf(clusterId)}')`)
+  })
+}
+
+export function dropSchema(root: Database, clusterId: number): void {
+  const db = root.ofCluster(clusterId)
+  db.writeTransaction(() => {
+    db.exec(`DROP SCHEMA IF EXISTS ${schemaOf(clusterId)} CASCADE`)
+    db.prepare(`DELETE FROM ${registry} WHERE cluster_id = ?`).run(clusterId)
+  })
+}
+
+/** Finds a schema that was created for a cluster which was then not stored. */
+export const unusedSchema = (db: Database): number | undefined =>
+  createStatements(db)
+    .select(int('cluster_id'))
+    .from(`${registry} WHERE NOT EXISTS (SELECT FROM cluster WHERE id = cluster_id) ORDER BY cluster_id`)
+    .get()
+
+export const schemaIds = (db: Database): number[] =>
+  createStatements(db).select(int('cluster_id')).from(`${registry} ORDER BY cluster_id`).all()
