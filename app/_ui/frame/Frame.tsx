@@ -23,6 +23,7 @@ import { ConfigurationNote } from './ConfigurationNote'
 import { Header } from './Header'
 import { adaptTitle, hasRange, type NavSection, sectionOfScreen } from './navSections'
 import { OfflineBanner } from './OfflineBanner'
+import { ProgressNote } from './ProgressNote'
 import { Rail } from './Rail'
 import { SectionTabs } from './SectionTabs'
 import { DemoStarting, Tour } from './Tour'
@@ -99,6 +100,7 @@ export function Frame() {
               <Title cluster={cluster} section={section} />
               <OfflineBanner />
               <ConfigurationNote />
+              {cluster !== null && <ProgressNote cluster={cluster} />}
               <main id="main">
                 {landing === undefined ? <LoadingState /> : <Content found={found} section={section} />}
               </main>

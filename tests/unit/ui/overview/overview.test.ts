@@ -3,6 +3,7 @@ import { historyGaps } from '@/app/_charts/prepareGaps'
 import { newestRate } from '@/app/_screens/overview/newestRate'
 import { recentConfigChanges } from '@/app/_screens/overview/recentConfigChanges'
 import { findScreen } from '@/app/_screens/screenPaths'
+import { keyspaceProgress } from '@/app/_ui/frame/keyspaceProgress'
 import { navSections, sectionOfScreen, sectionPath } from '@/app/_ui/frame/navSections'
 import { recordingStatus } from '@/app/_ui/frame/recordingStatus'
 import type { Change, Cluster, LeaderChange, Severity } from '@/lib/contract'
@@ -298,6 +299,18 @@ it.each<[string, Partial<Cluster>, string, string]>([
   ['not reported', { quotaBytes: null }, 'neutral', 'quota unknown (default 2 GiB)'],
 ])('describes the quota: %s', (_, facts, tone, words) => {
   expect(quotaStatus(cluster(facts), now)).toEqual({ tone, label: words })
+})
+
+it('announces a long read of the keyspace, and the derivation of workloads after it', () => {
+  const reading = (read: number, total: number | null) =>
+    keyspaceProgress(cluster({ state: 'backfilling', backfill: { keys: { read, total }, heldBack: null } }), undefined)
+  expect(reading(15_000, 60_000)?.title).toBe('Reading the keyspace: 25 % of 60,000 keys.')
+  expect(reading(8_000, null)?.title).toBe('Reading the keyspace: 8,000 keys read.')
+  expect(reading(32, 900)).toBeNull()
+  const derived = (derivedThrough: string, state: 'live' | 'stopped') =>
+    keyspaceProgress(cluster({ state, contents: { kubernetes: true, applications: false } }), { derivedThrough })
+  expect(derived('0', 'live')?.title).toBe('Computing workload states.')
+  expect([derived('7', 'live'), derived('0', 'stopped')]).toEqual([null, null])
 })
 
 it('describes backfill progress, completeness and lag', () => {

@@ -1,0 +1,29 @@
+'use client'
+
+import { useQuery } from '@tanstack/react-query'
+import { useCluster } from '@/app/_client/queries'
+import { workloadCountsQuery } from '@/app/_client/workloadQueries'
+import { StatusMark } from '../StatusMark'
+import { keyspaceProgress } from './keyspaceProgress'
+
+const DERIVING_POLL_MS = 3_000
+
+/** Explains on every screen why a large cluster has no keys or workloads yet. */
+export function ProgressNote({ cluster }: { readonly cluster: string }) {
+  const { data } = useCluster(cluster)
+  const workloads = useQuery({
+    ...workloadCountsQuery(cluster),
+    enabled: data?.contents.kubernetes === true && data.coverage.length > 0,
+    // The stream reports nothing if the derivation ends without finding a workload.
+    refetchInterval: ({ state }) => (state.data?.derivedThrough === '0' ? DERIVING_POLL_MS : false),
+  }).data
+  const progress = data === undefined ? null : keyspaceProgress(data, workloads)
+  if (progress === null) return null
+  return (
+    <div className="contact-note" data-tone="progress">
+      <StatusMark tone="progress" />
+      <b>{progress.title}</b>
+      <span>{progress.detail}</span>
+    </div>
+  )
+}
