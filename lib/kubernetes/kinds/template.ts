@@ -25,11 +25,7 @@ function hashOf(value: unknown): number {
 function canonical(value: unknown): string {
   return writeJson(value, {
     namesOf: (object) => Object.keys(object).sort(),
-    scalar: (scalar) => JSON.stringify(scalar, bigAsText) ?? 'null',
+    // Decoded objects can contain bigints. A replacer function would make each call several times slower.
+    scalar: (scalar) => JSON.stringify(typeof scalar === 'bigint' ? String(scalar) : scalar) ?? 'null',
   })
-}
-
-/** Decoded objects can contain bigints. */
-function bigAsText(_name: string, value: unknown): unknown {
-  return typeof value === 'bigint' ? String(value) : value
 }
