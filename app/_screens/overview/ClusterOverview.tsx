@@ -1,6 +1,8 @@
 'use client'
 
-import { useCluster } from '@/app/_client/queries'
+import { useEffect, useState } from 'react'
+import { useHasIncidents, useIncidents } from '@/app/_client/incidentQueries'
+import { useCluster, useFiringAlerts } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useWorkloadCounts } from '@/app/_client/workloadQueries'
@@ -20,6 +22,8 @@ import { RecentChangesPanel } from './RecentChangesPanel'
 import { useClusterFacts } from './useClusterFacts'
 import './overview.css'
 
+const MAX_WAIT_MS = 1_500
+
 /** Shows one cluster's health, its problems with their causes, the main charts and recent changes. */
 export function ClusterOverview({ cluster: name }: { cluster: string }) {
   const cluster = useCluster(name).data
@@ -27,6 +31,7 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
   const factsOf = useClusterFacts()
   const applications = useApplications(name).data?.items
   const problems = useProblems(name, useHasKubernetes(name) && cluster?.state !== 'archived')
+  const isWaiting = useIsWaitingForProblems(name, problems.isLoading)
   // The sidebar uses the same query, so both show the same number at every moment.
   const counted = useWorkloadCounts(name).data
   if (cluster === undefined) return <LoadingState />
@@ -45,18 +50,37 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
       <PrometheusNote cluster={name} />
       {isManaged && <MissingMetricsNote cluster={cluster} />}
       <KeyFigures cluster={cluster} facts={facts} applications={applications} />
-      <ProblemsPanel cluster={name} query={problems} />
-      <OverviewCharts
-        cluster={name}
-        hasStorage={isManaged && cluster.dbSizeBytes !== null}
-        hasMembers={
-          isManaged ? cluster.prometheus !== undefined : cluster.state !== 'archived' || cluster.quorum.voters > 0
-        }
-      />
-      <Deferred>
-        <RecentChangesPanel clusters={[cluster]} isAllClusters={false} noise={facts.written?.noise ?? null} />
-        {isManaged && <AuditLogNote cluster={name} />}
-      </Deferred>
+      <div className={isWaiting ? 'hidden' : 'stack'}>
+        <ProblemsPanel cluster={name} query={problems} />
+        <OverviewCharts
+          cluster={name}
+          hasStorage={isManaged && cluster.dbSizeBytes !== null}
+          hasMembers={
+            isManaged ? cluster.prometheus !== undefined : cluster.state !== 'archived' || cluster.quorum.voters > 0
+          }
+        />
+        <Deferred>
+          <RecentChangesPanel clusters={[cluster]} isAllClusters={false} noise={facts.written?.noise ?? null} />
+          {isManaged && <AuditLogNote cluster={name} />}
+        </Deferred>
+      </div>
     </>
   )
+}
+
+/**
+ * True while the rows of the Problems panel first load, but only briefly. Their number is unknown, so no space can be
+ * reserved for them. The content that they would push down is hidden instead.
+ */
+function useIsWaitingForProblems(cluster: string, isLoading: boolean): boolean {
+  const { params, isSettled } = useRange()
+  const hasIncidents = useHasIncidents(cluster)
+  const incidents = useIncidents(cluster, params, hasIncidents && isSettled)
+  const alerts = useFiringAlerts(null)
+  const [isOverdue, setOverdue] = useState(false)
+  useEffect(() => {
+    const timer = setTimeout(setOverdue, MAX_WAIT_MS, true)
+    return () => clearTimeout(timer)
+  }, [])
+  return !isOverdue && (isLoading || alerts.isLoading || (hasIncidents && incidents.isPending))
 }
