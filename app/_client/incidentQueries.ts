@@ -9,10 +9,14 @@ import { useDenialReason } from './session'
 /** Refetch on these topics as well as on `metrics`, because incidents also change while no member can be scraped. */
 const followMembers = { topics: ['members', 'state', 'leader'], everyMs: 10_000 } as const
 
-/** True if the user may read incidents and the cluster's source has member metrics. */
+/** True if the user may read incidents and etcd or Prometheus supplies the cluster's member metrics. */
 export function useHasIncidents(cluster: string | null): boolean {
-  const source = useClustersSelector((clusters) => clusters.find(({ name }) => name === cluster)?.source)
-  return useDenialReason('incidents') === null && source === 'etcd'
+  const hasMetrics = useClustersSelector((clusters) =>
+    clusters.some(
+      ({ name, source, prometheus }) => name === cluster && (source === 'etcd' || prometheus !== undefined),
+    ),
+  )
+  return useDenialReason('incidents') === null && hasMetrics === true
 }
 
 export const useIncidents = (cluster: string, range: RangeParams, enabled = true) =>

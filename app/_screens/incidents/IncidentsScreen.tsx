@@ -16,11 +16,12 @@ import { ReportMenu } from './ReportMenu'
 export function IncidentsScreen({ cluster }: ScreenProps) {
   const { params, nowMs } = useRange()
   const query = useIncidents(cluster, params)
-  if (useSteadyCluster(cluster)?.source === 'apiserver') {
+  const { source, prometheus } = useSteadyCluster(cluster) ?? {}
+  if (source === 'apiserver' && prometheus === undefined) {
     return (
       <div className="panel">
         <UnknownState title="Incidents are not visible through the API server">
-          They are found in the metrics of etcd's members, which need a connection to etcd.
+          They are found in the metrics of etcd's members, which need a connection to etcd or Prometheus.
         </UnknownState>
       </div>
     )
