@@ -101,7 +101,8 @@ export function workloadsStatus({
 }: Pick<WorkloadsResponse, 'healthCounts'> & Partial<Pick<WorkloadsResponse, 'withInsight'>>): WorkloadsStatus {
   if (counts.total === 0) return { tone: null, label: 'none', detail: '' }
   const unconverged = notConverged(counts)
-  const insights = withInsight === 0 ? '' : `${withInsight} with findings`
+  // An unconverged workload usually has findings too, so listing both numbers would count it twice.
+  const insights = withInsight === 0 || unconverged > 0 ? '' : `${withInsight} with findings`
   if (counts.Healthy === counts.total) return { tone: 'ok', label: `All ${counts.total} converged`, detail: insights }
   const parts = (['Degraded', 'Progressing', 'Unknown', 'Suspended'] as const)
     .filter((health) => counts[health] > 0)
