@@ -31,9 +31,10 @@ export interface EmptyStateProps extends PlaceholderProps {
   readonly action?: { readonly label: string; readonly onAct: () => void } | undefined
 }
 
+/** As the only content of a panel, it is folded into one line with the panel's title. */
 export function EmptyState({ title, children, action, plot = false }: EmptyStateProps) {
   return (
-    <div className="state" data-plot={plot}>
+    <div className={plot ? 'state' : 'state state-empty'} data-plot={plot}>
       <p>
         <b>{title}</b>
       </p>

@@ -14,11 +14,8 @@ export function ResolvedPanel({ cluster }: { cluster: string }) {
   const search = useSharedSearch()
   const query = useAlerts({ state: 'resolved', cluster, limit: SHOWN })
   const alerts = query.data?.items ?? []
-  const blocked = queryState(query, {
-    failed: 'Resolved alerts could not be loaded',
-    isEmpty: alerts.length === 0,
-    empty: { title: 'No resolved alerts yet' },
-  })
+  if (alerts.length === 0 && !query.isError) return null
+  const blocked = queryState(query, { failed: 'Resolved alerts could not be loaded' })
   return (
     <Panel
       title="Recently resolved"

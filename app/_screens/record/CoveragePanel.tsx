@@ -13,13 +13,15 @@ import { epochLines } from './prepareRecord'
 export function CoveragePanel({ cluster }: { cluster: Cluster }) {
   const epochs = epochLines(cluster)
   const gaps = gapsWithin(cluster).length
+  const hasGaps = cluster.gaps.length > 0
   return (
     <div className="grid-12">
       <Panel
         title="Epochs"
         note="a restore or replacement starts a new epoch"
         flush
-        className="col-span-12 lg:col-span-5"
+        className={hasGaps ? 'col-span-12 lg:col-span-5' : 'col-span-12'}
+        foot={<PrunedNote cluster={cluster.name} />}
       >
         {epochs.length === 0 ? (
           <EmptyState title="Nothing recorded yet" />
@@ -57,19 +59,16 @@ export function CoveragePanel({ cluster }: { cluster: Cluster }) {
           </table>
         )}
       </Panel>
-      <Panel
-        title="Gaps"
-        note={gaps === 0 && cluster.gaps.length > 0 ? 'none since recording started' : plural(gaps, 'gap')}
-        flush
-        className="col-span-12 lg:col-span-7"
-        foot={<PrunedNote cluster={cluster.name} />}
-      >
-        {cluster.gaps.length === 0 ? (
-          <EmptyState title="None">Every revision from the first to the last is stored.</EmptyState>
-        ) : (
+      {hasGaps && (
+        <Panel
+          title="Gaps"
+          note={gaps === 0 ? 'none since recording started' : plural(gaps, 'gap')}
+          flush
+          className="col-span-12 lg:col-span-7"
+        >
           <Gaps gaps={cluster.gaps} />
-        )}
-      </Panel>
+        </Panel>
+      )}
     </div>
   )
 }

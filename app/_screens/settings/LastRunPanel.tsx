@@ -2,44 +2,38 @@
 
 import { Bytes, Count, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
-import { EmptyState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { RetentionResponse } from '@/lib/contract'
 
-/** Shows the result of the last retention run. */
+/** Shows the result of the last retention run, if there was one. */
 export function LastRunPanel({ retention }: { retention: RetentionResponse }) {
   const run = retention.lastRun
+  if (run === null) return null
   return (
     <Panel title="Last retention run" note="runs hourly and after the policy changes">
-      {run === null ? (
-        <EmptyState title="It has not run yet">No retention policy is set.</EmptyState>
-      ) : (
-        <>
-          {run.problem !== null && (
-            <p className="retention-problem">
-              <StatusMark tone="warn" /> {run.problem}
-            </p>
-          )}
-          <dl className="kv">
-            <dt>{run.endedAt === null ? 'Running since' : 'Ended'}</dt>
-            <dd>
-              <Time value={run.endedAt ?? run.startedAt} as="moment" />
-            </dd>
-            <dt>Changes removed</dt>
-            <dd>
-              <Count value={run.removedChanges} />
-            </dd>
-            <dt>Keys removed</dt>
-            <dd>
-              <Count value={run.removedKeys} />
-            </dd>
-            <dt>Freed</dt>
-            <dd>
-              <Bytes value={run.freedBytes} />, which the database reuses
-            </dd>
-          </dl>
-        </>
+      {run.problem !== null && (
+        <p className="retention-problem">
+          <StatusMark tone="warn" /> {run.problem}
+        </p>
       )}
+      <dl className="kv">
+        <dt>{run.endedAt === null ? 'Running since' : 'Ended'}</dt>
+        <dd>
+          <Time value={run.endedAt ?? run.startedAt} as="moment" />
+        </dd>
+        <dt>Changes removed</dt>
+        <dd>
+          <Count value={run.removedChanges} />
+        </dd>
+        <dt>Keys removed</dt>
+        <dd>
+          <Count value={run.removedKeys} />
+        </dd>
+        <dt>Freed</dt>
+        <dd>
+          <Bytes value={run.freedBytes} />, which the database reuses
+        </dd>
+      </dl>
     </Panel>
   )
 }
