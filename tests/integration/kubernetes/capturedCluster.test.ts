@@ -63,7 +63,7 @@ describe('an API server with the captured cluster', () => {
     }
     const [closedPort] = await freePorts(1)
     const edits: [RegExp, string, RegExp][] = [
-      [/^/, '}', /✗ Credentials/],
+      [/"token":/, '"tokenFile":', /✗ Credentials/],
       [/127\.0\.0\.1:\d+/, `127.0.0.1:${closedPort}`, /✓ Credentials.*\n {2}✗ Connection .*ECONNREFUSED/],
       [/certificate-authority/, 'ignored', /✓ Connection.*\n {2}✗ TLS .*not trusted/],
       [/token-of-[\w-]+/, 'wr0ng', /✓ TLS.*\n {2}✗ Login .*\(401\)/],
