@@ -26,7 +26,7 @@ export const compareColumns: readonly Column<CompareItem>[] = [
   {
     id: 'what',
     narrow: 'line',
-    head: 'What',
+    head: 'Change',
     width: 'minmax(160px, 3fr)',
     cell: (item) => <ChangeSummary change={item} />,
     text: (item) => item.summary,
@@ -34,7 +34,7 @@ export const compareColumns: readonly Column<CompareItem>[] = [
   {
     id: 'significance',
     narrow: 'side',
-    head: 'Change',
+    head: 'Type',
     width: '92px',
     cell: (item) => (
       <span className="significance" data-significance={item.significance}>

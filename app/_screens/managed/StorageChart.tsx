@@ -28,11 +28,6 @@ export function StorageChart({ cluster, query, mergedAs, ...chart }: StorageChar
   const total = result.data?.series.length ?? 0
   return (
     <>
-      {total > MAX_LINES && (
-        <p className="metric-normal">
-          Showing the {MAX_LINES} largest of {total} series.
-        </p>
-      )}
       <Chart
         {...chart}
         kind="line"
@@ -46,6 +41,11 @@ export function StorageChart({ cluster, query, mergedAs, ...chart }: StorageChar
           empty: { title: 'No data in this range' },
         })}
       />
+      {total > MAX_LINES && (
+        <p className="dim mt-1 text-xs">
+          Showing the {MAX_LINES} largest of {total} series.
+        </p>
+      )}
     </>
   )
 }

@@ -20,11 +20,7 @@ import '../metrics/metrics.css'
 
 const panels: readonly (readonly [title: string, query: MetricQuery, note: string])[] = [
   ['Database size', { metric: memberMetrics.dbSize, agg: 'max' }, 'Expected: < 80% of the quota.'],
-  [
-    'Objects by resource',
-    { metric: storageObjectsMetric, agg: 'max' },
-    'The largest resources, counted once a minute.',
-  ],
+  ['Objects by resource', { metric: storageObjectsMetric, agg: 'max' }, 'Counted once a minute.'],
   [
     'etcd request latency p99',
     { metric: storageLatencyMetric, agg: 'p99' },

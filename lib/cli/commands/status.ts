@@ -197,7 +197,7 @@ function formatLatency({ readLatencyMs, latencyMs }: Member): string {
 
 const healthTones = { healthy: 'good', degraded: 'warn', unhealthy: 'bad', unknown: 'dim' } as const
 
-/** The WHY column appears only if a member has a problem. */
+/** The REASON column appears only if a member has a problem. */
 function memberColumns({ state, leader }: Cluster, members: readonly Member[]): readonly Column<Member>[] {
   const problemOf = (member: Member) =>
     state === 'stopped' ? '' : (member.degraded ?? member.error ?? member.difference ?? '')

@@ -90,7 +90,7 @@ const columns: readonly Column<AuditRequestItem>[] = [
   {
     id: 'what',
     narrow: 'line',
-    head: 'What',
+    head: 'Request',
     width: 'minmax(200px, 4fr)',
     cell: (request) => (
       <span title={request.deniedBy ?? request.allowedBy ?? undefined}>

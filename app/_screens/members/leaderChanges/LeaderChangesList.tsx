@@ -79,7 +79,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       id: 'leader',
       narrow: 'title',
       head: 'Leader',
-      width: 'minmax(200px, 2fr)',
+      width: 'minmax(176px, 2fr)',
       text: (change) => `${change.fromName ?? 'unknown'} to ${change.toName}`,
       cell: (change) => <LeaderMove change={change} />,
     },

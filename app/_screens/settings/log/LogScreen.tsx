@@ -101,7 +101,7 @@ function columnsOf(nowMs: number): readonly Column<OperatorLogEntry>[] {
     {
       id: 'what',
       narrow: 'line',
-      head: 'What',
+      head: 'Change',
       width: 'minmax(200px, 3fr)',
       sort: ({ kind, name }) => `${kind} ${name}`,
       text: (entry) => `${entry.kind} ${entry.name} ${verbOf(entry)} ${summarizeEntry(entry)}`,
