@@ -13,7 +13,7 @@ import { loadSecretKeys } from './dataFolder'
 
 interface Options {
   readonly configuration: { readonly settings: Settings }
-  readonly reader: Pick<StoreReader, 'engine' | 'writeError' | 'channels'>
+  readonly reader: Pick<StoreReader, 'engine' | 'writeError' | 'channels' | 'clusters'>
   readonly clock: Clock
   readonly log: Log
 }
@@ -37,6 +37,7 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
   const keys = loadSecretKeys(settings)
   let stored: ChannelRow[] = []
   let failingSinceMs: number | null = null
+  let workerFailingSinceMs: number | null = null
 
   async function check(): Promise<void> {
     const startedMs = clock.nowMs()
@@ -51,6 +52,17 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
         severity: 'critical',
         summary: 'etcdscope cannot write to its database',
         description: `Nothing is recorded and no other alert is sent until this is fixed. Cause: ${cause}`,
+      })
+    }
+    const clusters = cause === null && reader.engine === 'postgresql' ? await reader.clusters().catch(() => []) : []
+    const lost = clusters.filter(({ storageError }) => storageError !== undefined)
+    workerFailingSinceMs = lost.length === 0 ? null : (workerFailingSinceMs ?? startedMs)
+    if (workerFailingSinceMs !== null && clock.nowMs() - workerFailingSinceMs >= failingForMs) {
+      firing.push({
+        rule: 'etcdscopeStorageFailing',
+        severity: 'critical',
+        summary: `etcdscope cannot store the history of ${lost.length} of its ${clusters.length} clusters`,
+        description: `They are not recorded, and their rules are not evaluated. ${lost[0]?.name}: ${lost[0]?.storageError}`,
       })
     }
     if (reader.engine === 'sqlite')

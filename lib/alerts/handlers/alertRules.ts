@@ -72,7 +72,8 @@ export async function loadEffectiveRules(scope: Scope): Promise<EffectiveRule[]>
 
 /** Returns the metrics recorded for any cluster. Rules may use them even if the metric catalogue does not list them. */
 export async function recordedMetrics({ reader }: Scope): Promise<ReadonlySet<string>> {
-  const names = await Promise.all((await reader.clusters()).map((cluster) => reader.metricNames(cluster)))
+  const readable = (await reader.clusters()).filter(({ storageError }) => storageError === undefined)
+  const names = await Promise.all(readable.map((cluster) => reader.metricNames(cluster)))
   return new Set(names.flat().map(({ metric }) => metric))
 }
 

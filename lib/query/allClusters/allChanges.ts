@@ -9,7 +9,7 @@ import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { prunedSince } from '../common/pruned'
 import type { Scope } from '../common/scope'
 import { resolvePrefix } from '../common/slashFallback'
-import { selectClusters } from './selectClusters'
+import { selectReadableClusters } from './selectClusters'
 
 /**
  * The cursor holds the time of the last listed change. It also holds a position for each cluster that has appeared in
@@ -25,7 +25,7 @@ const minBatchSize = 20
 
 /** Merges the change logs of several clusters, newest first. The order within each cluster is preserved. */
 export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Promise<ResponseOf<'allChanges'>> {
-  const clusters = await selectClusters(scope, input)
+  const clusters = await selectReadableClusters(scope, input)
   const cursor = readCursor(input.cursor, 'all-changes', cursorShape)
   const positions = new Map(cursor?.[1].map(([id, epoch, revision, ordinal]) => [id, { epoch, revision, ordinal }]))
   const batchSize = Math.max(minBatchSize, Math.ceil((2 * input.limit) / Math.max(1, clusters.length)))

@@ -4,7 +4,7 @@ import { search } from '../changes/search'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { workloads } from '../workloads/list'
-import { selectClusters } from './selectClusters'
+import { selectReadableClusters } from './selectClusters'
 
 /** A single letter would match almost every workload. */
 const minWorkloadQueryLength = 2
@@ -14,7 +14,7 @@ export async function searchClusters(
   scope: Scope,
   input: InputOf<'searchClusters'>,
 ): Promise<ResponseOf<'searchClusters'>> {
-  const clusters = await selectClusters(scope, input)
+  const clusters = await selectReadableClusters(scope, input)
   const items: ClusterSearchResult[] = []
   for (const cluster of clusters.toSorted(watchedFirst(scope.nowMs))) {
     scope.signal?.throwIfAborted()

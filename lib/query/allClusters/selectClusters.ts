@@ -25,6 +25,15 @@ export async function selectClusters(
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
+/** Like {@link selectClusters}, for a response that would be silently incomplete without one cluster's history. */
+export async function selectReadableClusters(scope: Scope, selector: ClusterSelector): Promise<ClusterRow[]> {
+  const rows = await selectClusters(scope, selector)
+  const lost = rows.find(({ storageError }) => storageError !== undefined)
+  if (lost !== undefined)
+    throw new ScopeError('UNREACHABLE', `${lost.name}: ${lost.storageError} Select other clusters.`)
+  return rows
+}
+
 /** Resolves to null if permission is denied, so that the rest of a response can still be returned. */
 export async function ifAllowed<T>(result: Promise<T>): Promise<T | null> {
   try {

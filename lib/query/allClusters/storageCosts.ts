@@ -3,7 +3,7 @@ import type { ClusterRow } from '../../store/store'
 import { writesRecordedFromMs } from '../common/coverage'
 import { parseRange } from '../common/instant'
 import type { Scope } from '../common/scope'
-import { selectClusters } from './selectClusters'
+import { selectReadableClusters } from './selectClusters'
 
 const dayMs = 86_400_000
 /** A daily rate cannot be extrapolated from a shorter interval. */
@@ -15,7 +15,7 @@ const allResources = 10_000
 export async function storageCosts(scope: Scope, input: InputOf<'recordCosts'>): Promise<ResponseOf<'recordCosts'>> {
   const range = parseRange(input, scope.nowMs)
   const items: StorageCost[] = []
-  for (const cluster of await selectClusters(scope, input)) {
+  for (const cluster of await selectReadableClusters(scope, input)) {
     scope.signal?.throwIfAborted()
     items.push(await costOf(scope, cluster, range, input.limit))
   }

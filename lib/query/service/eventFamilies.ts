@@ -14,7 +14,7 @@ const windowMs = 10 * 60_000
 const maxEvents = 100
 
 export async function eventFamilies(scope: Scope): Promise<Family[]> {
-  const clusters = await scope.reader.clusters()
+  const clusters = (await scope.reader.clusters()).filter(({ storageError }) => storageError === undefined)
   const [leaderChanges, rollouts] = await Promise.all([
     Promise.all(clusters.map((cluster) => recentLeaderChanges(scope, cluster))),
     Promise.all(clusters.map((cluster) => recentRollouts(scope, cluster))),

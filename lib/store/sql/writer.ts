@@ -14,7 +14,7 @@ import { appendResyncInTransaction } from './changes/write/resync'
 import { writeAcrossClusters } from './citus/acrossClusters'
 import { perCluster } from './citus/perCluster'
 import { chooseLayout, migrateSchema, outdatedSchemas } from './citus/schemas'
-import { sqlFor } from './citus/tables'
+import { statementsFor } from './citus/tables'
 import { putApiResources } from './clusters/apiResources'
 import { createChangeCounterWriter } from './clusters/changeCounters'
 import { applyClusterList } from './clusters/clusterList'
@@ -65,7 +65,9 @@ export async function openWriter(options: WriterOptions): Promise<StoreWriter> {
   const db = openForWriting(path)
   try {
     if (db.engine === 'postgresql') checkAdvisoryLocks(path, () => openForWriting(path))
-    const sqlOf = chooseLayout(db) ? (one: Migration) => sqlFor('coordinator', one, migrations) : undefined
+    const sqlOf = chooseLayout(db)
+      ? (one: Migration) => `${statementsFor('coordinator', one, migrations).join(';\n')};`
+      : undefined
     migrate(db, path, migrations, options.clock.nowMs, sqlOf)
     for (const clusterId of outdatedSchemas(db, migrations)) migrateSchema(db, clusterId, migrations)
     syncSequences(db)

@@ -29,10 +29,15 @@ export interface Fleet {
 
 type Comparison = { readonly name: string; readonly witnessed: WitnessEvent[]; readonly recorded: WitnessEvent[] }
 
-/** Starts the fleet with one collector, which creates the tables. */
+/** Starts a PostgreSQL server and a fleet on it. */
 export async function startFleet(names: readonly string[]): Promise<Fleet> {
   const server = await startPostgres()
-  const databaseUrl = await createDatabase(server.url)
+  const fleet = await startFleetOn(await createDatabase(server.url), names)
+  return { ...fleet, server, dispose: () => fleet.dispose().then(() => server.dispose()) }
+}
+
+/** Starts the fleet with one collector, which creates the tables. */
+export async function startFleetOn(databaseUrl: string, names: readonly string[]): Promise<Omit<Fleet, 'server'>> {
   const clusters = new Map<string, EtcdCluster>()
   for (const name of names) clusters.set(name, await startEtcd({ version: '3.5', members: 1 }))
   const bundle = await bundleCollector()
@@ -60,7 +65,6 @@ export async function startFleet(names: readonly string[]): Promise<Fleet> {
   const storedOf = async (name: string) => (await reader.cluster(name))?.epochs.at(-1)?.storedRevision ?? 0n
 
   return {
-    server,
     databaseUrl,
     reader,
     clusters,
@@ -91,7 +95,6 @@ export async function startFleet(names: readonly string[]): Promise<Fleet> {
     async dispose() {
       await Promise.all([...collectors].map(end))
       await reader.close()
-      await server.dispose()
       await Promise.all([...clusters.values()].map((etcd) => etcd.stop()))
       await bundle.remove()
     },

@@ -1,9 +1,10 @@
 import { hasClusterSchemas } from '../../../lib/store/sql/citus/schemas'
-import type { Cell } from '../../../lib/store/sql/engine/database'
+import type { Cell, Database } from '../../../lib/store/sql/engine/database'
 import { databasePath, openForWriting } from '../../../lib/store/sql/engine/openDatabase'
 
 /** Direct SQL access to a database, for tests that inspect or alter what the store wrote. */
 export interface DatabaseTables {
+  readonly hasClusterSchemas: boolean
   /** Returns the first column of the first row. */
   cell(sql: string, ...values: unknown[]): Cell | undefined
   column(sql: string): (Cell | undefined)[]
@@ -22,12 +23,17 @@ const sqliteFunctions = `
   CREATE OR REPLACE FUNCTION json_set(TEXT, TEXT, BIGINT) RETURNS TEXT LANGUAGE sql
     AS 'SELECT regexp_replace($1, ''("'' || substr($2, 3) || ''":)[0-9]+'', ''\\1'' || $3)';`
 
-/** Opens a path or a DATABASE_URL. On Citus, it sees the tables of one cluster. The caller must close the result. */
-export function openTables(pathOrUrl: string, clusterId = 1): DatabaseTables {
+/** On Citus, it selects the tables of one cluster. */
+export const clusterPart = (db: Database, clusterId = 1): Database =>
+  hasClusterSchemas(db) ? db.ofCluster(clusterId) : db
+
+/** Opens a path or a DATABASE_URL. The caller must close the result. */
+export function openTables(pathOrUrl: string, clusterId?: number): DatabaseTables {
   const root = openForWriting(databasePath(pathOrUrl))
   if (root.engine === 'postgresql') root.exec(sqliteFunctions)
-  const db = hasClusterSchemas(root) ? root.ofCluster(clusterId) : root
+  const db = clusterPart(root, clusterId)
   return {
+    hasClusterSchemas: db !== root,
     cell: (sql, ...values) => db.prepare(sql).get(...values)?.[0],
     column: (sql) =>
       db

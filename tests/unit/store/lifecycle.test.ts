@@ -5,7 +5,7 @@ import { snapshotOf } from '@/lib/query/common/recordedSnapshot'
 import { openAccessStore, openOperatorWriter } from '@/lib/store'
 import { clusterTables, type OwnedTable } from '@/lib/store/sql/clusters/eraseClusters'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
-import { openTables } from '../../support/history/databaseTables'
+import { clusterPart, openTables } from '../../support/history/databaseTables'
 import { readRecordedHistory } from '../../support/history/recordedHistory'
 import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
 import { change, testRecord } from './recordFixture'
@@ -148,17 +148,18 @@ const namesIn = (tables: readonly OwnedTable[]): string[] =>
 it('lists every table that refers to a cluster among the tables to erase', async () => {
   const db = openForWriting(databasePath((await testRecord()).databaseUrl))
   onTestFinished(() => db.close())
-  const owned = db
-    .tables()
+  const owned = [...new Set([db, clusterPart(db)])]
+    .flatMap((part) => part.tables())
     .filter(({ columns }) => columns.some((name) => /^(cluster|epoch|key|series|alert)_id$/.test(name)))
   expect([...namesIn(clusterTables), 'pulse'].sort()).toEqual(owned.map(({ table }) => table).sort())
 })
 
-it('erases a deleted cluster in batches, survives an interruption, and leaves other clusters intact', async () => {
+it('erases a deleted cluster in batches, survives an interruption, and leaves other clusters intact', async (test) => {
   const record = await openWorkloadDatabase()
   onTestFinished(record.close)
   const { writer, reader, cluster } = record
   const { operator, tables } = await operatorOf(record)
+  test.skip(tables.hasClusterSchemas, 'On Citus, the schema is dropped at once. See postgresql/clusterSchemas.')
   // The cluster gets more changes than one batch can erase.
   const changes = recordedChanges(readRecordedHistory().filter(({ modRevision }) => modRevision < 2_300n))
   expect(changes.length).toBeGreaterThan(2_000)

@@ -85,6 +85,7 @@ describe('change counters', () => {
         () => writer.writeSamples(cluster, 1, [{ metric: 'm', labels: {}, kind: 'gauge', value: 1, spanMs: 0 }]),
       ],
     ]
+    await until('the new cluster to be announced', async () => 'state' in (await seqs()))
     let greatest = Math.max(...(await reader.pulses()).map((one) => one.seq))
     for (const [topic, write] of writes) {
       const announced = new Set<string>()
@@ -103,6 +104,9 @@ describe('change counters', () => {
     const { writer, reader, cluster, append } = await testRecord()
     await writer.recordLeaderChange(cluster, leaderChange(4n, 'a', 1))
     await writer.observeMembers(cluster, [member('1', 'leader')], 1000, 5000)
+    await until('the writes to be announced', async () =>
+      (await reader.pulses()).some(({ topic }) => topic === 'members'),
+    )
     const before = await reader.pulses()
     await writer.recordLeaderChange(cluster, leaderChange(4n, 'a', 2))
     await writer.observeMembers(cluster, [member('1', 'leader')], 2000, 5000)

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
 import { databasePath, openForReading } from '@/lib/store/sql/engine/openDatabase'
+import { clusterPart } from '../../support/history/databaseTables'
 import { testRecord } from './recordFixture'
 
 const kinds = { Int: 'integer', BigInt: 'integer', Float: 'real', String: 'text', Bytes: 'bytes', Boolean: 'boolean' }
@@ -27,13 +28,12 @@ const columnsSql = {
 it('creates exactly the columns of the Prisma schema with the migrations', async () => {
   const db = openForReading(databasePath((await testRecord()).databaseUrl))
   onTestFinished(() => db.close())
-  const columns = db
-    .prepare(columnsSql[db.engine])
-    .all()
+  const columns = [db, clusterPart(db)]
+    .flatMap((part) => part.prepare(columnsSql[db.engine]).all())
     .filter(([table]) => !/^(_|sqlite_)/.test(String(table)))
     .map(([table, name, type, optional]) => {
       const kind = Object.entries(sqlKinds).find(([pattern]) => new RegExp(pattern, 'i').test(String(type)))?.[1]
       return `${table}.${name} ${kind}${optional ? '?' : ''}`
     })
-  expect(columns.sort()).toEqual(prismaColumns().sort())
+  expect([...new Set(columns)].sort()).toEqual(prismaColumns().sort())
 })

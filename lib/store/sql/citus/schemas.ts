@@ -3,7 +3,7 @@ import type { Database } from '../engine/database'
 import type { Migration } from '../engine/migrations'
 import { plannerSettings, schemaOf } from '../engine/postgresql/messages'
 import { createStatements } from '../engine/statements'
-import { sqlFor } from './tables'
+import { statementsFor } from './tables'
 
 /**
  * On Citus, each cluster has its own schema, which Citus places on one worker (ADR 0046). This file creates, migrates
@@ -52,7 +52,8 @@ export function migrateSchema(root: Database, clusterId: number, migrations: rea
     const applied = statements.select(text('migration')).from(`${registry} WHERE cluster_id = ?`).get(clusterId)
     if (applied === undefined) db.exec(`CREATE SCHEMA ${schemaOf(clusterId)}`)
     for (const migration of migrations.filter(({ name }) => name > (applied ?? ''))) {
-      db.exec(sqlFor('cluster', migration, migrations))
+      // Citus cannot pass a script of several statements on to a worker.
+      for (const sql of statementsFor('cluster', migration, migrations)) db.exec(sql)
       statements.upsert(registry, 'cluster_id', 'migration').run(clusterId, migration.name)
     }
     if (applied === undefined && isDistributed) db.exec(`SELECT citus_schema_distribute('${schemaOf(clusterId)}')`)

@@ -2,7 +2,7 @@ import type { Migration } from '../engine/migrations'
 
 /** Divides the tables, and the migrations that create them, between the coordinator and the schema of each cluster. */
 
-export type Place = 'coordinator' | 'cluster'
+type Place = 'coordinator' | 'cluster'
 
 // biome-ignore format: One name per line would make the list hard to scan.
 const coordinatorTables = new Set([
@@ -12,14 +12,14 @@ const coordinatorTables = new Set([
 ])
 
 /** `upkeep` is in both places, because it has the heartbeats of collectors and the progress of a cluster's maintenance. */
-export const isIn = (place: Place, table: string): boolean =>
+const isIn = (place: Place, table: string): boolean =>
   table === 'upkeep' || coordinatorTables.has(table) === (place === 'coordinator')
 
 /** Citus does not allow a foreign key from a worker to the coordinator. */
 const referenceToCluster = /,\s*CONSTRAINT "\w+" FOREIGN KEY \("\w+"\) REFERENCES "cluster"[^,)]*\("id"\)[^,)]*/g
 
 /** The statements of a migration for one place. `all` must contain the migrations before it. */
-export function sqlFor(place: Place, migration: Migration, all: readonly Migration[]): string {
+export function statementsFor(place: Place, migration: Migration, all: readonly Migration[]): string[] {
   const statements = (migration.sql.replace(/^\s*--.*$/gm, '').match(/(?:\$\$[\s\S]*?\$\$|'[^']*'|[^;])+/g) ?? [])
     .map((statement) => statement.trim())
     .filter((statement) => statement !== '')
@@ -28,8 +28,7 @@ export function sqlFor(place: Place, migration: Migration, all: readonly Migrati
     if (/^(CREATE|CREATE OR REPLACE|DROP) FUNCTION/.test(statement)) return place === 'coordinator'
     return isIn(place, tableOf(statement, all))
   })
-  const sql = ['SELECT 1', ...own].join(';\n')
-  return place === 'cluster' ? sql.replace(referenceToCluster, '') : sql
+  return place === 'cluster' ? own.map((statement) => statement.replace(referenceToCluster, '')) : own
 }
 
 function tableOf(statement: string, all: readonly Migration[]): string {

@@ -12,7 +12,9 @@ export function insertOfArrays(
   isOnWorker: boolean,
 ): PipelinedStatement {
   const { table, columns, update } = insert
-  const arrays = columns.map((name, at) => `$${at + 1}::text::${shape.types[shape.columns.indexOf(name)]}[]`)
+  // With a cast from text, Citus 13 sends invalid SQL to the worker.
+  const cast = isOnWorker ? '' : '::text'
+  const arrays = columns.map((name, at) => `$${at + 1}${cast}::${shape.types[shape.columns.indexOf(name)]}[]`)
   const conflict = update === undefined ? '' : ` ON CONFLICT (${shape.primaryKey.join()}) DO UPDATE SET ${update}`
   const rows = `unnest(${arrays.join()})`
   const source = isOnWorker ? sourceOnWorker(insert, rows, shape) : `(${columns.join()}) SELECT * FROM ${rows}`

@@ -20,6 +20,8 @@ const statementSeconds = 60
 const parseInteger = (text: string): bigint => BigInt(text)
 
 function serializeBoolean(value: unknown): string {
+  // The driver also passes the text of a whole array to this function.
+  if (typeof value === 'string') return value
   return value === true || value === 1 || value === 1n ? 't' : 'f'
 }
 

@@ -1,5 +1,4 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker, workerData } from 'node:worker_threads'
-import { ScopeError } from '@/lib/core/errors'
 import { traced } from '@/lib/core/tracing'
 import { bundleFile } from '../bundleFile'
 import { isCancelled, throwIfCancelled } from '../cancellation'
@@ -22,6 +21,7 @@ import {
 import { type Translated, translate } from './placeholders'
 import { PostgresError, workerUnavailable } from './postgresError'
 import { usageOf } from './usage'
+import { avoidFailedWorkers, WorkerError } from './workerOutages'
 
 /**
  * Implements the synchronous `Database` interface on PostgreSQL. A worker thread owns the connection, and the caller
@@ -115,7 +115,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
       }
       if (!('failure' in response)) return response
       const { message, code } = response.failure
-      if (code === workerUnavailable) throw workerError(message)
+      if (code === workerUnavailable) throw new WorkerError(message)
       const failed = request.kind === 'rows' && request.requests.length === 1 ? request.requests[0] : request
       throw new PostgresError(message, code, failed && 'text' in failed ? failed.text : null)
     }
@@ -201,6 +201,8 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
 
   const begin = (text: string) => runLater({ text, values: [] })
 
+  const guarded = avoidFailedWorkers(rows)
+
   function ofCluster(id: number): Database {
     const own =
       <Args extends unknown[], Result>(work: (...args: Args) => Result) =>
@@ -210,7 +212,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
         if (inTransaction) throw new TypeError('A write transaction must stay in one schema.')
         clusterId = id
         try {
-          return work(...args)
+          return guarded(id, () => work(...args))
         } finally {
           clusterId = outer
         }
@@ -306,12 +308,6 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   }
   return database
 }
-
-const workerError = (cause: string) =>
-  new ScopeError(
-    'UNREACHABLE',
-    `The Citus worker that stores this cluster's history is unavailable (${cause.split('\n')[0]}).`,
-  )
 
 function bindValues({ names, places }: Translated, values: readonly unknown[], sourceSql: string): unknown[] {
   const [first] = values

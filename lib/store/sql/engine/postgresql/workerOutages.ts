@@ -1,0 +1,47 @@
+import { ScopeError } from '@/lib/core/errors'
+import type { Row } from '../database'
+import { schemaOf } from './messages'
+
+/** A refused connection fails faster than this. A host that does not respond takes Citus's connection timeout. */
+const slowMs = 1_000
+const avoidMs = 30_000
+
+/** The schemas that are on the same worker as the given one. */
+const neighboursSql = `WITH placed AS (
+    SELECT relnamespace::regnamespace::text AS name, groupid FROM pg_class
+    JOIN pg_dist_shard ON logicalrelid = pg_class.oid JOIN pg_dist_placement USING (shardid) WHERE relname = 'lease')
+  SELECT name FROM placed WHERE groupid IN (SELECT groupid FROM placed WHERE name = $1)`
+
+export class WorkerError extends ScopeError {
+  constructor(cause: string) {
+    super(
+      'UNREACHABLE',
+      `The Citus worker that stores this cluster's history is unavailable (${cause.split('\n')[0]}).`,
+    )
+  }
+}
+
+/**
+ * Clusters share connections, so a wait for one worker also delays the clusters of other workers. After one timeout,
+ * the returned function fails at once for all clusters of that worker, for a while.
+ */
+export function avoidFailedWorkers(
+  rows: (sql: string, values: unknown[]) => readonly Row[],
+  nowMs = () => performance.now(),
+) {
+  const outages = new Map<unknown, { readonly error: WorkerError; readonly untilMs: number }>()
+  return <T>(clusterId: number, work: () => T): T => {
+    const startedMs = nowMs()
+    const outage = outages.get(schemaOf(clusterId))
+    if (outage !== undefined && startedMs < outage.untilMs) throw outage.error
+    try {
+      return work()
+    } catch (error) {
+      if (error instanceof WorkerError && nowMs() - startedMs >= slowMs) {
+        const untilMs = nowMs() + avoidMs
+        for (const [name] of rows(neighboursSql, [schemaOf(clusterId)])) outages.set(name, { error, untilMs })
+      }
+      throw error
+    }
+  }
+}

@@ -1,0 +1,121 @@
+// @module-tag etcd
+
+import { execSync } from 'node:child_process'
+import { setTimeout as pause } from 'node:timers/promises'
+import { Etcd3 } from 'etcd3'
+import { expect, it, onTestFinished } from 'vitest'
+import { startFleetOn } from '../support/collector/fleet'
+import { headRevision } from '../support/etcd/etcdOracle'
+import { report } from '../support/longRun'
+import { callWithNode, createDatabase, runSql, withDatabase, workersOf } from '../support/postgresql/postgresServer'
+import { until } from '../support/until'
+
+/** It needs running Citus servers. docs/development/technology-choices.md describes the variables. */
+const {
+  POSTGRESQL_UNDER_TEST: coordinator = '',
+  CITUS_SPARE_WORKER: spare = '',
+  CITUS_KILL_WORKER: killCommand = '',
+  CITUS_START_WORKER: startCommand = '',
+} = process.env
+
+const names = Array.from({ length: 20 }, (_, at) => `cluster-${at}`)
+const patienceMs = 300_000
+
+/** Keeps writing to the cluster, and returns a function that stops it. */
+function writeSteadily(name: string, endpoints: readonly string[]): () => Promise<void> {
+  const client = new Etcd3({ hosts: [...endpoints] })
+  let isStopped = false
+  const done = (async () => {
+    for (let count = 0; !isStopped; count++) {
+      const key = `/app/${count % 23}`
+      await (count % 7 === 6 ? client.delete().key(key) : client.put(key).value(`${name} ${count} `.repeat(20)))
+      await pause(500)
+    }
+  })()
+  return async () => {
+    isStopped = true
+    await done.finally(() => client.close())
+  }
+}
+
+it('records twenty clusters exactly through a killed worker and a rebalance', { timeout: 1_200_000 }, async (test) => {
+  test.skip([coordinator, spare, killCommand, startCommand].includes(''), 'The Citus variables are not set.')
+  const databaseUrl = await createDatabase(coordinator)
+  const database = new URL(databaseUrl).pathname.slice(1)
+  const workers = await workersOf(coordinator)
+  const fleet = await startFleetOn(databaseUrl, names)
+  const stops = [...fleet.clusters].map(([name, { endpoints }]) => writeSteadily(name, endpoints))
+  const stopWriting = () => Promise.all(stops.splice(0).map((stop) => stop()))
+  onTestFinished(() => stopWriting().then(fleet.dispose))
+  const { reader } = fleet
+
+  async function clustersOn(worker: string): Promise<string[]> {
+    const rows = await runSql(
+      databaseUrl,
+      `SELECT name FROM cluster JOIN citus_shards ON table_name::text = 'cluster_' || id || '.change'
+       WHERE nodename || ':' || nodeport = '${new URL(worker).host}' ORDER BY name`,
+    )
+    return rows.map(({ name }) => String(name))
+  }
+  async function waitForNewRevisions(some: readonly string[]): Promise<void> {
+    const heads = await Promise.all(some.map((name) => headRevision(fleet.clusters.get(name))))
+    for (const [at, name] of some.entries()) {
+      const stored = async () => (await reader.cluster(name).catch(() => null))?.epochs.at(-1)?.storedRevision ?? 0n
+      await until(`${name} to record`, async () => (await stored()) > heads[at], patienceMs)
+    }
+  }
+
+  await waitForNewRevisions(names)
+  const [lost, others] = await Promise.all(workers.map(clustersOn))
+  expect([lost.length > 0, others.length > 0, lost.length + others.length]).toEqual([true, true, names.length])
+  report(`The workers have ${lost.length} and ${others.length} clusters.`)
+
+  // Every two-phase commit leaves a record on the coordinator until Citus's recovery removes it.
+  const twoPhaseCommits = async () =>
+    (await runSql(databaseUrl, 'SELECT gid FROM pg_dist_transaction')).map(({ gid }) => gid)
+  const earlier = await twoPhaseCommits()
+  await waitForNewRevisions(names)
+  expect((await twoPhaseCommits()).filter((gid) => !earlier.includes(gid))).toEqual([])
+
+  execSync(killCommand)
+  try {
+    const unavailable = /The Citus worker that stores this cluster's history is unavailable/
+    await expect(reader.cluster(lost[0])).rejects.toThrow(unavailable)
+    const rows = await reader.clusters()
+    expect(rows.filter(({ storageError }) => unavailable.test(storageError ?? '')).map(({ name }) => name)).toEqual(
+      lost,
+    )
+    // The outage lasts longer than a lease, so the collector has to acquire the lost clusters again.
+    const [{ now: killedAt }] = await runSql(databaseUrl, 'SELECT now()::text')
+    const hasLeaseEnded = `SELECT WHERE now() > '${killedAt}'::timestamptz + interval '15 s'`
+    do await waitForNewRevisions(others)
+    while ((await runSql(databaseUrl, hasLeaseEnded)).length === 0)
+    report('The other clusters kept recording while a worker was down.')
+  } finally {
+    execSync(startCommand)
+  }
+  await waitForNewRevisions(names)
+
+  await runSql(spare, `CREATE DATABASE ${database}`)
+  await runSql(withDatabase(spare, database), 'CREATE EXTENSION citus')
+  await runSql(databaseUrl, callWithNode('citus_add_node', spare), 'SELECT citus_rebalance_start()')
+  const state = async () => (await runSql(databaseUrl, 'SELECT state::text FROM citus_rebalance_status()'))[0]?.state
+  do await waitForNewRevisions(names)
+  while (['scheduled', 'running'].includes(await state()))
+  expect(await state()).toBe('finished')
+  const moved = await clustersOn(spare)
+  expect(moved.length).toBeGreaterThan(0)
+  report(`The rebalance moved ${moved.length} clusters to the third worker.`)
+
+  await waitForNewRevisions(names)
+  await stopWriting()
+  await fleet.waitForHeads(patienceMs)
+  let changes = 0
+  for (const { name, recorded, witnessed } of await fleet.compare()) {
+    expect(recorded, name).toEqual(witnessed)
+    const cluster = await reader.cluster(name)
+    expect([cluster.gaps, (await reader.verify(cluster)).firstBad], name).toEqual([[], null])
+    changes += recorded.length
+  }
+  report(`All ${changes} changes equal etcd's.`)
+})
