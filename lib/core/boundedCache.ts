@@ -19,7 +19,8 @@ interface Entry<V> {
  * generation reaches half of the limit, the old one is dropped. This avoids deleting single entries from a Map, which
  * is the main cost of an exact LRU cache.
  */
-export function createBoundedCache<K, V>(limitBytes: number): BoundedCache<K, V> {
+export function createBoundedCache<K, V>(limit: number | (() => number)): BoundedCache<K, V> {
+  const limitBytes = typeof limit === 'number' ? () => limit : limit
   let young = new Map<K, Entry<V>>()
   let old = new Map<K, Entry<V>>()
   let youngBytes = 0
@@ -27,7 +28,7 @@ export function createBoundedCache<K, V>(limitBytes: number): BoundedCache<K, V>
   function keep(key: K, entry: Entry<V>): void {
     youngBytes += entry.cost - (young.get(key)?.cost ?? 0)
     young.set(key, entry)
-    if (youngBytes <= limitBytes / 2) return
+    if (youngBytes <= limitBytes() / 2) return
     old = young
     young = new Map()
     youngBytes = 0
@@ -51,7 +52,7 @@ export function createBoundedCache<K, V>(limitBytes: number): BoundedCache<K, V>
     set(key, value, bytes) {
       const cost = bytes + entryOverheadBytes
       // One large entry must not evict all the others.
-      if (cost > limitBytes / 2) forget(key)
+      if (cost > limitBytes() / 2) forget(key)
       else keep(key, { value, cost })
     },
     delete: forget,

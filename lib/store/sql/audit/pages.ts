@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto'
-import { createBoundedCache } from '@/lib/core/boundedCache'
 import { unpackRequests } from '../../audit/requestPage'
 import type { AuditRequest } from '../../interfaces/audit'
 import { blob, int, text } from '../engine/columns'
@@ -21,7 +20,7 @@ const bytesPerRequest = 400
 export type PageReader = (pageId: number) => readonly AuditRequest[]
 
 export function createPageReader(statements: Statements): PageReader {
-  const cache = createBoundedCache<number, readonly AuditRequest[]>(cacheBytes)
+  const cache = statements.createCache<number, readonly AuditRequest[]>(cacheBytes)
   return (pageId) => {
     const known = cache.get(pageId)
     if (known !== undefined) return known

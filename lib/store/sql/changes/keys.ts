@@ -1,4 +1,3 @@
-import { createBoundedCache } from '@/lib/core/boundedCache'
 import { byteText } from '@/lib/core/text/byteText'
 import type { ChangeInput } from '../../store'
 import type { LabelReader, LabelWriter } from '../clusters/labels'
@@ -43,7 +42,7 @@ export function createKeyWriter(
   keepDescription: (clusterId: number, keyId: number) => void,
 ) {
   const { dialect } = statements
-  const cache = createBoundedCache<string, KeyRow>(cacheBytes)
+  const cache = statements.createCache<string, KeyRow>(cacheBytes)
   const insert = statements.inserter(keyRows)
   const idOfWanted = `k.id = (SELECT id FROM key WHERE cluster_id = ? AND ${dialect.keyLookup('unhex(wanted.value)')})`
   const among = statements

@@ -6,6 +6,9 @@ import { createStatements } from '../engine/statements'
 import { createDeferredCounters } from './deferredCounters'
 import { hasClusterSchemas } from './schemas'
 
+/** A smaller cache could not hold a large value. */
+const minCacheShare = 1 / 32
+
 export interface ClusterStores<Store> {
   readonly db: Database
   /** The store that sees only the coordinator's tables. */
@@ -35,10 +38,11 @@ export function perCluster<Store extends object>(
   return recreateOnFailover(db, () => {
     const root = create(db)
     const stores = new Map<number, Store>()
+    const cacheShare = () => Math.max(minCacheShare, 1 / stores.size)
     const clusters = createStatements(db).select({ id: int, name: text }).from('cluster WHERE NOT deleted ORDER BY id')
 
     function storeOf({ id }: Pick<ClusterRef, 'id'>): Store {
-      const store = stores.get(id) ?? create(counters.ofCluster(id))
+      const store = stores.get(id) ?? create({ ...counters.ofCluster(id), cacheShare })
       stores.set(id, store)
       return store
     }

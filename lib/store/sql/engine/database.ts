@@ -51,6 +51,8 @@ export interface Database {
   readonly clusterId: number | null
   /** The same connection, with the tables and locks of one cluster. It needs a schema per cluster (see ../citus). */
   ofCluster(clusterId: number): Database
+  /** If set, it returns the fraction of each cache's size that this cluster's store may use. */
+  readonly cacheShare?: () => number
   /** If set, a transaction calls it instead of updating the cluster's change counter. */
   readonly bumpAfterCommit?: (topic: StreamTopic, cursor: string | null) => void
   /** Without `bigIntegers`, reading an integer that a double cannot hold throws. */

@@ -1,3 +1,4 @@
+import { type BoundedCache, createBoundedCache } from '@/lib/core/boundedCache'
 import { columnOf, type RowOf, type Shape, sqlOf } from './columns'
 import type { Database, Row, Statement } from './database'
 import { type Dialect, postgresDialect, sqliteDialect } from './dialect'
@@ -29,6 +30,8 @@ export interface Statements {
   readonly lock: Database['lock']
   readonly inserter: Database['inserter']
   readonly readTransaction: Database['readTransaction']
+  /** Creates a cache of rows. On Citus, the clusters of a connection divide its size. */
+  createCache<K, V>(bytes: number): BoundedCache<K, V>
   /** `head` precedes the select list. Pass it for `SELECT DISTINCT` or `WITH … SELECT`. */
   select<S extends Shape>(shape: S, head?: string): { from(sql: string): Select<RowOf<S>> }
   /** A SELECT without a FROM clause. It returns exactly one row. */
@@ -103,6 +106,7 @@ export function createStatements(db: Database): Statements {
   return {
     isRemote: db.engine === 'postgresql',
     db,
+    createCache: (bytes) => createBoundedCache(() => bytes * (db.cacheShare?.() ?? 1)),
     dialect: db.engine === 'postgresql' ? postgresDialect : sqliteDialect,
     lock: db.lock,
     inserter: db.inserter,

@@ -1,4 +1,3 @@
-import { createBoundedCache } from '@/lib/core/boundedCache'
 import { ScopeError } from '@/lib/core/errors'
 import { decodeValue, hashOf } from '../../value/encoding'
 import { blob, int, int64, type RowOf } from '../engine/columns'
@@ -25,7 +24,7 @@ type ValueRecord = RowOf<typeof valueColumns>
 
 export function createValueReader(statements: Statements, cacheBytes: number) {
   const { dialect } = statements
-  const cache = createBoundedCache<number, StoredValue>(cacheBytes)
+  const cache = statements.createCache<number, StoredValue>(cacheBytes)
   const select = statements.select(valueColumns).from('value WHERE id = ?')
   const small = `value WHERE length(bytes) <= ${fetchedBytes}`
   const own = () => statements.select(valueColumns).from(`${small} AND id ${dialect.inIntegers}`)

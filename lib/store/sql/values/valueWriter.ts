@@ -1,4 +1,3 @@
-import { createBoundedCache } from '@/lib/core/boundedCache'
 import { encodeValue, hashOf, type Sources } from '../../value/encoding'
 import { int, int64 } from '../engine/columns'
 import { createIdAllocator } from '../engine/idAllocator'
@@ -81,9 +80,9 @@ const valueRows: Insert = {
 }
 
 export function createValueWriter(statements: Statements): ValueWriter {
-  const ofKey = createBoundedCache<number, StoredValue>(keyCacheBytes)
-  const ofFamily = createBoundedCache<string, StoredValue>(familyCacheBytes)
-  const ofChangeType = createBoundedCache<string, StoredValue>(changeTypeCacheBytes)
+  const ofKey = statements.createCache<number, StoredValue>(keyCacheBytes)
+  const ofFamily = statements.createCache<string, StoredValue>(familyCacheBytes)
+  const ofChangeType = statements.createCache<string, StoredValue>(changeTypeCacheBytes)
   let reader = createValueReader(statements, readCacheBytes)
   const byHash = statements
     .select(int('id'))

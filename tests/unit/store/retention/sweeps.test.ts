@@ -3,6 +3,7 @@ import { systemClock } from '@/lib/core/clock'
 import { type Cutoffs, openWriter } from '@/lib/store'
 import { createBitset } from '@/lib/store/sql/retention/bitset'
 import { seededRandom } from '../../../support/generators/seededRandom'
+import { openTables } from '../../../support/history/databaseTables'
 import { bytes, change, noEnd, testRecord, text } from '../recordFixture'
 
 const keepAll: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
@@ -68,8 +69,11 @@ describe('value sweeps', () => {
     },
   )
 
-  it('reports about as much freed space as the deleted values took', async () => {
+  it('reports about as much freed space as the deleted values took', async (test) => {
     const record = await testRecord()
+    const tables = openTables(record.databaseUrl)
+    tables.close()
+    test.skip(tables.hasClusterSchemas, 'Free space is not estimated on Citus.')
     const random = seededRandom(3)
     const size = 8_000
     const versions = 200
