@@ -150,6 +150,7 @@ it('lists every table that refers to a cluster among the tables to erase', async
   onTestFinished(() => db.close())
   const owned = [...new Set([db, clusterPart(db)])]
     .flatMap((part) => part.tables())
+    .filter(({ table }) => !table.startsWith('_'))
     .filter(({ columns }) => columns.some((name) => /^(cluster|epoch|key|series|alert)_id$/.test(name)))
   expect([...namesIn(clusterTables), 'pulse'].sort()).toEqual(owned.map(({ table }) => table).sort())
 })

@@ -22,18 +22,24 @@ export const hasCitus = (db: Database): boolean =>
 
 /** Returns whether the database uses a schema per cluster. A new one does if it has the Citus extension. */
 export function chooseLayout(db: Database): boolean {
-  if (db.engine === 'postgresql' && !db.hasTable('_prisma_migrations') && hasCitus(db)) {
-    db.writeTransaction(() => {
-      if (db.hasTable('_prisma_migrations')) return
-      db.exec(createRegistrySql)
-      // A session's settings do not reach the workers, but Citus copies those of a role, also to workers added later.
-      const name = db.prepare('SELECT quote_ident(current_database())').get()?.[0]
-      for (const [setting, value] of Object.entries(plannerSettings)) {
-        db.exec(`ALTER ROLE CURRENT_USER IN DATABASE ${name} SET ${setting} = ${value}`)
-      }
-    })
-  }
+  if (db.engine !== 'postgresql' || !hasCitus(db)) return hasClusterSchemas(db)
+  db.writeTransaction(() => {
+    if (!db.hasTable('_prisma_migrations')) db.exec(createRegistrySql)
+    if (hasClusterSchemas(db)) configureWorkers(db)
+  })
   return hasClusterSchemas(db)
+}
+
+/** A session's settings do not reach the workers, but Citus copies those of a role, also to workers added later. */
+function configureWorkers(db: Database): void {
+  const own = `SELECT unnest(setconfig) FROM pg_db_role_setting JOIN pg_database ON oid = setdatabase
+    WHERE datname = current_database() AND pg_get_userbyid(setrole) = current_user`
+  const present = db.prepare(own).all().flat()
+  const name = db.prepare('SELECT quote_ident(current_database())').get()?.[0]
+  for (const [setting, value] of Object.entries(plannerSettings)) {
+    if (present.some((one) => String(one).startsWith(`${setting}=`))) continue
+    db.exec(`ALTER ROLE CURRENT_USER IN DATABASE ${name} SET ${setting} = ${value}`)
+  }
 }
 
 /** The IDs of the clusters whose schema lacks a migration. */

@@ -3,6 +3,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { type ChangeFilter, openReader, openWriter, type StoreReader } from '@/lib/store'
 import { copyDatabase } from '@/lib/store/sql/copyDatabase'
+import { openTables } from '../../../support/history/databaseTables'
 import { change, freshDatabase, noEnd, temporaryFolder, testRecord } from '../recordFixture'
 
 /** Returns incompressible bytes, because PostgreSQL would compress other long keys until they fit an index entry. */
@@ -117,8 +118,11 @@ describe('keys that exceed the size of an index entry', () => {
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
-  it('copies them to a SQLite file and back', async () => {
+  it('copies them to a SQLite file and back', async (test) => {
     const { cluster, databaseUrl } = await recorded()
+    const tables = openTables(databaseUrl)
+    tables.close()
+    test.skip(tables.hasClusterSchemas, 'A Citus database cannot be copied.')
     const newFile = () => `file:${temporaryFolder()}/copy.db`
     // A SQLite destination must not exist yet.
     const [file, copy] = [newFile(), databaseUrl.startsWith('file:') ? newFile() : await freshDatabase()]
