@@ -1,11 +1,11 @@
 import type { Query } from '@tanstack/react-query'
 
-/** The parameters that select a time. The rest of a query key is its subject: what the data is about. */
-const timeParams: ReadonlySet<string> = new Set(['from', 'to', 'stepMs', 'at'])
+/** The parameters that select a time or a page. The rest of a query key is its subject: what the data is about. */
+const viewParams: ReadonlySet<string> = new Set(['from', 'to', 'stepMs', 'at', 'offset', 'sort'])
 
 /** The first element of a key is skipped. It is the stream topic, which only controls refetching. */
 const subjectOf = ([, ...subject]: readonly unknown[]): string =>
-  JSON.stringify(subject, (name, value) => (timeParams.has(name) ? undefined : value))
+  JSON.stringify(subject, (name, value) => (viewParams.has(name) ? undefined : value))
 
 /**
  * Keeps a query's previous data on screen while a new time range loads. Data for a different subject is never kept,

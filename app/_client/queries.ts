@@ -1,6 +1,6 @@
 'use client'
 
-import { keepPreviousData, queryOptions, skipToken, useQuery } from '@tanstack/react-query'
+import { keepPreviousData, queryOptions, skipToken, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useCallback } from 'react'
 import type { BacktestInput, Cluster, KeyName, ResponseOf, RetentionPolicy } from '@/lib/contract'
 import { keyParams } from '@/lib/contract/plain'
@@ -243,16 +243,6 @@ export const useBlame = (cluster: string, params: Query<'blame'>, { enabled = tr
     }),
   )
 
-/** This query is throttled because it reads every Pod of a namespace, and Pods change often. */
-export const usePodConfig = (cluster: string, params: Query<'podConfig'>) =>
-  useQuery(
-    keepAcrossRanges({
-      queryKey: ['changes', cluster, 'pod-config', params],
-      queryFn: ({ signal }) => request('podConfig', { cluster, ...params }, signal),
-      meta: { everyMs: 5 * EXPENSIVE_QUERY_MS },
-    }),
-  )
-
 export const useDiff = (cluster: string, params: Query<'diff'>, { enabled = true }: QueryToggle = {}) =>
   useQuery(
     keepAcrossRanges({
@@ -276,9 +266,21 @@ const alertsQuery = (params: Query<'alerts'>) =>
   keepAcrossRanges({
     queryKey: ['alerts', params.cluster ?? '*', 'alerts', params] as const,
     queryFn: ({ signal }: { signal: AbortSignal }) => readAlerts(params, signal),
-    meta: { everyMs: SCRAPE_INTERVAL_MS },
   })
-export const useAlerts = (params: Query<'alerts'>) => useQuery(alertsQuery(params))
+
+export function useAlerts<T = ResponseOf<'alerts'>>(
+  params: Query<'alerts'>,
+  select?: (all: ResponseOf<'alerts'>) => T,
+) {
+  const query = alertsQuery(params)
+  const loaded = useQueryClient().getQueryData<ResponseOf<'alerts'>>(query.queryKey)?.items.length ?? 0
+  // Each further 500 alerts delay the refetch, so that an open page loads the server equally at any size.
+  return useQuery({
+    ...query,
+    ...(select && { select }),
+    meta: { everyMs: SCRAPE_INTERVAL_MS * (1 + Math.floor(loaded / 500)) },
+  })
+}
 
 export const useAlertEvents = (params: Query<'alertHistory'>) =>
   useQuery(
@@ -295,7 +297,7 @@ export const useFiringAlerts = (cluster: string | null) => {
       cluster === null ? response : { ...response, items: response.items.filter((alert) => alert.cluster === cluster) },
     [cluster],
   )
-  return useQuery({ ...alertsQuery({ state: 'firing' }), select })
+  return useAlerts({ state: 'firing' }, select)
 }
 
 /** Searches one cluster, or all if `cluster` is null. */

@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useRef } from 'react'
-import type { WorkloadItem, WorkloadName, WorkloadsResponse } from '@/lib/contract'
+import type { WorkloadName } from '@/lib/contract'
 import { type Query, type RangeParams, request } from './api'
 import { keepAcrossRanges } from './keepAcrossRanges'
 import { useCluster } from './queries'
@@ -15,37 +15,19 @@ const FAST_REFETCH_MS = 1000
 const SLOW_REFETCH_MS = 10_000
 /** A list with more workloads than this uses the slow interval. */
 const LARGE_LIST_SIZE = 1000
-const PAGE_SIZE = 1000
-const MAX_PAGES = 10
 
-export interface WorkloadList extends Omit<WorkloadsResponse, 'nextCursor'> {
-  /** True if more workloads match than the 10,000 that were read. */
-  readonly more: boolean
-}
-
-async function readAll(cluster: string, params: Query<'workloads'>, signal: AbortSignal): Promise<WorkloadList> {
-  let { nextCursor, ...first } = await request('workloads', { cluster, ...params, limit: PAGE_SIZE }, signal)
-  const found = new Map<string, WorkloadItem>(first.items.map((item) => [item.key, item]))
-  for (let page = 1; nextCursor !== null && page < MAX_PAGES; page++) {
-    const next = await request('workloads', { cluster, ...params, limit: PAGE_SIZE, cursor: nextCursor }, signal)
-    for (const item of next.items) found.set(item.key, item)
-    nextCursor = next.nextCursor
-  }
-  return { ...first, items: [...found.values()], more: nextCursor !== null }
-}
-
-/** Reads all workloads that match the filters, because the list is sorted and grouped in the browser. */
+/** Reads one page of the workloads that match the filters. */
 export const useWorkloads = (cluster: string, params: Query<'workloads'>, enabled = true) => {
   const lastCount = useRef(0)
   const query = useQuery(
     keepAcrossRanges({
       queryKey: ['workloads', cluster, 'workloads', params],
-      queryFn: ({ signal }) => readAll(cluster, params, signal),
+      queryFn: ({ signal }) => request('workloads', { cluster, ...params }, signal),
       enabled,
       meta: { everyMs: lastCount.current > LARGE_LIST_SIZE ? SLOW_REFETCH_MS : FAST_REFETCH_MS },
     }),
   )
-  lastCount.current = query.data?.items.length ?? 0
+  lastCount.current = query.data?.counts.total ?? 0
   return query
 }
 

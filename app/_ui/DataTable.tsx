@@ -2,7 +2,7 @@
 
 import { useCallback, useEffect, useMemo, useRef } from 'react'
 import { formatCount } from '../_client/format'
-import { useUrlParam } from '../_client/useUrlState'
+import { useUrlParam, writeParams } from '../_client/useUrlState'
 import { Icon } from './Icon'
 import { TableActions, useHiddenColumns } from './TableActions'
 import { type ListProps, TableGrid } from './TableGrid'
@@ -37,7 +37,7 @@ export function DataTable<T>(props: DataTableProps<T>) {
   const rank = props.rank ?? equalRank
   const [hidden, setHidden] = useHiddenColumns(id, columns)
   const visible = useMemo(() => columns.filter((column) => !hidden.includes(column.id)), [columns, hidden])
-  const [sortParam, setSortParam] = useUrlParam(`sort-${id}`)
+  const [sortParam] = useUrlParam(`sort-${id}`)
   const sort =
     parseSort(
       sortParam,
@@ -62,7 +62,7 @@ export function DataTable<T>(props: DataTableProps<T>) {
 
   const sortBy = (column: Column<T>) => {
     const descending = sort?.column === column.id ? !sort.descending : column.align === 'end'
-    setSortParam(sortText({ column: column.id, descending }), 'replace')
+    writeParams({ [`sort-${id}`]: sortText({ column: column.id, descending }), [`page-${id}`]: null }, 'replace')
   }
   return (
     <div className="dt-wrap">

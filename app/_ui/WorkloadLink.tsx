@@ -9,10 +9,8 @@ import { LinkButton } from './Button'
 /** Links to a key's workload page, if it has one. A standalone Pod does, but a Pod of a Deployment does not. */
 export function WorkloadLink({ cluster, objectKey }: { cluster: string; objectKey: string | undefined }) {
   const shared = useSharedSearch()
-  // A workload's key ends with its name.
-  const name = objectKey?.split('/').at(-1) ?? ''
-  const found = useQuery({ ...searchWorkloadsQuery(cluster, { q: name, limit: 1000 }), enabled: name !== '' })
-  const item = found.data?.items.find((one) => one.key === objectKey)
+  const found = useQuery({ ...searchWorkloadsQuery(cluster, { key: objectKey }), enabled: Boolean(objectKey) })
+  const item = found.data?.items[0]
   if (item === undefined) return null
   return (
     <LinkButton icon="workloads" href={workloadHref(cluster, item, shared)}>

@@ -1,9 +1,10 @@
 import type { ReactNode } from 'react'
+import { compareValues, type SortValue } from '@/lib/core/text/compareValues'
 import { csvLine } from '@/lib/core/text/csv'
 
 /** The pure logic of DataTable: sorting, stable rows during live updates, and CSV export. */
 
-export type SortValue = string | number | bigint | null
+export { compareValues, type SortValue }
 
 export interface Column<T> {
   readonly id: string
@@ -38,20 +39,6 @@ export function parseSort(text: string | null, columns: readonly string[]): Sort
 }
 
 export const sortText = (sort: Sort): string => `${sort.descending ? '-' : ''}${sort.column}`
-
-/** Null values sort last in both directions. */
-export function compareValues(a: SortValue, b: SortValue, descending: boolean): number {
-  if (a === null || b === null) return a === b ? 0 : a === null ? 1 : -1
-  const order =
-    typeof a === 'string' && typeof b === 'string'
-      ? a.localeCompare(b, 'en', { numeric: true })
-      : a < b
-        ? -1
-        : a > b
-          ? 1
-          : 0
-  return descending ? -order : order
-}
 
 export interface StableRows<T> {
   readonly shown: readonly T[]

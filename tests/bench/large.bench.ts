@@ -3,6 +3,7 @@
  *
  *   npm run bench large                          30,000 Pods, in about 60,000 objects
  *   LARGE_PODS=150000 npm run bench large
+ *   LARGE_POSTGRESQL=1 npm run bench large       also copies the history to PostgreSQL, and measures the pages there
  *   LARGE_DIR=/some/folder npm run bench large   keeps etcd's data in `etcd`, and etcdscope's in `etcdscope`
  *
  * A kept folder is reused. Delete its `etcdscope` folder to measure the first read again.
@@ -12,11 +13,14 @@ import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { Etcd3 } from 'etcd3'
+import { copyDatabase } from '../../lib/store'
 import { startEtcd } from '../support/etcd/etcdServer'
+import { startPostgres } from '../support/postgresql/postgresServer'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 import { withCleanup } from './compare/versions'
 import { applicationOf, loadLargeCluster } from './largeCluster'
+import { changeLargeCluster, reportAlerts, reportPages } from './largePages'
 import { cpuSeconds, processesUnder, programOf, pssMiB, report } from './measure'
 
 const pods = Number(process.env.LARGE_PODS ?? 30_000)
@@ -27,29 +31,7 @@ const deadlineMs = 3_600_000
 
 const cluster = '/api/v1/clusters/default'
 const [deploymentKey, deployment] = applicationOf(0)[0]
-const pageRequests = (from: string) => [
-  '/api/v1/clusters',
-  '/api/v1/overview',
-  `${cluster}/problems`,
-  `${cluster}/workloads?limit=200`,
-  `${cluster}/workloads?limit=200&q=api`,
-  `${cluster}/workload-summary`,
-  `${cluster}/workloads/Deployment/${deploymentKey.split('/').slice(-2).join('/')}`,
-  `${cluster}/deletions`,
-  `${cluster}/releases`,
-  `${cluster}/pod-config`,
-  `${cluster}/changes?order=desc&limit=100`,
-  `${cluster}/keys?prefix=/registry/`,
-  `${cluster}/keys?prefix=/registry/pods/`,
-  `${cluster}/search?q=api-1`,
-  `${cluster}/compare?from=${from}`,
-  `${cluster}/activity`,
-  `${cluster}/ledger`,
-  `${cluster}/growth`,
-  `${cluster}/members`,
-  '/api/v1/alerts',
-  '/metrics',
-]
+const requestSeconds = isLargest ? 2 : 1
 
 await withCleanup(async (defer) => {
   const folder = path.resolve(process.env.LARGE_DIR ?? (await mkdtemp(path.join(tmpdir(), 'etcdscope-large-'))))
@@ -67,11 +49,12 @@ await withCleanup(async (defer) => {
   const etcdMiB = Number((await client.maintenance.status()).dbSize) / 1024 ** 2
   console.log(`${objects} objects, of which ${pods} are copied Pods. etcd has ${Math.round(etcdMiB)} MiB.`)
 
+  const databaseUrl = `file:${path.join(dataFolder, 'etcdscope.db')}`
   const startedMs = performance.now()
   const seconds = () => (performance.now() - startedMs) / 1000
   const product = await startProduct({
     ETCDCTL_ENDPOINTS: etcd.endpoints[0],
-    DATABASE_URL: `file:${path.join(dataFolder, 'etcdscope.db')}`,
+    DATABASE_URL: databaseUrl,
   })
   defer(product.dispose)
   const readyAfter = seconds()
@@ -107,17 +90,10 @@ await withCleanup(async (defer) => {
     reportPeak('during the first read')
   }
 
-  const timings: { url: string; seconds: number }[] = []
-  for (const url of pageRequests(String((await changeWorkload()) - 1))) {
-    const sentAfter = seconds()
-    const response = await fetch(`${product.address}${url}`)
-    const body = await response.text()
-    if (!response.ok) throw new Error(`${url} responded with ${response.status}: ${body}`)
-    timings.push({ url: url.replace(`${cluster}/`, ''), seconds: seconds() - sentAfter })
-  }
-  const [slowest, ...others] = timings.sort((a, b) => b.seconds - a.seconds)
-  report('Slowest request', slowest.seconds, ' s', atMost(isLargest ? 2 : 1), slowest.url)
-  for (const { url, seconds } of others.slice(0, 5)) console.log(`        ${seconds.toFixed(2)} s  ${url}`)
+  const beforeChanges = await changeWorkload()
+  await changeLargeCluster(client, pods)
+  await changeWorkload()
+  await reportPages(product.address, 'SQLite', beforeChanges, requestSeconds)
   const { total, detail } = memory.now()
   report('Memory (PSS) after the pages', total, ' MiB', memoryGoal, detail)
   reportPeak('during the pages')
@@ -131,6 +107,18 @@ await withCleanup(async (defer) => {
   await changeWorkload()
   console.log(`      A change was derived ${(seconds() - stoppedAfter).toFixed(1)} s after a restart, with ${cpu()}.`)
   reportPeak('after a restart')
+  await product.stop()
+  await reportAlerts(databaseUrl, 'SQLite', requestSeconds)
+
+  if (process.env.LARGE_POSTGRESQL === undefined) return
+  const postgres = await startPostgres()
+  defer(postgres.dispose)
+  await copyDatabase({ databaseUrl, to: postgres.url })
+  const web = await startProduct({ ETCDSCOPE_ROLE: 'web', DATABASE_URL: postgres.url })
+  defer(web.dispose)
+  await reportPages(web.address, 'PostgreSQL', beforeChanges, requestSeconds)
+  await web.stop()
+  await reportAlerts(postgres.url, 'PostgreSQL', requestSeconds)
 })
 
 /** Samples the sum over the product's processes, whose peaks do not occur at the same time. */

@@ -1,4 +1,5 @@
 import type { Alert, Severity } from '@/lib/contract'
+import { groupBy } from '@/lib/core/groupBy'
 import { highestSeverity, severitiesDescending } from '@/lib/format/severity'
 import { alertLabelsText, alertSummaryText } from './prepareAlerts'
 
@@ -22,11 +23,7 @@ export interface AlertGroup {
 const MAX_NAMED_SUBJECTS = 3
 
 export function groupAlerts(alerts: readonly Alert[]): readonly AlertGroup[] {
-  const byRule = new Map<string, Alert[]>()
-  for (const alert of alerts) {
-    const id = `${alert.cluster} ${alert.ruleId}`
-    byRule.set(id, [...(byRule.get(id) ?? []), alert])
-  }
+  const byRule = groupBy(alerts, ({ cluster, ruleId }) => `${cluster} ${ruleId}`)
   const rank = ({ severity }: { readonly severity: Severity }) => severitiesDescending.indexOf(severity)
   const groups = [...byRule].flatMap(([id, found]): AlertGroup[] => {
     const sorted = found.toSorted((a, b) => rank(a) - rank(b) || Date.parse(b.startsAt) - Date.parse(a.startsAt))

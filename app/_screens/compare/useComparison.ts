@@ -1,7 +1,7 @@
 'use client'
 
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query'
-import { useEffect } from 'react'
+import { useEffect, useRef } from 'react'
 import { request } from '@/app/_client/api'
 import { ApiProblem } from '@/app/_client/apiProblem'
 import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
@@ -12,12 +12,15 @@ import type { Cluster, CompareItem } from '@/lib/contract'
 import { nearestRecordedPoint, pointInTimeParam } from '../keys/pointInTime'
 import { isNoise } from './prepareCompare'
 
+/** The first page is small, so that the first rows and the progress appear soon. */
+const FIRST_PAGE_ITEMS = 100
 const PAGE_ITEMS = 500
 /** Pages load automatically until this many rows are visible, up to MAX_AUTO_PAGES. After that, the user loads more. */
 const MIN_ROWS = 60
 const MAX_AUTO_PAGES = 20
 const HISTORICAL_STALE_MS = 30_000
-const REFRESH_INTERVAL_MS = 2000
+/** A refetch reads all loaded pages again, so its interval grows with them. */
+const REFRESH_MS_PER_PAGE = 2000
 
 export interface Comparison {
   readonly query: ReturnType<typeof useCompareQuery>
@@ -54,22 +57,35 @@ export function useComparison(cluster: string, options: CompareParams & { readon
 
 function useCompareQuery(cluster: string, { prefix, namespace, app, from, to, other }: CompareParams) {
   const live = from === 'now' || to === 'now'
-  return useInfiniteQuery({
+  const pages = useRef(1)
+  const query = useInfiniteQuery({
     ...keepAcrossRanges({
       queryKey: [live ? 'changes' : 'moment', cluster, 'compare', prefix, { namespace, app, from, to, other }],
     }),
     queryFn: ({ pageParam, signal }) =>
       request(
         'compare',
-        { cluster, with: other, prefix, namespace, app, from, to, limit: PAGE_ITEMS, cursor: pageParam ?? undefined },
+        {
+          cluster,
+          with: other,
+          prefix,
+          namespace,
+          app,
+          from,
+          to,
+          limit: pageParam === null ? FIRST_PAGE_ITEMS : PAGE_ITEMS,
+          cursor: pageParam ?? undefined,
+        },
         signal,
       ),
     initialPageParam: null as string | null,
     getNextPageParam: (page) => page.nextCursor,
     enabled: from !== '',
     staleTime: live ? 0 : HISTORICAL_STALE_MS,
-    meta: { everyMs: REFRESH_INTERVAL_MS },
+    meta: { everyMs: pages.current * REFRESH_MS_PER_PAGE },
   })
+  pages.current = query.data?.pages.length ?? 1
+  return query
 }
 
 /**

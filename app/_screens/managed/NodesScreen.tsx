@@ -5,13 +5,12 @@ import { useSteadyCluster } from '@/app/_client/queries'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
+import { Pager, usePage } from '@/app/_ui/Pager'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import { objectHref } from '@/lib/contract/plain'
 import { nodesStatus, useNodes } from './nodes'
-
-const MAX_ROWS = 200
 
 const PrometheusLeaders = dynamic(async () => (await import('./PrometheusLeaders')).PrometheusLeaders, { ssr: false })
 
@@ -27,12 +26,13 @@ export function NodesScreen({ cluster }: { cluster: string }) {
 }
 
 function Nodes({ cluster }: { cluster: string }) {
-  const query = useNodes(cluster, MAX_ROWS)
+  const { offset, limit } = usePage('nodes')
+  const query = useNodes(cluster, limit, true, offset)
   const isLive = useSteadyCluster(cluster)?.state === 'live'
   const shared = useSharedSearch()
   const { data } = query
   if (data === undefined) return queryState(query, { failed: 'The Nodes could not be loaded' })
-  if (data.items.length === 0) {
+  if (data.total === 0) {
     const reasons = 'The cluster has none, or they are outside the recorded scope or your permissions.'
     return <Headline tone="unknown" sentence="No Nodes are recorded" reasons={reasons} />
   }
@@ -40,7 +40,7 @@ function Nodes({ cluster }: { cluster: string }) {
   return (
     <div className="stack">
       <Headline tone={tone} sentence={`Nodes: ${value}`} reasons={detail || undefined} />
-      <Panel title="Nodes" note={data.nextCursor === null ? 'now' : `the first ${MAX_ROWS}, not ready first`} flush>
+      <Panel title="Nodes" note="now" foot={<Pager id="nodes" total={data.total} />} flush>
         <div className="overflow-x-auto">
           <table className="plain-table">
             <thead>

@@ -1,11 +1,12 @@
 import { useQuery } from '@tanstack/react-query'
 import { formatCount } from '@/app/_client/format'
+import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { searchWorkloadsQuery } from '@/app/_client/workloadQueries'
 import type { WorkloadsResponse } from '@/lib/contract'
 
 /** The current Nodes, with those that are not ready first. The counts cover all Nodes, whatever the limit. */
-export const useNodes = (cluster: string, limit: number, enabled = true) =>
-  useQuery({ ...searchWorkloadsQuery(cluster, { kind: ['Node'], limit }), enabled })
+export const useNodes = (cluster: string, limit: number, enabled = true, offset = 0) =>
+  useQuery(keepAcrossRanges({ ...searchWorkloadsQuery(cluster, { kind: ['Node'], limit, offset }), enabled }))
 
 /** Summarizes how many Nodes are ready. If `isLive` is false, the counts are labelled as the last recorded state. */
 export function nodesStatus({ counts, items }: Pick<WorkloadsResponse, 'counts' | 'items'>, isLive: boolean) {
@@ -17,7 +18,8 @@ export function nodesStatus({ counts, items }: Pick<WorkloadsResponse, 'counts' 
     return { tone: notReady === 0 ? 'unknown' : 'warn', value, detail } as const
   }
   if (notReady === 0) return { tone: 'ok', value, detail: '' } as const
-  const subject =
-    notReady === 1 ? `${items[0]?.name} is` : `${items[0]?.name} and ${formatCount(notReady - 1)} more are`
+  const name = items.find(({ status }) => status !== 'Current')?.name
+  if (name === undefined) return { tone: 'warn', value, detail: `${formatCount(notReady)} not ready` } as const
+  const subject = notReady === 1 ? `${name} is` : `${name} and ${formatCount(notReady - 1)} more are`
   return { tone: 'warn', value, detail: `${subject} not ready` } as const
 }

@@ -24,13 +24,14 @@ const MAX_LINKS = 4
 /** Ended incidents are added until the list has this many incidents. Open incidents are always shown. */
 const MAX_INCIDENTS = 2
 const REFETCH_MS = 15_000
+const CONTINUE_MS = 1_000
 
 /** Polls, because a problem can begin without a change, such as when a Helm operation stays pending. */
 export const useProblems = (cluster: string, enabled: boolean) =>
   useQuery({
     queryKey: ['problems', cluster],
     queryFn: ({ signal }) => request('problems', { cluster }, signal),
-    refetchInterval: REFETCH_MS,
+    refetchInterval: ({ state }) => (state.data?.unfinished ? CONTINUE_MS : REFETCH_MS),
     enabled,
   })
 
@@ -38,7 +39,7 @@ export const useProblems = (cluster: string, enabled: boolean) =>
 export function ProblemsPanel({ cluster, query }: { cluster: string; query: ReturnType<typeof useProblems> }) {
   const [showsAll, setShowsAll] = useState(false)
   const { params, isSettled } = useRange()
-  const { items = [], truncated = false } = query.data ?? {}
+  const { items = [], truncated = false, unfinished = false } = query.data ?? {}
   const found = useIncidents(cluster, params, useHasIncidents(cluster) && isSettled)
   const incidents = found.data?.items ?? []
   const open = incidents.filter(({ to }) => to === null)
@@ -46,36 +47,41 @@ export function ProblemsPanel({ cluster, query }: { cluster: string; query: Retu
     .filter(({ to, severity }) => to !== null && severity !== 'info')
     .slice(0, Math.max(0, MAX_INCIDENTS - open.length))
   const alerts = unsuppressed(useFiringAlerts(null).data?.items ?? []).filter((alert) => alert.cluster === cluster)
-  const loading = (query.isLoading || found.isLoading) && <i className="problems-loading" hidden />
-  if (items.length + open.length + ended.length + alerts.length === 0 && !truncated && !query.isError) return loading
+  if (items.length + open.length + ended.length + alerts.length === 0 && !truncated && !query.isError) return null
   const incidentRow = (incident: Incident) => <IncidentRow key={incident.id} cluster={cluster} incident={incident} />
   return (
-    <>
-      {loading}
-      <Panel
-        title="Problems"
-        flush
-        actions={
-          items.length > MAX_PROBLEMS && (
-            <button type="button" className="link text-xs" onClick={() => setShowsAll(!showsAll)}>
-              {showsAll ? 'Show fewer' : `Show ${items.length - MAX_PROBLEMS} more`}
-            </button>
-          )
-        }
-      >
-        <ul className="problems">
-          {open.map(incidentRow)}
-          {(showsAll ? items : items.slice(0, MAX_PROBLEMS)).map((problem) => (
-            <ProblemRow key={problem.id} cluster={cluster} problem={problem} />
-          ))}
-          {query.isLoading && <li className="problems-note">Examining the Kubernetes objects…</li>}
-          <AlertsRow cluster={cluster} alerts={alerts} />
-          {ended.map(incidentRow)}
-          {truncated && <li className="problems-note">Not every object was examined. There may be more problems.</li>}
-        </ul>
-        {query.isError && queryState(query, { failed: 'The problems could not be loaded' })}
-      </Panel>
-    </>
+    <Panel
+      title="Problems"
+      flush
+      actions={
+        items.length > MAX_PROBLEMS && (
+          <button type="button" className="link text-xs" onClick={() => setShowsAll(!showsAll)}>
+            {showsAll ? 'Show fewer' : `Show ${items.length - MAX_PROBLEMS} more`}
+          </button>
+        )
+      }
+    >
+      <ul className="problems">
+        {open.map(incidentRow)}
+        {(showsAll ? items : items.slice(0, MAX_PROBLEMS)).map((problem) => (
+          <ProblemRow key={problem.id} cluster={cluster} problem={problem} />
+        ))}
+        {(query.isLoading || unfinished) && <li className="problems-note">Examining the Kubernetes objects…</li>}
+        <AlertsRow cluster={cluster} alerts={alerts} />
+        {ended.map(incidentRow)}
+        {truncated && !unfinished && (
+          <li className="problems-note">
+            <span>
+              Not every object was examined. There may be more problems.{' '}
+              <a className="link" href={screenHref(cluster, 'workloads', { health: 'Degraded,Progressing' })}>
+                List all workloads that are not converged
+              </a>
+            </span>
+          </li>
+        )}
+      </ul>
+      {query.isError && queryState(query, { failed: 'The problems could not be loaded' })}
+    </Panel>
   )
 }
 

@@ -2,11 +2,12 @@
 
 import { formatCount } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
-import { useWorkloadSummary, type WorkloadList } from '@/app/_client/workloadQueries'
+import { useWorkloadSummary } from '@/app/_client/workloadQueries'
 import { Chips, FilterChip } from '@/app/_ui/Chip'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import { SearchField } from '@/app/_ui/SearchField'
 import { Segmented } from '@/app/_ui/Segmented'
+import type { WorkloadsResponse } from '@/lib/contract'
 import { healthStatuses } from '@/lib/core/cluster/healthRule'
 import { notConverged } from '@/lib/format/clusterStatus'
 import type { FilterActions } from './useWorkloadFilters'
@@ -15,7 +16,7 @@ import { activeFilters, type ListFilter, statuses, type View, viewOf } from './w
 interface FilterBarProps {
   readonly cluster: string
   readonly actions: FilterActions
-  readonly list: WorkloadList | undefined
+  readonly list: WorkloadsResponse | undefined
 }
 
 /** The view switch, the search field and the filter chips of the workload list. */

@@ -2,14 +2,15 @@
 
 import type { UseQueryResult } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { formatCount, formatDuration } from '@/app/_client/format'
+import { formatCount, formatDuration, plural } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
-import type { WorkloadList } from '@/app/_client/workloadQueries'
 import { DataTable } from '@/app/_ui/DataTable'
+import { Pager, usePage } from '@/app/_ui/Pager'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState, StaleNote } from '@/app/_ui/States'
+import type { WorkloadsResponse } from '@/lib/contract'
 import { workloadHref } from '@/lib/contract/plain'
 import { DerivedNote } from './DerivedNote'
 import { isNotCovered, NotCovered } from './NotCovered'
@@ -18,7 +19,7 @@ import { workloadColumns } from './workloadColumns'
 
 interface WorkloadsPanelProps {
   readonly cluster: string
-  readonly query: UseQueryResult<WorkloadList>
+  readonly query: UseQueryResult<WorkloadsResponse>
   /** Identifies the current filters and time range. When it changes, the table resets its frozen row order. */
   readonly listKey: string
   readonly onClear: (() => void) | undefined
@@ -31,8 +32,9 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
   const shared = useSharedSearch()
   const { span } = useRange()
   const { data } = query
-  const rows = useMemo(() => prepareListRows(data?.items ?? []), [data?.items])
-  const shown = data?.items.length ?? 0
+  const { offset } = usePage('workloads')
+  const rows = useMemo(() => (data === undefined ? [] : prepareListRows(data)), [data])
+  const hasMore = data !== undefined && data.items.length < data.total
   return (
     <Panel
       className="workloads-panel"
@@ -42,10 +44,8 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
       foot={
         data === undefined ? undefined : (
           <>
-            <span>
-              {formatCount(shown)}
-              {data.more ? ', the first of those that match' : shown === 1 ? ' workload listed' : ' workloads listed'}
-            </span>
+            {!hasMore && <span>{plural(data.total, 'workload')} listed</span>}
+            <Pager id="workloads" total={data.total} />
             <DerivedNote through={data.derivedThrough} revision={data.revision} />
             {query.isError && <StaleNote>Outdated: the refresh failed</StaleNote>}
           </>
@@ -55,7 +55,7 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
       {(data === undefined && isNotCovered(query.error) ? <NotCovered problem={query.error} /> : null) ??
         queryState(query, {
           failed: 'The workloads could not be loaded',
-          isEmpty: shown === 0,
+          isEmpty: data?.total === 0,
           empty:
             onClear === undefined
               ? {
@@ -65,6 +65,8 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
               : { title: 'No workload matches', action: { label: 'Clear the filters', onAct: onClear } },
         }) ?? (
           <DataTable
+            // A new page starts at its top.
+            key={offset}
             id="workloads"
             label="Workloads"
             rows={rows}
@@ -72,6 +74,7 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
             rowKey={keyOf}
             rank={rowRank}
             twoLines
+            hasMore={hasMore}
             frozenOrderKey={query.isPlaceholderData ? `${listKey} reading` : listKey}
             onOpen={(row) => {
               if (row.kind === 'workload') goTo(workloadHref(cluster, row.item, shared))

@@ -1,11 +1,12 @@
 'use client'
 
-import { useMemo } from 'react'
 import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useHasApplications, useHasKubernetes } from '@/app/_client/useContents'
+import { useUrlParam } from '@/app/_client/useUrlState'
 import { useWorkloads } from '@/app/_client/workloadQueries'
 import { Headline } from '@/app/_ui/Headline'
+import { usePage } from '@/app/_ui/Pager'
 import { ApplicationPanels } from '../applications/ApplicationPanels'
 import { DeletionsPanel } from './DeletionsPanel'
 import { isNotCovered } from './NotCovered'
@@ -15,6 +16,7 @@ import { useRangeEnd } from './useRangeEnd'
 import { useWorkloadFilters } from './useWorkloadFilters'
 import { WorkloadFilterBar } from './WorkloadFilterBar'
 import { WorkloadsPanel } from './WorkloadsPanel'
+import { serverSortOf } from './workloadColumns'
 import { limitsCounts, requestParams, viewOf } from './workloadFilters'
 import './workloads.css'
 
@@ -36,7 +38,8 @@ function KubernetesWorkloads({ cluster }: { cluster: string }) {
   const actions = useWorkloadFilters()
   const { filters } = actions
   const { from } = range.params
-  const params = useMemo(() => ({ ...requestParams(filters), at, from }), [filters, at, from])
+  const sort = serverSortOf(useUrlParam('sort-workloads')[0])
+  const params = { ...requestParams(filters), at, from, sort, ...usePage('workloads') }
   const query = useWorkloads(cluster, params, known)
   const summary =
     query.data === undefined

@@ -1,8 +1,9 @@
-import { formatSpan, plural } from '@/app/_client/format'
-import type { WorkloadList } from '@/app/_client/workloadQueries'
+import { formatCount, formatSpan, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
-import type { InsightKind, WorkloadItem } from '@/lib/contract'
+import type { InsightKind, WorkloadItem, WorkloadsResponse } from '@/lib/contract'
+import { sectionOf, type WorkloadSection, workloadSections } from '@/lib/core/cluster/workloadOrder'
 import { notConverged, workloadsStatus } from '@/lib/format/clusterStatus'
+import { insightSeverity } from '@/lib/format/insightSeverity'
 import {
   healthForMs,
   healthTone,
@@ -15,39 +16,33 @@ import {
 
 /** Builds the grouped rows and the headline of the workload list. */
 
-export const groups = ['notCurrent', 'other', 'insight', 'current'] as const
-export type Group = (typeof groups)[number]
-
-export const groupTitles: Readonly<Record<Group, string>> = {
-  notCurrent: 'Not converged',
+export const groupTitles: Readonly<Record<WorkloadSection, string>> = {
+  notConverged: 'Not converged',
   other: 'Suspended or unknown',
-  insight: 'Converged, with findings',
-  current: 'Converged',
+  withInsight: 'Converged, with findings',
+  converged: 'Converged',
 }
 
 export type ListRow =
-  | { readonly id: string; readonly kind: 'group'; readonly group: Group; readonly count: number }
-  | { readonly id: string; readonly kind: 'workload'; readonly group: Group; readonly item: WorkloadItem }
+  | { readonly id: string; readonly kind: 'group'; readonly group: WorkloadSection; readonly count: number }
+  | { readonly id: string; readonly kind: 'workload'; readonly group: WorkloadSection; readonly item: WorkloadItem }
 
-export function groupOf(item: WorkloadItem): Group {
-  if (item.health !== 'Healthy') return isUnhealthy(item) ? 'notCurrent' : 'other'
-  return item.insights.length > 0 ? 'insight' : 'current'
-}
-
-/** Adds a header row above each non-empty group, unless there is only one group. */
-export function prepareListRows(items: readonly WorkloadItem[]): readonly ListRow[] {
-  const parts = groups.map((group) => ({ group, items: items.filter((item) => groupOf(item) === group) }))
-  const some = parts.filter((part) => part.items.length > 0)
-  return some.flatMap((part): ListRow[] => [
-    ...(some.length > 1
-      ? [{ id: `group ${part.group}`, kind: 'group', group: part.group, count: part.items.length } as const]
-      : []),
-    ...part.items.map((item) => ({ id: item.key, kind: 'workload', group: part.group, item }) as const),
-  ])
+/** Adds a header row above each group on this page, unless the whole list is one group. It counts all pages. */
+export function prepareListRows({ items, sectionCounts, total }: WorkloadsResponse): readonly ListRow[] {
+  return workloadSections.flatMap((group): ListRow[] => {
+    const count = sectionCounts[group]
+    const rows = items
+      .filter(({ health, insights }) => sectionOf(health, insights.length > 0) === group)
+      .map((item) => ({ id: item.key, kind: 'workload', group, item }) as const)
+    return rows.length === 0 || count === total
+      ? rows
+      : [{ id: `group ${group}`, kind: 'group', group, count }, ...rows]
+  })
 }
 
 /** Keeps the groups in order, and each header above its rows, regardless of the sort column. */
-export const rowRank = (row: ListRow): number => groups.indexOf(row.group) * 2 + (row.kind === 'group' ? 0 : 1)
+export const rowRank = (row: ListRow): number =>
+  workloadSections.indexOf(row.group) * 2 + (row.kind === 'group' ? 0 : 1)
 
 export interface ListSummary {
   readonly tone: StatusTone
@@ -59,7 +54,7 @@ export interface ListSummary {
 const MAX_NAMED = 3
 
 export interface ListSummaryInput {
-  readonly list: WorkloadList
+  readonly list: WorkloadsResponse
   /** The time at which the workloads are shown. */
   readonly endMs: number
   /** A phrase for a past time, such as "at 14:02:11". Empty for now. */
@@ -78,12 +73,12 @@ export function summarizeWorkloadList({ list, endMs, when, filtered }: ListSumma
     return { tone: 'unknown', sentence, reasons: '' }
   }
   const notConvergedCount = notConverged(counts)
-  const healthyWithFindings = list.items.filter((item) => item.health === 'Healthy' && item.insights.length > 0).length
+  const healthyWithFindings = list.sectionCounts.withInsight
   if (notConvergedCount === 0 && counts.Healthy < counts.total) {
     const { tone, detail } = workloadsStatus(list)
     return {
       tone: tone ?? 'unknown',
-      sentence: `${counts.Healthy} of ${plural(counts.total, 'workload')}${match} converged${then}`,
+      sentence: `${formatCount(counts.Healthy)} of ${plural(counts.total, 'workload')}${match} converged${then}`,
       reasons: `${detail}.`,
     }
   }
@@ -96,25 +91,31 @@ export function summarizeWorkloadList({ list, endMs, when, filtered }: ListSumma
     return { tone: 'ok', sentence: `${all} converged${then}`, reasons }
   }
   const worst = list.items.filter(isUnhealthy).sort((a, b) => byWorst(a, b, endMs))
-  const named = worst.slice(0, MAX_NAMED).map((item) => describeHealth(item, endMs))
-  const rest = notConvergedCount - named.length
-  const more = rest > 0 && named.length > 0 ? ` ${plural(rest, 'more', 'more')}.` : ''
+  // The worst workloads are known only if all unconverged ones are on this page. Otherwise they are counted.
+  const isComplete = worst.length > 0 && worst.length === list.sectionCounts.notConverged
+  const named = isComplete
+    ? worst.slice(0, MAX_NAMED).map((item) => describeHealth(item, endMs))
+    : (['Degraded', 'Progressing'] as const).flatMap((health) =>
+        counts[health] === 0 ? [] : `${formatCount(counts[health])} ${health}`,
+      )
+  const rest = isComplete ? notConvergedCount - named.length : 0
+  const more = rest > 0 ? ` ${plural(rest, 'more', 'more')}.` : ''
   const insights =
-    healthyWithFindings === 0
-      ? ''
-      : ` ${healthyWithFindings} ${healthyWithFindings === 1 ? 'other has' : 'others have'} findings.`
-  const shared = nodeFailures(list.items) || sharedInsight(list.items)
+    healthyWithFindings === 0 ? '' : ` ${plural(healthyWithFindings, 'other has', 'others have')} findings.`
+  const shared = nodeFailures(list) || sharedInsight(list)
   return {
-    tone: worstTone(worst.map((item) => healthTone(item, endMs))),
-    sentence: `${notConvergedCount} of ${plural(counts.total, 'workload')}${match} ${notConvergedCount === 1 ? (when === '' ? 'is' : 'was') : are} not converged${then}`,
-    reasons: `${shared}${named.length === 0 ? '' : `${named.join('; ')}.`}${more}${insights}`.trim(),
+    tone: counts.Degraded > 0 ? 'critical' : worstTone(['progress', ...worst.map((item) => healthTone(item, endMs))]),
+    sentence: `${formatCount(notConvergedCount)} of ${plural(counts.total, 'workload')}${match} ${notConvergedCount === 1 ? (when === '' ? 'is' : 'was') : are} not converged${then}`,
+    reasons: `${shared}${named.join('; ')}.${more}${insights}`.trim(),
   }
 }
 
 /** Writes one sentence per Node that is not ready, naming the workloads that have Pods on that Node. */
-function nodeFailures(items: readonly WorkloadItem[]): string {
+function nodeFailures({ items, insightCounts }: WorkloadsResponse): string {
+  const affected = items.filter(({ insights }) => insights.some(({ kind }) => kind === 'NodeNotReady'))
+  if (affected.length < (insightCounts.NodeNotReady ?? 0)) return ''
   const byNode = new Map<string, string[]>()
-  for (const item of items) {
+  for (const item of affected) {
     const nodes = item.insights.find(({ kind }) => kind === 'NodeNotReady')?.message.split(': ')[1]
     for (const node of nodes?.split(', ') ?? []) byNode.set(node, [...(byNode.get(node) ?? []), namespacedName(item)])
   }
@@ -128,16 +129,13 @@ function nodeFailures(items: readonly WorkloadItem[]): string {
 const MIN_SHARED_WARNINGS = 3
 
 /** Formats the most common warning, such as "Node not ready: 12 workloads.", or returns "" if none is shared. */
-function sharedInsight(items: readonly WorkloadItem[]): string {
-  const counts = new Map<InsightKind, number>()
-  for (const { insights } of items) {
-    const kinds = new Set(insights.filter(({ severity }) => severity === 'warning').map(({ kind }) => kind))
-    for (const kind of kinds) counts.set(kind, (counts.get(kind) ?? 0) + 1)
-  }
-  const [mostCommon] = [...counts].sort(([, a], [, b]) => b - a)
+function sharedInsight({ insightCounts }: WorkloadsResponse): string {
+  // The cast is safe, because the response has only kinds of insight as keys.
+  const counts = Object.entries(insightCounts) as [InsightKind, number][]
+  const [mostCommon] = counts.filter(([kind]) => insightSeverity(kind) === 'warning').sort(([, a], [, b]) => b - a)
   return mostCommon === undefined || mostCommon[1] < MIN_SHARED_WARNINGS
     ? ''
-    : `${insightLabels[mostCommon[0]]}: ${mostCommon[1]} workloads. `
+    : `${insightLabels[mostCommon[0]]}: ${formatCount(mostCommon[1])} workloads. `
 }
 
 const tones: readonly StatusTone[] = ['critical', 'warn', 'unknown', 'progress', 'info', 'ok']

@@ -25,11 +25,13 @@ export interface FilterActions {
 export function useWorkloadFilters(): FilterActions {
   const text = useSearchParams().toString()
   const filters = useMemo(() => parseFilters(new URLSearchParams(text)), [text])
+  const write = (changes: Readonly<Record<string, string | null>>, entry: 'push' | 'replace' = 'push') =>
+    writeParams({ ...changes, 'page-workloads': null }, entry)
   return {
     filters,
-    setList: (name, items) => writeParams({ [name]: joinList(items) }, 'push'),
-    setQuery: (value) => writeParams({ q: value === '' ? null : value }, 'replace'),
-    setView: (view) => writeParams({ ...viewParams[view] }, 'push'),
-    clear: () => writeParams({ ...allFilterParams }, 'push'),
+    setList: (name, items) => write({ [name]: joinList(items) }),
+    setQuery: (value) => write({ q: value === '' ? null : value }, 'replace'),
+    setView: (view) => write(viewParams[view]),
+    clear: () => write(allFilterParams),
   }
 }

@@ -10,9 +10,10 @@ import { Status } from '@/app/_ui/StatusMark'
 import type { Column, SortValue } from '@/app/_ui/table'
 import type { WorkloadItem } from '@/lib/contract'
 import { workloadHref } from '@/lib/contract/plain'
+import { type WorkloadSort, worstHealthFirst } from '@/lib/core/cluster/workloadOrder'
 import { itemLines } from './prepareItemSteps'
 import type { ListRow } from './prepareList'
-import { shownReason } from './shownReason'
+import { shownMessage, shownReason } from './shownReason'
 import { useRangeEnd } from './useRangeEnd'
 import { formatReplicaProgress, healthTone, isBelowTarget, outcomeLabels, replicaProgress } from './workloadLabels'
 
@@ -42,7 +43,26 @@ function workloadColumn(column: {
   }
 }
 
-const healthOrder = ['Degraded', 'Progressing', 'Unknown', 'Suspended', 'Healthy']
+/** The server sorts the whole list by the same value as each column's `sort`. */
+const serverSorts = new Map<string, WorkloadSort>([
+  ['status', 'health'],
+  ['name', 'name'],
+  ['namespace', 'namespace'],
+  ['actual', 'missingReplicas'],
+  ['reason', 'reason'],
+  ['insights', 'insights'],
+  ['since', 'healthAge'],
+  ['usual', 'usualDuration'],
+  ['rollout', 'rolloutAge'],
+  ['revision', 'revision'],
+])
+
+/** Converts the table's sort in the URL to the API's `sort` parameter. */
+export function serverSortOf(text: string | null): WorkloadSort | `-${WorkloadSort}` | undefined {
+  const by = serverSorts.get(text?.replace(/^-/, '') ?? '')
+  return by !== undefined && text?.startsWith('-') ? `-${by}` : by
+}
+
 const digits = (value: number | null) => (value === null ? '' : String(value))
 
 export const workloadColumns: readonly Column<ListRow>[] = [
@@ -51,7 +71,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     head: 'Health',
     cell: (item) => <StatusCell item={item} />,
     text: (item) => item.health,
-    sort: (item) => healthOrder.indexOf(item.health),
+    sort: (item) => worstHealthFirst.indexOf(item.health),
     rest: { narrow: 'side', width: '120px' },
   }),
   workloadColumn({
@@ -97,7 +117,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     head: 'Reason and findings',
     cell: (item) => <ReasonCell item={item} />,
     text: (item) =>
-      [...new Set([shownReason(item), item.healthMessage, ...item.insights.map(({ message }) => message)])]
+      [...new Set([shownReason(item), shownMessage(item), ...item.insights.map(({ message }) => message)])]
         .filter((part) => part !== null)
         .join(': '),
     sort: (item) => item.healthReason,
@@ -216,7 +236,8 @@ function StepsCell({ item }: CellProps) {
 }
 
 function ReasonCell({ item }: CellProps) {
-  const { healthMessage: message, insights } = item
+  const { insights } = item
+  const message = shownMessage(item)
   if (item.healthReason === null) return <InsightsCell item={item} />
   const finding = insights.find(({ severity }) => severity === 'warning')
   const all = [message, ...insights.map((one) => one.message)].filter((text) => text !== null)

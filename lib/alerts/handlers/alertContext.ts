@@ -1,4 +1,5 @@
 import { type Alert, settingsChannelName } from '../../contract'
+import { groupBy } from '../../core/groupBy'
 import { timeOf } from '../../query/common/instant'
 import type { Scope, WriteScope } from '../../query/common/scope'
 import type { AcknowledgeableAlert } from '../../store'
@@ -22,10 +23,10 @@ export async function alertContext(scope: Scope & Partial<Pick<WriteScope, 'noti
   const names = new Map((channels ?? (await reader.channels())).map(({ id, name }) => [id, name]))
   const outlook = channels && deliveryOutlook(reader, channels, nowMs)
   return async (alerts) => {
-    const notifications = await reader.notifiedOf(alerts.map((alert) => alert.id))
+    const notifications = groupBy(await reader.notifiedOf(alerts.map(({ id }) => id)), ({ alertId }) => alertId)
     const contextOf = async (row: AcknowledgeableAlert): Promise<AlertContext> => {
       const silence = row.phase === 'resolved' ? null : silencing.of(labelsOf(row), nowMs)
-      const own = notifications.filter(({ alertId }) => alertId === row.id)
+      const own = notifications.get(row.id) ?? []
       const context = {
         silencedBy: silence?.id ?? null,
         notified: own.map(({ channelId, atMs, state }) => ({

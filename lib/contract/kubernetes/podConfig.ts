@@ -10,6 +10,8 @@ export const podConfigQuery = z.object({
   name: z.string().max(300).optional().describe('Name of the ConfigMap or Secret.'),
   stale: z.enum(['true']).optional().describe('Returns only configuration that changed after the container started.'),
   at: atParam.default('now'),
+  limit: z.coerce.number().int().min(1).max(5000).optional().describe('The most Pods to examine. Defaults to 5,000.'),
+  cursor: z.string().max(2000).optional(),
 })
 
 export const podConfigItem = z.object({
@@ -41,4 +43,5 @@ export const podConfigResponse = z.object({
     .int()
     .describe('Number of examined Pods that started with a version that is not recorded. They may be stale.'),
   truncated: z.boolean().describe('True if there are more Pods or references than fit in one response.'),
+  nextCursor: z.string().nullable().describe('Continues with the next Pod.'),
 })

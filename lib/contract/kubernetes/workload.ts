@@ -168,6 +168,7 @@ export const workloadsQuery = z.object({
   namespace: listOf.describe('Comma-separated namespaces. A leading minus excludes one.'),
   status: listOf.describe('Comma-separated statuses. notCurrent matches every status except Current.'),
   health: listOf.describe('Comma-separated health values.'),
+  key: z.string().max(2000).optional().describe('Returns only the workload with this etcd key.'),
   insight: z.enum(['true']).optional().describe('Returns only workloads that have an insight.'),
   q: z
     .string()
@@ -209,7 +210,7 @@ export const workloadsResponse = z.object({
       'The total by section, in list order: Degraded or Progressing, Unknown or Suspended, Healthy with an insight, ' +
         'and Healthy without one.',
     ),
-  counts: statusCounts.describe('Counts after applying the kind, namespace and q filters.'),
+  counts: statusCounts.describe('Counts after applying the kind, namespace, key and q filters.'),
   healthCounts,
   withInsight: z.number().int().describe('Number of workloads with an insight, using the same filters as counts.'),
   insightCounts: z.partialRecord(insightKind, count).describe('Like withInsight, for each kind of insight.'),

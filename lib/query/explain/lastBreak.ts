@@ -19,6 +19,8 @@ export interface Source {
   readonly isSpecOnly?: boolean
   /** Ignores later versions, such as templates that a Pod was not created from. */
   readonly until?: bigint
+  /** Does not undo changes up to this revision. */
+  readonly after?: bigint
 }
 
 export interface Objects {
@@ -98,25 +100,27 @@ export async function firstSeen(
     if (versions === null) return null
     for (const one of versions) if (one !== null) state.set(one.key, one.object)
   }
+  // A condition can ask for thousands of objects after each undone change, so each prefix is matched only once.
+  const byPrefix = new Map<string, Map<string, JsonObject>>()
   const objects: Objects = {
     get: (key) => state.get(key) ?? null,
     under(prefix) {
-      const found: JsonObject[] = []
-      for (const [key, object] of state) if (key.startsWith(prefix)) found.push(object)
-      return found
+      const found = byPrefix.get(prefix) ?? new Map([...state].filter(([key]) => key.startsWith(prefix)))
+      byPrefix.set(prefix, found)
+      return [...found.values()]
     },
   }
   if (!isBroken(objects)) return null
 
   async function refill(cursor: (typeof cursors)[number]) {
     if (cursor.rows.length > 0 || cursor.isDone) return
-    const { key, isPrefix, isSpecOnly } = cursor.source
-    const isScan = isPrefix && !isSpecOnly && state.size > 200 && revision > maxScannedRevisions
+    const { key, isPrefix, isSpecOnly, after = -1n } = cursor.source
+    const isScan = isPrefix && !isSpecOnly && state.size > 200 && revision - after - 1n > maxScannedRevisions
     cursor.rows = await history.changes(
       {
         ...(isPrefix ? { keyRange: prefixRange(key) } : { key: bytesOfText(key) }),
         significances: isSpecOnly ? specWrites : allWrites,
-        fromRevision: isScan ? revision - maxScannedRevisions : 0n,
+        fromRevision: isScan ? revision - maxScannedRevisions : after + 1n,
         toRevision: cursor.to,
       },
       pageSize,
@@ -137,8 +141,10 @@ export async function firstSeen(
     if (row.revision < floor) break
     const key = keyTextOf(row)
     const before = await history.at(key, row.revision - 1n)
-    if (before === null) state.delete(key)
-    else state.set(key, before.object)
+    for (const [prefix, some] of [['', state] as const, ...byPrefix]) {
+      if (before === null) some.delete(key)
+      else if (key.startsWith(prefix)) some.set(key, before.object)
+    }
     if (!isBroken(objects)) return changeOf(history, row)
   }
   history.isIncomplete = true

@@ -28,6 +28,20 @@ const groupOfResource = new Map([...builtInResources.values()].map(({ resource, 
 
 export const keyTextOf = ({ key }: { readonly key: Uint8Array }): string => Buffer.from(key).toString('utf8')
 
+interface Listed {
+  readonly versions: Map<string, { epoch: string; revision: bigint; version: Promise<Version | null> }>
+  /** How many objects were read for lists. */
+  reads: number
+}
+const listedByScope = new WeakMap<Scope, Listed>()
+
+/** The explanations of one request share the objects that they list, because each can list thousands of Nodes. */
+export function listedBy(scope: Scope): Listed {
+  const listed = listedByScope.get(scope) ?? { versions: new Map(), reads: 0 }
+  listedByScope.set(scope, listed)
+  return listed
+}
+
 /** Cached, indexed reads of the objects of one epoch. One instance serves one explanation. */
 export class ObjectHistory {
   /** Set if a search reached a limit, or needed history that is not recorded or not accessible. */
@@ -104,7 +118,18 @@ export class ObjectHistory {
         this.isIncomplete = true
         return null
       }
-      const versions = await Promise.all(keys.map((one) => this.at(keyTextOf(one), one.modRevision)))
+      const listed = listedBy(this.scope)
+      const versions = await Promise.all(
+        keys.map((one) => {
+          const [key, epoch] = [keyTextOf(one), `${this.cluster.id} ${this.now.epoch}`]
+          const known = listed.versions.get(key)
+          if (known?.epoch === epoch && known.revision === one.modRevision) return known.version
+          const version = this.at(key, one.modRevision)
+          listed.versions.set(key, { epoch, revision: one.modRevision, version })
+          listed.reads++
+          return version
+        }),
+      )
       return versions.filter((one) => one !== null)
     })
   }

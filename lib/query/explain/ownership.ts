@@ -4,7 +4,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import { isSame, labelsOf, objectIn, textIn } from '../../kubernetes/dependencies/paths'
 import { templateOf } from '../../kubernetes/dependencies/podSpec'
-import { controllerOf, groupOf } from '../../kubernetes/kinds/identity'
+import { controllerOf } from '../../kubernetes/kinds/identity'
 import type { PodStepRow, WorkloadStepRow } from '../../store/interfaces/workloads'
 import { bytesOfText } from '../common/keyBytes'
 import { descendantsOf, textOfKey } from '../workloads/descendants'
@@ -94,10 +94,9 @@ export interface PodLife {
   readonly steps: readonly PodStepRow[]
 }
 
-function findTracked(history: ObjectHistory, { key, object, namespace, name }: Version) {
-  const wanted = { kind: textIn(object, 'kind'), group: groupOf(object.apiVersion), namespace, name }
+function findTracked(history: ObjectHistory, { key }: Version) {
   return history.cached(`tracked ${key}`, () =>
-    history.scope.reader.findTracked(history.cluster, history.now.epoch, wanted),
+    history.scope.reader.findTracked(history.cluster, history.now.epoch, { key: bytesOfText(key) }),
   )
 }
 

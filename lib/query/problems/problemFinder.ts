@@ -2,6 +2,7 @@ import type { KubernetesProblem, ProblemSymptom } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import type { Scope } from '../common/scope'
+import { listedBy } from '../explain/objectHistory'
 import type { Candidate, CandidateSource, Finding, Search } from './candidate'
 import { ChangeTails } from './changeTails'
 import { clientCandidates } from './clientCandidates'
@@ -20,6 +21,10 @@ const sourcesByType: Readonly<Record<ProblemSymptom['type'], readonly CandidateS
 }
 
 const maxCandidatesPerSource = 200
+/** Concurrent examinations share round trips to the store, but each holds its objects in memory. */
+const examinedAtOnce = 4
+/** A limited search also ends after its examinations have listed this many objects, which are mostly Nodes. */
+const maxListedReads = 2_500
 /** A new result is checked again soon, because Events and authors arrive late. The interval then doubles. */
 const firstRecheckMs = 15_000
 const maxRecheckMs = 120_000
@@ -28,8 +33,14 @@ export interface FoundProblems {
   readonly items: KubernetesProblem[]
   /** True if a source had too many candidates. */
   readonly isTruncated: boolean
-  /** True if the search reached `maxExaminations` before it had examined every new candidate. */
+  /** True if the search reached its limit before it had examined every new candidate. */
   readonly isUnfinished: boolean
+}
+
+/** How many candidates one search examines. `ifPartial` applies if the result is incomplete in any case. */
+interface ExaminationLimits {
+  readonly usual: number
+  readonly ifPartial: number
 }
 
 interface Examined {
@@ -51,7 +62,7 @@ export class ProblemFinder {
     this.#sources = type === undefined ? [...new Set(Object.values(sourcesByType).flat())] : sourcesByType[type]
   }
 
-  async find(where: Omit<Search, 'tails'>, maxExaminations = Number.POSITIVE_INFINITY): Promise<FoundProblems> {
+  async find(where: Omit<Search, 'tails'>, limits?: ExaminationLimits): Promise<FoundProblems> {
     const { atMs, epoch } = where.point
     const lists = await Promise.all(this.#sources.map((source) => source({ ...where, tails: this.#tails })))
     const candidates = lists.flatMap((list) => list.slice(0, maxCandidatesPerSource))
@@ -69,15 +80,23 @@ export class ProblemFinder {
         })
       }
     }
-    for (const { candidate, recheckMs } of due.sort((a, b) => a.dueMs - b.dueMs).slice(0, maxExaminations)) {
-      const finding = await candidate.examine().catch(nullIfNotRecorded)
-      examined.set(candidate.id, { marker: candidate.marker, finding, atMs, recheckMs })
+    const isTruncated = lists.some(({ length }) => length > maxCandidatesPerSource)
+    const limit = limits && (isTruncated || due.length > limits.usual ? limits.ifPartial : limits.usual)
+    const queue = due.sort((a, b) => a.dueMs - b.dueMs).slice(0, limit)
+    const maxReads = limits === undefined ? Number.POSITIVE_INFINITY : listedBy(where.scope).reads + maxListedReads
+    while (queue.length > 0 && listedBy(where.scope).reads < maxReads) {
+      await Promise.all(
+        queue.splice(0, examinedAtOnce).map(async ({ candidate, recheckMs }) => {
+          const finding = await candidate.examine().catch(nullIfNotRecorded)
+          examined.set(candidate.id, { marker: candidate.marker, finding, atMs, recheckMs })
+        }),
+      )
     }
     this.#examined = examined
     const findings = candidates.flatMap(({ id }) => examined.get(id)?.finding ?? [])
     return {
       items: groupByCause(findings, epoch),
-      isTruncated: lists.some(({ length }) => length > maxCandidatesPerSource),
+      isTruncated,
       isUnfinished: candidates.some(({ id }) => !examined.has(id)),
     }
   }

@@ -10,19 +10,22 @@ export async function problems(scope: Scope, input: InputOf<'problems'>): Promis
   const cluster = await clusterOf(scope, input.cluster)
   const { items, isTruncated, isUnfinished } =
     input.at === 'now' ? await currentProblems(scope, cluster) : await pastProblems(scope, cluster, input.at)
-  return { items, truncated: isTruncated || isUnfinished }
+  return { items, truncated: isTruncated || isUnfinished, unfinished: input.at === 'now' && isUnfinished }
 }
 
 /** These limits keep a search short. For current problems, the next search examines the remaining candidates. */
-const examinationsPerSearch = 50
-const examinationsInThePast = 200
+const examinations = {
+  ofPage: { usual: 50, ifPartial: 8 },
+  ofAlerts: { usual: 50, ifPartial: 50 },
+  inThePast: { usual: 200, ifPartial: 32 },
+}
 const reuseMs = 15_000
 /** Alert rules reuse a result for this much longer, because they search constantly, even if no page is open. */
 const extraReuseMs = 15_000
 
 async function pastProblems(scope: Scope, cluster: ClusterRow, at: string): Promise<FoundProblems> {
   const point = await resolveTimedPoint(scope, cluster, at, {})
-  return new ProblemFinder(scope.reader, cluster).find({ scope, cluster, point }, examinationsInThePast)
+  return new ProblemFinder(scope.reader, cluster).find({ scope, cluster, point }, examinations.inThePast)
 }
 
 interface LastSearch {
@@ -66,7 +69,10 @@ export async function currentProblems(
   if (isCurrent && nowMs < last.untilMs + extraMs) return resultOf(last)
 
   const finder = isCurrent ? last.finder : new ProblemFinder(reader, cluster)
-  const result = finder.find({ scope, cluster, point: { epoch, revision, atMs } }, examinationsPerSearch)
+  const result = finder.find(
+    { scope, cluster, point: { epoch, revision, atMs } },
+    withoutWaiting ? examinations.ofAlerts : examinations.ofPage,
+  )
   const search = { epoch, finder, result, known: isCurrent ? last.known : null, fromMs: nowMs, untilMs: Infinity }
   searches.set(cluster.id, search)
   const end = (found: FoundProblems | null) => {

@@ -1,15 +1,20 @@
+import { z } from 'zod'
 import type { InputOf, PodConfigItem, ResponseOf } from '../../contract'
-import type { ClusterRow, ValueRow } from '../../store/store'
+import type { ClusterRow, RevisionAt } from '../../store/store'
 import { prefixRange } from '../common/keyBytes'
+import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { readInBatches } from '../common/readInBatches'
-import { type ResolvedPoint, resolveCoveredPoint } from '../common/resolvePoint'
+import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
 import { ConfigVersions, configItemsOf } from './configAtStart'
 
-/** Limits on the Pods examined and the items returned. Filtering by namespace helps to stay within them. */
+/** A page ends at whichever of these limits it reaches first. */
 const podLimit = 5_000
 const itemLimit = 1_000
-const podsPerPage = 500
+const podsPerRead = 500
+
+/** The cursor pins the revision, so that all pages are consistent. */
+const cursorShape = z.tuple([z.number().int().min(0), digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
 
 /**
  * A container reads its configuration at startup, so it runs with the version that was current then. That version is
@@ -17,29 +22,31 @@ const podsPerPage = 500
  */
 export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Promise<ResponseOf<'podConfig'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const point = await resolveCoveredPoint(scope, cluster, input.at)
+  const cursor = readCursor(input.cursor, 'pod-config', cursorShape)
+  const point = cursor
+    ? { epoch: cursor[0], revision: BigInt(cursor[1]) }
+    : await resolveCoveredPoint(scope, cluster, input.at)
+  const page = { revision: String(point.revision), items: [] as PodConfigItem[], pods: 0, unknownPods: 0 }
   const prefix = await prefixOfPods(scope, cluster)
+  let lastKey = cursor && new Uint8Array(Buffer.from(cursor[2], 'base64url'))
   const versions = new ConfigVersions(scope, cluster, point)
-  const items: PodConfigItem[] = []
-  let pods = 0
-  let unknownPods = 0
-  let truncated = false
-  for await (const pod of prefix === null ? [] : podsAt(scope, cluster, point, prefix, input)) {
-    if (++pods > podLimit || items.length >= itemLimit) {
-      truncated = true
-      break
+  const examine = async (key: Uint8Array) => {
+    const pod = await scope.reader.valueAt(cluster, point.epoch, key, point.revision)
+    return { key, own: pod === null ? [] : await configItemsOf(pod, prefix ?? '', versions, input) }
+  }
+  for await (const keys of prefix === null ? [] : podKeys(scope, cluster, point, { ...input, prefix }, lastKey)) {
+    for await (const { key, own } of readInBatches(keys, examine)) {
+      if (lastKey !== null && (page.pods >= (input.limit ?? podLimit) || page.items.length >= itemLimit)) {
+        const position = [point.epoch, page.revision, Buffer.from(lastKey).toString('base64url')]
+        return { ...page, truncated: true, nextCursor: writeCursor('pod-config', position) }
+      }
+      lastKey = new Uint8Array(key)
+      page.pods++
+      page.items.push(...own.filter(({ stale }) => input.stale === undefined || stale === true))
+      if (own.some(({ stale }) => stale === null)) page.unknownPods++
     }
-    const own = await configItemsOf(pod, prefix ?? '', versions, input)
-    items.push(...own.filter(({ stale }) => input.stale === undefined || stale === true))
-    if (own.some(({ stale }) => stale === null)) unknownPods += 1
   }
-  return {
-    revision: String(point.revision),
-    items: items.slice(0, itemLimit),
-    pods: Math.min(pods, podLimit),
-    unknownPods,
-    truncated: truncated || items.length > itemLimit,
-  }
+  return { ...page, truncated: false, nextCursor: null }
 }
 
 /** Returns the part of this cluster's keys before `pods/`, or null if no Pod is recorded. */
@@ -50,30 +57,21 @@ async function prefixOfPods(scope: Scope, cluster: ClusterRow): Promise<string |
   return at === -1 ? null : key.slice(0, at)
 }
 
-async function* podsAt(
+async function* podKeys(
   scope: Scope,
   cluster: ClusterRow,
-  { epoch, revision }: ResolvedPoint,
-  prefix: string,
-  { namespace, pod }: Pick<InputOf<'podConfig'>, 'namespace' | 'pod'>,
-): AsyncGenerator<ValueRow> {
-  const range = prefixRange(`${prefix}pods/${namespace === undefined ? '' : `${namespace}/`}`)
-  let afterKey: Uint8Array | null = null
-  for (;;) {
-    const page: Awaited<ReturnType<typeof scope.reader.keysAt>> = await scope.reader.keysAt(
-      cluster,
-      epoch,
-      revision,
-      range,
-      { limit: podsPerPage, afterKey },
-    )
-    const wanted = page.filter(
-      ({ key, unknown }) => !unknown && (pod === undefined || Buffer.from(key).toString('utf8').endsWith(`/${pod}`)),
-    )
-    for await (const row of readInBatches(wanted, ({ key }) => scope.reader.valueAt(cluster, epoch, key, revision))) {
-      if (row !== null && row.op !== 'delete') yield row
-    }
-    afterKey = page.at(-1)?.key ?? null
-    if (page.length < podsPerPage || scope.signal?.aborted) return
+  { epoch, revision }: RevisionAt,
+  { prefix, namespace, pod }: Pick<InputOf<'podConfig'>, 'namespace' | 'pod'> & { readonly prefix: string },
+  after: Uint8Array | null,
+): AsyncGenerator<Uint8Array[]> {
+  const range = prefixRange(`${prefix}pods/${namespace === undefined ? '' : `${namespace}/${pod ?? ''}`}`)
+  for (let afterKey = after; ; ) {
+    scope.signal?.throwIfAborted()
+    const rows = await scope.reader.keysAt(cluster, epoch, revision, range, { limit: podsPerRead, afterKey })
+    yield rows
+      .filter(({ key, unknown }) => !unknown && (pod === undefined || Buffer.from(key).toString().endsWith(`/${pod}`)))
+      .map(({ key }) => key)
+    afterKey = rows[podsPerRead - 1]?.key ?? null
+    if (afterKey === null) return
   }
 }

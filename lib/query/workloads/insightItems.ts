@@ -1,15 +1,14 @@
-import type { Insight, InsightKind } from '../../contract'
+import type { Insight } from '../../contract'
+import { insightSeverity } from '../../format/insightSeverity'
 import { kindOfResource } from '../../kubernetes/kinds/kinds'
 import type { KeyName, StoredInsight } from '../../store/interfaces/workloads'
 
 /** Converts stored insights (problems found in a workload) to messages, with the objects that they refer to. */
 
-const infoKinds: ReadonlySet<InsightKind> = new Set(['PodsGated', 'RolloutPaused', 'StaleConfig', 'HealthCheck'])
-
 export function insightItem(stored: StoredInsight, names: ReadonlyMap<number, KeyName>): Insight {
   return {
     kind: stored.kind,
-    severity: infoKinds.has(stored.kind) ? 'info' : 'warning',
+    severity: insightSeverity(stored.kind),
     message: insightMessage(stored),
     objects: stored.keyIds.flatMap((keyId) => {
       const name = names.get(keyId)

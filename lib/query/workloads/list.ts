@@ -6,6 +6,7 @@ import { ScopeError } from '../../core/errors'
 import type { TrackedQuery } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { parseInstant, timeOf } from '../common/instant'
+import { bytesOfText } from '../common/keyBytes'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { clusterOf, type Scope } from '../common/scope'
 import { workloadItems } from './items'
@@ -46,22 +47,23 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   }
 }
 
-/** The current counts by status and by health. Null before anything is recorded. */
+/** The current counts by status and by health. Null until the first read has been derived completely. */
 export async function workloadCounts(scope: Scope, cluster: ClusterRow) {
   const newest = cluster.epochs.at(-1)
-  if (newest === undefined || newest.storedRevision < 1n) return null
+  if (newest === undefined || !(await scope.reader.derivedThrough(cluster, newest.epoch))) return null
   const query = { atMs: scope.nowMs, offset: 0, limit: 0 }
   const page = await scope.reader.trackedPage(cluster, newest.epoch, newest.storedRevision, 'workload', query)
   return { byStatus: page.counts, byHealth: page.healthCounts }
 }
 
-function filtersOf({ kind, namespace = [], q, status, health, insight, sort }: InputOf<'workloads'>) {
+function filtersOf({ kind, namespace = [], key, q, status, health, insight, sort }: InputOf<'workloads'>) {
   const included = namespace.filter((one) => !one.startsWith('-'))
   const by = workloadSorts.find((one) => one === sort?.replace(/^-/, ''))
   return {
     kinds: kind?.map((one) => one.toLowerCase()),
     namespaces: included.length === 0 ? undefined : included,
     notNamespaces: namespace.filter((one) => one.startsWith('-')).map((one) => one.slice(1)),
+    keys: key === undefined ? undefined : [bytesOfText(key)],
     text: q?.toLowerCase() || undefined,
     statuses: statusesOf(status),
     healths: healthsOf(health),

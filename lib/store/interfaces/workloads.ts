@@ -307,6 +307,14 @@ export interface TrackedRow extends KeyName {
   readonly step: WorkloadStepRow
 }
 
+export interface WorkloadIdentity {
+  readonly kind: string
+  /** Null matches any API group. */
+  readonly group: string | null
+  readonly namespace: string | null
+  readonly name: string
+}
+
 export interface TrackedFilter {
   readonly namespaces?: readonly string[] | undefined
   readonly kinds?: readonly string[] | undefined
@@ -323,6 +331,7 @@ export interface TrackedFilter {
 export interface TrackedQuery {
   readonly atMs: number
   readonly namespaces?: readonly string[] | undefined
+  readonly keys?: readonly Uint8Array[] | undefined
   readonly notNamespaces?: readonly string[] | undefined
   /** Each is `kind` or `kind.group`, in lower case. */
   readonly kinds?: readonly string[] | undefined
@@ -369,11 +378,11 @@ export interface WorkloadReader {
   ): Promise<TrackedPage>
   /** The transition in effect at the revision. Null before the first one, after a deletion and in a gap. */
   trackedStep(cluster: ClusterRef, epoch: number, keyId: number, revision: bigint): Promise<WorkloadStepRow | null>
-  /** Finds an object by name, even if it was deleted. */
+  /** Finds a workload by name or key, even if it was deleted. */
   findTracked(
     cluster: ClusterRef,
     epoch: number,
-    wanted: { kind: string; group: string | null; namespace: string | null; name: string },
+    wanted: WorkloadIdentity | { key: Uint8Array },
   ): Promise<(KeyName & { readonly kind: string; readonly group: string }) | null>
   /** The transitions from the one in effect at `from` up to `to`, oldest first. `limit` drops the oldest ones. */
   workloadSteps(

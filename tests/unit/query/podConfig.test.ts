@@ -54,6 +54,31 @@ async function responseAfter(steps: readonly Step[], { configTime = {}, query = 
 }
 
 describe('podConfig', () => {
+  it('examines each Pod once when it follows the cursor', async () => {
+    const record = await testRecord()
+    const names = ['a', 'b', 'c']
+    const created = { op: 'create', resource: 'pods', namespace: 'shop', value: pod(0) } as const
+    await record.append(
+      names.map((name, at) =>
+        change({
+          ...created,
+          name,
+          revision: BigInt(at + 1),
+          atMs: atMs(at + 1),
+          key: Buffer.from(`/registry/pods/shop/${name}`),
+        }),
+      ),
+    )
+    const scope: Scope = { reader: record.reader, nowMs: atMs(100), version: 'test' }
+    const first = await podConfig(scope, { cluster: 'prod', at: 'now', limit: 2 })
+    const second = await podConfig(scope, { cluster: 'prod', at: 'now', limit: 1, cursor: first.nextCursor ?? '' })
+    expect([first, second]).toMatchObject([
+      { pods: 2, truncated: true },
+      { pods: 1, truncated: false, nextCursor: null },
+    ])
+    expect([...new Set([...first.items, ...second.items].map((item) => item.pod))]).toEqual(names)
+  })
+
   it.each<[string, Step[], object]>([
     [
       'uses the newest version before the start, which is stale if the content changed',

@@ -61,6 +61,11 @@ it('counts all workloads on any page', async () => {
   })
 })
 
+it('finds a workload by its key', async () => {
+  expect(await names({ key: '/registry/deployments/shop/web-1' })).toEqual(['web-1'])
+  expect(await names({ key: '/registry/deployments/shop/web' })).toEqual([])
+})
+
 it('continues with the cursor where an offset would', async () => {
   const { nextCursor } = await list({ sort: 'name', offset: '207', limit: '2' })
   expect(await names({ sort: 'name', cursor: nextCursor ?? '' })).toEqual(['web-2090', 'web-1', 'web-2'])

@@ -1,6 +1,6 @@
 'use client'
 
-import { usePodConfig } from '@/app/_client/queries'
+import { usePodConfig } from '@/app/_client/usePodConfig'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
@@ -33,7 +33,7 @@ interface PodConfigParams {
 }
 
 function ConfigUses({ cluster, params, ofPod }: { cluster: string; params: PodConfigParams; ofPod: boolean }) {
-  const query = usePodConfig(cluster, params)
+  const query = usePodConfig(cluster, params, true)
   const items = query.data?.items ?? []
   const unknown = items.filter((item) => item.stale === null).length
   const stale = items.filter((item) => item.stale === true).length
@@ -54,7 +54,7 @@ function ConfigUses({ cluster, params, ofPod }: { cluster: string; params: PodCo
           ))}
         </ul>
       )}
-      {query.data?.truncated === true && <p className="nearby-left">The list is truncated.</p>}
+      {query.data?.truncated === true && <p className="nearby-left">More Pods are being checked…</p>}
     </Panel>
   )
 }

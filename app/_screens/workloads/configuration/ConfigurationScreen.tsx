@@ -1,10 +1,12 @@
 'use client'
 
-import { useMemo } from 'react'
+import { useMemo, useState } from 'react'
+import { plural } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
-import { usePodConfig } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
+import { usePodConfig } from '@/app/_client/usePodConfig'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
+import { Button } from '@/app/_ui/Button'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Revision } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
@@ -85,7 +87,8 @@ function columnsOf(cluster: string): readonly Column<OldConfig>[] {
 
 /** Lists the Pods in all namespaces that run on a stale ConfigMap or Secret. */
 export function ConfigurationScreen({ cluster }: ScreenProps) {
-  const query = usePodConfig(cluster, { stale: 'true' })
+  const [readsAll, setReadsAll] = useState(false)
+  const query = usePodConfig(cluster, { stale: 'true' }, readsAll)
   const configs = useMemo(() => groupUses(query.data?.items ?? []), [query.data])
   const columns = useMemo(() => columnsOf(cluster), [cluster])
   const mayRead = useDenialReason('encryption') === null
@@ -102,10 +105,15 @@ export function ConfigurationScreen({ cluster }: ScreenProps) {
         flush
         foot={
           query.data !== undefined && (
-            <span>
-              {query.data.pods} Pods checked{query.data.truncated && ', there are more'}. Inferred from container start
-              times and write times.
-            </span>
+            <>
+              <span>
+                {plural(query.data.pods, 'Pod')} checked{query.data.truncated && ', there are more'}. Inferred from
+                container start times and write times.
+              </span>
+              {query.data.truncated && (
+                <Button onClick={() => setReadsAll(!readsAll)}>{readsAll ? 'Stop' : 'Check all Pods'}</Button>
+              )}
+            </>
           )
         }
       >

@@ -31,7 +31,7 @@ export const workloadUnconvergedSeconds: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, range) {
-    const epochs = await readEpochStatuses(reader, cluster, 'workload', range)
+    const epochs = await readWorkloads(reader, cluster, range)
     const problemOf = await sharedProblems(reader, cluster, range)
     return ({ nowMs }) =>
       unhealthyAt(epochs, nowMs).map(({ lane, step, insights }) => ({
@@ -50,7 +50,7 @@ export const rolloutFailed: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, range) {
-    const epochs = await readEpochStatuses(reader, cluster, 'workload', range)
+    const epochs = await readWorkloads(reader, cluster, range)
     const problemOf = await sharedProblems(reader, cluster, range)
     return ({ nowMs }) =>
       unhealthyAt(epochs, nowMs).flatMap(({ lane, rollouts, insights }) => {
@@ -79,6 +79,19 @@ export const nodeNotReady: RecordedState = {
         details: { message: formatStatus(step.status, step.reason) },
       }))
   },
+}
+
+/** The last read of each cluster view, which passes the same cluster object each time. */
+const lastReads = new WeakMap<ClusterRef, { reader: StoreReader; range: string; epochs: EpochStatus[] }>()
+
+/** The rules about workloads share one read per evaluation, because it scans all workloads. */
+async function readWorkloads(reader: StoreReader, cluster: ClusterRef, wanted: StateRange): Promise<EpochStatus[]> {
+  const range = `${wanted.fromMs} ${wanted.toMs} ${wanted.isNow}`
+  const last = lastReads.get(cluster)
+  if (last?.reader === reader && last.range === range) return last.epochs
+  const epochs = await readEpochStatuses(reader, cluster, 'workload', wanted)
+  lastReads.set(cluster, { reader, range, epochs })
+  return epochs
 }
 
 async function readEpochStatuses(

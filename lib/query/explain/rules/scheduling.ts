@@ -1,3 +1,4 @@
+import { maxBigInt } from '../../../core/int64'
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
 import { withDefaults } from '../../../kubernetes/dependencies/limitRange'
 import { fitsNode, matchesTerms, withRuntimeClass } from '../../../kubernetes/dependencies/nodeFit'
@@ -38,7 +39,8 @@ export async function schedulingCause(history: ObjectHistory, pod: Version, mess
     const known = results.get(spec) ?? new Map<JsonObject, boolean>()
     results.set(spec, known)
     return under(nodes.key).filter((node) => {
-      const fits = known.get(node) ?? (fitsNode(spec, node) && volumes.every((terms) => matchesTerms(terms, node)))
+      if (known.has(node)) return known.get(node)
+      const fits = fitsNode(spec, node) && volumes.every((terms) => matchesTerms(terms, node))
       known.set(node, fits)
       return fits
     })
@@ -48,8 +50,8 @@ export async function schedulingCause(history: ObjectHistory, pod: Version, mess
   if (listed === null) return noCause
   const present = { under: () => listed.map(({ object }) => object) }
   const candidates = fitting(spec, present).map((node) => textIn(node, 'metadata.name'))
-  const nodeLoss = () =>
-    lastBreak(history, [nodes], at, (objects) => fitting(spec, objects).length <= candidates.length)
+  const nodeLoss = (after = -1n) =>
+    lastBreak(history, [{ ...nodes, after }], at, (objects) => fitting(spec, objects).length <= candidates.length)
 
   const workload = await workloadOf(history, pod, at)
   const placed = (await podsOf(history, workload, 0n, at)).findLast(({ key, node }) => key !== pod.key && node !== null)
@@ -124,10 +126,11 @@ export async function schedulingCause(history: ObjectHistory, pod: Version, mess
     () => lostPodCause(history, workload, settled, at),
     async () => {
       // Losing a Node is not the cause if the Pod is waiting for another Pod because of pod affinity.
-      const loss = /pod affinity/.test(message) ? null : await nodeLoss()
-      const isRecent =
-        loss !== null && loss.revision > (await createdAt(history, workload)) && pod.atMs - loss.atMs <= latentMs
-      return isRecent ? originOf(history, loss) : noCause
+      if (/pod affinity/.test(message)) return noCause
+      const loss = await nodeLoss(
+        maxBigInt(await createdAt(history, workload), await history.revisionBefore(pod, latentMs + 1)),
+      )
+      return loss === null ? noCause : originOf(history, loss)
     },
     async () => {
       const resource = lacking[0] ?? (message.includes('Too many pods') ? 'pods' : null)

@@ -62,8 +62,8 @@ export function createTrackedReader(
 
   /** Yields the matching objects in batches. `columns` can use `w`, its transition `s`, its key `k` and `point`. */
   async function* scan<S extends Shape>(
-    { epochId, revision, role }: { epochId: number; revision: bigint; role: TrackedRole },
-    { namespaces, kinds, that, keyIds }: TrackedFilter,
+    { cluster, epoch, revision, role }: { cluster: ClusterRef; epoch: number; revision: bigint; role: TrackedRole },
+    { namespaces, kinds, that, keys, keyIds }: TrackedFilter,
     columns: S,
   ): AsyncGenerator<RowOf<S>[]> {
     const step = dialect.lookupJoin(
@@ -74,10 +74,11 @@ export function createTrackedReader(
     )
     const needsKey = namespaces !== undefined || columnOf(columns).expressions.includes('k.key')
     const key = needsKey ? dialect.lookupJoin('key', 'k', 'k.id = w.key_id') : ''
+    const idOfKey = statements.select(int('id')).from(`key WHERE cluster_id = ? AND ${dialect.keyEquals}`)
     const where = [
       ['AND k.namespace_id', namespaces && labels.idsOf(namespaces)],
       ['AND w.kind_id', kinds && labels.idsOf(kinds)],
-      ['AND w.key_id', keyIds],
+      ['AND w.key_id', keys ? statements.each(keys, (one) => [idOfKey, cluster.id, one]).flat() : keyIds],
     ].filter(([, ids]) => ids !== undefined)
     // The table that can reject a row is joined first.
     const select = statements
@@ -91,7 +92,7 @@ export function createTrackedReader(
          ORDER BY w.key_id LIMIT ${batchSize}`)
     const lists = where.map(([, ids]) => JSON.stringify(ids))
     for (let after = 0; ; await new Promise(setImmediate)) {
-      const rows = select.all(revision, epochId, codeOf(roleCodes, role), after, ...lists)
+      const rows = select.all(revision, epochIdOf(cluster, epoch), codeOf(roleCodes, role), after, ...lists)
       yield rows.map(({ row }) => row)
       const last = rows[batchSize - 1]
       if (last === undefined) return
@@ -100,12 +101,9 @@ export function createTrackedReader(
   }
 
   const trackedAt: WorkloadReader['trackedAt'] = async (cluster, epoch, revision, role, filter = {}) => {
-    const { keys, newest = Number.POSITIVE_INFINITY } = filter
-    const idOfKey = statements.select(int('id')).from(`key WHERE cluster_id = ? AND ${dialect.keyEquals}`)
-    const keyIds = keys ? statements.each(keys, (key) => [idOfKey, cluster.id, key]).flat() : filter.keyIds
+    const { newest = Number.POSITIVE_INFINITY } = filter
     const found: TrackedRow[] = []
-    const at = { epochId: epochIdOf(cluster, epoch), revision, role }
-    for await (const rows of scan(at, { ...filter, keyIds }, trackedColumns)) {
+    for await (const rows of scan({ cluster, epoch, revision, role }, filter, trackedColumns)) {
       for (const { keyName, ...rest } of rows) found.push(Object.assign(keyName, rest))
       if (found.length > newest) found.sort((a, b) => Number(b.step.revision - a.step.revision)).length = newest
     }
@@ -129,8 +127,9 @@ export function createTrackedReader(
         sortValue: sortColumns[query.sort?.by ?? 'health'] ?? constant(null),
       }
       const collector = new PageCollector(query)
-      const at = { epochId: epochIdOf(cluster, epoch), revision, role }
-      for await (const rows of scan(at, { namespaces: query.namespaces }, columns)) collector.add(rows)
+      const at = { cluster, epoch, revision, role }
+      for await (const rows of scan(at, { namespaces: query.namespaces, keys: query.keys }, columns))
+        collector.add(rows)
       const keyIds = collector.keyIds()
       const rows = keyIds.length === 0 ? [] : await trackedAt(cluster, epoch, revision, role, { keyIds })
       const byId = new Map(rows.map((row) => [row.keyId, row]))

@@ -1,6 +1,6 @@
 import { minBigInt } from '@/lib/core/int64'
 import { codeOf, OP_DELETE, opCodes, stepStatusCodes } from '../../codes'
-import type { ObjectRow, OwnedRow, WorkloadReader } from '../../interfaces/workloads'
+import type { ObjectRow, OwnedRow, WorkloadIdentity, WorkloadReader } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { keyPages, keysPerPage } from '../changes/keyRange'
@@ -39,6 +39,23 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
     return epochIds.get(name) ?? -1
   }
 
+  /** Keys of one kind and group share a prefix. This reads any one of them, and builds the wanted key from it. */
+  function keysOfName(epochId: number, { kind, group, namespace, name }: WorkloadIdentity): Uint8Array[] {
+    const [kindId] = labels.idsOf([kind])
+    if (kindId === undefined) return []
+    return statements
+      .select({ group: labels.column('one.group_id'), sample: keyName })
+      .from(`(SELECT group_id, min(key_id) AS key_id FROM workload WHERE epoch_id = ? AND role = 0 AND kind_id = ?
+          GROUP BY group_id) AS one ${dialect.lookupJoin('key', 'k', 'k.id = one.key_id')}`)
+      .all(epochId, kindId)
+      .filter((row) => group === null || row.group === group)
+      .map(({ sample }) => {
+        const tail = `${sample.namespace === null ? '' : `${sample.namespace}/`}${sample.name ?? ''}`
+        const prefix = sample.key.subarray(0, sample.key.byteLength - Buffer.byteLength(tail))
+        return Buffer.concat([prefix, Buffer.from(`${namespace === null ? '' : `${namespace}/`}${name}`)])
+      })
+  }
+
   async function forEachKey<T>(keyIds: readonly number[], queryOf: (keyId: number) => Query<T>): Promise<T[]> {
     const found: T[] = []
     for (let from = 0; from < keyIds.length; from += batchSize) {
@@ -73,29 +90,15 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
       return step === undefined || step.status === 'gone' || step.status === 'unrecorded' ? null : step
     },
 
-    async findTracked(cluster, epoch, { kind, group, namespace, name }) {
+    async findTracked(cluster, epoch, wanted) {
       const epochId = epochIdOf(cluster, epoch)
-      const [kindId] = labels.idsOf([kind])
-      const groupId = group === null ? null : (labels.idsOf([group])[0] ?? -1)
-      if (kindId === undefined) return null
-      // Keys of one kind share a prefix. Read any one of them to get that prefix, and build the wanted key from it.
-      const samples = statements
-        .select({ groupId: int('one.group_id'), sample: keyName })
-        .from(`(SELECT w.group_id, min(w.key_id) AS key_id FROM workload AS w ${dialect.lookupJoin('key', 'own', 'own.id = w.key_id')}
-            WHERE w.epoch_id = ? AND w.role = 0 AND w.kind_id = ? ${groupId === null ? '' : 'AND w.group_id = ?'}
-            GROUP BY w.group_id, own.resource_id) AS one
-         ${dialect.lookupJoin('key', 'k', 'k.id = one.key_id')}`)
-      const exact = statements
-        .select(keyName)
+      const byKey = statements
+        .select({ keyName, kind: labels.column('w.kind_id'), group: labels.column('w.group_id') })
         .from(`key AS k ${dialect.lookupJoin('workload', 'w', 'w.key_id = k.id AND w.epoch_id = ? AND w.role = 0')}
          WHERE k.cluster_id = ? AND ${dialect.keyEquals}`)
-      for (const row of samples.all(epochId, kindId, ...(groupId === null ? [] : [groupId]))) {
-        const { sample } = row
-        const tail = `${sample.namespace === null ? '' : `${sample.namespace}/`}${sample.name ?? ''}`
-        const prefix = sample.key.subarray(0, sample.key.byteLength - Buffer.byteLength(tail))
-        const key = Buffer.concat([prefix, Buffer.from(`${namespace === null ? '' : `${namespace}/`}${name}`)])
-        const found = exact.get(epochId, cluster.id, key)
-        if (found !== undefined) return { ...found, kind, group: labels.textOf(row.groupId) ?? '' }
+      for (const key of 'key' in wanted ? [wanted.key] : keysOfName(epochId, wanted)) {
+        const found = byKey.get(epochId, cluster.id, key)
+        if (found !== undefined) return { ...found.keyName, kind: found.kind ?? '', group: found.group ?? '' }
       }
       return null
     },
@@ -115,8 +118,9 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
       const epochId = epochIdOf(cluster, epoch)
       const select = statements
         .select(rolloutColumns)
-        .from('rollout WHERE key_id = ? AND epoch_id = ? AND from_revision <= ? ORDER BY from_revision')
-      return forEachKey(keyIds, (keyId) => [select, keyId, epochId, through])
+        .from(`rollout WHERE key_id ${dialect.inIntegers} AND epoch_id = ? AND from_revision <= ?
+           ORDER BY key_id, from_revision`)
+      return keyIds.length === 0 ? [] : select.all(JSON.stringify(keyIds), epochId, through)
     },
 
     async ownedBy(cluster, epoch, ownerIds, { from, to, limit }) {

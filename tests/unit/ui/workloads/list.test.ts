@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import type { WorkloadList } from '@/app/_client/workloadQueries'
 import { itemLines, unhealthyIntervals } from '@/app/_screens/workloads/prepareItemSteps'
 import { prepareListRows, rowRank, summarizeWorkloadList } from '@/app/_screens/workloads/prepareList'
 import { describeConvergeTimes, outcomeParts } from '@/app/_screens/workloads/prepareSummary'
@@ -16,8 +15,9 @@ import {
   isBelowTarget,
   replicaProgress,
 } from '@/app/_screens/workloads/workloadLabels'
-import type { Insight, WorkloadItem } from '@/lib/contract'
+import type { Insight, WorkloadItem, WorkloadsResponse } from '@/lib/contract'
 import { workloadHref, workloadName } from '@/lib/contract/plain'
+import { sectionOf, workloadSections } from '@/lib/core/cluster/workloadOrder'
 import { workloadsStatus } from '@/lib/format/clusterStatus'
 import { ago, END_MS, item, MINUTE_MS, unhealthyItem } from '../workloadFixtures'
 
@@ -29,7 +29,8 @@ function healthCountsOf(healths: readonly WorkloadItem['health'][]) {
   return counts
 }
 
-function listOf(items: readonly WorkloadItem[]): WorkloadList {
+function listOf(items: readonly WorkloadItem[]): WorkloadsResponse {
+  const kinds = items.flatMap(({ insights }) => insights.map(({ kind }) => kind))
   return {
     revision: '5000',
     at: ago(0),
@@ -37,7 +38,14 @@ function listOf(items: readonly WorkloadItem[]): WorkloadList {
     healthCounts: healthCountsOf(items.map(({ health }) => health)),
     withInsight: items.filter(({ insights }) => insights.length > 0).length,
     items: [...items],
-    more: false,
+    total: items.length,
+    sectionCounts: Object.fromEntries(
+      workloadSections.map((section) => [
+        section,
+        items.filter((one) => sectionOf(one.health, one.insights.length > 0) === section).length,
+      ]),
+    ),
+    insightCounts: Object.fromEntries(kinds.map((kind) => [kind, kinds.filter((one) => one === kind).length])),
   }
 }
 
@@ -126,6 +134,15 @@ describe('workload list headline', () => {
     )
   })
 
+  it('counts instead of naming the worst workloads if some are on another page', () => {
+    const list = { ...listOf([failed, slow, justStarted, withFinding]), items: [slow] }
+    expect(summarize([], { list })).toEqual({
+      tone: 'critical',
+      sentence: '3 of 4 workloads are not converged',
+      reasons: '1 Degraded; 2 Progressing. 1 other has findings.',
+    })
+  })
+
   it('states that filters limit the counts', () => {
     expect(summarize([item('a'), item('b')], { filtered: true }).sentence).toBe(
       'All 2 workloads that match are converged',
@@ -135,20 +152,17 @@ describe('workload list headline', () => {
 })
 
 describe('workload list rows', () => {
-  const rows = prepareListRows([
-    item('a'),
-    unhealthyItem('b', 'Degraded'),
-    item('c', { insights: [insight] }),
-    item('d'),
-  ])
+  const rows = prepareListRows(
+    listOf([item('a'), unhealthyItem('b', 'Degraded'), item('c', { insights: [insight] }), item('d')]),
+  )
 
   it('groups unconverged workloads first, then those with findings, then the rest', () => {
     expect(rows.map((row) => (row.kind === 'group' ? `${row.group} ${row.count}` : row.item.name))).toEqual([
-      'notCurrent 1',
+      'notConverged 1',
       'b',
-      'insight 1',
+      'withInsight 1',
       'c',
-      'current 2',
+      'converged 2',
       'a',
       'd',
     ])
@@ -161,7 +175,7 @@ describe('workload list rows', () => {
   })
 
   it('omits the header if there is only one group', () => {
-    expect(prepareListRows([item('a')]).map((row) => row.kind)).toEqual(['workload'])
+    expect(prepareListRows(listOf([item('a')])).map((row) => row.kind)).toEqual(['workload'])
   })
 })
 

@@ -21,6 +21,9 @@ interface Branch {
   valueBytes: number
 }
 
+/** Ends a subquery. Without a limit, both engines inline it, and repeat its lookups for each aggregate. */
+const evaluatedOnce = 'LIMIT 2147483647'
+
 export function createKeysReader({ statements, epochs, labels, pruned }: ReadParts): KeysReader {
   const { dialect } = statements
 
@@ -85,7 +88,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       .from(`(SELECT CASE WHEN cut = 0 THEN key ELSE substr(key, 1, ${skipped} + cut) END AS branch, cut,
               ${sizeSql} AS size
             FROM (SELECT id, key, instr(substr(key, ${skipped + 1}), ?) AS cut FROM key
-                  WHERE ${batch.sql} ${namespaceSql}) AS cuts) AS sized
+                  WHERE ${batch.sql} ${namespaceSql}) AS cuts ${evaluatedOnce}) AS sized
          GROUP BY branch HAVING count(size) > 0 ORDER BY branch`)
       .all(epochId, revision, Buffer.of(delimiter), ...batch.values)
   }
@@ -159,7 +162,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
             bytesBefore: int('coalesce(sum(before), 0)'),
           })
           .from(`(SELECT coalesce(${label}, ${NO_LABEL}) AS label, ${sizeSql} AS size, ${sizeSql} AS before FROM key
-                WHERE ${batch.sql}) AS sized
+                WHERE ${batch.sql} ${evaluatedOnce}) AS sized
              GROUP BY label`)
           .all(at.bounds.id, at.revision, at.bounds.id, from, ...batch.values)
         for (const { id, ...totals } of rows) {

@@ -1,0 +1,44 @@
+'use client'
+
+import { useInfiniteQuery } from '@tanstack/react-query'
+import { useEffect, useRef } from 'react'
+import type { ResponseOf } from '@/lib/contract'
+import { type Query, request } from './api'
+import { keepAcrossRanges } from './keepAcrossRanges'
+
+const PODS_PER_PAGE = 500
+/** This many pages load without being asked for. */
+const AUTO_PAGES = 10
+/** A refetch reads all loaded pages again, so its interval grows with them. */
+const REFETCH_MS_PER_PAGE = 10_000
+
+type Page = ResponseOf<'podConfig'>
+
+const merge = ({ pages }: { pages: Page[] }): Page =>
+  pages.reduce((all, page) => ({
+    ...page,
+    items: [...all.items, ...page.items],
+    pods: all.pods + page.pods,
+    unknownPods: all.unknownPods + page.unknownPods,
+  }))
+
+/** Examines Pods page by page. With `readsAll`, it continues to the last Pod. */
+export function usePodConfig(cluster: string, params: Query<'podConfig'>, readsAll = false) {
+  const pages = useRef(1)
+  const query = useInfiniteQuery({
+    ...keepAcrossRanges({ queryKey: ['changes', cluster, 'pod-config', params] }),
+    queryFn: ({ pageParam, signal }) =>
+      request('podConfig', { cluster, ...params, limit: PODS_PER_PAGE, cursor: pageParam }, signal),
+    initialPageParam: undefined as string | undefined,
+    getNextPageParam: (page) => page.nextCursor,
+    select: merge,
+    meta: { everyMs: pages.current * REFETCH_MS_PER_PAGE },
+  })
+  const { data, hasNextPage, isFetching, isError, fetchNextPage } = query
+  pages.current = Math.max(1, Math.ceil((data?.pods ?? 0) / PODS_PER_PAGE))
+  const continues = hasNextPage && !isFetching && !isError && (readsAll || pages.current < AUTO_PAGES)
+  useEffect(() => {
+    if (continues) void fetchNextPage()
+  }, [continues, fetchNextPage])
+  return query
+}
