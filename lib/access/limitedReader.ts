@@ -212,6 +212,10 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
         return document === null ? [] : [{ ...row, document }]
       }),
     alertEngine: reader.alertEngine,
+    async incidentFreeAt() {
+      const allowed = await allowedClusterIds()
+      return new Map([...(await reader.incidentFreeAt())].filter(([id]) => allowed.has(id)))
+    },
     operatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', needsAllClustersMessage)),
     verifyOperatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', needsAllClustersMessage)),
 

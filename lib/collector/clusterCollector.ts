@@ -18,6 +18,7 @@ import { Membership } from './etcd/membership'
 import type { Ingest } from './ingest/ingest'
 import { type MembersView, startMembers } from './members'
 import type { NamedMetrics } from './members/metrics/namedMetrics'
+import type { Overload } from './overload'
 import { createPeriodicWrites, writeIntervalMs } from './periodicWrites'
 import type { PrometheusSource, StartPrometheus } from './prometheusSource'
 import { scopedSource } from './recording/scopedSource'
@@ -45,6 +46,7 @@ export interface CollectorContext {
   readonly signal: AbortSignal
   readonly log: Log
   readonly shares: Shares
+  readonly overload: Overload
   readonly namedMetrics: () => NamedMetrics
   readonly startPrometheus?: StartPrometheus | undefined
   /** The cluster's failure log. It outlives restarts of the collection. */
@@ -76,7 +78,7 @@ export async function collectCluster(context: CollectorContext): Promise<void> {
 }
 
 async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: CollectorContext): Promise<void> {
-  const { settings, writer, ingest, clock, log, failureLog } = context
+  const { settings, writer, ingest, clock, log, failureLog, overload } = context
   const ownedAbort = new AbortController()
   const signal = AbortSignal.any([context.signal, ownedAbort.signal])
   const lastSnapshot = await writer.snapshotDocument(cluster)
@@ -94,6 +96,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     ...snapshotOf(members.view(), status, members.headRevision()),
     membership: membership.toStored(),
     labels: settings.labels ?? {},
+    ...(overload.slowdown() > 1 && { overloaded: true }),
     ...(settings.profiles && { profiles: settings.profiles }),
     // These settings are stored because they still apply after the cluster is removed from the configuration.
     ...{
@@ -112,7 +115,8 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       onView: () => {
         if (snapshot.hasChanged()) periodicWrites.now()
       },
-      onWrite: () => periodicWrites.now(),
+      slot: cluster.id,
+      slowdown: overload.slowdown,
     })
 
   if (settings.prometheus !== undefined) {
@@ -125,7 +129,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     })
   }
 
-  const write = () => failureLog.run('failed to store the cluster status', snapshot.write)
+  const write = () => failureLog.run('failed to store the cluster status', () => overload.timed(snapshot.write))
   let sampledMs = Number.NEGATIVE_INFINITY
   let sampled = ''
   const certificateSamples = createCertificateSampler({ settings, membership, clock, signal, log })
@@ -133,7 +137,8 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     failureLog.run('failed to store the recording lag', async () => {
       const atMs = clock.nowMs()
       if (Math.abs(atMs - sampledMs) < settings.metricsIntervalMs - writeIntervalMs / 2) return
-      const found = [...recordingSamples(status.view(members.headRevision())), ...certificateSamples()]
+      const recording = recordingSamples(status.view(members.headRevision()), overload.slowdown() > 1, members.view())
+      const found = [...recording, ...certificateSamples()]
       const values = found.map(({ value }) => value).join()
       await writer.writeSamples(cluster, atMs, found, values !== sampled)
       sampled = values

@@ -14,6 +14,7 @@ import { createIngest, type Ingest } from './ingest/ingest'
 import { clusterListOf, createLifecycle } from './lifecycle'
 import { superviseLogs } from './logs/superviseLogs'
 import { followNamedMetrics } from './members/metrics/namedMetrics'
+import { detectOverload } from './overload'
 import type { StartPrometheus } from './prometheusSource'
 import { recordingFailed } from './recording/superviseRecording'
 import { superviseRetention } from './retention'
@@ -74,6 +75,7 @@ export function startCollector(options: CollectorOptions): Collector {
   const maintenanceFailures = new FailureLog(log)
   const shares = createShares({ list: () => list, writer, owner, clock, failureLog: maintenanceFailures })
   const heartbeat = shares.runHeartbeat(signal)
+  const overload = detectOverload(clock, log)
   const lifecycle = options.managesLifecycle ? createLifecycle({ writer, clock, log, signal }) : null
 
   let audit = { settings: '', stop: new AbortController(), stopped: Promise.resolve() }
@@ -97,7 +99,7 @@ export function startCollector(options: CollectorOptions): Collector {
     const failureLog = new FailureLog((message, level) => log(`${settings.name}: ${message}`, level))
     while (!stop.signal.aborted) {
       try {
-        await collectCluster({ ...shared, settings, fingerprintKey, shares, failureLog, signal: stop.signal })
+        await collectCluster({ ...shared, settings, fingerprintKey, shares, overload, failureLog, signal: stop.signal })
       } catch (error) {
         const code = error instanceof ScopeError ? error.code : null
         if (code !== 'NOT_OWNER') failureLog.failed(recordingFailed, error)
@@ -148,7 +150,7 @@ export function startCollector(options: CollectorOptions): Collector {
       return [...running.keys()]
     },
   })
-  const background = [heartbeat, maintenance, derivingUnwatched, retention, lifecycle?.run()]
+  const background = [heartbeat, maintenance, derivingUnwatched, retention, lifecycle?.run(), overload.run(signal)]
 
   let stopped: Promise<void> | null = null
   return {

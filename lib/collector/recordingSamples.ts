@@ -1,9 +1,19 @@
 import type { SampleInput } from '../store'
 import type { CollectorView } from './collectorStatus'
+import type { MembersView } from './members'
 import { gauge } from './members/metrics/scrape'
 
 /** Converts the recording status to samples, so that rules can query it for any past time. */
-export function recordingSamples({ state, lagMs }: CollectorView): SampleInput[] {
-  const reachable = gauge('etcdscope_source_reachable', state === 'live' || state === 'backfilling')
-  return lagMs === null ? [reachable] : [reachable, gauge('etcdscope_recording_lag_seconds', lagMs / 1000)]
+export function recordingSamples(
+  { state, lagMs }: CollectorView,
+  isOverloaded = false,
+  members: Pick<MembersView, 'healthy'> | null = null,
+): SampleInput[] {
+  // An overloaded collector can miss the deadlines of its own watch. A successful read then shows that etcd is reachable.
+  const isReachable = state === 'live' || state === 'backfilling' || (isOverloaded && members?.healthy === true)
+  return [
+    gauge('etcdscope_source_reachable', isReachable),
+    ...(lagMs === null ? [] : [gauge('etcdscope_recording_lag_seconds', lagMs / 1000)]),
+    ...(isOverloaded ? [gauge('etcdscope_collector_overloaded', true)] : []),
+  ]
 }

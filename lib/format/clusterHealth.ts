@@ -19,6 +19,8 @@ export interface Problem extends Health {
 /** The start of a cluster's `error` if its collector has stopped reporting. */
 export const staleCollectorPrefix = 'No collector has reported for'
 
+export const overloadNotice = 'etcdscope is overloaded, so its data may be delayed'
+
 /** A collector starts in the state `reconnecting`. For this long, that is not a problem unless it has an error. */
 const connectingMs = 30_000
 const quotaWarnMs = 14 * 86_400_000
@@ -28,6 +30,13 @@ const nearlyFullShare = 0.8
 
 /** Returns the most severe problem, or the member count if there is no problem. */
 export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): Health {
+  const health = observedHealth(cluster, nowMs)
+  if (!cluster.overloaded) return health
+  const detail = `${health.detail}. ${overloadNotice}`
+  return { tone: health.tone === 'ok' ? 'info' : health.tone, label: health.label, detail }
+}
+
+function observedHealth(cluster: Cluster, nowMs: number): Health {
   const { quorum, state, error, source } = cluster
   if (state === 'archived') return { tone: 'unknown', label: 'Archived', detail: 'history only, not recorded' }
   const [worst] = clusterProblems(cluster, nowMs)

@@ -1,5 +1,5 @@
 import type { Alert, Cluster, Incident, LeaderChange, WorkloadsResponse } from '../contract'
-import { clusterHealth, clusterProblems, formatHealth, type Problem } from './clusterHealth'
+import { clusterHealth, clusterProblems, formatHealth, overloadNotice, type Problem } from './clusterHealth'
 import { formatBacklog } from './clusterStatus'
 import { highestSeverity } from './severity'
 import type { StatusTone } from './statusTone'
@@ -83,7 +83,10 @@ export function overviewSummary(
 ): OverviewSummary {
   const clusters = all.filter((cluster) => cluster.state !== 'archived')
   const summary = healthSummary(clusters, factsOf, nowMs)
-  return { ...summary, reasons: `${summary.reasons} ${backlogSentence(clusters)}`.trim() }
+  // The headline of a single healthy cluster says so itself.
+  const isOverloaded = clusters.some(({ overloaded }) => overloaded) && !summary.sentence.includes(overloadNotice)
+  const sentences = [summary.reasons, backlogSentence(clusters), isOverloaded ? `${overloadNotice}.` : '']
+  return { ...summary, reasons: sentences.filter(Boolean).join(' ') }
 }
 
 function backlogSentence(clusters: readonly Cluster[]): string {

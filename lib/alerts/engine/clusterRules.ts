@@ -3,7 +3,7 @@ import { errorMessage } from '../../core/errors'
 import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError } from '../../store'
 import { evaluateRule, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
-import type { ClusterView } from '../evaluation/view'
+import type { ChangeCounters, ClusterView } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import { endedAlert, openAlert, restoreRuleState, transitionRow } from './alertRows'
 
@@ -25,6 +25,7 @@ export interface CycleOptions {
   readonly nowMs: number
   readonly maxStepMs: number
   readonly signal: AbortSignal
+  readonly counters?: ChangeCounters
 }
 
 interface RuleEntry {
@@ -75,8 +76,9 @@ export class ClusterRules {
   }
 
   /** Evaluates every rule. Unchanged open alerts are rewritten with their current value every `refreshAfterMs`. */
-  async evaluateCycle({ nowMs, maxStepMs, signal }: CycleOptions, refreshAfterMs: number): Promise<EvaluationCycle> {
-    const view = await this.#view.at(nowMs, signal)
+  async evaluateCycle(options: CycleOptions, refreshAfterMs: number): Promise<EvaluationCycle> {
+    const { nowMs, maxStepMs, signal, counters } = options
+    const view = await this.#view.at(nowMs, signal, counters)
     const refresh = nowMs - this.#refreshedMs >= refreshAfterMs || nowMs < this.#refreshedMs
     const open = new Map<string, readonly AlertInput[]>()
     const states: RuleState[] = []

@@ -1,4 +1,5 @@
 import type { AlertLease, AlertShare, ClusterRef, EvaluationReport } from '../../store'
+import { incidentFreeMs } from '../evaluation/states/incidentState'
 import type { EngineOptions } from './options'
 import { RuleErrorList } from './ruleErrorList'
 
@@ -38,7 +39,7 @@ export class ClusterShare {
       owner,
       this.#known.map(({ id }) => id),
       ttlMs,
-      report,
+      { ...report, incidentFreeAt: new Map(this.leased.map(({ cluster }) => [cluster.id, incidentFreeMs(cluster)])) },
     )
     this.latest = share
     this.leased = this.#known.flatMap((cluster) => {

@@ -2,17 +2,18 @@ import type { StreamTopic } from '../../contract'
 import type { Clock } from '../../core/clock'
 import { Waker } from '../../core/time/scheduler'
 import type { StoreReader } from '../../store'
+import type { ChangeCounters } from '../evaluation/view'
 
 interface Options {
-  readonly reader: Pick<StoreReader, 'onCommit' | 'pulses' | 'alertEngine'>
+  readonly reader: Pick<StoreReader, 'onCommit'>
   readonly clock: Clock
   readonly topics: readonly StreamTopic[]
   readonly signal: AbortSignal
 }
 
 /**
- * Returns a function that waits until data of one of the topics, or a rule, has changed since its previous call. The
- * wait also ends at `untilMs` and on abort.
+ * Returns a function that waits until a commit of one of the topics, or of a rule, has been announced since its
+ * previous call. The wait also ends at `untilMs` and on abort.
  */
 export function watchCommits({ reader, clock, topics, signal }: Options): (untilMs: number) => Promise<void> {
   const waker = new Waker(clock, signal)
@@ -20,19 +21,14 @@ export function watchCommits({ reader, clock, topics, signal }: Options): (until
   const isRelevant = (topic: StreamTopic) => topic === 'alerts' || topics.includes(topic)
   const stopListening = reader.onCommit((changed) => changed.some(isRelevant) && waker.wake())
   signal.addEventListener('abort', stopListening)
-  let seen = ''
-  // Do not sleep in the first call, because no earlier change counters exist to compare with.
-  waker.wake()
+  return (untilMs) => waker.sleep(untilMs - clock.nowMs())
+}
 
-  return async (untilMs) => {
-    for (;;) {
-      await waker.sleep(untilMs - clock.nowMs())
-      if (signal.aborted) return
-      // A commit can be announced twice, so compare the database's change counters to see whether anything is new.
-      const newest = (await reader.pulses()).findLast(({ topic }) => topics.includes(topic))
-      const before = seen
-      seen = `${newest?.seq} ${(await reader.alertEngine()).rulesRevision}`
-      if (seen !== before || clock.nowMs() >= untilMs) return
-    }
+/** Reads the change counters by cluster name. An announcement names no cluster and can be repeated, unlike these. */
+export async function readChangeCounters(reader: Pick<StoreReader, 'pulses'>): Promise<Map<string, ChangeCounters>> {
+  const counters = new Map<string, ChangeCounters>()
+  for (const { cluster, topic, seq } of await reader.pulses()) {
+    counters.set(cluster, Object.assign(counters.get(cluster) ?? {}, { [topic]: seq }))
   }
+  return counters
 }

@@ -20,14 +20,18 @@ export class RuleCache {
     this.#builtins = builtins
   }
 
-  /** Returns the group's rules that apply to the cluster. The same array is returned until a rule changes. */
-  async rules(group: RuleGroup, cluster: ClusterRef): Promise<readonly EffectiveRule[]> {
+  /** Loads the rules again if one has changed. */
+  async refresh(): Promise<void> {
     const { rulesRevision } = await this.#reader.alertEngine()
     if (rulesRevision !== this.#revision) {
       this.#rules = effectiveRules(this.#builtins, await this.#reader.alertRules())
       this.#revision = rulesRevision
       this.#selections.clear()
     }
+  }
+
+  /** Returns the group's rules that apply to the cluster. The same array is returned until a rule changes. */
+  rules(group: RuleGroup, cluster: ClusterRef): readonly EffectiveRule[] {
     const key = `${group} ${cluster.id}`
     const cached = this.#selections.get(key)
     if (cached !== undefined) return cached

@@ -2,16 +2,17 @@ import type { StreamTopic } from '../../contract'
 import { errorMessage, ScopeError } from '../../core/errors'
 import type { FailureLog } from '../../core/failureLog'
 import { maxStepOf } from '../evaluation/stateMachine'
+import type { ChangeCounters } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import { ClusterRules } from './clusterRules'
 import type { LeasedCluster } from './clusterShare'
-import { watchCommits } from './commitWatcher'
+import { readChangeCounters, watchCommits } from './commitWatcher'
 import type { EngineOptions } from './options'
 import type { RuleCache, RuleGroup } from './ruleCache'
 
 /**
- * Evaluates one group of rules on each leased cluster. It runs after a change to the data that the rules read, and at
- * least once per interval.
+ * Evaluates one group of rules on each leased cluster. A cluster is evaluated after a change to its data that the rules
+ * read, and at least once per interval.
  */
 
 export interface LoopOptions extends EngineOptions {
@@ -21,7 +22,7 @@ export interface LoopOptions extends EngineOptions {
   /** The minimum time between two evaluations, however often data is committed. */
   readonly spacingMs: number
   readonly group: RuleGroup
-  /** Called after each cycle over all clusters, with its start time or its error. */
+  /** Called after each cycle over all clusters, with the time up to which they are evaluated, or an error. */
   readonly onCycle: (outcome: { evaluatedMs: number } | { error: string }) => void
   readonly failureLog: FailureLog
 }
@@ -31,6 +32,8 @@ const refreshAfterMs = 5_000
 const retryAfterMs = 2_000
 /** If no data arrives, rules are still evaluated after this many intervals, just after the next scrape is due. */
 const idleIntervals = 1.2
+/** A timer can fire slightly early. A cluster that is due this soon is evaluated at once. */
+const earlyMs = 5
 /** The loop pauses after each cycle, so that it uses at most 1/`cpuShareDivisor` of a core. */
 const cpuShareDivisor = 4
 
@@ -38,6 +41,8 @@ interface ClusterEntry {
   readonly rules: ClusterRules
   /** The rule list that was last passed to `setRules`. */
   appliedRules: readonly EffectiveRule[] | null
+  /** The start of the last successful evaluation, and the change counters that it covered. */
+  evaluated: { readonly atMs: number; readonly counters: string } | null
 }
 
 export async function runRuleLoop(options: LoopOptions): Promise<void> {
@@ -48,8 +53,9 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
   while (!signal.aborted) {
     const startedMs = clock.nowMs()
     const fromMs = performance.now()
+    let dueMs: number
     try {
-      await evaluateAll(options, entries)
+      dueMs = await evaluateDue(options, entries)
       options.onCycle({ evaluatedMs: startedMs })
       failureLog.succeeded(failureMessage)
     } catch (error) {
@@ -61,47 +67,73 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
     }
     const tookMs = performance.now() - fromMs
     await clock.sleep(Math.max(options.spacingMs, tookMs * (cpuShareDivisor - 1)), signal)
-    // A database error is ignored here, because the next evaluation reports it.
-    await nextChange(startedMs + idleIntervals * options.settings().intervalMs).catch(() => undefined)
+    await nextChange(dueMs)
   }
 }
 
-/** Evaluates every cluster, even if one fails. Afterwards, rejects with the first failure. */
-async function evaluateAll(options: LoopOptions, entries: WeakMap<LeasedCluster, ClusterEntry>): Promise<void> {
+/**
+ * Evaluates every cluster that is due, even if one fails, and then rejects with the first failure. Otherwise, returns
+ * when the next one is due if no data arrives.
+ */
+async function evaluateDue(options: LoopOptions, entries: WeakMap<LeasedCluster, ClusterEntry>): Promise<number> {
+  const { clock, ruleCache, group, topics } = options
+  const idleMs = idleIntervals * options.settings().intervalMs
+  const startedMs = clock.nowMs()
+  const allCounters = await readChangeCounters(options.reader)
+  await ruleCache.refresh()
   const failures: unknown[] = []
-  for (const [index, leased] of options.leased().entries()) {
-    // Database calls block this thread. Yield between clusters, so that lease renewals and notifications can run.
-    if (index > 0) await new Promise(setImmediate)
+  let dueMs = startedMs + idleMs
+  let count = 0
+  for (const leased of options.leased()) {
     try {
       const entry = entries.get(leased) ?? (await resume(options, leased))
       entries.set(leased, entry)
-      await evaluate(options, leased, entry)
+      const counters = allCounters.get(leased.cluster.name) ?? {}
+      const current = { atMs: startedMs, counters: topics.map((topic) => counters[topic]).join() }
+      const last = entry.evaluated
+      const isUnchanged =
+        last?.counters === current.counters && entry.appliedRules === ruleCache.rules(group, leased.cluster)
+      if (isUnchanged && Math.abs(startedMs - last.atMs) < idleMs - earlyMs) {
+        dueMs = Math.min(dueMs, last.atMs + idleMs)
+        continue
+      }
+      // Database calls block this thread. Yield between clusters, so that lease renewals and notifications can run.
+      if (count++ > 0) await new Promise(setImmediate)
+      entry.evaluated = null
+      await evaluate(options, leased, entry, counters)
+      entry.evaluated = current
     } catch (error) {
       // NOT_OWNER is not a failure. It means that another process has taken over the cluster.
       if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) failures.push(error)
     }
-    if (options.signal.aborted) return
+    if (options.signal.aborted) return dueMs
   }
   if (failures.length > 0) throw failures[0]
+  return dueMs
 }
 
 /** Restores the cluster's open alerts. Alerts of deleted rules go to the `measures` group, which ends them. */
 async function resume(options: LoopOptions, { cluster }: LeasedCluster): Promise<ClusterEntry> {
   const { store, ruleCache, group, openView } = options
-  const events = new Set((await ruleCache.rules('events', cluster)).map(({ id }) => id))
+  const events = new Set(ruleCache.rules('events', cluster).map(({ id }) => id))
   const open = (await store.openAlerts(cluster.id)).filter(({ ruleId }) => events.has(ruleId) === (group === 'events'))
-  return { rules: new ClusterRules(cluster, openView(cluster), open), appliedRules: null }
+  return { rules: new ClusterRules(cluster, openView(cluster), open), appliedRules: null, evaluated: null }
 }
 
-async function evaluate(options: LoopOptions, leased: LeasedCluster, entry: ClusterEntry): Promise<void> {
+async function evaluate(
+  options: LoopOptions,
+  leased: LeasedCluster,
+  entry: ClusterEntry,
+  counters: ChangeCounters,
+): Promise<void> {
   const { cluster, lease, faults } = leased
   const { clock, signal, store, group } = options
   const { intervalMs } = options.settings()
-  const rules = await options.ruleCache.rules(group, cluster)
+  const rules = options.ruleCache.rules(group, cluster)
   if (rules !== entry.appliedRules) entry.rules.setRules(rules)
   entry.appliedRules = rules
   const cycle = await entry.rules.evaluateCycle(
-    { nowMs: clock.nowMs(), maxStepMs: maxStepOf(intervalMs), signal },
+    { nowMs: clock.nowMs(), maxStepMs: maxStepOf(intervalMs), signal, counters },
     refreshAfterMs,
   )
   const { alerts, steps } = cycle

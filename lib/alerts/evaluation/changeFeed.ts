@@ -23,6 +23,7 @@ export class ChangeFeed {
   readonly #filter: ChangeFilter
   #after: ChangePosition | null = null
   #started = false
+  #readCounter: number | null = null
   #newestMs = Number.NEGATIVE_INFINITY
   /** In live mode, change times are capped at this time, because a fast clock can date a change in the future. */
   #latestMs = Number.POSITIVE_INFINITY
@@ -39,9 +40,12 @@ export class ChangeFeed {
     this.#filter = resources === null ? {} : { resources, orUnnamedWriter }
   }
 
-  /** Reads the changes up to `nowMs`. With `isBacktest`, there is no page limit and change times are not capped. */
-  async readThrough(nowMs: number, isBacktest: boolean, signal?: AbortSignal): Promise<void> {
-    if (this.#tallies.length === 0 || this.#newestMs > nowMs) return
+  /**
+   * Reads the changes up to `nowMs`. With `isBacktest`, there is no page limit and change times are not capped.
+   * `counter` is the cluster's change counter. While it stays the same, there is nothing new to read.
+   */
+  async readThrough(nowMs: number, isBacktest: boolean, signal?: AbortSignal, counter?: number): Promise<void> {
+    if (this.#tallies.length === 0 || this.#newestMs > nowMs || counter === this.#readCounter) return
     this.#latestMs = isBacktest ? Number.POSITIVE_INFINITY : nowMs
     const [head] = isBacktest ? [] : await this.#page({}, 'desc', 1)
     const fromMs = Math.max(0, nowMs - Math.max(...this.#tallies.map(({ windowMs }) => windowMs)))
@@ -50,6 +54,7 @@ export class ChangeFeed {
     // No further change up to `head` (the newest one) matches the filter, so the next read can start after it.
     if (head !== undefined && reachedEnd && isAfter(head, this.#after)) this.#after = positionOf(head)
     this.#started = this.#after !== null
+    this.#readCounter = reachedEnd ? (counter ?? null) : null
   }
 
   /** Returns true if it reached the end of the history. */

@@ -11,7 +11,7 @@ import { SampleStore } from './sampleStore'
 import type { ChangesRead, StateEvaluator } from './states/state'
 import { stateTable } from './states/stateTable'
 import { TargetReader } from './targetReader'
-import type { ClusterView, View } from './view'
+import type { ChangeCounters, ClusterView, View } from './view'
 
 /**
  * A cluster view reads samples and changes from the database incrementally, and shares them among all rules. In live
@@ -26,6 +26,18 @@ export interface FeedOptions {
 
 /** In live mode, the database rows behind a `RecordedState` are read again after this time. */
 const liveStateMs = 1_000
+/** A cluster is quiet if only its metrics have changed for this long. Every cache of a state has then expired. */
+const quietAfterMs = 60_000
+/** On a quiet cluster, a state that found nothing is read again after this time. */
+const quietStateMs = 30_000
+
+interface StateReader {
+  readonly readMs: number
+  readonly untilMs: number
+  readonly read: StateEvaluator
+  /** True if the last evaluation returned no value other than 0. */
+  isCalm: boolean
+}
 
 export function openClusterView(
   reader: StoreReader,
@@ -38,18 +50,31 @@ export function openClusterView(
   let needs = collect([])
   let changeFeed = new ChangeFeed(reader, cluster, [], needs.reads)
   let tallies = new Map<string, ChangeTally>()
-  const stateReaders = new Map<string, { readonly untilMs: number; readonly read: StateEvaluator }>()
+  const stateReaders = new Map<string, StateReader>()
+  let unchanged = { counters: '', sinceMs: 0 }
+  // Most states start by reading the cluster's row. In live mode, they share one read per evaluation.
+  let row: ReturnType<StoreReader['cluster']> | null = null
+  const readRow: StoreReader['cluster'] = (name) => (row ??= reader.cluster(name))
+  const stateSource: StoreReader = aheadMs > 0 ? reader : Object.assign(Object.create(reader), { cluster: readRow })
 
-  async function readStates(nowMs: number): Promise<void> {
+  function isQuiet(nowMs: number, { metrics, alerts, ...others }: ChangeCounters): boolean {
+    const counters = JSON.stringify(others)
+    if (counters !== unchanged.counters) unchanged = { counters, sinceMs: nowMs }
+    return nowMs - unchanged.sinceMs >= quietAfterMs
+  }
+
+  async function readStates(nowMs: number, isQuietNow: boolean): Promise<void> {
+    row = null
     for (const { state, windowMs } of needs.states.values()) {
       const source = stateTable[state]
       const id = stateId(state, windowMs)
       const known = stateReaders.get(id)
       if (source.kind !== 'record' || (known !== undefined && nowMs <= known.untilMs)) continue
+      if (isQuietNow && !source.changesWhenQuiet && known?.isCalm && nowMs < known.readMs + quietStateMs) continue
       const toMs = nowMs + Math.max(aheadMs, liveStateMs - 1)
       const range = { fromMs: nowMs, toMs, windowMs, isNow: aheadMs === 0 }
-      const read = await source.read(reader, cluster, range)
-      stateReaders.set(id, { untilMs: range.toMs, read })
+      const read = await source.read(stateSource, cluster, range)
+      stateReaders.set(id, { readMs: nowMs, untilMs: range.toMs, read, isCalm: false })
     }
   }
 
@@ -71,10 +96,10 @@ export function openClusterView(
       changeFeed = new ChangeFeed(reader, cluster, fed, needs.reads)
     },
 
-    async at(nowMs, signal) {
+    async at(nowMs, signal, counters) {
       await samples.readThrough(nowMs, signal)
-      await changeFeed.readThrough(nowMs, aheadMs > 0, signal)
-      await readStates(nowMs)
+      await changeFeed.readThrough(nowMs, aheadMs > 0, signal, counters?.changes)
+      await readStates(nowMs, counters !== undefined && isQuiet(nowMs, counters))
       if (readsTarget) await targets.refresh(nowMs)
       const view: View = {
         nowMs,
@@ -86,9 +111,11 @@ export function openClusterView(
           const source = stateTable[state]
           if (source.kind === 'samples') return source.at(view, windowMs)
           if (source.kind === 'changes') return tallyOf(stateId(state, windowMs)).at(nowMs)
-          const read = stateReaders.get(stateId(state, windowMs))?.read
-          if (read === undefined) throw notCovered(state)
-          return read(view)
+          const known = stateReaders.get(stateId(state, windowMs))
+          if (known === undefined) throw notCovered(state)
+          const measured = known.read(view)
+          known.isCalm = measured.every(({ value }) => value === 0)
+          return measured
         },
       }
       return view

@@ -1,4 +1,4 @@
-import type { AlertStateName, ChangeSelector } from '../../contract'
+import type { AlertStateName, ChangeSelector, StreamTopic } from '../../contract'
 import type { StoredSample } from '../../store'
 import type { Dependencies } from './dependencies'
 import type { Labels, Measured } from './measured'
@@ -73,10 +73,16 @@ export class SampleSeries {
   }
 }
 
+/** A cluster's change counters. Each differs after a commit of its topic. */
+export type ChangeCounters = Readonly<Partial<Record<StreamTopic, number>>>
+
 /** Loads the data of one cluster incrementally. It is kept between evaluations. */
 export interface ClusterView {
   /** Sets the data that the rules will read, replacing the previous set. */
   setDependencies(dependencies: readonly Dependencies[]): void
-  /** Loads what was stored since the last call. The first call reads as far back as the rules need. */
-  at(nowMs: number, signal?: AbortSignal): Promise<View>
+  /**
+   * Loads what was stored since the last call. The first call reads as far back as the rules need. With `counters`,
+   * data that has not changed is not queried.
+   */
+  at(nowMs: number, signal?: AbortSignal, counters?: ChangeCounters): Promise<View>
 }

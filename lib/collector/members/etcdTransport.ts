@@ -88,7 +88,7 @@ class EtcdMemberSource implements MemberSource {
   }
 
   async linearizableRead(deadlineMs: number) {
-    await linearizableRead(this.#open(), { deadlineMs })
+    return await linearizableRead(this.#open(), { deadlineMs })
   }
 
   close() {

@@ -48,7 +48,7 @@ export interface MemberSource {
   /** Empty if a different cluster responds. */
   memberList(clusterId: string): Promise<readonly ListedMember[]>
   hashKv(revision: bigint, signal: AbortSignal): Promise<HashResult>
-  linearizableRead(deadlineMs: number): Promise<void>
+  linearizableRead(deadlineMs: number): Promise<MemberHeader>
   close(): void
 }
 

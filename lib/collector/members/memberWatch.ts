@@ -5,6 +5,7 @@ import { memberListDeniedMessage, noMetricsMessage, v2InUseMessage } from '../..
 import type { Clock } from '../../core/clock'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
+import { untilSlotMs } from '../../core/time/scheduler'
 import type { ClusterRef, SampleInput, StoreWriter } from '../../store'
 import type { Membership } from '../etcd/membership'
 import type { ReadLatency } from '../recording/backfillThrottle'
@@ -29,6 +30,7 @@ import { stallSample, statusSamples } from './metrics/statusSamples'
 import { degradationOf } from './polling/degradation'
 import { expireHealth } from './polling/expireHealth'
 import { MemberRoutes } from './polling/memberRoutes'
+import { QuietCheck } from './polling/quietCheck'
 import { ReadProbes } from './polling/readProbes'
 import { type Stall, StallDetector } from './polling/stallDetector'
 import { type PollResult, StatusPoller } from './polling/statusPoller'
@@ -64,8 +66,10 @@ export interface MemberWatchOptions {
   readonly membership?: Membership
   readonly namedMetrics?: () => NamedMetrics
   readonly onView: (view: MembersView) => void
-  /** Called when samples are stored, so that other pending writes can share the commit. */
-  readonly onWrite?: () => void
+  /** Spreads the clusters of one collector over time. See `untilSlotMs`. */
+  readonly slot?: number
+  /** The collector's `Overload.slowdown`. */
+  readonly slowdown?: () => number
   /** Replaced in tests. */
   readonly transport?: MemberTransport
   readonly elapsedMs?: () => number
@@ -97,6 +101,7 @@ const maxPendingSamples = 120
 
 export function startMembers(options: MemberWatchOptions): MemberWatch {
   const { settings, cluster, writer, clock, onView, membership, namedMetrics = () => noNamedMetrics } = options
+  const { slot, slowdown = () => 1 } = options
   const log: Log = (message, level) => options.log(`${settings.name}: ${message}`, level)
   const failureLog = options.failureLog ?? new FailureLog(log)
   const stallDetector = new StallDetector(clock)
@@ -107,6 +112,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     awakeMs: () => stallDetector.awakeMs(),
     stallCount: () => stallDetector.stallCount(),
     stalledMs: () => stallDetector.stalledMs(),
+    isOverloaded: () => slowdown() > 1,
   }
   const transport = options.transport ?? etcdTransport(settings, clock, namedMetrics)
   const routes = new MemberRoutes(settings.endpoints, transport)
@@ -115,6 +121,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   const vitals = new VitalsTracker(transport, settings.metricsUrls, clock)
   const scraper = new MetricsScraper(vitals, settings.metricsUrls, timing.nowMs, log)
   const readProbes = new ReadProbes(routes, timing)
+  const quietCheck = new QuietCheck(readProbes, timing)
   const leaderConnection = new LeaderConnection(transport, clock)
   const hashChecker = new HashChecker(hashTargets, clock, log)
   const revisionChecker = new RevisionChecker(revisionTargets, clock, log)
@@ -131,6 +138,27 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   let view: MembersView | null = null
   let quickestReadMs = Number.POSITIVE_INFINITY
 
+  /** Returns the time until a periodic job is due again. `fromMs` is when its last run started. */
+  function untilDueMs(interval: 'status' | 'metrics', fromMs: number): number {
+    const factor = settings.fixedIntervals?.includes(interval) ? 1 : slowdown()
+    const intervalMs = factor * settings[`${interval}IntervalMs`]
+    const tookMs = timing.elapsedMs() - fromMs
+    if (slot === undefined || tookMs >= intervalMs) return intervalMs - tookMs
+    return untilSlotMs(clock.nowMs() - tookMs, intervalMs, slot) - tookMs
+  }
+
+  /** Tries to confirm the last poll with a single read. Returns false if the members must be polled. */
+  async function confirmQuiet(): Promise<boolean> {
+    if (settings.fixedIntervals?.includes('status') || leaderConnection.disconnect !== null) return false
+    const startedMs = clock.nowMs()
+    if (!(await quietCheck.confirm()) || latest === null) return false
+    const atMs = clock.nowMs()
+    poller?.confirmLeader(startedMs, atMs)
+    latest = { ...latest, atMs }
+    recorder.enqueue([{ states: latest.stateUpdates.at(-1)?.states ?? [], atMs }], [])
+    return true
+  }
+
   async function pollLoop(): Promise<void> {
     const responseTimeoutMs = settings.responseTimeoutMs ?? null
     poller = new StatusPoller({
@@ -146,6 +174,10 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     let fastPolls = 0
     while (!signal.aborted) {
       const fromMs = timing.elapsedMs()
+      if (await confirmQuiet()) {
+        await leaderConnection.waitForPoll(Math.max(50, untilDueMs('status', fromMs)), signal)
+        continue
+      }
       try {
         // The first polls after the leader disconnects time the handover, so they omit the linearizable read, which
         // could delay them. Later polls include the read, which shows whether the disconnected leader still leads.
@@ -153,7 +185,10 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
           leaderConnection.disconnect !== null && latest?.leader?.isLeading && latest.leader.successor === null
         const withRead = isLeaving ? fastPolls >= fastPollsPerRead : fastPolls % fastPollsPerRead === 0
         const result = expired(await poller.poll(withRead))
-        if (!signal.aborted) readProbes.probe(result.observed.members)
+        quietCheck.notePoll(result)
+        // The reads that confirm a quiet cluster are its probes.
+        const isProbed = quietCheck.isQuiet && !settings.fixedIntervals?.includes('status')
+        if (!signal.aborted && !isProbed) readProbes.probe(result.observed.members)
         applyPoll(result)
         const samples = samplesOf(result)
         if (hasHealthChanged(samples)) store(samples)
@@ -167,8 +202,9 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       const leaderless = !isSettled && latest?.observed.members.some((m) => m.liveness === 'answered') === true
       fastPolls = leaderless ? fastPolls + 1 : 0
       const isFast = leaderless && fastPolls <= maxFastPolls
-      const intervalMs = isFast ? Math.min(leaderlessPollMs, settings.statusIntervalMs) : settings.statusIntervalMs
-      await leaderConnection.waitForPoll(Math.max(isFast ? 20 : 50, intervalMs - (timing.elapsedMs() - fromMs)), signal)
+      const fastMs = Math.min(leaderlessPollMs, settings.statusIntervalMs) - (timing.elapsedMs() - fromMs)
+      const waitMs = isFast ? Math.max(20, fastMs) : Math.max(50, untilDueMs('status', fromMs))
+      await leaderConnection.waitForPoll(waitMs, signal)
     }
   }
 
@@ -205,7 +241,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   }
 
   function expired(result: PollResult): PollResult {
-    return expireHealth(result, clock.nowMs() - Math.max(pausedAfterMs, settings.responseTimeoutMs ?? 0))
+    return expireHealth(result, clock.nowMs() - Math.max(slowdown() * pausedAfterMs, settings.responseTimeoutMs ?? 0))
   }
 
   /** Expires outdated health on every call, because a poll can take several seconds to deliver a new view. */
@@ -286,7 +322,6 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   /** Stores samples without waiting for the write, because polling matters most when the disk is slow. */
   function store(samples: readonly SampleInput[], atMs = clock.nowMs()): void {
     if (samples.length === 0 || storing.size >= maxPendingSamples) return
-    options.onWrite?.()
     const stored = failureLog.run('failed to store samples', () => writer.writeSamples(cluster, atMs, samples))
     storing.add(stored)
     void stored.finally(() => storing.delete(stored))
@@ -296,8 +331,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     while (!signal.aborted) {
       const fromMs = timing.elapsedMs()
       if (latest !== null && latest.observed.clusterId !== null) await scrapeOnce(latest)
-      const elapsedMs = timing.elapsedMs() - fromMs
-      await clock.sleep(latest === null ? 100 : Math.max(100, settings.metricsIntervalMs - elapsedMs), signal)
+      await clock.sleep(latest === null ? 100 : Math.max(100, untilDueMs('metrics', fromMs)), signal)
     }
   }
 
@@ -348,7 +382,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     pollLoop(),
     scrapeLoop(),
     hashChecker.run(settings.hashIntervalMs, signal),
-    revisionChecker.run(signal),
+    revisionChecker.run(signal, () => quietCheck.isQuiet),
   ])
   let stopped: Promise<void> | null = null
   return {

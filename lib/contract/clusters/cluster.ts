@@ -16,6 +16,11 @@ export const backfill = z.object({
 })
 export type Backfill = z.infer<typeof backfill>
 
+const overloaded = z
+  .boolean()
+  .optional()
+  .describe('Present while the collector is overloaded. It then polls less often, and the status can be a minute old.')
+
 /** The UI shows these values verbatim. An `archived` cluster was imported or is no longer configured. */
 export const collectorState = z.enum(['backfilling', 'live', 'reconnecting', 'stopped', 'archived'])
 export type CollectorState = z.infer<typeof collectorState>
@@ -102,6 +107,7 @@ export const cluster = z.object({
     .nullable()
     .describe('Age of the oldest revision that is not stored yet. 0 if recording is up to date.'),
   backfill: backfill.optional().describe('Present only while the state is backfilling.'),
+  overloaded,
   prometheus: prometheusStatus.optional().describe('Present while a collector uses Prometheus for this cluster.'),
   firstTime: time.nullable().describe('Time of the first recorded revision in this epoch.'),
   epochs: z
@@ -177,6 +183,7 @@ export const health = z.object({
       state: collectorState,
       storedRevision: int64.nullable(),
       headRevision: int64.nullable(),
+      overloaded,
       lagRevisions: int64.nullable(),
       lagMs: z.number().nullable(),
       eventsPerSecond: z.number().nullable().describe('Recent ingestion rate during a backfill.'),

@@ -32,6 +32,8 @@ export const clusterSnapshot = z.object({
   storedRevision: int64.nullable(),
   lagMs: z.number().nullable(),
   backfill: backfill.optional(),
+  /** Set while the collector is overloaded. Its next snapshot can then be late. */
+  overloaded: z.boolean().optional(),
   eventsPerSecond: z.number().nullable(),
   healthy: z.boolean().nullable().describe('Whether a linearizable read succeeded. Null if unknown.'),
   members: z.array(member),

@@ -20,6 +20,21 @@ export function nextTick(clock: Clock, intervalMs: number, signal: AbortSignal):
   return new Waker(clock, signal).nextTick(intervalMs)
 }
 
+const slotCount = 20
+/** Jobs whose slots are less than this far apart share a wake-up. */
+const slotGrainMs = 250
+
+/**
+ * Spreads jobs with the same interval evenly over it. Returns the time from the start of one run to the next, which is
+ * the interval once the job has reached its slot. Until then, it is at least half the interval. `slot` is any integer.
+ */
+export function untilSlotMs(startedMs: number, intervalMs: number, slot: number): number {
+  // The factor is coprime to `slotCount`, so that a few consecutive slots cover the whole interval.
+  const phaseMs = (intervalMs * ((slot * 7) % slotCount)) / slotCount
+  const offsetMs = phaseMs - (phaseMs % slotGrainMs)
+  return (Math.round((startedMs - offsetMs) / intervalMs) + 1) * intervalMs + offsetMs - startedMs
+}
+
 /** Calls `wake` at the next tick. Returns a function that cancels the call. */
 function joinTick(clock: Clock, intervalMs: number, wake: () => void): () => void {
   const nowMs = clock.nowMs()

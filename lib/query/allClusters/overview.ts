@@ -1,7 +1,7 @@
 import type { InputOf, OverviewItem, ResponseOf, SeriesResponse } from '../../contract'
 import { ScopeError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
-import { activity } from '../changes/activity'
+import { activityOf } from '../changes/activity'
 import type { Scope } from '../common/scope'
 import { openIncidents } from '../incidents/findIncidents'
 import { leaderChangeItem } from '../members/leaderChangeItem'
@@ -9,26 +9,42 @@ import { workloadCounts } from '../workloads/list'
 import { ifAllowed, selectClusters } from './selectClusters'
 
 const dayMs = 86_400_000
+/** Concurrent reads of the same kind reach the database thread in one message. */
+const clustersPerBatch = 25
+/** The alert engine renews its summary of incidents every few seconds. An older one is replaced by an analysis. */
+const summaryValidMs = 60_000
 const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])
 
 /** Returns the open incidents, leader changes, workload counts and write rate of each cluster for the overview page. */
 export async function overview(scope: Scope, input: InputOf<'overview'>): Promise<ResponseOf<'overview'>> {
-  const items: OverviewItem[] = []
-  for (const cluster of await selectClusters(scope, input)) {
+  const [selected, incidentFreeAt] = await Promise.all([selectClusters(scope, input), scope.reader.incidentFreeAt()])
+  const clusters = selected.filter(({ storageError }) => storageError === undefined)
+  const items: OverviewItem[] = selected.flatMap(({ name, storageError }) =>
+    storageError === undefined ? [] : [{ cluster: name, leaderChanges: null }],
+  )
+  for (let from = 0; from < clusters.length; from += clustersPerBatch) {
     scope.signal?.throwIfAborted()
-    const written = await ifKnown(ifAllowed(writeActivityOf(scope, cluster, input)))
-    items.push({
-      cluster: cluster.name,
-      // `written` is null without access to all namespaces. Incidents need that access too, as they name key prefixes.
-      incidents: written === null ? null : await openIncidents(scope, cluster),
-      leaderChanges: await ifAllowed(leaderChangesOf(scope, cluster)),
-      ...workloadFields(await ifKnown(ifAllowed(workloadCounts(scope, cluster)))),
-      written,
-    })
-    // The reads above do not yield to the event loop, so let other requests run between clusters.
+    const batch = clusters.slice(from, from + clustersPerBatch)
+    const [written, leaderChanges, workloads] = await Promise.all([
+      Promise.all(batch.map((cluster) => ifKnown(ifAllowed(writeActivityOf(scope, cluster, input))))),
+      Promise.all(batch.map((cluster) => ifAllowed(leaderChangesOf(scope, cluster)))),
+      Promise.all(batch.map((cluster) => ifKnown(ifAllowed(workloadCounts(scope, cluster))))),
+    ])
+    for (const [at, cluster] of batch.entries()) {
+      const isIncidentFree = Math.abs(scope.nowMs - (incidentFreeAt.get(cluster.id) ?? 0)) <= summaryValidMs
+      items.push({
+        cluster: cluster.name,
+        // `written` is null without access to all namespaces. Incidents need that access too, as they name key prefixes.
+        incidents: written[at] === null ? null : isIncidentFree ? [] : await openIncidents(scope, cluster),
+        leaderChanges: leaderChanges[at] ?? null,
+        ...workloadFields(workloads[at]),
+        written: written[at],
+      })
+    }
+    // The reads above may not yield to the event loop, so let other requests run between batches.
     await new Promise(setImmediate)
   }
-  return { items, nextCursor: null }
+  return { items: items.sort((a, b) => (a.cluster < b.cluster ? -1 : 1)), nextCursor: null }
 }
 
 /** Resolves to undefined if the range is not recorded, so that one cluster cannot fail the response for all. */
@@ -46,8 +62,8 @@ async function leaderChangesOf(scope: Scope, cluster: ClusterRow) {
   return rows.map(leaderChangeItem).sort((a, b) => (a.at < b.at ? 1 : -1))
 }
 
-async function writeActivityOf(scope: Scope, { name }: ClusterRow, { from, to, step }: InputOf<'overview'>) {
-  const result = await activity(scope, { cluster: name, metric: 'changes', by: 'significance', top: 8, from, to, step })
+async function writeActivityOf(scope: Scope, cluster: ClusterRow, { from, to, step }: InputOf<'overview'>) {
+  const result = await activityOf(scope, cluster, { metric: 'changes', by: 'significance', top: 8, from, to, step })
   return { stepMs: result.stepMs, points: ratesOf(result), noise: countNoise(result) }
 }
 

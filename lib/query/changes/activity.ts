@@ -18,7 +18,14 @@ const maxFineSpanMs = 60_000
  * changes is 0 if it was recorded and null if it was not.
  */
 export async function activity(scope: Scope, input: InputOf<'activity'>): Promise<ResponseOf<'activity'>> {
-  const cluster = await clusterOf(scope, input.cluster)
+  return activityOf(scope, await clusterOf(scope, input.cluster), input)
+}
+
+export async function activityOf(
+  scope: Scope,
+  cluster: ClusterRow,
+  input: Omit<InputOf<'activity'>, 'cluster'>,
+): Promise<ResponseOf<'activity'>> {
   const range = parseRange(input, scope.nowMs)
   const grainMs = range.toMs - range.fromMs > maxFineSpanMs ? activityGrainMs : 1_000
   const grid = timeGrid(range, input.step, { points: defaultBucketCount, minStepMs: grainMs, grainMs })

@@ -13,6 +13,8 @@ export interface RecordedSnapshot {
 
 /** An older snapshot is stale. The collector writes every two seconds, so this leaves room for one slow write. */
 export const staleAfterMs = 5_000
+/** Replaces `staleAfterMs` if the collector has reported that it is overloaded. */
+export const overloadedStaleAfterMs = 60_000
 
 export function snapshotOf(row: ClusterRow, nowMs: number): RecordedSnapshot | null {
   const stored = storedSnapshot(row, nowMs)
@@ -35,7 +37,9 @@ function storedSnapshot(row: ClusterRow, nowMs: number): RecordedSnapshot | null
   if (!row.snapshot) return null
   const parsed = clusterSnapshot.safeParse(row.snapshot.document)
   if (!parsed.success) return null
-  const fresh = parsed.data.state === 'archived' || nowMs - row.snapshot.atMs <= staleAfterMs
+  const { state, overloaded } = parsed.data
+  const limitMs = overloaded && state !== 'stopped' ? overloadedStaleAfterMs : staleAfterMs
+  const fresh = state === 'archived' || nowMs - row.snapshot.atMs <= limitMs
   return { document: parsed.data, atMs: row.snapshot.atMs, fresh }
 }
 
@@ -52,6 +56,7 @@ function archivedSnapshot(last: ClusterSnapshot | undefined, atMs: number): Reco
 
 /** Explains why there is no fresh snapshot. Returns null if there is one. */
 export function stalenessMessage(row: ClusterRow, snapshot: RecordedSnapshot | null, nowMs: number): string | null {
+  if (row.storageError !== undefined) return row.storageError
   if (row.renamedFrom) {
     return `The cluster was renamed. Change "${row.renamedFrom}" to "${row.name}" in the configuration to resume recording.`
   }

@@ -41,7 +41,11 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     reason === null || isLearner ? [] : [{ memberId: id, name, reason }],
   )
   const sizes = { ...sizesOf(members), ...lastSnapshot?.storage }
-  const forecast = await quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs)
+  // If the cluster's history cannot be read, the list must still show the other clusters.
+  const isReadable = row.storageError === undefined
+  const forecast = isReadable
+    ? await quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs)
+    : { growthBytesPerDay: null, fullAt: null, mainPrefix: null }
   return {
     name: row.name,
     clusterId: lastSnapshot?.clusterId ?? epoch?.etcdClusterId ?? null,
@@ -82,7 +86,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     restrictions: lastSnapshot?.restrictions ?? [],
     alarmsKnown: lastSnapshot?.alarmsKnown ?? true,
     foreign: staleness === null ? (lastSnapshot?.foreign ?? []) : [],
-    backup: members.length === 0 ? null : await backupOf(scope.reader, row, scope.nowMs),
+    backup: members.length === 0 || !isReadable ? null : await backupOf(scope.reader, row, scope.nowMs),
     ...(degraded.length > 0 && { degraded }),
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
   }
@@ -95,8 +99,15 @@ async function preferWriteError({ reader }: Scope, staleness: string | null): Pr
 
 function collectorState(snapshot: RecordedSnapshot | null, staleness: string | null, epoch: EpochRow | undefined) {
   if (snapshot && staleness === null) {
-    const { state, error, since, backfill, prometheus } = snapshot.document
-    return { state, error, since, ...(backfill && { backfill }), ...(prometheus && { prometheus }) }
+    const { state, error, since, backfill, prometheus, overloaded } = snapshot.document
+    return {
+      state,
+      error,
+      since,
+      ...(overloaded && { overloaded }),
+      ...(backfill && { backfill }),
+      ...(prometheus && { prometheus }),
+    }
   }
   return { state: 'stopped' as const, error: staleness, since: timeOf(snapshot?.atMs ?? epoch?.startedMs ?? 0) }
 }

@@ -131,6 +131,11 @@ function clusterFamilies(clusters: readonly Cluster[]): Family[] {
       'Whether the cluster has a known leader (1 or 0).',
       (c) => hasLeader(c) === true,
     ),
+    observedGauge(
+      'etcdscope_collector_overloaded',
+      '1 while the collector is overloaded, otherwise 0.',
+      (c) => c.overloaded ?? false,
+    ),
     gauge('etcdscope_raft_term', 'Raft term.', (c) => c.raftTerm),
     gauge('etcdscope_head_revision', 'Newest revision that the members report.', (c) => c.revision),
     gauge('etcdscope_stored_revision', 'Newest recorded revision.', (c) => c.storedRevision),

@@ -6,7 +6,7 @@ import type { Scope } from '../common/scope'
 
 const healthyStates: ReadonlySet<CollectorState> = new Set(['live', 'backfilling', 'archived'])
 
-/** Summarizes the store and every collector. The status is degraded if any of them is not working. */
+/** Summarizes the store and every collector. The status is degraded if any of them is overloaded or not working. */
 export async function health(scope: Scope): Promise<ResponseOf<'health'>> {
   const [rows, sizeBytes, error] = await Promise.all([
     scope.reader.clusters(),
@@ -14,7 +14,7 @@ export async function health(scope: Scope): Promise<ResponseOf<'health'>> {
     scope.reader.writeError(),
   ])
   const collectors = rows.map((row) => collectorHealth(row, scope.nowMs))
-  const working = collectors.every((c) => c.error === null && healthyStates.has(c.state))
+  const working = collectors.every((c) => c.error === null && !c.overloaded && healthyStates.has(c.state))
   return {
     status: working && error === null ? 'ok' : 'degraded',
     version: scope.version,
@@ -37,6 +37,7 @@ function collectorHealth(row: ClusterRow, nowMs: number): Health['collectors'][n
     lagRevisions: head === null ? null : String(maxBigInt(0n, BigInt(head) - stored)),
     lagMs: staleness === null ? (lastSnapshot?.lagMs ?? null) : null,
     eventsPerSecond: staleness === null ? (lastSnapshot?.eventsPerSecond ?? null) : null,
+    ...(staleness === null && lastSnapshot?.overloaded && { overloaded: true }),
     error: staleness ?? lastSnapshot?.error ?? null,
   }
 }

@@ -134,6 +134,8 @@ export interface AlertReader {
   alertTransitionsAfter(seq: number, limit: number): Promise<AlertTransitionRow[]>
   alertRules(): Promise<AlertRuleRow[]>
   alertEngine(): Promise<AlertEngineRow>
+  /** The summaries that `shareAlerts` stored, by cluster ID. */
+  incidentFreeAt(): Promise<IncidentFreeAt>
   ruleFaults(): Promise<RuleError[]>
 }
 
@@ -141,6 +143,9 @@ export interface AlertReader {
 export interface AlertLease extends Ownership {
   readonly clusterId: number
 }
+
+/** For each cluster ID, when the alert engine last found no open incident. It is 0 if one is open, or if that is unknown. */
+export type IncidentFreeAt = ReadonlyMap<number, number>
 
 export interface EvaluationReport {
   /** When all rules were last evaluated. */
@@ -169,7 +174,7 @@ export interface AlertWriter {
     owner: string,
     clusterIds: readonly number[],
     ttlMs: number,
-    report: EvaluationReport,
+    report: EvaluationReport & { readonly incidentFreeAt?: IncidentFreeAt },
   ): Promise<AlertShare>
   /** The alerts that were pending or firing after the last evaluation. */
   openAlerts(clusterId?: number): Promise<AlertInput[]>

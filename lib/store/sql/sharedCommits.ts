@@ -15,15 +15,16 @@ interface Waiting {
   readonly failed: (error: unknown) => void
 }
 
+/** Limits how long a PostgreSQL transaction holds the lock on the change counters, for which history writers wait. */
+const maxWritesPerCommit = 64
+
+/** The writes of different clusters share a transaction too. `write` receives the cluster of the first one. */
 export function createSharedCommits(engine: Database['engine'], write: Write) {
-  /** PostgreSQL writes clusters concurrently, so each cluster gets its own transaction and blocks no other. */
-  const groupOf = (cluster?: ClusterRef) => (engine === 'postgresql' ? (cluster?.id ?? 0) : 0)
-  const groups = new Map<number, Waiting[]>()
+  const queue: Waiting[] = []
 
   function commit(waiting: readonly Waiting[]): void {
-    const alone = engine === 'postgresql' || waiting.length === 1 ? waiting[0]?.cluster : undefined
     try {
-      const results = write(() => waiting.map(({ work }) => work()), alone)
+      const results = write(() => waiting.map(({ work }) => work()), waiting[0]?.cluster)
       for (const [at, { done }] of waiting.entries()) done(results[at])
     } catch (error) {
       // Retries each write separately, so that one failure does not fail the others.
@@ -31,12 +32,15 @@ export function createSharedCommits(engine: Database['engine'], write: Write) {
     }
   }
 
+  function commitQueued(): void {
+    const waiting = queue.splice(0, engine === 'postgresql' ? maxWritesPerCommit : queue.length)
+    if (queue.length > 0) setImmediate(commitQueued)
+    commit(waiting)
+  }
+
   return <T>(work: () => T, cluster?: ClusterRef): Promise<T> =>
     new Promise((resolve, reject) => {
-      const group = groupOf(cluster)
-      const waiting = groups.get(group) ?? []
-      if (waiting.length === 0) setImmediate(() => groups.delete(group) && commit(waiting))
-      groups.set(group, waiting)
-      waiting.push({ cluster, work, done: (result) => resolve(result as T), failed: reject })
+      if (queue.length === 0) setImmediate(commitQueued)
+      queue.push({ cluster, work, done: (result) => resolve(result as T), failed: reject })
     })
 }

@@ -63,7 +63,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'uiPolicy', 'retentionState', 'metricNames', 'series', 'samples', 'alerts', 'alert', 'alertCounts', 'alertHistory',
     'alertTransitionsAfter', 'alertEngine', 'auditSpan', 'authorsOf', 'notableRequests', 'clientLoads', 'verifyAudit',
     'logEntries', 'logCounts', 'logSources', 'outboxCounts', 'notifiedOf', 'notifyState', 'derivedThrough',
-    'notifyGroups', 'memberStates',
+    'notifyGroups', 'incidentFreeAt', 'memberStates',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
     'trackedPage', 'workloadDeltas', 'terminatingPods',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'pulses', 'writeError', 'verify',

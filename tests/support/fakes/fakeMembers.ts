@@ -75,6 +75,8 @@ export class FakeMembers implements MemberTransport {
         if (latencyMs > 0) await this.clock.sleep(Math.min(latencyMs, deadlineMs))
         if (latencyMs > deadlineMs) throw new ScopeError('UNREACHABLE', `No response from ${endpoint}`)
         if (this.readError !== null) throw this.readError
+        const status = this.statuses.get(endpoint)
+        return typeof status === 'object' && !(status instanceof Error) ? status : undefined
       },
       close: () => undefined,
     }

@@ -210,6 +210,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     logSources: () => read(() => []),
     alertRules: () => read(() => []),
     alertEngine: () => read(() => ({ owner: null, rulesRevision: 0, evaluatedMs: null, error: null })),
+    incidentFreeAt: () => read(() => new Map()),
     ruleFaults: () => read(() => []),
     silences: () => read(() => []),
     silence: () => read(() => null),

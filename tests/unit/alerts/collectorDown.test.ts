@@ -6,12 +6,13 @@ const second = 1_000
 const lastMs = 100 * second
 
 /** Returns a view of one metric that the collector writes about itself. The last sample is at `lastMs`. */
-function viewAt(nowMs: number, values: readonly number[], everyMs = 5 * second): View {
+function viewAt(nowMs: number, values: readonly number[], everyMs = 5 * second, isOverloaded = false): View {
   const series = new SampleSeries({}, 'gauge')
   for (const [at, value] of values.entries()) {
     series.push({ atMs: lastMs - (values.length - 1 - at) * everyMs, value, spanMs: 0 })
   }
-  return { nowMs, memo: new Map(), series: () => [series], changes: () => [], state: () => [] }
+  const seriesOf = (metric: string) => (isOverloaded || metric !== 'etcdscope_collector_overloaded' ? [series] : [])
+  return { nowMs, memo: new Map(), series: seriesOf, changes: () => [], state: () => [] }
 }
 
 const valuesOf = (state: typeof recordingLag, view: View) => state.at(view, 0).map(({ value }) => value)
@@ -31,6 +32,12 @@ describe('recording lag and reachability of a collector that stops reporting', (
   it("allow three intervals if the collector's interval is long", () => {
     expect(valuesOf(recordingLag, viewAt(lastMs + 170 * second, [0, 0], 60 * second))).toEqual([0])
     expect(valuesOf(recordingLag, viewAt(lastMs + 181 * second, [0, 0], 60 * second))).toEqual([181])
+  })
+
+  it('allow a minute if the collector last reported that it is overloaded', () => {
+    const overloadedAt = (ageMs: number) => viewAt(lastMs + ageMs, [1, 1], 5 * second, true)
+    expect(valuesOf(sourceReachable, overloadedAt(60 * second))).toEqual([1])
+    expect(valuesOf(sourceReachable, overloadedAt(61 * second))).toEqual([0])
   })
 
   it('have no value, instead of zero, if the collector never reported', () => {

@@ -164,10 +164,24 @@ describe('the engine', () => {
     expect((await h.record.reader.alertEngine()).error).toBe('lab cannot be read')
   })
 
+  it('evaluates only the cluster whose data has changed', async () => {
+    const h = await engineHarness()
+    h.start({ clusters: ['lab', 'prod'] })
+    await h.clock.advance(2_000)
+    const before = h.evaluations.measures
+    const lab = await h.record.writer.ensureCluster('lab', 'etcd', false)
+    await h.record.writer.writeSamples(lab, h.clock.nowMs(), [
+      { metric: 'up', labels: {}, kind: 'gauge', value: 1, spanMs: 0 },
+    ])
+    while (h.evaluations.measures === before) await h.clock.advance(50)
+    await h.clock.advance(500)
+    expect(h.evaluations.measures).toBe(before + 1)
+  })
+
   it('evaluates at every interval without commits, so that rules can detect missing data', async () => {
     const h = await engineHarness()
     h.start()
-    await h.clock.advance(6 * intervalMs)
+    await h.clock.advance(7 * intervalMs)
     expect(h.evaluations.measures).toBeGreaterThanOrEqual(6)
     expect(h.evaluations.measures).toBeLessThanOrEqual(8)
   })

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { type EndpointName, endpoints } from '@/lib/contract'
+import { clusterHealth } from '@/lib/format/clusterHealth'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import type { ClusterRef, Ownership, StoreWriter } from '@/lib/store'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
@@ -162,6 +163,17 @@ describe('the cluster', () => {
       quotaBytes: 8_000_000,
       quota: { reclaimableBytes: 500_000 },
     })
+  })
+  it('stays live with a late snapshot if the collector is overloaded, and says so', async () => {
+    const document = { ...snapshot(), overloaded: true }
+    await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now() - 20_000, document })
+    const response = await responseOf('cluster')
+    expect(response).toMatchObject({ state: 'live', overloaded: true, leader: { name: 'm1' } })
+    expect(clusterHealth(response).detail).toContain('etcdscope is overloaded')
+    const collectors = [{ state: 'live', overloaded: true }]
+    expect(await responseOf('health')).toMatchObject({ status: 'degraded', collectors })
+    await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now() - 61_000, document })
+    expect(await responseOf('cluster')).toMatchObject({ state: 'stopped' })
   })
   it('is stopped and has no leader if the snapshot is stale', async () => {
     await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now() - 60_000, document: snapshot() })

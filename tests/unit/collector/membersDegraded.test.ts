@@ -84,8 +84,8 @@ it('does not blame a member for the time in which etcdscope was paused', async (
 it('reads through an idle follower every two seconds', async () => {
   const { world } = await watching()
   world.calls.length = 0
-  await world.clock.advance(20_000)
-  expect(world.calls.filter((call) => call === `read ${urlOf('b')}`)).toHaveLength(10)
+  await world.clock.advance(10_000)
+  expect(world.calls.filter((call) => call === `read ${urlOf('b')}`)).toHaveLength(5)
 })
 
 it('marks a member as degraded from its third restart', async () => {

@@ -4,6 +4,7 @@ import type { RecordedState } from './state'
 /** Counts each user's requests of one kind within the window. It has no series without an audit log. */
 export const requestsOf = (kind: NotableKind): RecordedState => ({
   kind: 'record',
+  changesWhenQuiet: true,
   metrics: () => ({}),
   async read(reader, cluster, { fromMs, toMs, windowMs }) {
     const range = { kind, fromMs: fromMs - windowMs, toMs: toMs + 1, limit: maxRequests, before: null }

@@ -6,6 +6,7 @@ import type { RecordedState } from './state'
 /** Hours since the last snapshot, or since the first scrape if none was seen. No value while no member is scraped. */
 export const backupAgeHours: RecordedState = {
   kind: 'record',
+  changesWhenQuiet: true,
   metrics: () => ({ [scrapeMarker]: lookbackMs }),
   async read(reader, cluster, { fromMs, toMs, isNow }) {
     const before = await backupHistory(reader, cluster, fromMs)

@@ -12,12 +12,19 @@ const freshForMs = 5_000
 
 const latest = new WeakMap<ClusterRef, { atMs: number; incidents: readonly Incident[] }>()
 
+/** When the live evaluation last found no open incident, or 0. It is stored, so that the overview needs no analysis. */
+export function incidentFreeMs(cluster: ClusterRef): number {
+  const known = latest.get(cluster)
+  return known?.incidents.every(({ to }) => to !== null) ? Math.round(known.atMs) : 0
+}
+
 /**
  * The severity of each open incident. The series is identified only by the incident's ID, so a revised cause does not
  * send a second notification. An ended incident stays in the result while it could reopen, which also avoids one.
  */
 export const incidentSeverity: RecordedState = {
   kind: 'record',
+  changesWhenQuiet: true,
   metrics: () => ({}),
   async read(reader, cluster, { fromMs, toMs, isNow = false }) {
     const known = isNow ? latest.get(cluster) : undefined

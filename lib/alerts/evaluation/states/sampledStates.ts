@@ -1,4 +1,5 @@
 import { formatRoundedDuration } from '@/lib/format/units'
+import { overloadedStaleAfterMs } from '@/lib/query/common/recordedSnapshot'
 import { fromLatestPoll, membershipOf } from '../currentMembers'
 import { lookbackMs } from '../dependencies'
 import { labelsKey, type Measured } from '../measured'
@@ -97,6 +98,8 @@ export const failuresTolerated = newestOf('etcdscope_failures_tolerated', asIs, 
 /** A collector is down after this long without a sample, or after `downAfterIntervals` of its intervals if longer. */
 const downAfterMs = 15_000
 const downAfterIntervals = 3
+/** It has a sample only while the collector is overloaded. */
+const overloadMetric = 'etcdscope_collector_overloaded'
 /** How far back to search for the last sample of a collector that is down. */
 const downLookbackMs = 6 * 3_600_000
 
@@ -104,7 +107,7 @@ const downLookbackMs = 6 * 3_600_000
 function collectorState(metric: string, whenDown: (last: number, ageMs: number) => number): SampledState {
   return {
     kind: 'samples',
-    metrics: () => ({ [metric]: downLookbackMs }),
+    metrics: () => ({ [metric]: downLookbackMs, [overloadMetric]: lookbackMs }),
     at: (view) =>
       view.series(metric).flatMap((series) => {
         const index = series.firstAfter(view.nowMs) - 1
@@ -112,7 +115,11 @@ function collectorState(metric: string, whenDown: (last: number, ageMs: number) 
         if (newest === undefined || newest.atMs <= view.nowMs - downLookbackMs) return []
         const ageMs = view.nowMs - newest.atMs
         const intervalMs = before === undefined ? 0 : newest.atMs - before.atMs
-        const isDown = ageMs > Math.max(downAfterMs, downAfterIntervals * intervalMs)
+        const wasOverloaded = view
+          .series(overloadMetric)
+          .some((one) => one.rows[one.firstAfter(view.nowMs) - 1]?.atMs === newest.atMs)
+        const isDown =
+          ageMs > Math.max(wasOverloaded ? overloadedStaleAfterMs : downAfterMs, downAfterIntervals * intervalMs)
         return [{ labels: {}, value: isDown ? whenDown(newest.value, ageMs) : newest.value }]
       }),
   }

@@ -26,6 +26,8 @@ export interface SampledState {
 export interface RecordedState {
   readonly kind: 'record'
   readonly metrics: (windowMs: number) => Readonly<Record<string, number>>
+  /** Set if the rows can change without a change to the cluster's keys, members or status. */
+  readonly changesWhenQuiet?: true
   /** Loads the rows that evaluations within [fromMs, toMs] need. */
   readonly read: (reader: StoreReader, cluster: ClusterRef, range: StateRange) => Promise<StateEvaluator>
 }

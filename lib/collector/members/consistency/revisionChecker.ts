@@ -55,14 +55,15 @@ export class RevisionChecker {
     this.#compared = new Set()
   }
 
-  async run(signal: AbortSignal): Promise<void> {
+  /** `isQuiet` is true while polls show that all members stay at one revision. A round could then find no difference. */
+  async run(signal: AbortSignal, isQuiet = () => false): Promise<void> {
     const isSingleMember = () => this.#targets().length === 1
     while (!signal.aborted) {
       const hasUnconfirmed = [...this.#seen.values()].some(({ rounds }) => rounds === 1)
       const isUrgent = hasUnconfirmed || (this.#compared.size === 0 && !isSingleMember())
       await this.#clock.sleep(isUrgent ? confirmMs : roundMs, signal)
       if (signal.aborted) return
-      if (isSingleMember()) continue
+      if (isSingleMember() || (isQuiet() && !isUrgent && this.#seen.size === 0)) continue
       try {
         const readings = await readRevisions(this.#targets(), signal)
         if (!signal.aborted) this.applyRound(readings)

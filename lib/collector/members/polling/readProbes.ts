@@ -1,10 +1,11 @@
 import { readFailuresMetric, readLatencyMetric, readProbesMetric } from '../../../contract'
 import { ScopeError } from '../../../core/errors'
 import type { SampleInput } from '../../../store'
+import type { MemberHeader } from '../memberTransport'
 import { gauge } from '../metrics/scrape'
 import type { KnownMember } from './knownMembers'
 import { type MemberRoutes, membersBehind, type Route } from './memberRoutes'
-import type { Timing } from './statusRound'
+import { expectedLatencyMs, type Timing } from './statusRound'
 
 /**
  * Sends a linearizable read through each voting member, to measure what that member's clients experience. Status cannot
@@ -24,6 +25,8 @@ export interface ProbedRead {
   readonly result: 'fast' | 'slow' | 'failed'
   /** Null if the read was rejected before its deadline, because that time is not a latency. */
   readonly latencyMs: number | null
+  /** Missing if the read failed or was denied. */
+  readonly header?: MemberHeader | undefined
 }
 
 interface MemberProbe {
@@ -58,15 +61,36 @@ export class ReadProbes {
       if (route === null || member.healthy === false) probe.recent = []
       const isCalm = probe.recent.every(({ result }) => result === 'fast')
       if (route === null || probe.isPending || (isCalm && Math.abs(nowMs - probe.startedMs) < idleIntervalMs)) continue
-      probe.isPending = true
-      probe.startedMs = nowMs
-      void timedRead(route, this.#timing).then((read) => {
-        probe.isPending = false
-        if (read === null) return
-        probe.recent = [...probe.recent, read].slice(-readsKept)
-        probe.unsampled.push(read)
-      })
+      void this.#read(probe, route)
     }
+  }
+
+  /** True if the member can be probed, and all its recent reads were fast. */
+  isCalm(member: KnownMember): boolean {
+    return this.#routeOf(member) !== null && this.recent(member.id).every(({ result }) => result === 'fast')
+  }
+
+  /** Probes one member now, and returns the response's header. Returns null as soon as the read is slow or fails. */
+  async readHeader(member: KnownMember): Promise<MemberHeader | null> {
+    const [probe, route] = [this.#probes.get(member.id), this.#routeOf(member)]
+    if (probe === undefined || probe.isPending || route === null) return null
+    const done = new AbortController()
+    const late = this.#timing.sleep(slowReadMs + expectedLatencyMs(route.latenciesMs), done.signal)
+    const header = await Promise.race([this.#read(probe, route), late])
+    done.abort(null)
+    return header ?? null
+  }
+
+  async #read(probe: MemberProbe, route: Route): Promise<MemberHeader | null> {
+    probe.isPending = true
+    probe.startedMs = this.#timing.nowMs()
+    const read = await timedRead(route, this.#timing)
+    probe.isPending = false
+    // An overloaded collector cannot tell its own delay from the member's.
+    if (read === null || (read.result !== 'fast' && this.#timing.isOverloaded?.())) return null
+    probe.recent = [...probe.recent, read].slice(-readsKept)
+    probe.unsampled.push(read)
+    return read.header ?? null
   }
 
   /** The member's latest reads, newest last. */
@@ -117,15 +141,15 @@ function newProbe(nowMs: number): MemberProbe {
 /** Returns null if the outcome is no evidence about the member. */
 async function timedRead(route: Route, timing: Timing): Promise<ProbedRead | null> {
   const stopwatch = startStopwatch(timing)
-  const code = await route.source.linearizableRead(deadlineMs).then(
-    () => null,
-    (error: unknown) => (error instanceof ScopeError ? error.code : 'INTERNAL'),
+  const { header, code } = await route.source.linearizableRead(deadlineMs).then(
+    (header) => ({ header, code: null }),
+    (error: unknown) => ({ header: undefined, code: error instanceof ScopeError ? error.code : 'INTERNAL' }),
   )
   const { runningMs, pausedMs } = stopwatch.stop()
   // etcd checks the permission after the read index, so a denied read has done the same work.
   if (code === null || code === 'PERMISSION_DENIED') {
     const distanceMs = route.latenciesMs.length === 0 ? 0 : Math.min(...route.latenciesMs)
-    return { result: runningMs - distanceMs >= slowReadMs ? 'slow' : 'fast', latencyMs: runningMs }
+    return { result: runningMs - distanceMs >= slowReadMs ? 'slow' : 'fast', latencyMs: runningMs, header }
   }
   if (code === 'UNAUTHENTICATED' || pausedMs > deadlineMs / 2) return null
   return { result: 'failed', latencyMs: runningMs + pausedMs >= deadlineMs - tickMs ? deadlineMs : null }

@@ -13,6 +13,7 @@ import type { MemberRoutes, Route } from './memberRoutes'
 import {
   expectedLatencyMs,
   minPollWaitMs,
+  overloadedTimeoutMs,
   pollStatus,
   probeQuorum,
   type ReadOutcome,
@@ -94,6 +95,11 @@ export class StatusPoller {
   noteActivity(endpoint: string): void {
     const memberId = this.#options.routes.soleMemberAt(endpoint)
     if (memberId !== null) this.#liveness.noteActivity(memberId)
+  }
+
+  /** Notes a read between polls that was sent at `startedMs` and proved that the leader is unchanged. */
+  confirmLeader(startedMs: number, atMs: number): void {
+    this.#leader &&= { ...this.#leader, lastLedMs: startedMs, polledMs: atMs }
   }
 
   /** Polls once. `withRead` adds a linearizable read, which most of the fast polls during an election omit. */
@@ -227,7 +233,7 @@ export class StatusPoller {
     if (this.#isReadPending) return null
     const { timing } = this.#options
     const [limitMs, waitMs] = [
-      readLimitMs(expectedLatencyMs(reader.latenciesMs)),
+      timing.isOverloaded?.() ? overloadedTimeoutMs : readLimitMs(expectedLatencyMs(reader.latenciesMs)),
       readLimitMs(typicalLatencyMs(routes)),
     ]
     const stallCount = timing.stallCount()
@@ -242,7 +248,7 @@ export class StatusPoller {
       this.#isReadPending = false
       if (!reader.isForeign) this.#applyRead(late)
     })
-    if (timing.stallCount() !== stallCount) return null
+    if (timing.stallCount() !== stallCount || timing.isOverloaded?.()) return null
     return { memberId: reader.memberId ?? '', ok: false, latencyMs: waitMs, error: null }
   }
 

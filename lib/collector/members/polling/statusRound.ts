@@ -45,12 +45,16 @@ export interface Timing extends Clock {
   awakeMs(): number
   stallCount(): number
   stalledMs(): number
+  /** While the collector is overloaded, it may itself be the reason why a response is late. */
+  isOverloaded?(): boolean
 }
 
 /** The minimum time that a poll waits. It is far above a healthy latency, and below one second. */
 export const minPollWaitMs = 800
 /** The bounds of the adaptive response timeout, which applies if none is configured. */
 export const responseTimeoutBoundsMs = { min: 2_000, max: 10_000 } as const
+/** The adaptive timeout of a request while the collector is overloaded. A refused connection still fails at once. */
+export const overloadedTimeoutMs = 20_000
 const secondReadMs = 150
 /** The number of recent latencies that are used to predict the next one. */
 const latenciesKept = 30
@@ -74,19 +78,20 @@ export async function pollStatus(
   const typicalMs = typicalLatencyMs(routes)
   await Promise.all(
     due.map(async (route) => {
-      const request = await pollRoute(route, timeoutOf(route, responseTimeoutMs), typicalMs, timing, clusterId)
+      const request = await pollRoute(route, timeoutOf(route, responseTimeoutMs, timing), typicalMs, timing, clusterId)
       // The poll's timestamp is that of its last response. Time spent waiting for unresponsive members is left out.
       if (request.outcome !== null && 'status' in request.outcome) atMs = Math.max(atMs, timing.nowMs())
     }),
   )
   // Requests from earlier polls may have completed while this poll was waiting.
-  const results = routes.map((route) => resultOf(route, timeoutOf(route, responseTimeoutMs), timing))
+  const results = routes.map((route) => resultOf(route, timeoutOf(route, responseTimeoutMs, timing), timing))
   return { startedMs, atMs: results.some((a) => a.status !== null) ? atMs : timing.nowMs(), results }
 }
 
 /** The response timeout is a multiple of the recent latency, so that a distant or loaded member is not marked down. */
-function timeoutOf({ latenciesMs }: Route, responseTimeoutMs: number | null): number {
+function timeoutOf({ latenciesMs }: Route, responseTimeoutMs: number | null, timing: Timing): number {
   if (responseTimeoutMs !== null) return responseTimeoutMs
+  if (timing.isOverloaded?.()) return overloadedTimeoutMs
   const { min, max } = responseTimeoutBoundsMs
   return Math.min(max, Math.max(min, 4 * expectedLatencyMs(latenciesMs)))
 }

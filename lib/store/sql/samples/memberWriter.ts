@@ -1,16 +1,17 @@
 import type { LeaderChangeInput, MemberStateInput } from '../../store'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
-import { int, int64, type RowOf, text } from '../engine/columns'
+import { int, int64, ofTable, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-const stateColumns = { id: int, state: text, term: int64.orNull, name: text, toMs: int }
+const stateColumns = ofTable('s', { id: int, memberId: text, state: text, term: int64.orNull, name: text, toMs: int })
 
 /** Writes member state intervals and leader changes, in the caller's transaction. */
 export function createMemberWriter(statements: Statements, counters: ChangeCounterWriter) {
-  const open = statements
-    .select(stateColumns)
-    .from('member_state WHERE cluster_id = ? AND member_id = ? ORDER BY from_ms DESC, id DESC LIMIT 1')
-  const extend = statements.run('UPDATE member_state SET to_ms = max(to_ms, ?) WHERE id = ?')
+  const { jsonItems, lookupJoin, inIntegers } = statements.dialect
+  const isNewest = `s.id = (SELECT id FROM member_state WHERE cluster_id = ? AND member_id = m.value
+    ORDER BY from_ms DESC, id DESC LIMIT 1)`
+  const open = statements.select(stateColumns).from(`${jsonItems} AS m ${lookupJoin('member_state', 's', isNewest)}`)
+  const extend = statements.run(`UPDATE member_state SET to_ms = max(to_ms, ?) WHERE id ${inIntegers}`)
   const begin = statements.insert('member_state', 'cluster_id, member_id, name, state, term, from_ms, to_ms')
   const insertChange = statements.insert(
     'leader_change',
@@ -23,35 +24,19 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
   const newestSeen = statements.select({ term: int64, memberId: text, lastSeenMs: int('to_ms') }).from(`member_state
      WHERE cluster_id = ? AND state = 'leader' AND term IS NOT NULL ORDER BY term DESC, to_ms DESC LIMIT 1`)
 
-  /** Extends the member's newest interval, `row`, or starts a new one. Returns true if it started one. */
-  function observeOne(
-    clusterId: number,
-    member: MemberStateInput,
-    row: RowOf<typeof stateColumns> | undefined,
-    atMs: number,
-    pausedAfterMs: number,
-  ): boolean {
-    const same =
-      row?.state === member.state &&
-      row.term === member.term &&
-      row.name === member.name &&
-      atMs - row.toMs <= pausedAfterMs
-    if (same) {
-      extend.run(atMs, row.id)
-      return false
-    }
-    begin.run(clusterId, member.memberId, member.name, member.state, member.term, atMs, atMs)
-    return true
-  }
-
   return {
+    /** Extends each member's newest interval, or starts a new one. */
     observe(clusterId: number, members: readonly MemberStateInput[], atMs: number, pausedAfterMs: number): void {
-      let changed = false
-      const newest = statements.each(members, ({ memberId }) => [open, clusterId, memberId])
-      for (const [at, member] of members.entries()) {
-        changed = observeOne(clusterId, member, newest[at]?.[0], atMs, pausedAfterMs) || changed
+      const newest = open.all(JSON.stringify(members.map(({ memberId }) => memberId)), clusterId)
+      const unchanged: number[] = []
+      for (const { memberId, name, state, term } of members) {
+        const row = newest.find((one) => one.memberId === memberId)
+        const isSame = row?.state === state && row.term === term && row.name === name
+        if (isSame && atMs - row.toMs <= pausedAfterMs) unchanged.push(row.id)
+        else begin.run(clusterId, memberId, name, state, term, atMs, atMs)
       }
-      if (changed) counters.bump(clusterId, 'members')
+      if (unchanged.length > 0) extend.run(atMs, JSON.stringify(unchanged))
+      if (unchanged.length < members.length) counters.bump(clusterId, 'members')
     },
     recordLeaderChange(clusterId: number, c: LeaderChangeInput): void {
       const { planned, transition = null } = c

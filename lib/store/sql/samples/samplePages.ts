@@ -1,6 +1,6 @@
 import { packSamples, unpackSamples } from '../../samples/samplePage'
-import { blob, bytesOf, int, mapped, type RowOf, real } from '../engine/columns'
-import type { Query, Statements } from '../engine/statements'
+import { blob, bytesOf, int, mapped, type RowOf, real, type Shape } from '../engine/columns'
+import type { Query, Select, Statements } from '../engine/statements'
 
 /** Includes `fromMs` and excludes `toMs`. */
 export type SampleRange = [seriesId: number, level: number, fromMs: number, toMs: number]
@@ -16,8 +16,16 @@ const rollupColumns = {
   spanMs: int,
   histogram: blob.orNull,
 }
+const rawSample = mapped(rawColumns, asBucket)
+const pageColumns = { fromMs: int, samples: blob }
+type Page = RowOf<typeof pageColumns>
 export type RawSample = RowOf<typeof rawColumns>
 export type SampleRow = RowOf<typeof rollupColumns>
+
+/** PostgreSQL only: a row for each range. Binds a comma-separated list for each of the five columns. */
+const rangeRows = `unnest(${Array(5).fill("CAST(string_to_array(?, ',') AS BIGINT[])")}) AS r (at, id, width, first_ms, end_ms)`
+/** Up to this many ranges are read with separate statements, whose rows need no sorting. */
+const maxSeparateRanges = 3
 
 const hourMs = 3_600_000
 /** The time that one page covers. It holds a few thousand samples at most, and unpacks in under a millisecond. */
@@ -34,14 +42,12 @@ const pageStartOf = (level: number, tMs: number) => Math.floor(tMs / pageSpanMs(
  * into one compressed page per time interval. A late sample stays a row until its page is packed again.
  */
 export function createSamplePages(statements: Statements) {
-  const raw = statements
-    .select(mapped(rawColumns, asBucket))
-    .from('sample WHERE series_id = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms')
+  const raw = statements.select(rawSample).from('sample WHERE series_id = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms')
   const rolled = statements
     .select(rollupColumns)
     .from('sample_rollup WHERE series_id = ? AND level = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms')
   const pages = statements
-    .select({ fromMs: int, samples: blob })
+    .select(pageColumns)
     .from('sample_page WHERE series_id = ? AND level = ? AND from_ms > ? AND from_ms < ? ORDER BY from_ms')
   const write = statements.upsert('sample_page', 'series_id, level, from_ms', 'samples')
   const firstPage = statements.select(int.orNull('min(from_ms)')).from('sample_page WHERE series_id = ? AND level = ?')
@@ -51,10 +57,40 @@ export function createSamplePages(statements: Statements) {
   const paged = ([seriesId, level, fromMs, toMs]: SampleRange) =>
     [pages, seriesId, level, fromMs - pageSpanMs(level), toMs] as const
 
+  /** On PostgreSQL, a statement costs as much as dozens of rows, so each table is read with one for all ranges. */
+  function readTogether(ranges: readonly SampleRange[]): [SampleRow[][], Page[][]] {
+    const ofRanges = <S extends Shape>(row: S, table: string, order: string) =>
+      statements.select({ at: int('r.at'), row }).from(`${rangeRows}, LATERAL (SELECT * FROM ${table}
+        series_id = r.id AND ${order} >= r.first_ms AND ${order} < r.end_ms OFFSET 0) AS s ORDER BY r.at, ${order}`)
+    const query = <T>(select: Select<T>, some: readonly (readonly number[])[]): Query<T>[] =>
+      some.length === 0 ? [] : [[select, ...[0, 1, 2, 3, 4].map((field) => some.map((one) => one[field]).join())]]
+    const all = ranges.map((range, at) => [at, ...range] as const)
+    const ofLevel = (isRaw: boolean) => all.filter(([, , level]) => (level === 0) === isRaw)
+    const found = statements.batchPair(
+      [
+        ...query(ofRanges(rawSample, 'sample WHERE', 't_ms'), ofLevel(true)),
+        ...query(ofRanges(rollupColumns, 'sample_rollup WHERE level = r.width AND', 't_ms'), ofLevel(false)),
+      ],
+      query(
+        ofRanges(pageColumns, 'sample_page WHERE level = r.width AND', 'from_ms'),
+        all.map(([at, id, level, fromMs, toMs]) => [at, id, level, fromMs - pageSpanMs(level) + 1, toMs]),
+      ),
+    )
+    const byRange = <T>(results: { at: number; row: T }[][]) => {
+      const lists = ranges.map((): T[] => [])
+      for (const { at, row } of results.flat()) lists[at]?.push(row)
+      return lists
+    }
+    return [byRange(found[0]), byRange(found[1])]
+  }
+
   /** The samples of each range in ascending order, in one round trip. */
   function samplesOfEach(ranges: readonly SampleRange[]): SampleRow[][] {
     // Read rows before pages. A row that is packed between the two reads is then still found in its page.
-    const [newer, stored] = statements.batchPair(ranges.map(loose), ranges.map(paged))
+    const [newer, stored] =
+      statements.isRemote && ranges.length > maxSeparateRanges
+        ? readTogether(ranges)
+        : statements.batchPair(ranges.map(loose), ranges.map(paged))
     return ranges.map(([, level, fromMs, toMs], at) => {
       const packed = (stored[at] ?? []).reduce<SampleRow[]>(
         (earlier, page) => earlier.concat(rowsOfPage(level, page, fromMs, toMs)),
@@ -144,7 +180,7 @@ function pageOf(level: number, startMs: number, rows: readonly SampleRow[]): Buf
 }
 
 /** Returns the rows of a page from `fromMs` up to, but not including, `toMs`. */
-function rowsOfPage(level: number, page: { fromMs: number; samples: Uint8Array }, fromMs: number, toMs: number) {
+function rowsOfPage(level: number, page: Page, fromMs: number, toMs: number) {
   const { columns, histograms } = unpackSamples(page.samples)
   const rows: SampleRow[] = []
   histograms.forEach((stored, row) => {

@@ -21,6 +21,8 @@ const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
 }
 /** The number of series per batch grows while batches return fewer than `rowsPerBatch` rows. */
 const [minSeries, maxSeries, rowsPerBatch] = [3, 48, 1_000]
+/** Series whose unread part is this short have few rows, so that many fit in one batch. Live readers ask for those. */
+const [shortMs, maxShortSeries] = [120_000, 500]
 
 /** A time range and the level (raw samples or one of the rollups) that it is read from. */
 interface Segment {
@@ -35,6 +37,9 @@ type Series = RowOf<typeof seriesColumns>
 export function createSeriesReader(statements: Statements): SeriesReader {
   const marked = statements.select({ name: text, value: int }).from(`upkeep WHERE name ${statements.dialect.inTexts}`)
   const ofMetric = statements.select(seriesColumns).from('series WHERE cluster_id = ? AND metric = ? ORDER BY id')
+  const ofMetrics = statements
+    .select(seriesColumns)
+    .from(`series WHERE cluster_id = ? AND metric ${statements.dialect.inTexts} ORDER BY id`)
 
   /** The time range [from, to) that each level holds. Each starts at a bucket boundary of the next coarser level. */
   function rangesByLevel(marks: ReadonlyMap<string, number>): { fromMs: number; toMs: number }[] {
@@ -96,15 +101,20 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   /** Yields each series with the rows of its segments. Short series are read in batches. */
   async function* withRows(series: readonly Series[], wanted: (id: number) => readonly Segment[]) {
     const yielder = createYielder()
-    for (let from = 0, count = minSeries; from < series.length; ) {
-      const some = series.slice(from, from + count).map((row) => ({ row, segments: wanted(row.id) }))
+    const all = series.map((row) => ({ row, segments: wanted(row.id) }))
+    for (let from = 0, count = minSeries; from < all.length; ) {
+      let end = from
+      for (let long = 0; end < Math.min(all.length, from + maxShortSeries) && long < count; end++) {
+        if (all[end]?.segments.some(({ fromMs, toMs }) => toMs - fromMs > shortMs)) long++
+      }
+      const some = all.slice(from, end)
       const found = pages.samplesOfEach(
         some.flatMap(({ row, segments }) =>
           segments.map(({ level, fromMs, toMs }): SampleRange => [row.id, level.level, fromMs, toMs]),
         ),
       )
       const read = found.reduce((sum, rows) => sum + rows.length, 0)
-      from += count
+      from = end
       count = read < rowsPerBatch ? Math.min(maxSeries, 4 * count) : minSeries
       for (const { row, segments } of some) {
         yield { row, parts: segments.map(({ level }) => ({ level, rows: found.shift() ?? [] })) }
@@ -173,7 +183,9 @@ export function createSeriesReader(statements: Statements): SeriesReader {
         segments
           .map((one) => ({ ...one, fromMs: Math.max(one.fromMs, beyondMs(id) + 1 - one.level.widthMs) }))
           .filter((one) => one.fromMs < one.toMs)
-      const series = statements.each([...new Set(metrics)], (metric) => [ofMetric, cluster.id, metric]).flat()
+      const series = ofMetrics
+        .all(cluster.id, JSON.stringify(metrics))
+        .sort((a, b) => metrics.indexOf(a.metric) - metrics.indexOf(b.metric))
       for await (const { row, parts } of withRows(series, unread)) {
         signal?.throwIfAborted()
         const { id, kind } = row

@@ -9,7 +9,7 @@ import { causesOf } from '@/lib/query/incidents/elections/causesOf'
 import { incident, incidents } from '@/lib/query/incidents/incidents'
 import { operations } from '@/lib/query/incidents/operations'
 import { series } from '@/lib/query/members/series'
-import type { ClusterRef } from '@/lib/store'
+import { type ClusterRef, openAlertStore } from '@/lib/store'
 import { faultRecordings, replayFault } from '../../../support/history/recordedFaults'
 import { at, type Model, openIncidentDatabase } from './modelCluster'
 
@@ -160,6 +160,18 @@ it('a long incident keeps its ID, leads the overview and fires one alert', async
     to: 'now',
   })
   expect(items[0].incidents).toMatchObject([{ id, to: null }])
+  // The overview trusts the alert engine's stored summary for a minute.
+  const alertStore = await openAlertStore(db.options)
+  for (const [freeAt, count] of [
+    [1_480, 0],
+    [1_400, 1],
+  ]) {
+    const incidentFreeAt = new Map([[cluster.id, at(freeAt)]])
+    await alertStore.shareAlerts('engine', [], 0, { evaluatedMs: null, error: null, incidentFreeAt })
+    const summarized = await overview(scopeAt(at(1_490)), { cluster: [cluster.name], from: '-1h', to: 'now' })
+    expect(summarized.items[0].incidents).toHaveLength(count)
+  }
+  await alertStore.close()
   const finished = { id, from: '2027-01-05T12:09:30.000Z', to: '2027-01-05T12:25:00.000Z' }
   // The range covers only the middle of the incident.
   const middle = { cluster: cluster.name, from: String(at(900)), to: String(at(910)) }

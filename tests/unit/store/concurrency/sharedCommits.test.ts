@@ -30,7 +30,7 @@ describe('shared commits', () => {
     expect(await Promise.all([write('lanes'), write('samples', two)])).toEqual(['lanes is stored', 'samples is stored'])
     await write('later')
     expect(commits).toEqual([
-      { done: ['lanes', 'samples'], cluster: undefined },
+      { done: ['lanes', 'samples'], cluster: 1 },
       { done: ['later'], cluster: 1 },
     ])
   })
@@ -42,12 +42,13 @@ describe('shared commits', () => {
     expect(commits.flatMap((commit) => commit.done)).toEqual(['lanes', 'samples'])
   })
 
-  it('uses a separate transaction for each cluster on PostgreSQL', async () => {
+  it('limits the writes of one transaction on PostgreSQL, and keeps their order', async () => {
     const { commits, write } = committing('postgresql')
-    await Promise.all([write('lanes'), write('lanes', two), write('samples')])
+    const names = Array.from({ length: 100 }, (_, at) => `write ${at}`)
+    await Promise.all(names.map((name, at) => write(name, at < 10 ? one : two)))
     expect(commits).toEqual([
-      { done: ['lanes', 'samples'], cluster: 1 },
-      { done: ['lanes'], cluster: 2 },
+      { done: names.slice(0, 64), cluster: 1 },
+      { done: names.slice(64), cluster: 2 },
     ])
   })
 })

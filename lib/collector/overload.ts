@@ -1,0 +1,70 @@
+import type { Clock } from '../core/clock'
+import type { Log } from '../core/log'
+import { nextTick } from '../core/time/scheduler'
+
+/**
+ * Detects that the collector cannot keep up, because its timers fire late or its status writes take too long. One
+ * detector serves all clusters, so that they slow down by the same factor (ADR 0045).
+ */
+
+const tickMs = 500
+/** A tick is late if its timer is this late, or if a status write has been running for `slowWriteMs`. */
+const lateTimerMs = 400
+const slowWriteMs = 1_500
+/** A single pause makes one tick late, so it does not count as overload. */
+const lateTicksLimit = 3
+/** Late ticks count for this long. The slowdown also stays the same for at least this long before it rises. */
+const windowMs = 15_000
+/** The slowdown is halved after this long without a late tick. Shorter would make the collector oscillate. */
+const recoveryMs = 60_000
+const maxSlowdown = 4
+
+export interface Overload {
+  /** The factor by which default intervals are lengthened. It is above 1 exactly while the collector is overloaded. */
+  slowdown(): number
+  /** Runs a status write and watches how long it takes. */
+  timed(write: () => Promise<void>): Promise<void>
+  run(signal: AbortSignal): Promise<void>
+}
+
+export function detectOverload(clock: Clock, log: Log): Overload {
+  const writing = new Set<{ readonly startedMs: number }>()
+  let lateTicksMs: number[] = []
+  let slowdown = 1
+  let changedMs = Number.NEGATIVE_INFINITY
+  let lastLateMs = Number.NEGATIVE_INFINITY
+
+  function tick(nowMs: number, isLate: boolean): void {
+    if (isLate) lastLateMs = nowMs
+    lateTicksMs = [...lateTicksMs.filter((atMs) => Math.abs(nowMs - atMs) < windowMs), ...(isLate ? [nowMs] : [])]
+    const before = slowdown
+    if (lateTicksMs.length >= lateTicksLimit && (slowdown === 1 || Math.abs(nowMs - changedMs) >= windowMs)) {
+      slowdown = Math.min(maxSlowdown, slowdown * 2)
+    } else if (Math.abs(nowMs - Math.max(changedMs, lastLateMs)) >= recoveryMs) slowdown = Math.max(1, slowdown / 2)
+    if (slowdown === before) return
+    changedMs = nowMs
+    if (slowdown === 1) log('the collector is no longer overloaded')
+    else
+      log(`the collector is overloaded (short of CPU, or the database is slow), slowing down ${slowdown} times`, 'warn')
+  }
+
+  return {
+    slowdown: () => slowdown,
+    timed(write) {
+      const entry = { startedMs: clock.nowMs() }
+      writing.add(entry)
+      return write().finally(() => writing.delete(entry))
+    },
+    async run(signal) {
+      while (!signal.aborted) {
+        const fromMs = clock.nowMs()
+        await nextTick(clock, tickMs, signal)
+        const nowMs = clock.nowMs()
+        const [oldest] = writing
+        // Only a write that was slow before this tick counts, so that a pause of the process is not counted twice.
+        const isWriteSlow = oldest !== undefined && fromMs - oldest.startedMs >= slowWriteMs
+        if (!signal.aborted) tick(nowMs, nowMs - fromMs >= tickMs + lateTimerMs || isWriteSlow)
+      }
+    },
+  }
+}
