@@ -52,7 +52,7 @@ export async function notifyFixture(
   const record = await testRecord(clock)
   const { databaseUrl } = record
   // Prisma loads in real time, which the fake clock does not wait for.
-  await record.reader.memberStates(record.cluster, 0, 0)
+  await record.reader.channels()
   const store = await openAlertStore({ databaseUrl, clock })
   const operator = await openOperatorWriter({ databaseUrl, clock })
   onTestFinished(() => store.close())
