@@ -29,8 +29,9 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   const filters = filtersOf(input)
   const addedInsights = role === 'node' ? new Map() : await allPodRejections(scope.reader, cluster, point)
   const query = { ...filters, atMs, addedInsights, offset, limit: input.limit }
-  const { rows, insightCounts, ...counts } = await scope.reader.trackedPage(cluster, epoch, revision, role, query)
-  const total = Object.values(counts.sectionCounts).reduce((sum, count) => sum + count)
+  const page = await scope.reader.trackedPage(cluster, epoch, revision, role, query)
+  const { rows, counts, healthCounts, sectionCounts, insightCounts } = page
+  const total = Object.values(sectionCounts).reduce((sum, count) => sum + count)
   const fromMs = input.from === undefined ? null : parseInstant(input.from, scope.nowMs, 'from')
   const stepsFrom = fromMs === null ? null : ((await scope.reader.revisionAt(cluster, epoch, fromMs)) ?? 0n)
   const end = offset + input.limit
@@ -38,7 +39,9 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
     revision: String(revision),
     at: timeOf(atMs),
     total,
-    ...counts,
+    sectionCounts,
+    counts,
+    healthCounts,
     withInsight: insightCounts.total,
     insightCounts: insightCounts.byKind,
     derivedThrough: String((await scope.reader.derivedThrough(cluster, epoch)) ?? 0n),
