@@ -157,25 +157,42 @@ async function rulesWithTransition(kind: string, fromMs: number): Promise<string
   return [...new Set(all.map(({ alert }) => alert.rule))].sort()
 }
 
+/** Moves leadership to another member, and returns the recorded change. */
+async function moveLeader(toName: string) {
+  const fromMs = Date.now()
+  const { members } = (await clusterRow()).snapshot?.document as { members: { id: string; name: string }[] }
+  const id = members.find(({ name }) => name === toName)?.id ?? ''
+  await cluster.etcdctl('move-leader', id, `--endpoints=${memberOf(await leaderName()).endpoint}`)
+  const [{ Status }] = JSON.parse(
+    await cluster.etcdctl('endpoint', 'status', '-wjson', `--endpoints=${memberOf(toName).endpoint}`),
+  )
+  const change = await until('the transfer to be recorded', async () => {
+    const changes = await reader.leaderChanges(await clusterRow(), fromMs, Date.now())
+    return changes.find(({ term }) => term >= BigInt(Status.raftTerm))
+  })
+  await until('the new leader to be recorded', async () => (await leaderName()) === toName)
+  return change
+}
+
+/**
+ * Transfers leadership away from a member, and returns the new term. On a busy machine, a transfer can take as long as
+ * an election. It is then recorded differently, so it is repeated.
+ */
+async function transferFrom(name: string): Promise<bigint> {
+  const other = cluster.members.find((member) => member.name !== name)?.name ?? ''
+  for (let attempt = 0; attempt < 10; attempt++) {
+    const { term, transition } = await moveLeader(other)
+    if (transition === 'transfer') return term
+    await moveLeader(name)
+  }
+  throw new Error('No transfer was recorded as one.')
+}
+
 describe('alerts on a real cluster', () => {
   it('reports no leader churn for a rolling restart that transfers leadership first', async () => {
-    const fromMs = Date.now()
     const movedTerms: bigint[] = []
     for (const member of cluster.members) {
-      if ((await leaderName()) === member.name) {
-        const status = (await clusterRow()).snapshot?.document as { members: { id: string; name: string }[] }
-        const target = status.members.find(({ name }) => name !== member.name)
-        const { endpoint } = memberOf(target?.name ?? '')
-        await cluster.etcdctl('move-leader', target?.id ?? '', `--endpoints=${member.endpoint}`)
-        const [{ Status }] = JSON.parse(
-          await cluster.etcdctl('endpoint', 'status', '-wjson', `--endpoints=${endpoint}`),
-        )
-        movedTerms.push(BigInt(Status.raftTerm))
-        await until('the transfer to be recorded', async () => {
-          const moves = await reader.leaderChanges(await clusterRow(), fromMs, Date.now())
-          return moves.some(({ term }) => term >= BigInt(Status.raftTerm))
-        })
-      }
+      if ((await leaderName()) === member.name) movedTerms.push(await transferFrom(member.name))
       await member.stop()
       await until('the member to be recorded as down', async () => (await upOf(member.name)) === 0)
       await member.start()
