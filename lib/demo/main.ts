@@ -4,6 +4,7 @@ import { logFormat } from '../config/server/logFormat'
 import { systemClock } from '../core/clock'
 import { errorMessage, ScopeError } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
+import { reduceV8BackgroundWork } from '../core/system/v8Flags'
 import { runningDemo, startDemo } from './startDemo'
 
 /**
@@ -19,6 +20,7 @@ process.stdout.on('error', () => {})
 // grpc-js would send the demo's connections to its own members through https_proxy or http_proxy.
 process.env.no_grpc_proxy = '127.0.0.1'
 
+reduceV8BackgroundWork()
 openLog('demo', logFormat(process.env))
 const report = (message: object) => {
   if (process.connected) process.send?.(message, () => {})

@@ -12,6 +12,7 @@ import { logMemberName, logTimeZone } from '../contract'
 import { type Clock, systemClock } from '../core/clock'
 import { ScopeError } from '../core/errors'
 import { logLine as log } from '../core/log'
+import { reduceV8BackgroundWork } from '../core/system/v8Flags'
 import { parseInstant } from '../query/common/instant'
 import { clusterOf } from '../query/common/scope'
 import { logTargetOf } from '../query/logs/logTarget'
@@ -157,6 +158,7 @@ async function runImport(cluster: string, work: (context: ImportContext) => Prom
       subject: 'cluster',
     })
   }
+  reduceV8BackgroundWork()
   const abort = new AbortController()
   onStopSignals({ onStop: () => abort.abort(), onForce: () => process.exit(130) })
   prepareDataFolder(settings.dataDir)

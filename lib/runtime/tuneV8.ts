@@ -1,5 +1,6 @@
 import { setFlagsFromString } from 'node:v8'
 import { systemClock } from '../core/clock'
+import { reduceV8BackgroundWork } from '../core/system/v8Flags'
 import { every } from '../core/time/scheduler'
 
 const checkEveryMs = 4_000
@@ -12,10 +13,7 @@ const idleFlags = '--optimize-for-size --heap-growing-percent=0'
 
 /** Sets V8 flags for all threads of this process. The process must then end with `process.exit` (see ADR 0033). */
 export function tuneV8(): void {
-  // These flags reduce V8's background work, which costs more CPU than it saves at this allocation rate.
-  setFlagsFromString('--no-parallel-scavenge --max-inlined-bytecode-size-cumulative=150')
-  // V8 11 spends CPU on optimizing rarely called functions. This flag delays that. Later versions lack the flag.
-  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=600000')
+  reduceV8BackgroundWork()
   setFlagsFromString(busyFlags)
   let before = process.cpuUsage()
   let wasIdle = false

@@ -30,8 +30,16 @@ const timeouts = z.strictObject({
 })
 
 const intervals = z.strictObject({
-  status: optionalKey(quantity, 'How often to poll member status. If unset, a quiet cluster or an overloaded collector polls less often.', '1s'),
-  metrics: optionalKey(quantity, 'How often to scrape member metrics. If unset, an overloaded collector scrapes less often.', '5s'),
+  status: optionalKey(
+    quantity,
+    'How often to poll member status. If unset, a quiet cluster or an overloaded collector polls less often.',
+    '1s',
+  ),
+  metrics: optionalKey(
+    quantity,
+    'How often to scrape member metrics. If unset, an overloaded collector scrapes less often.',
+    '5s',
+  ),
   hash: optionalKey(quantity, 'How often to compare the data hashes of the members.', '3 min'),
   commit: optionalKey(
     quantity,

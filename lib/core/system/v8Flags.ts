@@ -1,0 +1,11 @@
+import { setFlagsFromString } from 'node:v8'
+
+/**
+ * Makes V8 compile and collect less on its background threads, which costs us more CPU than it saves. The flags apply
+ * to the whole process. They do not help a short command, because they invalidate Node's cache of its own modules.
+ */
+export function reduceV8BackgroundWork(): void {
+  setFlagsFromString('--no-parallel-scavenge --max-inlined-bytecode-size-cumulative=150')
+  // V8 11 spends CPU on optimizing rarely called functions. This flag delays that. Later versions lack the flag.
+  if (process.versions.v8.startsWith('11.')) setFlagsFromString('--interrupt-budget=600000')
+}

@@ -1,0 +1,40 @@
+/** Measures how much the generated history adds to the demo's start. The peer is a restart, which generates none. */
+import { etcdBinary } from '../support/etcd/etcdBinaries'
+import { type Product, startProduct } from '../support/product/product'
+import { until } from '../support/until'
+import { quantile, report } from './measure'
+
+const rounds = 5
+
+/** Waits until the demo has become live after `sinceMs`, and returns the seconds since then. */
+async function secondsUntilLive(product: Product, sinceMs: number): Promise<number> {
+  const get = async (path: string) => (await fetch(`${product.address}/api/v1/clusters${path}`)).json()
+  await until('the demo', async () => {
+    const [demo] = (await get('')).items
+    return demo?.state === 'live' && Date.parse(demo.since) > sinceMs
+  })
+  return (Date.now() - sinceMs) / 1_000
+}
+
+for (const [name, env] of Object.entries({
+  'real etcd': { ETCD_BIN: (await etcdBinary('3.5')).etcd },
+  'simulated etcd': { PATH: '' },
+})) {
+  const [first, again]: number[][] = [[], []]
+  for (let round = 0; round < rounds; round++) {
+    let sinceMs = Date.now()
+    const product = await startProduct({ ETCDSCOPE_DEMO: '1', ...env })
+    try {
+      first.push(await secondsUntilLive(product, sinceMs))
+      await product.stop()
+      sinceMs = Date.now()
+      await product.start()
+      again.push(await secondsUntilLive(product, sinceMs))
+    } finally {
+      await product.dispose()
+    }
+  }
+  const [withHistory, without] = [quantile(first, 0.5), quantile(again, 0.5)]
+  const detail = `${withHistory.toFixed(1)} s, ${(withHistory / without).toFixed(1)}× a restart`
+  report(`Time added to the start, ${name}`, withHistory - without, ' s', { bound: 5, sense: 'at most' }, detail)
+}
