@@ -1,21 +1,10 @@
 import { Etcd3 } from 'etcd3'
-import type { Page } from 'playwright-core'
 import { expect, it, onTestFinished } from 'vitest'
+import { navigate } from '../../support/browser/sharedTab'
 import { until } from '../../support/until'
-import { getFromDemo, newPage, openPage, product } from './fixture'
+import { getFromDemo, newPage, openPage, product, showPage } from './fixture'
 
 /** What a new user sees right after the start, while the demo is the only cluster. */
-
-/** Follows a link in the page, which is much cheaper than loading the application again. */
-async function goTo(page: Page, path: string): Promise<void> {
-  await page.evaluate((href) => {
-    const link = Object.assign(document.createElement('a'), { href })
-    document.querySelector('main')?.append(link)
-    link.click()
-    link.remove()
-  }, `/c/demo/${path}`)
-  await page.waitForURL((url) => url.pathname === `/c/demo/${path.split('?')[0]}`)
-}
 
 it('shows a starting state, and then the history without a reload', async () => {
   // The first response is replaced, because the demo may be ready before a slow browser asks.
@@ -37,7 +26,7 @@ it('shows a starting state, and then the history without a reload', async () => 
 })
 
 it('labels the data as generated, and summarizes the most severe problem', async () => {
-  const { page, errors } = await openPage('/')
+  const { page, errors } = await showPage('/')
   await page
     .getByRole('complementary', { name: 'Demo' })
     .getByText(/is generated/)
@@ -49,7 +38,7 @@ it('labels the data as generated, and summarizes the most severe problem', async
 })
 
 it('answers why the leader changed, what broke a workload, and who changed its ConfigMap', async () => {
-  const { page, errors } = await openPage('/c/demo/members')
+  const { page, errors } = await showPage('/c/demo/members')
   const main = page.getByRole('main')
   await main.getByRole('row').filter({ hasText: 'Slow WAL fsync' }).first().click()
   await page.getByRole('link', { name: 'Open leader change' }).click()
@@ -108,9 +97,13 @@ it('has data in every panel of every screen', async () => {
   // The page is tall, because charts load only when they are visible.
   const { page, errors } = await openPage('/c/demo/overview', { size: { width: 1440, height: 4_000 } })
   const main = page.getByRole('main')
+  // The application follows a changed URL only after it has rendered a screen.
+  await main.locator('.verdict').first().waitFor()
   const empty: string[] = []
   for (const [path, text] of Object.entries(screens)) {
-    if (path !== 'overview') await goTo(page, path)
+    await navigate(page, '/between-screens')
+    await main.waitFor({ state: 'detached' })
+    await navigate(page, `/c/demo/${path}`)
     await main.getByText(text).first().waitFor()
     await until(`${path} to load`, async () => (await main.getByRole('status', { name: 'Loading' }).count()) === 0)
     empty.push(...(await main.locator('.state').allInnerTexts()).map((state) => `${path}: ${state}`))
@@ -148,7 +141,7 @@ it('shows a rollout converging live', async () => {
     }
     return etcd.put(key).value(JSON.stringify(deployment)).exec()
   }
-  const { page, errors } = await openPage('/c/demo/workloads?range=5m&kind=Deployment')
+  const { page, errors } = await showPage('/c/demo/workloads?range=5m&kind=Deployment')
   const row = (health: string) => page.getByRole('row').filter({ hasText: 'banner' }).filter({ hasText: health })
   await write(1, 2)
   await row('Healthy').waitFor()

@@ -1,6 +1,7 @@
 import type { Browser, BrowserContext, Page } from 'playwright-core'
 import { afterAll, beforeAll, onTestFinished } from 'vitest'
 import { launchBrowser, watchErrors } from '../../support/browser/browser'
+import { sharedTab } from '../../support/browser/sharedTab'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { type Product, startProduct } from '../../support/product/product'
 import { addAuditedCluster, addRecordedCluster } from '../../support/product/recordedProduct'
@@ -8,6 +9,8 @@ import { addAuditedCluster, addRecordedCluster } from '../../support/product/rec
 export let product: Product
 /** All pages share this context, so that scripts are downloaded and compiled only once. */
 export let context: BrowserContext
+/** Shows a screen in the shared tab. Use `openPage` to test loading, or to change the size, theme or routes. */
+export let showPage: ReturnType<typeof sharedTab>
 let browser: Browser
 
 /** Starts the demo on real etcd members. The tests begin while it is still generating its history. */
@@ -16,6 +19,7 @@ export function useDemo(): void {
     browser = await launchBrowser()
     context = await browser.newContext({ viewport: { width: 1440, height: 900 }, timezoneId: 'UTC' })
     product = await startProduct({ ETCDSCOPE_DEMO: '1', ETCD_BIN: (await etcdBinary('3.5')).etcd })
+    showPage = sharedTab(context, product.address)
   })
   afterAll(async () => {
     await browser?.close()
@@ -29,7 +33,7 @@ export async function importClusters(): Promise<void> {
   await addAuditedCluster(product)
 }
 
-/** Opens a page that is closed even if the test fails, because a later test counts the subscribers of the live stream. */
+/** Opens a page that is closed even if the test fails, because an open page keeps fetching data. */
 export async function newPage(): Promise<Page> {
   const page = await context.newPage()
   onTestFinished(() => page.close())

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import type { Locator, Page } from 'playwright-core'
 import { describe, expect, it } from 'vitest'
 import { byRun } from '../../support/longRun'
-import { openPage } from './fixture'
+import { showPage } from './fixture'
 
 /** Each common task must take at most three clicks from the overview. */
 
@@ -11,7 +11,7 @@ const changed = { recorded: 'feature-flags', demo: 'checkout-config' }
 
 /** Opens an overview and counts the clicks from there. Typing does not count. */
 async function visit(path = '/') {
-  const { page, errors } = await openPage(path)
+  const { page, errors } = await showPage(path)
   // The page shell handles input once a screen is rendered.
   const rendered = path === '/' ? page.getByRole('link', { name: /not converged/ }) : page.locator('main .verdict')
   await rendered.first().waitFor()

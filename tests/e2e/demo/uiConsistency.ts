@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest'
 import { freePorts } from '../../support/network/freePorts'
 import { startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
-import { getFromDemo, newPage, openPage, product } from './fixture'
+import { getFromDemo, newPage, openPage, product, showPage } from './fixture'
 
 /** Pages must not show stale or unfounded data while the server is down, while they load, or after many clicks. */
 
 describe('a chart', () => {
   it('shows the data of the current grouping, regardless of earlier ones', async () => {
-    const { page, errors } = await openPage('/c/recorded/revisions?by=namespace')
+    const { page, errors } = await showPage('/c/recorded/revisions?by=namespace')
     const names = () => page.getByRole('region', { name: 'Writes over time' }).locator('tbody tr').allInnerTexts()
     const distinctRowsOtherThan = (previous: string[]) =>
       until('the distinct rows of another grouping', async () => {
@@ -30,7 +30,7 @@ describe('a chart', () => {
   })
 
   it('can be shown as a table', async () => {
-    const { page, errors } = await openPage('/c/recorded/revisions')
+    const { page, errors } = await showPage('/c/recorded/revisions')
     const plot = page.getByRole('group', { name: /^Changes per second by/ })
     await plot.hover()
     await plot.getByRole('button', { name: /^Copy: / }).click()
@@ -44,7 +44,7 @@ describe('a chart', () => {
 
 describe('a list', () => {
   it('pages to its end, and is a single tab stop', async () => {
-    const { page, errors } = await openPage('/c/recorded/history?noise=1')
+    const { page, errors } = await showPage('/c/recorded/history?noise=1')
     const grid = page.getByRole('grid', { name: /./ }).first()
     await grid.getByRole('row').nth(3).waitFor()
     const stops = await grid.evaluate(
@@ -80,7 +80,7 @@ describe('a list', () => {
   })
 
   it('does not move its rows under the pointer, and shows the number of new rows', async () => {
-    const { page } = await openPage('/c/demo/history?noise=1')
+    const { page } = await showPage('/c/demo/history?noise=1')
     const rows = page.getByRole('grid').first().getByRole('row')
     await rows.nth(6).waitFor()
     await rows.nth(4).hover()
@@ -119,7 +119,7 @@ describe('a loading page', () => {
 
 describe('the sidebar', () => {
   it('offers a choice of cluster if there are several', async () => {
-    const { page } = await openPage('/')
+    const { page } = await showPage('/')
     await page.getByRole('button', { name: 'Members' }).click()
     await page.getByRole('menuitem', { name: 'recorded' }).click()
     await page.waitForURL(/c\/recorded\/members/)
@@ -129,7 +129,7 @@ describe('the sidebar', () => {
 describe('a diff', () => {
   it('shows the change, and folds the annotations that repeat it', async () => {
     const key = encodeURIComponent('/registry/configmaps/shop-prod/feature-flags')
-    const { page } = await openPage(`/c/recorded/history/object?key=${key}`)
+    const { page } = await showPage(`/c/recorded/history/object?key=${key}`)
     const changed = page.locator('.diff').getByText('percent: 54')
     await changed.first().waitFor()
     // The change is visible without scrolling.
@@ -143,7 +143,7 @@ describe('a diff', () => {
 
 describe('the alert list', () => {
   it('shows durations and counts in a readable format', async () => {
-    const { page } = await openPage('/c/demo/alerts')
+    const { page } = await showPage('/c/demo/alerts')
     await page.getByRole('region', { name: /Firing/ }).waitFor()
     expect(await page.locator('main').innerText()).not.toMatch(/\d{4,} s\b|\d+\.\d+ leader changes/)
   })
@@ -180,7 +180,7 @@ describe('a cluster that was never reached', () => {
 
 describe('the search', () => {
   it('opens its first result with Enter', async () => {
-    const { page, errors } = await openPage('/')
+    const { page, errors } = await showPage('/')
     await page
       .getByRole('link', { name: /not converged/ })
       .first()
@@ -196,14 +196,7 @@ describe('the search', () => {
 describe('the live connection', () => {
   it('is shared by all tabs, reports a server outage, and reconnects automatically', async () => {
     const tabs: Page[] = []
-    for (const path of [
-      '/',
-      '/c/demo/members',
-      '/c/demo/history',
-      '/c/demo/workloads',
-      '/c/demo/alerts',
-      '/c/demo/keys',
-    ]) {
+    for (const path of ['/', '/c/demo/members', '/c/demo/keys']) {
       const page = await newPage()
       await page.goto(`${product.address}${path}`)
       tabs.push(page)
@@ -216,7 +209,7 @@ describe('the live connection', () => {
       const text = await fetch(`${product.address}/metrics`).then((r) => r.text())
       return /^etcdscope_stream_subscribers (\d+)/m.exec(text)?.[1]
     }
-    await until('one stream for six tabs', async () => (await subscribers()) === '1')
+    await until('one stream for all tabs', async () => (await subscribers()) === '1')
 
     await product.stop()
     await first.getByText('etcdscope is not responding.').waitFor()

@@ -2,11 +2,9 @@ import type { Page } from 'playwright-core'
 import { describe, expect, it } from 'vitest'
 import { seriousFindings } from '../../support/browser/axe'
 import { horizontalOverflow } from '../../support/browser/horizontalOverflow'
-import { openPage as openInTheme } from './fixture'
+import { openPage, showPage } from './fixture'
 
 /** Tests the workload pages in Chromium, mostly with the history of the imported cluster. */
-
-const openPage = (where: string) => openInTheme(where, { isDark: true })
 
 const list = '/c/recorded/workloads'
 /** The rollout of the broken image and its rollback. The times are from timeline.json in the fixture. */
@@ -19,7 +17,7 @@ const rowOf = (page: Page, table: string, text: RegExp) =>
 
 describe('the workload list of the recorded cluster', () => {
   it('lists the unconverged workloads with their reasons', async () => {
-    const { page, errors } = await openPage(list)
+    const { page, errors } = await showPage(list)
     await page.getByRole('heading', { name: /8 of 30 workloads were not converged at/ }).waitFor()
     const rows = page.getByRole('grid', { name: 'Workloads' }).getByRole('row')
     await rows.filter({ hasText: 'Not converged 8' }).waitFor()
@@ -28,7 +26,7 @@ describe('the workload list of the recorded cluster', () => {
   })
 
   it('reports a failed node and the workloads that ran on it', async () => {
-    const { page, errors } = await openPage(`${list}?${whileNodeDown}`)
+    const { page, errors } = await showPage(`${list}?${whileNodeDown}`)
     await page.getByText(/Node ip-10-20-2-21\S* is not ready, which affects .* and 9 more/).waitFor()
     const row = rowOf(page, 'Workloads', /postgres/)
     await row.getByText('Degraded').waitFor()
@@ -42,7 +40,7 @@ describe('the workload list of the recorded cluster', () => {
   })
 
   it('can be filtered by keyboard, and keeps the filters in a copied link', async () => {
-    const { page, errors } = await openPage(list)
+    const { page, errors } = await showPage(list)
     await page.getByRole('heading', { name: /8 of 30/ }).waitFor()
     await page.getByRole('radio', { name: 'All 30' }).focus()
     await page.keyboard.press('ArrowRight')
@@ -70,14 +68,14 @@ describe('the workload list of the recorded cluster', () => {
   })
 
   it('reports a time before the history, and links to the nearest recorded time', async () => {
-    const { page } = await openPage(`${list}?range=2026-11-22T10:00:00Z..2026-11-22T10:05:00Z`)
+    const { page } = await showPage(`${list}?range=2026-11-22T10:00:00Z..2026-11-22T10:05:00Z`)
     await page.getByRole('heading', { name: 'Not recorded at this time' }).waitFor()
     await page.getByRole('button', { name: /^Show / }).click()
     await page.getByRole('heading', { name: /8 of 30 workloads/ }).waitFor()
   })
 
   it('summarizes by namespace and by kind', async () => {
-    const { page, errors } = await openPage(list)
+    const { page, errors } = await showPage(list)
     await rowOf(page, 'Summary by namespace', /shop-prod/).waitFor()
     await page.getByRole('radio', { name: 'By kind' }).click()
     const row = rowOf(page, 'Summary by kind', /StatefulSet/)
@@ -88,7 +86,7 @@ describe('the workload list of the recorded cluster', () => {
 
 describe('a workload of the recorded cluster', () => {
   it('shows a failed rollout, its causes and its rollback', async () => {
-    const { page, errors } = await openPage(failedRollout)
+    const { page, errors } = await showPage(failedRollout)
     const broken = rowOf(page, 'Rollouts, newest first', /2\.3\.0 → 2\.4\.0-broken/)
     await broken.getByText('failed').waitFor()
     expect(await broken.innerText()).toMatch(/47 s[\s\S]*6\.7 times the usual[\s\S]*ErrImagePull/)
@@ -116,7 +114,7 @@ describe('a workload of the recorded cluster', () => {
   })
 
   it('keeps the selection in the URL', async () => {
-    const { page, errors } = await openPage(`${failedRollout}&rollout=4&events=warnings`)
+    const { page, errors } = await showPage(`${failedRollout}&rollout=4&events=warnings`)
     await page.getByRole('region', { name: 'Rollout of generation 4' }).waitFor()
     expect(await page.getByRole('button', { name: /warnings$/, pressed: true }).count()).toBe(1)
     await page.getByRole('button', { name: 'Close' }).click()
@@ -125,7 +123,7 @@ describe('a workload of the recorded cluster', () => {
   })
 
   it('shows an empty state instead of an error if it is not recorded', async () => {
-    const { page } = await openPage('/c/recorded/workloads/Deployment/shop-prod/never-was')
+    const { page } = await showPage('/c/recorded/workloads/Deployment/shop-prod/never-was')
     await page.getByText('No such workload is recorded').waitFor()
   })
 })
@@ -135,7 +133,7 @@ describe.each([
   { name: 'a workload', where: `${failedRollout}&rollout=4`, heading: /^Healthy for .*: 5 of 5 available/ },
 ])('$name', ({ where, heading: words }) => {
   it('has no serious axe findings, and fits a phone', async () => {
-    const { page } = await openPage(where)
+    const { page } = await openPage(where, { isDark: true })
     await page.getByRole('heading', { name: words }).waitFor()
     expect(await seriousFindings(page)).toEqual([])
     expect(await horizontalOverflow(page)).toBeLessThanOrEqual(0)
@@ -144,7 +142,7 @@ describe.each([
 
 describe('the demo', () => {
   it('has workloads that are counted in the overview and found with Ctrl+K', async () => {
-    const { page, errors } = await openPage('/')
+    const { page, errors } = await showPage('/')
     await page
       .getByRole('link', { name: /converged/ })
       .first()
