@@ -27,6 +27,8 @@ const leaderChanges = async () =>
 const notified = () =>
   receiver.requests.map(({ body }) => body).filter((body) => body.includes('etcdscopeStorageFailing'))
 
+const isResolved = (body: string) => JSON.parse(body).status === 'resolved'
+
 async function moveLeader() {
   const statuses = JSON.parse((await etcd.etcdctl('endpoint', 'status', '-w', 'json')).replace(/:(\d{16,})/g, ':"$1"'))
   const follower = statuses.find(({ Status }) => Status.leader !== Status.header.member_id)
@@ -36,12 +38,14 @@ async function moveLeader() {
 beforeAll(async () => {
   ;[etcd, server] = await Promise.all([startEtcd({ version: '3.5', members: 3 }), startPostgres('fsync=off')])
   proxy = await startTcpProxy(server.port)
+  receiver = await startHttpReceiver(undefined, (stop) => cleanups.push(stop))
   cleanups.push(etcd.stop, server.dispose, proxy.stop)
   const file = path.join(etcd.folder, 'etcdscope.yaml')
-  writeFileSync(
-    file,
-    JSON.stringify({ clusters: [{ name: 'prod', endpoints: etcd.endpoints }], alerts: { allowPrivateTargets: true } }),
-  )
+  const alerts = {
+    allowPrivateTargets: true,
+    channels: [{ name: 'hook', target: { kind: 'webhook', url: receiver.url } }],
+  }
+  writeFileSync(file, JSON.stringify({ clusters: [{ name: 'prod', endpoints: etcd.endpoints }], alerts }))
   const url = `postgresql://postgres@127.0.0.1:${proxy.port}/postgres?schema=scope&connection_limit=5`
   product = await startProduct({ ETCDSCOPE_CONFIG: file, DATABASE_URL: url })
   cleanups.push(product.dispose)
@@ -111,15 +115,9 @@ it('responds with 503 while the database refuses connections, and resumes record
 })
 
 it('reports a frozen database, and afterwards records what happened during the freeze', async () => {
-  receiver = await startHttpReceiver()
-  const created = await fetch(`${product.address}/api/v1/channels`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ name: 'hook', target: { kind: 'webhook', url: receiver.url } }),
-  })
-  expect(created.status).toBeLessThan(300)
-  // Waits for the storage check to load the new channel, which it does silently 10 s after its previous run ends.
-  await sleep(12_500)
+  // The outage of the previous test is notified too if it lasted long enough.
+  await until('earlier alerts to resolve', () => notified().length === 0 || isResolved(notified().at(-1)))
+  receiver.requests.length = 0
   const before = (await leaderChanges()).length
   proxy.stall(true)
   const frozenMs = Date.now()
@@ -143,5 +141,5 @@ it('reports a frozen database, and afterwards records what happened during the f
     const items = (await leaderChanges()) ?? []
     return items.filter(({ at }) => Date.parse(at) < thawedMs).length > before
   })
-  await until('the resolution', () => notified().some((body) => JSON.parse(body).status === 'resolved'))
+  await until('the resolution', () => notified().some(isResolved))
 })

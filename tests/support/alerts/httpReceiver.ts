@@ -20,8 +20,11 @@ export interface ReceivedRequest {
   readonly status: number | null
 }
 
-/** Starts the receiver, with TLS if a certificate is given. */
-export async function startHttpReceiver(certificate?: { cert: Buffer; key: Buffer }): Promise<HttpReceiver> {
+/** Starts the receiver, with TLS if a certificate is given. By default, it stops when the test ends. */
+export async function startHttpReceiver(
+  certificate?: { cert: Buffer; key: Buffer },
+  onEnd: (stop: () => Promise<void>) => unknown = onTestFinished,
+): Promise<HttpReceiver> {
   const requests: ReceivedRequest[] = []
   const responses: HttpReceiver['responses'] = []
   const listener: RequestListener = (request, response) => {
@@ -39,7 +42,7 @@ export async function startHttpReceiver(certificate?: { cert: Buffer; key: Buffe
   }
   const server = certificate === undefined ? createServer(listener) : createSecureServer(certificate, listener)
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  onTestFinished(
+  onEnd(
     () =>
       new Promise<void>((resolve) => {
         server.close(() => resolve())
