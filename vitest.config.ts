@@ -19,8 +19,8 @@ const suite = (name: string, options: TestUserConfig) => ({
 
 /** These suites are bound by CPU. */
 const inProcess = { maxWorkers: '100%', sequence: { groupOrder: 1 } }
-/** These suites often wait for other processes, so they use one worker more than two cores. */
-const withProcesses = { maxWorkers: 3, sequence: { groupOrder: 2 } }
+/** These suites often wait for other processes, so they use more workers than there are cores. */
+const withProcesses = { maxWorkers: 4, sequence: { groupOrder: 2 } }
 
 /** Vitest orders projects by name, which would leave the long PostgreSQL files running alone at the end. */
 class PostgresqlFirst extends BaseSequencer {
