@@ -84,8 +84,8 @@ export interface ClusterSettings {
   readonly prometheus?: PrometheusSettings | undefined
   readonly statusIntervalMs: number
   readonly metricsIntervalMs: number
-  /** The intervals that the user has set. They are the same for a quiet cluster and under overload. */
-  readonly fixedIntervals?: readonly ('status' | 'metrics')[]
+  /** The intervals that the user has set. Only the others adapt to the cluster and to overload. */
+  readonly fixedIntervals?: readonly ('status' | 'metrics' | 'hash')[]
   readonly hashIntervalMs: number
   readonly commitIntervalMs?: number
   /** How long a member may take to respond. By default, it is derived from recent latency. */

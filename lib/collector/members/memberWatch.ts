@@ -355,6 +355,10 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     return Number.isFinite(quickestReadMs) ? { latencyMs, usualMs: Math.ceil(quickestReadMs) } : null
   }
 
+  function dbSizeBytes(): number {
+    return Math.max(0, ...(latest?.observed.members ?? []).map(({ status }) => Number(status?.dbSizeBytes ?? 0)))
+  }
+
   function hashTargets(): HashTarget[] {
     return (latest?.observed.members ?? []).flatMap(({ id, status, isLearner }) => {
       const route = routes.of(id)
@@ -381,7 +385,11 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     stallDetector.run(signal, (stall) => void recordStall(stall)),
     pollLoop(),
     scrapeLoop(),
-    hashChecker.run(settings.hashIntervalMs, signal),
+    hashChecker.run(
+      settings.hashIntervalMs,
+      signal,
+      settings.fixedIntervals?.includes('hash') ? undefined : dbSizeBytes,
+    ),
     revisionChecker.run(signal, () => quietCheck.isQuiet),
   ])
   let stopped: Promise<void> | null = null

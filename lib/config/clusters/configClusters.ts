@@ -79,7 +79,9 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     statusIntervalMs: interval(cluster, where, 'status') ?? clusterDefaults.statusIntervalMs,
     metricsIntervalMs: interval(cluster, where, 'metrics') ?? clusterDefaults.metricsIntervalMs,
     ...(cluster.intervals && {
-      fixedIntervals: (['status', 'metrics'] as const).filter((name) => cluster.intervals?.[name] !== undefined),
+      fixedIntervals: (['status', 'metrics', 'hash'] as const).filter(
+        (name) => cluster.intervals?.[name] !== undefined,
+      ),
     }),
     hashIntervalMs: interval(cluster, where, 'hash') ?? clusterDefaults.hashIntervalMs,
     ...(cluster.intervals?.commit !== undefined && { commitIntervalMs: interval(cluster, where, 'commit') ?? 0 }),

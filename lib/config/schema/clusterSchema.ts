@@ -40,7 +40,11 @@ const intervals = z.strictObject({
     'How often to scrape member metrics. If unset, an overloaded collector scrapes less often.',
     '5s',
   ),
-  hash: optionalKey(quantity, 'How often to compare the data hashes of the members.', '3 min'),
+  hash: optionalKey(
+    quantity,
+    'How often to compare the data hashes of the members. If unset, it grows in proportion to a database above 128 MiB.',
+    '3 min',
+  ),
   commit: optionalKey(
     quantity,
     'How often to commit changes while a cluster is busy. Longer saves CPU and disk writes.',

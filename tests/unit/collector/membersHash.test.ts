@@ -114,7 +114,7 @@ describe('hashRound', () => {
 
 describe('HashChecker', () => {
   /** Runs the checker for `forMs` of simulated time. */
-  async function run(targets: () => HashTarget[], forMs: number) {
+  async function run(targets: () => HashTarget[], forMs: number, dbSizeBytes = 0) {
     const end = new AbortController()
     const time = { ms: 0 }
     const log: string[] = []
@@ -126,9 +126,23 @@ describe('HashChecker', () => {
       },
     }
     const checker = new HashChecker(targets, clock, (message) => log.push(message))
-    await checker.run(180_000, end.signal)
+    await checker.run(180_000, end.signal, () => dbSizeBytes)
     return { checker, log, time }
   }
+
+  it.each([
+    [100, 20],
+    [1_280, 1],
+  ])('hashes a database of %i MiB %i times in its first hour', async (mebibytes, expected) => {
+    let calls = 0
+    const own = target('a', 10n, 1n)
+    const hashKv: HashTarget['hashKv'] = (at, until) => {
+      calls++
+      return own.hashKv(at, until)
+    }
+    await run(() => [{ ...own, hashKv }, target('b', 10n, 1n)], 3_600_000, mebibytes * 1024 ** 2)
+    expect(calls).toBe(expected)
+  })
 
   it('reports a denial and then retries only rarely', async () => {
     let calls = 0

@@ -21,6 +21,8 @@ const confirmMs = 2_000
 const deniedRetryMs = 6 * 3_600_000
 /** How often to check for a new write while no revision can be hashed. */
 const nextWriteMs = 5_000
+/** HashKV scans the whole database, and other requests to the member can wait for it. Up to this size, it is quick. */
+const smallDatabaseBytes = 128 * 1024 ** 2
 
 export class HashChecker {
   readonly #targets: () => readonly HashTarget[]
@@ -56,10 +58,15 @@ export class HashChecker {
     this.#compactRevision = null
   }
 
-  async run(intervalMs: number, signal: AbortSignal): Promise<void> {
-    await this.#clock.sleep(Math.min(firstCheckMs, intervalMs), signal)
+  /** The interval grows with `dbSizeBytes`, so that hashing takes the same share of a member's time at any size. */
+  async run(shortestMs: number, signal: AbortSignal, dbSizeBytes = () => 0): Promise<void> {
+    const scaledMs = () => shortestMs * Math.max(1, dbSizeBytes() / smallDatabaseBytes)
+    await this.#clock.sleep(Math.min(firstCheckMs, shortestMs), signal)
+    // A large database is not hashed at the start, when the first read already loads the member.
+    if (scaledMs() > shortestMs) await this.#clock.sleep(scaledMs(), signal)
     while (!signal.aborted) {
       const compactedAt = await this.#check(signal)
+      const intervalMs = scaledMs()
       const pauseMs = this.#denied ? Math.max(deniedRetryMs, intervalMs) : intervalMs
       if (compactedAt === null) await this.#clock.sleep(pauseMs, signal)
       else await this.#waitForWrite(compactedAt, pauseMs, signal)
