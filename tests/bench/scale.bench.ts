@@ -1,45 +1,49 @@
 /**
- * Fits the resource model of docs/operations/sizing-and-retention.md, which predicts usage from the number of members
- * and the change rate. It then checks the model on three other sizes. The changes come from replicatedHistory.ts.
- *
- *   npm run bench scale      takes about nine minutes and needs an idle machine
+ * Fits the resource model of docs/operations/sizing-and-retention.md, which predicts CPU and memory from the numbers of
+ * clusters, members, objects and writes. It then checks the model on three other sizes. It takes about 13 minutes.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { setTimeout as passed } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
 import { openReader } from '../../lib/store'
 import { startEtcd } from '../support/etcd/etcdServer'
 import { readRecordedHistory } from '../support/history/recordedHistory'
 import { startProduct } from '../support/product/product'
-import { cpuSeconds, processesUnder, report, residentMiB } from './measure'
+import { until } from '../support/until'
+import { withCleanup } from './compare/versions'
+import { loadLargeCluster } from './largeCluster'
+import { cpuSeconds, processesUnder, pssMiB, quantile, report } from './measure'
 import { replicate } from './replicatedHistory'
 
-const members = 3
-const settleMs = 35_000
+const settleSeconds = 35
 const measuredSeconds = 30
-const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-scale-'))
-const history = replicate(readRecordedHistory(), 1_000_000)
 
+/** The size of each cluster. All of them are written to, because a Kubernetes cluster is never quiet. */
 interface Size {
   readonly clusters: number
-  /** The rate per cluster. */
+  readonly members: 1 | 3
+  readonly pods: number
   readonly changesPerSecond: number
 }
 
 interface Usage extends Size {
-  /** CPU usage as a fraction of one core. */
-  readonly share: number
+  /** The objects of each cluster at the start. */
+  readonly objects: number
+  /** In percent of one core. */
+  readonly cpu: number
   readonly memoryMiB: number
-  readonly bytesEach: number
+  readonly bytesPerChange: number
 }
 
 /** Writes evenly spaced changes until the signal aborts. */
 async function write(client: Etcd3, perSecond: number, signal: AbortSignal): Promise<void> {
+  const history = replicate(readRecordedHistory(), 1_000_000)
   const startedMs = Date.now()
-  for (let index = 0; !signal.aborted && perSecond > 0; index++) {
+  for (let index = 0; !signal.aborted; index++) {
     const waitMs = startedMs + (index * 1000) / perSecond - Date.now()
-    if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs))
+    if (waitMs > 0) await passed(waitMs)
     const { value: event } = history.next()
     if (event === undefined) return
     if (event.op === 'put') await client.put(event.key).value(event.value)
@@ -48,74 +52,97 @@ async function write(client: Etcd3, perSecond: number, signal: AbortSignal): Pro
 }
 
 /** Measures resource usage at one size. A single new etcd is configured under several names to act as many clusters. */
-async function measureUsage({ clusters, changesPerSecond }: Size): Promise<Usage> {
-  const etcd = await startEtcd({ version: '3.5', members })
-  const client = new Etcd3({ hosts: [...etcd.endpoints] })
-  const config = path.join(folder, `${clusters}-${changesPerSecond}.yaml`)
-  const listed = Array.from({ length: clusters }, (_, at) => `  - { name: c${at}, endpoints: [ ${etcd.endpoints} ] }`)
-  await writeFile(config, `clusters:\n${listed.join('\n')}\n`)
-  const product = await startProduct({ ETCDSCOPE_CONFIG: config })
-  const reader = await openReader({ databaseUrl: product.databaseUrl })
-  const stop = new AbortController()
-  const writing = write(client, changesPerSecond, stop.signal)
-  const totals = async () => {
-    const rows = await reader.clusters()
-    const revisions = rows.reduce((sum, row) => sum + Number(row.epochs.at(-1)?.storedRevision ?? 0n), 0)
-    return { revisions, bytes: (await reader.usage()).usedBytes }
-  }
-  try {
-    await new Promise((resolve) => setTimeout(resolve, settleMs))
-    const pids = processesUnder(product.serverPid() ?? 0)
-    const [before, from] = [await totals(), cpuSeconds(pids)]
-    await new Promise((resolve) => setTimeout(resolve, measuredSeconds * 1_000))
-    const share = (cpuSeconds(pids) - from) / measuredSeconds
-    const after = await totals()
-    return {
-      clusters,
-      changesPerSecond,
-      share,
-      memoryMiB: pids.reduce((sum, pid) => sum + residentMiB(pid), 0),
-      bytesEach: (after.bytes - before.bytes) / Math.max(1, after.revisions - before.revisions),
+const measureUsage = (size: Size): Promise<Usage> =>
+  withCleanup(async (defer) => {
+    const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-scale-'))
+    defer(() => rm(folder, { recursive: true, force: true }))
+    const etcd = await startEtcd({ version: '3.5', members: size.members })
+    defer(etcd.stop)
+    const client = new Etcd3({ hosts: [...etcd.endpoints] })
+    defer(() => client.close())
+    if (size.pods > 0) await loadLargeCluster(client, size.pods)
+    const objects = await client.getAll().count()
+    const config = path.join(folder, 'clusters.yaml')
+    const names = Array.from({ length: size.clusters }, (_, at) => `c${at}`)
+    const clusters = names.map((name) => ({ name, endpoints: etcd.endpoints }))
+    await writeFile(config, JSON.stringify({ clusters }))
+    const product = await startProduct({ ETCDSCOPE_CONFIG: config })
+    defer(product.dispose)
+    const reader = await openReader({ databaseUrl: product.databaseUrl })
+    defer(() => reader.close())
+
+    const { revision } = (await client.put('/loaded').value('1')).header
+    const isDerived = async () => {
+      const rows = await reader.clusters()
+      const derived = await Promise.all(rows.map((row) => reader.derivedThrough(row, 1)))
+      return derived.filter((one) => (one ?? 0n) >= BigInt(revision)).length === size.clusters
     }
-  } finally {
-    stop.abort()
-    await writing
-    await reader.close()
-    await product.dispose()
-    client.close()
-    await etcd.stop()
-  }
+    await until('the first read', isDerived, 600_000)
+    const stop = new AbortController()
+    const writing = write(client, size.changesPerSecond, stop.signal)
+    defer(() => Promise.all([stop.abort(), writing]))
+    await passed(settleSeconds * 1_000)
+
+    const pids = processesUnder(product.serverPid() ?? 0)
+    const totals = async () => {
+      const rows = await reader.clusters()
+      const changes = rows.reduce((sum, row) => sum + Number(row.epochs.at(-1)?.storedRevision ?? 0n), 0)
+      return { changes, bytes: (await reader.usage()).usedBytes, cpu: cpuSeconds(pids), ms: performance.now() }
+    }
+    const before = await totals()
+    const memory: number[] = []
+    for (let second = 0; second < measuredSeconds; second += 3) {
+      await passed(3_000)
+      memory.push(pids.reduce((sum, pid) => sum + pssMiB(pid), 0))
+    }
+    const after = await totals()
+    const cpu = (100_000 * (after.cpu - before.cpu)) / (after.ms - before.ms)
+    const bytesPerChange = (after.bytes - before.bytes) / Math.max(1, after.changes - before.changes)
+    const usage = { ...size, objects, cpu, memoryMiB: quantile(memory, 0.5), bytesPerChange }
+    console.log(`      ${describe(usage)}`)
+    return usage
+  })
+
+function describe({ clusters, members, objects, changesPerSecond, cpu, memoryMiB, bytesPerChange }: Usage): string {
+  const size = `${clusters} × (${members} members, ${objects} objects, ${changesPerSecond} changes/s)`
+  return `${size}: ${cpu.toFixed(1)} % of a core, ${Math.round(memoryMiB)} MiB, ${Math.round(bytesPerChange)} B per change`
 }
 
-const percent = (share: number) => `${(share * 100).toFixed(1)} %`
+// Each of these differs from another one in a single term.
+const small: Size = { clusters: 1, members: 3, pods: 0, changesPerSecond: 2 }
+const one = await measureUsage(small)
+const many = await measureUsage({ ...small, clusters: 30 })
+const singleMembers = await measureUsage({ ...small, clusters: 30, members: 1 })
+const busy = await measureUsage({ ...small, clusters: 4, changesPerSecond: 60 })
+const large = await measureUsage({ ...small, pods: 15_000 })
 
-try {
-  const one = await measureUsage({ clusters: 1, changesPerSecond: 0 })
-  const many = await measureUsage({ clusters: 16, changesPerSecond: 0 })
-  const eachMember = (many.share - one.share) / ((many.clusters - one.clusters) * members)
-  const base = one.share - eachMember * members
-  const busy = await measureUsage({ clusters: 4, changesPerSecond: 60 })
-  const eachChange =
-    (busy.share - base - eachMember * busy.clusters * members) / (busy.clusters * busy.changesPerSecond)
-  console.log(
-    `      at rest ${percent(base)} of a core, each member ${percent(eachMember)}, each change ${Math.round(eachChange * 1e6)} µs and ${Math.round(busy.bytesEach)} B on disk`,
-  )
-  console.log(
-    `      memory ${Math.round(one.memoryMiB)} MiB with one cluster, ${Math.round(many.memoryMiB)} MiB with ${many.clusters}`,
-  )
-  const results: boolean[] = []
-  for (const size of [
-    { clusters: 1, changesPerSecond: 150 },
-    { clusters: 8, changesPerSecond: 20 },
-    { clusters: 24, changesPerSecond: 10 },
-  ]) {
-    const { share, memoryMiB, bytesEach } = await measureUsage(size)
-    const changes = size.clusters * size.changesPerSecond
-    const predicted = base + eachMember * size.clusters * members + eachChange * changes
-    const detail = `${size.clusters} clusters with ${size.changesPerSecond} changes/s: ${percent(share)} of a core, ${percent(predicted)} by the model; ${Math.round(memoryMiB)} MiB, ${Math.round(bytesEach)} B a change`
-    results.push(report('measured over the model', share / predicted, '×', { bound: 1.25, sense: 'at most' }, detail))
+function fit(resource: 'cpu' | 'memoryMiB', unit: string): (size: Usage) => number {
+  const smallCluster = (many[resource] - one[resource]) / (many.clusters - 1)
+  const base = one[resource] - smallCluster
+  const member = (many[resource] - singleMembers[resource]) / (many.clusters * (many.members - singleMembers.members))
+  const change =
+    (busy[resource] - base - busy.clusters * smallCluster) /
+    (busy.clusters * (busy.changesPerSecond - small.changesPerSecond))
+  const object = (large[resource] - one[resource]) / large.objects
+  const cluster = smallCluster - small.members * member - small.changesPerSecond * change
+  const terms = { base, cluster, member, 'change per second': change, '1,000 objects': 1_000 * object }
+  const listed = Object.entries(terms).map(([name, value]) => `${name} ${value.toPrecision(3)}`)
+  console.log(`      Model in ${unit}: ${listed.join(', ')}`)
+  return ({ clusters, members, objects, changesPerSecond }) =>
+    base + clusters * (cluster + members * member + objects * object + changesPerSecond * change)
+}
+const models = { cpu: fit('cpu', '% of a core'), memoryMiB: fit('memoryMiB', 'MiB') }
+
+for (const size of [
+  { ...small, pods: 30_000, changesPerSecond: 150 },
+  { ...small, clusters: 8, pods: 1_000, changesPerSecond: 20 },
+  { ...small, clusters: 60, changesPerSecond: 3 },
+]) {
+  const usage = await measureUsage(size)
+  for (const resource of ['cpu', 'memoryMiB'] as const) {
+    const predicted = models[resource](usage)
+    const error = 100 * Math.abs(predicted / usage[resource] - 1)
+    const detail = `predicted ${predicted.toFixed(1)}, measured ${usage[resource].toFixed(1)}`
+    report(`Error of the model for ${resource}`, error, ' %', { bound: 25, sense: 'at most' }, detail)
   }
-  if (results.includes(false)) process.exitCode = 1
-} finally {
-  await rm(folder, { recursive: true, force: true })
 }
