@@ -12,8 +12,10 @@ import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '..
 import { callRoute } from './routes'
 
 /** To change the count and seed: `FUZZ_REQUESTS=10000 FUZZ_SEED=7 npx vitest run --project unit openapiRequests` */
-const requests = Number(process.env.FUZZ_REQUESTS ?? 2_000)
+const requests = Number(process.env.FUZZ_REQUESTS ?? 1_000)
 const seed = Number(process.env.FUZZ_SEED ?? 1)
+/** After those requests, this many more are generated. They are sent only to operations that have not yet succeeded. */
+const extraDraws = 4_000
 /** Only a runaway request uses this much CPU time. One that hangs fails the test by its timeout. */
 const maxCpuMs = 20_000
 
@@ -116,8 +118,9 @@ it(`responds to ${requests} generated requests in time and without an internal e
   const failures: unknown[] = []
   const succeeded = new Set<string>()
   let passwords = 0
-  for (let i = 0; i < requests; i++) {
+  for (let i = 0; i < requests + extraDraws; i++) {
     const request = maker.next()
+    if (i >= requests && succeeded.has(request.operation)) continue
     // Password hashing deliberately takes about 100 ms, so limit the sign-ins.
     if (request.operation === 'signIn' && ++passwords > 3) continue
     const start = process.cpuUsage()
