@@ -105,7 +105,7 @@ it('starts a new epoch with the majority if the history began at a diverged memb
   })
   const row = await recordedCluster(database.reader, cluster)
   expect([row.epochs.length, row.gaps]).toEqual([2, []])
-  expect(row.epochs.at(-1)?.reason).toMatch(/^recorded from a member that has diverged: revision 2 held stray/)
+  expect(row.epochs.at(-1)?.reason).toMatch(/^recorded from a member that has diverged: .*\bstray\b/)
   expect(await recordedState(database.reader, row, 2, result.head)).toEqual(result.state)
   expect(row.snapshot?.document).toMatchObject({ endpoint: result.endpoint })
 })

@@ -160,8 +160,7 @@ async function rulesWithTransition(kind: string, fromMs: number): Promise<string
 /** Moves leadership to another member, and returns the recorded change. */
 async function moveLeader(toName: string) {
   const fromMs = Date.now()
-  const { members } = (await clusterRow()).snapshot?.document as { members: { id: string; name: string }[] }
-  const id = members.find(({ name }) => name === toName)?.id ?? ''
+  const id = (await memberIdOf(toName)) ?? ''
   await cluster.etcdctl('move-leader', id, `--endpoints=${memberOf(await leaderName()).endpoint}`)
   const [{ Status }] = JSON.parse(
     await cluster.etcdctl('endpoint', 'status', '-wjson', `--endpoints=${memberOf(toName).endpoint}`),

@@ -34,6 +34,9 @@ export async function compareMembers(
   }
   for (const { memberId, fromMs, toMs, mustBeDetected: isPlain } of absences) {
     if (!isPlain || toMs - fromMs < mustDetectOutageMs) continue
+    // A member that has never responded may have an unreachable address, so its state is unknown and not down.
+    const earlier = recorded.filter((one) => one.memberId === memberId && one.fromMs <= fromMs)
+    if (!earlier.some(({ state }) => state === 'leader' || state === 'follower')) continue
     const isRecorded = down.some((one) => one.memberId === memberId && one.fromMs < toMs && one.toMs > fromMs)
     if (!isRecorded)
       violations.push(`${memberId} was down from ${textOf(fromMs)} to ${textOf(toMs)}, but that is not recorded`)

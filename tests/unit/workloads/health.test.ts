@@ -57,12 +57,17 @@ async function recorded(changes, healthRules = [], healthScripts = []) {
     workload(scope, { cluster: 'prod', kind, namespace: 'shop', name, to: isoOf(last) })
   const alerting = async () => {
     const nowMs = timeOf(last + 1_000)
-    const read = await workloadUnconvergedSeconds.read(reader, cluster, {
-      fromMs: nowMs,
-      toMs: nowMs,
-      windowMs: 0,
-      isNow: true,
-    })
+    // Reads for the same cluster object and time are shared, so each call passes a copy.
+    const read = await workloadUnconvergedSeconds.read(
+      reader,
+      { ...cluster },
+      {
+        fromMs: nowMs,
+        toMs: nowMs,
+        windowMs: 0,
+        isNow: true,
+      },
+    )
     return read({ nowMs })
   }
   return { ...record, scope, list, detail, alerting, derive }
