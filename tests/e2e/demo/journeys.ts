@@ -133,7 +133,7 @@ describe('a user, within three clicks,', () => {
   })
 
   it('exports a week of RBAC changes as a complete file', async () => {
-    const { page, click, done } = await visit('/c/demo')
+    const { page, click, done } = await visit('/c/demo/overview')
     await click(page.getByRole('link', { name: 'History', exact: true }))
     await click(page.getByRole('button', { name: 'Export', exact: true }))
     const saved = page.waitForEvent('download')
@@ -175,7 +175,7 @@ describe('a user, within three clicks,', () => {
   })
 
   it('finds the client that lists all Pods', async () => {
-    const { page, click, search, done } = await visit('/c/audited')
+    const { page, click, search, done } = await visit('/c/audited/overview')
     await search('who reads')
     await click(page.getByRole('option', { name: /^Requests/ }))
     await shows(page, /pod-exporter 0\.3\.1 lists all pods most often: 210 times/)
