@@ -5,11 +5,12 @@ import { readdir, readFile } from 'node:fs/promises'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
-import type { Browser, Page } from 'playwright-core'
+import type { Browser, BrowserContext } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { seriousFindings } from '../support/browser/axe'
-import { launchBrowser, watchErrors } from '../support/browser/browser'
+import { launchBrowser } from '../support/browser/browser'
 import { horizontalOverflow } from '../support/browser/horizontalOverflow'
+import { openTab } from '../support/browser/openTab'
 import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
@@ -24,6 +25,7 @@ interface WebhookPayload {
 let etcd: EtcdCluster
 let product: Product
 let browser: Browser
+let context: BrowserContext
 let receiver: Server
 let receiverUrl = ''
 const received: WebhookPayload[] = []
@@ -51,6 +53,7 @@ beforeAll(async () => {
     return response.collectors[0]?.state === 'live'
   })
   browser = await launchBrowser()
+  context = await browser.newContext()
 })
 
 afterAll(async () => {
@@ -61,12 +64,8 @@ afterAll(async () => {
   receiver?.close()
 })
 
-async function openPage(route: string, width = 1440): Promise<{ page: Page; errors: string[] }> {
-  const page = await browser.newPage({ viewport: { width, height: 900 }, colorScheme: 'dark' })
-  const errors = watchErrors(page)
-  await page.goto(`${product.address}${route}`)
-  return { page, errors }
-}
+const openPage = (route: string, width = 1440) =>
+  openTab(context, `${product.address}${route}`, { size: { width, height: 900 }, isDark: true })
 
 const screens = [
   { path: '/c/default/alerts', readyText: /alerts? fires? on default|No alerts are firing on default/ },
@@ -84,7 +83,6 @@ describe.each(screens)('the page $path', ({ path: route, readyText: words }) => 
     expect(errors).toEqual([])
     expect(await seriousFindings(page)).toEqual([])
     expect(await horizontalOverflow(page)).toBeLessThanOrEqual(0)
-    await page.close()
   })
 })
 
@@ -134,7 +132,6 @@ describe('a channel', () => {
     const files = await Promise.all((await readdir(folder)).map((name) => readFile(path.join(folder, name), 'latin1')))
     expect(files.join('')).toContain('on call')
     expect(files.join('')).not.toContain('canary-signing-secret')
-    await page.close()
   })
 
   it('is notified of a change, and is listed on the alert', async () => {
@@ -153,7 +150,6 @@ describe('a channel', () => {
     await page.getByRole('button', { name: 'Create' }).waitFor()
     expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(360)
     expect(errors).toEqual([])
-    await page.close()
   })
 })
 
@@ -180,7 +176,6 @@ describe('a silence', () => {
     await form.getByRole('button', { name: 'End now' }).click()
     await page.getByRole('heading', { name: 'Nothing is silenced' }).waitFor()
     await until('the suppressed notification', () => firingKeys().includes('/live/second'))
-    await page.close()
   })
 })
 
@@ -206,7 +201,6 @@ describe('the rule editor', () => {
     await expect.poll(() => threshold.inputValue()).not.toBe(before)
     // A 400 is expected, because the half-edited rule briefly asked for a quantile of a gauge.
     expect(errors.filter((error) => !error.includes('400 (Bad Request)'))).toEqual([])
-    await page.close()
   })
 
   it('shows an error for an invalid field and saves nothing', async () => {
@@ -219,7 +213,6 @@ describe('the rule editor', () => {
     expect(await page.locator('.rule-problem').innerText()).toContain('etcd_no_such_metric')
     const rules = await fetch(`${product.address}/api/v1/alert-rules`).then((r) => r.text())
     expect(rules).not.toContain('Of nothing')
-    await page.close()
   })
 
   it('saves a rule that fires when a matching key changes, and whose alert can be acknowledged', async () => {
@@ -249,7 +242,6 @@ describe('the rule editor', () => {
     await alert.getByRole('button', { name: 'Acknowledge' }).last().click()
     await alert.getByText(/Acknowledged by ana .*: expected/).waitFor()
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('edits a built-in rule and resets it to its default', async () => {
@@ -266,7 +258,6 @@ describe('the rule editor', () => {
       (r) => r.json() as Promise<{ items: { name: string; modified: boolean }[] }>,
     )
     expect(rules.items.find(({ name }) => name === 'etcdNoLeader')?.modified).toBe(false)
-    await page.close()
   })
 
   it('previews an imported rules file, applies it, and exports the new rule', async () => {
@@ -294,6 +285,5 @@ describe('the rule editor', () => {
     const exported = await fetch(`${product.address}/api/v1/alert-rule-code`).then((response) => response.text())
     expect(exported).toContain('filledFromGit')
     expect(errors.filter((error) => !/\b4\d\d\b/.test(error))).toEqual([])
-    await page.close()
   })
 })

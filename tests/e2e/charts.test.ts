@@ -4,11 +4,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
-import type { Browser, Locator } from 'playwright-core'
+import type { Browser, BrowserContext, Locator } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { metricPanels } from '@/app/_screens/metrics/metricPanels'
 import { electionsPerDay } from '@/app/_screens/metrics/prepareMetrics'
-import { launchBrowser, watchErrors } from '../support/browser/browser'
+import { launchBrowser } from '../support/browser/browser'
+import { openTab } from '../support/browser/openTab'
 import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
 import { type Product, startProduct } from '../support/product/product'
 import { type PrometheusServer, startPrometheus } from '../support/prometheus/prometheusServer'
@@ -163,16 +164,18 @@ describe("charts in a browser outside the server's time zone", () => {
   const iso = (ms: number) => new Date(ms).toISOString()
   const clock = (ms: number, timeZone: string) => new Date(ms).toLocaleTimeString('en-GB', { timeZone })
 
+  let context: BrowserContext
+  beforeAll(async () => {
+    context = await browser.newContext({ viewport: { width: 1440, height: 900 }, timezoneId: 'America/New_York' })
+  })
+
   async function open(path: string) {
-    const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, timezoneId: 'America/New_York' })
-    const errors = watchErrors(page)
+    const range = `${path.includes('?') ? '&' : '?'}range=${iso(window.fromMs)}..${iso(window.toMs)}`
+    const { page, errors } = await openTab(context, `${product.address}${path}${range}`)
     onTestFinished(async () => {
-      await page.close()
+      await page.evaluate(() => localStorage.clear())
       expect(errors).toEqual([])
     })
-    await page.goto(
-      `${product.address}${path}${path.includes('?') ? '&' : '?'}range=${iso(window.fromMs)}..${iso(window.toMs)}`,
-    )
     const plot = (name: string) => page.getByRole('group', { name, exact: true })
     const moveTo = async (area: Locator, share: number) => {
       const { x, y, width, height } = await area.boundingBox()

@@ -2,11 +2,13 @@
 // @module-tag browser
 
 import { readFile } from 'node:fs/promises'
-import type { Browser } from 'playwright-core'
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import type { Browser, BrowserContext, Page } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { seriousFindings } from '../support/browser/axe'
-import { launchBrowser, watchErrors } from '../support/browser/browser'
+import { launchBrowser } from '../support/browser/browser'
 import { horizontalOverflow } from '../support/browser/horizontalOverflow'
+import { openTab } from '../support/browser/openTab'
+import { sharedTab } from '../support/browser/sharedTab'
 import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
 import { byRun, isLongRun } from '../support/longRun'
 import { type Product, startProduct } from '../support/product/product'
@@ -17,6 +19,7 @@ import { until } from '../support/until'
 let etcd: EtcdCluster
 let product: Product
 let browser: Browser
+let context: BrowserContext
 
 beforeAll(async () => {
   etcd = await startEtcd({ version: '3.5', members: 3 })
@@ -37,6 +40,7 @@ beforeAll(async () => {
     return (await response.json()).items?.length > 0
   })
   browser = await launchBrowser()
+  context = await browser.newContext()
 })
 
 afterAll(async () => {
@@ -48,12 +52,8 @@ afterAll(async () => {
 /** A key with markup and a bidirectional override, which appears on every page that lists keys. */
 const hostileKey = '/anybody/<img src=/none onerror="document.title=`run`">\u202egpj.exe'
 
-async function openPage(path: string, scheme: 'dark' | 'light' = 'dark', width = 1440) {
-  const page = await browser.newPage({ viewport: { width, height: 900 }, colorScheme: scheme })
-  const errors = watchErrors(page)
-  await page.goto(`${product.address}${path}`)
-  return { page, errors }
-}
+const openPage = (path: string, scheme: 'dark' | 'light' = 'dark', width = 1440) =>
+  openTab(context, `${product.address}${path}`, { size: { width, height: 900 }, isDark: scheme === 'dark' })
 
 const screens = [
   { path: '/', title: 'Overview', readyText: /3 of 3 members healthy/ },
@@ -74,31 +74,41 @@ const screens = [
   { path: '/c/default/settings/connect', title: 'Settings', readyText: /Connect your own cluster/ },
 ] as const
 
-describe.each(screens)('the page $path', ({ path, title, readyText: words }) => {
-  async function load(scheme: 'dark' | 'light', width: number) {
-    const { page, errors } = await openPage(path, scheme, width)
-    onTestFinished(() => page.close())
-    await page.locator('main').getByText(words).first().waitFor()
-    await expect.poll(() => page.getByRole('heading', { level: 1 }).textContent()).toBe(title)
-    return { page, errors }
-  }
-
-  it('loads without errors or serious accessibility findings, and fits a phone in the light theme', async () => {
-    const { page, errors } = await load('dark', 1440)
-    expect(await seriousFindings(page)).toEqual([])
-    await page.emulateMedia({ colorScheme: 'light' })
-    expect(await horizontalOverflow(page)).toBeLessThanOrEqual(0)
-    expect(errors).toEqual([])
+describe('every page', () => {
+  let showPage: ReturnType<typeof sharedTab>
+  beforeAll(async () => {
+    const own = await browser.newContext()
+    showPage = sharedTab(own, product.address)
+    return () => own.close()
   })
 
-  // The test above only resizes a page, and this one loads it at phone size. The short run covers only the overview.
-  if (isLongRun || path === '/') {
-    it('loads in the light theme on a phone without errors or horizontal scrolling', async () => {
-      const { page, errors } = await load('light', 360)
+  describe.each(screens)('$path', ({ path, title, readyText }) => {
+    async function rendered(page: Page) {
+      await page.locator('main').getByText(readyText).first().waitFor()
+      await expect.poll(() => page.getByRole('heading', { level: 1 }).textContent()).toBe(title)
+    }
+
+    it('renders without errors or serious accessibility findings, and fits a phone in the light theme', async () => {
+      const { page, errors } = await showPage(path)
+      await page.setViewportSize({ width: 1440, height: 900 })
+      await page.emulateMedia({ colorScheme: 'dark' })
+      await rendered(page)
+      expect(await seriousFindings(page)).toEqual([])
+      await page.emulateMedia({ colorScheme: 'light' })
+      expect(await horizontalOverflow(page)).toBeLessThanOrEqual(0)
       expect(errors).toEqual([])
-      expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(360)
     })
-  }
+
+    // The test above only resizes a page, and this one loads it at phone size. The short run covers only the overview.
+    if (isLongRun || path === '/') {
+      it('loads in the light theme on a phone without errors or horizontal scrolling', async () => {
+        const { page, errors } = await openPage(path, 'light', 360)
+        await rendered(page)
+        expect(errors).toEqual([])
+        expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(360)
+      })
+    }
+  })
 })
 
 describe('an open page', () => {
@@ -110,7 +120,6 @@ describe('an open page', () => {
     )
     await expect.poll(() => errors.join()).toContain('script-src-attr stopped inline')
     expect(await page.title()).not.toBe('run')
-    await page.close()
   })
 
   it('shows a new change without a reload', async () => {
@@ -119,7 +128,6 @@ describe('an open page', () => {
     await etcd.etcdctl('put', '/live/first', 'x')
     await page.getByText('/live/first').first().waitFor()
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('resumes live updates after a server restart', async () => {
@@ -131,7 +139,6 @@ describe('an open page', () => {
     await page.getByText('/live/while-away').first().waitFor()
     await etcd.etcdctl('put', '/live/after', 'x')
     await page.getByText('/live/after').first().waitFor()
-    await page.close()
   })
 
   it('keeps its range in the URL, and supports the back button', async () => {
@@ -146,7 +153,6 @@ describe('an open page', () => {
     await page.goBack()
     await page.waitForURL((url) => !url.search.includes('by='))
     expect(new URL(page.url()).searchParams.get('range')).toBe('5m')
-    await page.close()
   })
 })
 
@@ -163,7 +169,6 @@ describe('the history of a value', () => {
       .first()
       .waitFor()
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('shows markup and bidirectional overrides as plain text', async () => {
@@ -173,7 +178,6 @@ describe('the history of a value', () => {
     await main.getByText('</script><script>').first().waitFor()
     expect(await page.title()).not.toBe('run')
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('shows which version last changed each line, and links to it', async () => {
@@ -188,7 +192,6 @@ describe('the history of a value', () => {
       .first()
       .waitFor()
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('compares the keyspace at two revisions, and links to the object', async () => {
@@ -204,7 +207,6 @@ describe('the history of a value', () => {
       .first()
       .waitFor()
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('exports the keyspace as a file without secrets', async () => {
@@ -227,7 +229,6 @@ describe('the history of a value', () => {
     await page.goto(`${product.address}/c/default/keys?key=%2Fapp%2Fnone`)
     await page.getByRole('treeitem').first().waitFor()
     await expect.poll(() => exportLink.getAttribute('href')).not.toContain('anybody')
-    await page.close()
     for (const format of ['ndjson', 'yaml']) {
       const fullExport = await fetch(`${product.address}/api/v1/clusters/default/export?format=${format}`).then((r) =>
         r.text(),
@@ -249,7 +250,6 @@ describe('the history of a value', () => {
     await page.getByRole('button', { name: 'Verify' }).click()
     await page.getByText(/does not contain the previous head/).waitFor()
     expect(errors).toEqual([])
-    await page.close()
   })
 
   it('keeps a Secret out of pages, responses, the database and the log', async () => {
@@ -267,6 +267,5 @@ describe('the history of a value', () => {
       expect(file.includes('canary-secret-value')).toBe(false)
     }
     expect(product.output.join('\n')).not.toContain('canary-secret-value')
-    await page.close()
   })
 })

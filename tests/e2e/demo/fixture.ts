@@ -1,13 +1,13 @@
-import type { Browser, BrowserContext, Page } from 'playwright-core'
-import { afterAll, beforeAll, onTestFinished } from 'vitest'
-import { launchBrowser, watchErrors } from '../../support/browser/browser'
+import type { Browser, BrowserContext } from 'playwright-core'
+import { afterAll, beforeAll } from 'vitest'
+import { launchBrowser } from '../../support/browser/browser'
+import { newTab, openTab, type TabOptions } from '../../support/browser/openTab'
 import { sharedTab } from '../../support/browser/sharedTab'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { type Product, startProduct } from '../../support/product/product'
 import { addAuditedCluster, addRecordedCluster } from '../../support/product/recordedProduct'
 
 export let product: Product
-/** All pages share this context, so that scripts are downloaded and compiled only once. */
 export let context: BrowserContext
 /** Shows a screen in the shared tab. Use `openPage` to test loading, or to change the size, theme or routes. */
 export let showPage: ReturnType<typeof sharedTab>
@@ -33,24 +33,8 @@ export async function importClusters(): Promise<void> {
   await addAuditedCluster(product)
 }
 
-/** Opens a page that is closed even if the test fails, because an open page keeps fetching data. */
-export async function newPage(): Promise<Page> {
-  const page = await context.newPage()
-  onTestFinished(() => page.close())
-  return page
-}
-
-export async function openPage(
-  path: string,
-  options: { readonly size?: { width: number; height: number }; readonly isDark?: boolean } = {},
-): Promise<{ page: Page; errors: string[] }> {
-  const page = await newPage()
-  if (options.size) await page.setViewportSize(options.size)
-  if (options.isDark) await page.emulateMedia({ colorScheme: 'dark' })
-  const errors = watchErrors(page)
-  await page.goto(`${product.address}${path}`)
-  return { page, errors }
-}
+export const newPage = () => newTab(context)
+export const openPage = (path: string, options?: TabOptions) => openTab(context, `${product.address}${path}`, options)
 
 export const getFromDemo = async (path: string) =>
   (await fetch(`${product.address}/api/v1/clusters/demo${path}`)).json()
