@@ -19,13 +19,16 @@ const suite = (name: string, options: TestUserConfig) => ({
 
 /** These suites are bound by CPU. */
 const inProcess = { maxWorkers: '100%', sequence: { groupOrder: 1 } }
+/** Their servers and browsers keep a core busy for each file. More workers would only keep more of them running. */
+const withBusyProcesses = { maxWorkers: '100%', sequence: { groupOrder: 2 } }
 /** These suites often wait for other processes, so they use more workers than there are cores. */
-const withProcesses = { maxWorkers: 4, sequence: { groupOrder: 2 } }
+const withProcesses = { maxWorkers: 4, sequence: { groupOrder: 3 } }
 
-/** Vitest orders projects by name, which would leave the long PostgreSQL files running alone at the end. */
-class PostgresqlFirst extends BaseSequencer {
+/** Vitest starts large files first. These are small, because they import their tests, but they run longest. */
+class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]) {
-    const rank = ({ project }: TestSpecification) => Number(project.name !== 'postgresql')
+    const rank = ({ moduleId }: TestSpecification) =>
+      Number(!/(e2e\/demo|postgresql\/(store|api))\.test/.test(moduleId))
     return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
   }
 }
@@ -35,7 +38,7 @@ export default defineConfig({
     tags: requirementTags(),
     // A worker keeps its modules, because loading them takes longer than many files run.
     isolate: false,
-    sequence: { sequencer: PostgresqlFirst },
+    sequence: { sequencer: LongestFirst },
     // Vite's module runner reads every import through a getter, which slows CPU-bound tests down by about a sixth.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // tsx is not used, because it redefines the name of every closure, which costs a fifth of the CPU time.
@@ -47,9 +50,9 @@ export default defineConfig({
     projects: [
       suite('unit', inProcess),
       suite('simulation', inProcess),
-      suite('postgresql', withProcesses),
+      suite('postgresql', withBusyProcesses),
       suite('integration', withProcesses),
-      suite('e2e', withProcesses),
+      suite('e2e', withBusyProcesses),
       suite('acceptance', isLongRun ? { fileParallelism: false } : withProcesses),
     ],
   },

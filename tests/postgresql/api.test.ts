@@ -1,6 +1,7 @@
 // @module-tag postgresql
 
 import { describe } from 'vitest'
+import { isLongRun } from '../support/longRun'
 import { usePostgresql } from './usePostgresql'
 
 usePostgresql()
@@ -13,7 +14,7 @@ describe('responses', async () => void (await import('../unit/api/responses.test
 describe('deletions', async () => void (await import('../unit/api/deletions.test')))
 describe('export', async () => void (await import('../unit/api/export.test')))
 describe('exportChanges', async () => void (await import('../unit/api/exportChanges.test')))
-describe('namespaces', async () => void (await import('../unit/api/namespaces.test')))
+if (isLongRun) describe('namespaces', async () => void (await import('../unit/api/namespaces.test')))
 describe('notify', async () => void (await import('../unit/api/notify.test')))
 describe('provider', async () => void (await import('../unit/api/provider.test')))
 describe('retention', async () => void (await import('../unit/api/retention.test')))

@@ -2,13 +2,12 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { isLongRun } from '../support/longRun'
 import { Driver } from './operations/driver'
 import { moveLeader, replaceOldest, restartProduct } from './operations/operations'
 import { score } from './operations/score'
 
 /** Long enough for a removed member's last samples to leave the 5-minute rule windows. */
-const aftermathMs = isLongRun ? 6 * 60_000 : 0
+const aftermathMs = 6 * 60_000
 
 it(
   'follows a replacement of every node and certificate without operator action or a firing alert',
@@ -18,7 +17,7 @@ it(
     await cluster.rotateCa()
     for (let i = 0; i < 3; i++) await driver.run(replaceOldest)
     // These planned leader changes would be enough to fire a leader churn rule that wrongly counted them.
-    if (isLongRun) for (let i = 0; i < 4; i++) await driver.run(moveLeader)
+    for (let i = 0; i < 4; i++) await driver.run(moveLeader)
     await sleep(aftermathMs)
     // Every configured endpoint is gone, so after a restart the product must use the members that it remembered.
     await driver.run(restartProduct)
