@@ -28,6 +28,13 @@ export class ScopeError extends Error {
   /** Additional fields for the API response. They must be serializable as JSON. */
   readonly detail: Readonly<Record<string, unknown>> | undefined
 
+  /** Route handlers are bundled separately from the store, so an error can come from another copy of this class. */
+  static override [Symbol.hasInstance](error: unknown): boolean {
+    // biome-ignore lint/complexity/noThisInStatic: A subclass inherits this method, and must match only its own instances.
+    if (this !== ScopeError) return Function.prototype[Symbol.hasInstance].call(this, error)
+    return error instanceof Error && error.name === 'ScopeError' && 'code' in error
+  }
+
   /** `message` is one sentence that the user can act on. It must not contain credentials. */
   constructor(
     code: ErrorCode,

@@ -22,7 +22,7 @@ const responses: Readonly<Record<ErrorCode, { status: number; title: string }>> 
 
 /** Converts an error to RFC 9457 problem details. Unknown and internal errors reveal no details. */
 export function problemOf(error: unknown): Problem {
-  if (!(error instanceof ScopeError) && !isScopeError(error)) return internalProblem()
+  if (!(error instanceof ScopeError)) return internalProblem()
   if (error.code === 'INTERNAL') return internalProblem()
   const { status, title } = responses[error.code]
   const nearest = error.detail?.nearest
@@ -39,7 +39,7 @@ export function problemOf(error: unknown): Problem {
 
 /** Returns the error's retry delay in seconds, or null if it has none. */
 export function retryAfterOf(error: unknown): number | null {
-  const seconds = isScopeError(error) ? error.detail?.retryAfterS : undefined
+  const seconds = error instanceof ScopeError ? error.detail?.retryAfterS : undefined
   return typeof seconds === 'number' ? seconds : null
 }
 
@@ -75,11 +75,6 @@ const requestProblems = {
 export function requestProblem(code: keyof typeof requestProblems): Problem {
   const [status, title, detail] = requestProblems[code]
   return { type: typeOf(code), title, status, detail, code }
-}
-
-/** An error from another bundle is an instance of that bundle's class, so it is recognized by name and code. */
-function isScopeError(error: unknown): error is ScopeError {
-  return error instanceof Error && error.name === 'ScopeError' && 'code' in error && String(error.code) in responses
 }
 
 function internalProblem(): Problem {
