@@ -47,6 +47,20 @@ it.each<[number, number | null, boolean, boolean]>([
   }
 })
 
+it('reports a rollout that had already failed when the recording began', async () => {
+  const late = await openWorkloadDatabase()
+  onTestFinished(() => late.close())
+  const state = { generation: 2, observed: 2, replicas: 2 }
+  await late.append([
+    change(1, 'deployments', deployment('web', { ...state, ready: 2, deadline: true }), 'web'),
+    change(2, 'deployments', deployment('unready', { ...state, ready: 0 }), 'unready'),
+  ])
+  await late.derive()
+  const nowMs = timeOf(10)
+  const read = await rolloutFailed.read(late.reader, late.cluster, { fromMs: nowMs, toMs: nowMs, windowMs: 0 })
+  expect(read({ nowMs, series: () => [] })).toMatchObject([{ labels, value: 1 }])
+})
+
 it('counts an unready node in live mode even if a fast clock dated the change later', async () => {
   const ahead = await openWorkloadDatabase()
   onTestFinished(() => ahead.close())

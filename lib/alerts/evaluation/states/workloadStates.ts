@@ -53,13 +53,16 @@ export const rolloutFailed: RecordedState = {
     const epochs = await readWorkloads(reader, cluster, range)
     const problemOf = await sharedProblems(reader, cluster, range)
     return ({ nowMs }) =>
-      unhealthyAt(epochs, nowMs).flatMap(({ lane, rollouts, insights }) => {
+      unhealthyAt(epochs, nowMs).flatMap(({ lane, step, rollouts, insights }) => {
         const last = rollouts.findLast(
           ({ startedMs, cause }) => startedMs <= nowMs && cause !== 'baseline' && cause !== 'run',
         )
-        if (last?.outcome !== 'failed' || last.endedMs === null || last.endedMs > nowMs) return []
-        const failure = last.failures.at(-1)
-        const reported = [failure?.reason, failure?.message].filter((part) => part != null).join(': ')
+        if (last !== undefined && (last.endedMs === null || last.endedMs > nowMs)) return []
+        const failed = last?.outcome === 'failed' ? last : null
+        // A rollout that began before the recording or in a gap has no row. Only the status shows its failure.
+        if (failed === null && !(step.status === 'Failed' && step.reason === 'ProgressDeadlineExceeded')) return []
+        const failure = failed?.failures.at(-1)
+        const reported = [failure?.reason ?? step.reason, failure?.message].filter((part) => part != null).join(': ')
         // Prefer the error of the Pods, because the missed deadline is only its consequence.
         const message = rootCauseOf(insights, nowMs) ?? reported
         return [{ labels: labelsOf(lane), value: 1, details: { message, ...problemOf(lane) } }]
