@@ -95,6 +95,16 @@ export interface WorkloadsStatus {
 export const notConverged = ({ Degraded, Progressing }: HealthCounts): number => Degraded + Progressing
 
 /** Summarizes the health of workloads, most severe state first. */
+/** Workload states normally trail the recording slightly, so a lag up to this many revisions is not reported. */
+const maxNormalLag = 1_000n
+
+/** Says that workload states are incomplete or behind the recorded history. Null if they are up to date. */
+export function derivationNote({ derivedThrough, revision }: Pick<WorkloadsResponse, 'derivedThrough' | 'revision'>) {
+  if (derivedThrough === '0') return 'Workload lists and counts are still incomplete.'
+  if (BigInt(derivedThrough) + maxNormalLag >= BigInt(revision)) return null
+  return `Workload states are as of revision ${derivedThrough}, but revision ${revision} is recorded.`
+}
+
 export function workloadsStatus({
   healthCounts: counts,
   withInsight = 0,

@@ -16,7 +16,10 @@ export interface OverviewSummary {
 /** Additional data about a cluster. A field is undefined while it loads, and null if it is unavailable to the user. */
 export interface ClusterFacts {
   readonly leaderChanges: readonly Omit<LeaderChange, 'causes'>[] | null | undefined
-  readonly workloads: Pick<WorkloadsResponse, 'healthCounts'> | null | undefined
+  readonly workloads:
+    | (Pick<WorkloadsResponse, 'healthCounts'> & { readonly derivedThrough?: string })
+    | null
+    | undefined
   /** The firing alerts that are neither silenced nor inhibited. */
   readonly alerts: readonly Pick<Alert, 'severity'>[] | null | undefined
   /** The open incidents. */

@@ -12,7 +12,6 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState, StaleNote } from '@/app/_ui/States'
 import type { WorkloadsResponse } from '@/lib/contract'
 import { workloadHref } from '@/lib/contract/plain'
-import { DerivedNote } from './DerivedNote'
 import { isNotCovered, NotCovered } from './NotCovered'
 import { groupTitles, type ListRow, prepareListRows, rowRank } from './prepareList'
 import { workloadColumns } from './workloadColumns'
@@ -46,7 +45,6 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
           <>
             {!hasMore && <span>{plural(data.total, 'workload')} listed</span>}
             <Pager id="workloads" total={data.total} />
-            <DerivedNote through={data.derivedThrough} revision={data.revision} />
             {query.isError && <StaleNote>Outdated: the refresh failed</StaleNote>}
           </>
         )

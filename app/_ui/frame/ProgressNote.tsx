@@ -3,19 +3,20 @@
 import { useQuery } from '@tanstack/react-query'
 import { useCluster } from '@/app/_client/queries'
 import { workloadCountsQuery } from '@/app/_client/workloadQueries'
+import { derivationNote } from '@/lib/format/clusterStatus'
 import { StatusMark } from '../StatusMark'
 import { keyspaceProgress } from './keyspaceProgress'
 
 const DERIVING_POLL_MS = 3_000
 
-/** Explains on every screen why a large cluster has no keys or workloads yet. */
+/** Explains on every screen why a large cluster has no keys yet, or why its workloads are incomplete or outdated. */
 export function ProgressNote({ cluster }: { readonly cluster: string }) {
   const { data } = useCluster(cluster)
   const workloads = useQuery({
     ...workloadCountsQuery(cluster),
     enabled: data?.contents.kubernetes === true && data.coverage.length > 0,
     // The stream reports nothing if the derivation ends without finding a workload.
-    refetchInterval: ({ state }) => (state.data?.derivedThrough === '0' ? DERIVING_POLL_MS : false),
+    refetchInterval: ({ state }) => (state.data && derivationNote(state.data) !== null ? DERIVING_POLL_MS : false),
   }).data
   const progress = data === undefined ? null : keyspaceProgress(data, workloads)
   if (progress === null) return null

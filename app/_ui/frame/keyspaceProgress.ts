@@ -1,13 +1,13 @@
 import type { Cluster, WorkloadsResponse } from '@/lib/contract'
-import { backfillProgress } from '@/lib/format/clusterStatus'
+import { backfillProgress, derivationNote } from '@/lib/format/clusterStatus'
 
 /** A smaller keyspace is read within seconds, and a banner would only flash. */
 const shownFromKeys = 5_000
 
-/** Describes a read of the whole keyspace, or the first derivation of workloads that follows it. Null at other times. */
+/** Describes a read of the whole keyspace, or a backlog of workload states. Null at other times. */
 export function keyspaceProgress(
   cluster: Cluster,
-  workloads: Pick<WorkloadsResponse, 'derivedThrough'> | undefined,
+  workloads: Pick<WorkloadsResponse, 'derivedThrough' | 'revision'> | undefined,
 ): { readonly title: string; readonly detail: string } | null {
   const { state, backfill, contents } = cluster
   if (backfill?.keys && (backfill.keys.total ?? backfill.keys.read) >= shownFromKeys) {
@@ -16,10 +16,8 @@ export function keyspaceProgress(
       detail: 'Current keys and workloads appear when the read has finished.',
     }
   }
+  const detail = workloads && contents.kubernetes === true ? derivationNote(workloads) : null
+  if (detail === null) return null
   const isRecording = state === 'live' || state === 'backfilling'
-  if (workloads?.derivedThrough !== '0' || !isRecording || contents.kubernetes !== true) return null
-  return {
-    title: 'Computing workload states.',
-    detail: 'Workload lists and counts are incomplete until this has finished.',
-  }
+  return { title: isRecording ? 'Computing workload states.' : 'Workload states are not up to date.', detail }
 }

@@ -1,5 +1,5 @@
 import type { WorkloadHealth, WorkloadItem } from '../../contract'
-import { workloadsStatus } from '../../format/clusterStatus'
+import { derivationNote, workloadsStatus } from '../../format/clusterStatus'
 import { formatSpan } from '../../format/units'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
@@ -47,7 +47,9 @@ export const workloads = queryCommand(
     if (asJson) return printJson({ ...first, items, nextCursor })
     await terminal.write(new Table(columnsAt(Date.parse(first.at)), terminal).lines(items))
     const { label: words, detail } = workloadsStatus(first)
-    terminal.note([words, detail].filter((part) => part !== '').join(': '))
+    if (first.derivedThrough !== '0') terminal.note([words, detail].filter((part) => part !== '').join(': '))
+    const behind = derivationNote(first)
+    if (behind !== null) terminal.note(behind)
   },
 )
 

@@ -18,7 +18,6 @@ import type { WorkloadName, WorkloadResponse } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
 import { CausePanel } from '../../explanation/CausePanel'
 import { useExplanation } from '../../explanation/useExplanation'
-import { DerivedNote } from '../DerivedNote'
 import { isNotCovered, NotCovered } from '../NotCovered'
 import { useRangeEnd } from '../useRangeEnd'
 import { ConfigPanel } from './ConfigPanel'
@@ -108,7 +107,6 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
   return (
     <div className="stack workload">
       <Breadcrumb cluster={cluster} which={{ ...which, kind: workload.kind }}>
-        <DerivedNote through={workload.derivedThrough} revision={workload.revision} />
         {stale && <StaleNote>Outdated: the refresh failed</StaleNote>}
         <span className="workload-links">
           <LinkButton icon="history" href={objectHref(cluster, { key: workload.key }, {}, shared)}>
