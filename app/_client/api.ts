@@ -2,7 +2,7 @@ import type { z } from 'zod'
 import { type EndpointName, type endpoints, type ResponseOf, type Route, routes } from '@/lib/contract/plain'
 import { withBasePath } from '@/lib/core/basePath'
 import { parseExactJson } from '@/lib/core/json/exactJson'
-import { problemOf, unreachable } from './apiProblem'
+import { NO_RESPONSE, problemOf, unreachable } from './apiProblem'
 import { connectivity } from './live/connectivity'
 
 /**
@@ -78,8 +78,10 @@ export async function request<N extends EndpointName>(
   })
   if (!response.ok) {
     const problem = await problemOf(response)
-    if (problem.code === 'UNREACHABLE') connectivity.markLost()
-    else connectivity.markConnected()
+    // The server also reports UNREACHABLE for one cluster's etcd or history. Only the cluster list speaks for all.
+    if (problem.status === NO_RESPONSE || (problem.code === 'UNREACHABLE' && name === 'clusters'))
+      connectivity.markLost()
+    else if (problem.code !== 'UNREACHABLE') connectivity.markConnected()
     throw problem
   }
   connectivity.markConnected()

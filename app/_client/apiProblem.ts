@@ -1,7 +1,7 @@
 import type { Problem } from '@/lib/contract'
 
 /** Status 0 means that there was no response, because the server or the network is down. */
-const NO_RESPONSE = 0
+export const NO_RESPONSE = 0
 
 /**
  * A failed request, with the fields of the server's RFC 9457 problem document. `detail` is shown to the user unchanged.

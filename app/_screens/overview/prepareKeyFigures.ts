@@ -28,6 +28,8 @@ export function prepareKeyFigures(
   nodes?: WorkloadsResponse,
 ) {
   const { tone, label: words, detail } = clusterHealth(cluster, nowMs)
+  // Without its history, nothing else is known about the cluster, and its rules are not evaluated.
+  if (cluster.historyUnavailable) return [{ title: 'Recording', screen: 'members', tone, value: words, detail }]
   if (cluster.source === 'apiserver') {
     const nodesFigure = nodes === undefined ? loading : nodesStatus(nodes, cluster.state === 'live')
     // Omit values that cannot be read. If a missing permission is the reason, a separate note on the screen says so.
@@ -72,6 +74,7 @@ function leaderChanges({ leader, quorum }: Cluster, { leaderChanges: changes }: 
 function workloads({ state }: Cluster, facts: ClusterFacts): Figure {
   if (facts.workloads === undefined) return loading
   if (facts.workloads === null) return unknown('Nothing is recorded yet')
+  if (facts.workloads.derivedThrough === '0') return unknown('Not computed yet')
   const { tone, label: words, detail } = workloadsStatus(facts.workloads)
   if (tone === null) return { tone: 'unknown', value: 'None', detail: 'No Kubernetes workloads were found' }
   return state === 'live'

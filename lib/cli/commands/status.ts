@@ -44,6 +44,7 @@ interface ClusterStatus {
 }
 
 export async function readClusterStatus(source: Source, cluster: Cluster): Promise<ClusterStatus> {
+  if (cluster.historyUnavailable) return { cluster, members: [], firing: [], pending: [], incidents: [] }
   const alertsIn = (state: 'firing' | 'pending') =>
     firstItems((page) => source.request('alerts', { ...page, cluster: cluster.name, state }), Number.POSITIVE_INFINITY)
   const [members, alerts, pending, recent] = [
@@ -110,6 +111,8 @@ function formatClusterStatus(
   const health = clusterHealth(cluster, nowMs)
   // An incident becomes the headline, unless the cluster's state is critical, such as a lost quorum.
   const headline = incident === undefined || health.tone === 'critical' ? health : incident
+  const title = `${paint('strong', cluster.name)}  ${paint(tones[headline.tone], visibleText(formatHealth(headline)))}\n`
+  if (cluster.historyUnavailable) return title
   const lines = [
     ...(incident === undefined
       ? []
@@ -131,7 +134,7 @@ function formatClusterStatus(
   const inOrder = severitiesDescending.flatMap((one) => firing.filter((alert) => alert.severity === one))
   const alerts = new Table(alertColumns, { ...terminal, columns: terminal.columns && terminal.columns - 12 })
   return [
-    `${paint('strong', cluster.name)}  ${paint(tones[headline.tone], visibleText(formatHealth(headline)))}\n`,
+    title,
     ...lines.map(([name, text]) => `  ${paint('dim', name.padEnd(8))}  ${visibleText(text)}\n`),
     indented(alerts.lines(inOrder.slice(0, maxListedAlerts)), 12),
     members.length === 0 ? '' : `\n${indented(new Table(memberColumns(cluster, members), terminal).lines(members), 2)}`,

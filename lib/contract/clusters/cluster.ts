@@ -108,6 +108,10 @@ export const cluster = z.object({
     .describe('Age of the oldest revision that is not stored yet. 0 if recording is up to date.'),
   backfill: backfill.optional().describe('Present only while the state is backfilling.'),
   overloaded,
+  historyUnavailable: z
+    .boolean()
+    .optional()
+    .describe("Present while the cluster's Citus worker is down. Other requests for this cluster then fail."),
   prometheus: prometheusStatus.optional().describe('Present while a collector uses Prometheus for this cluster.'),
   firstTime: time.nullable().describe('Time of the first recorded revision in this epoch.'),
   epochs: z

@@ -87,6 +87,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     alarmsKnown: lastSnapshot?.alarmsKnown ?? true,
     foreign: staleness === null ? (lastSnapshot?.foreign ?? []) : [],
     backup: members.length === 0 || !isReadable ? null : await backupOf(scope.reader, row, scope.nowMs),
+    ...(!isReadable && { historyUnavailable: true }),
     ...(degraded.length > 0 && { degraded }),
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
   }

@@ -73,7 +73,7 @@ async function alertFamilies({ reader }: Scope): Promise<Family[]> {
 }
 
 async function leaderChangeCounts(scope: Scope): Promise<Sample[]> {
-  const rows = await scope.reader.clusters()
+  const rows = (await scope.reader.clusters()).filter(({ storageError }) => storageError === undefined)
   const all = await Promise.all(
     rows.map(async (row) => {
       const changes = await scope.reader.leaderChanges(row, 0, scope.nowMs)
