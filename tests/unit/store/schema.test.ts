@@ -30,7 +30,7 @@ it('creates exactly the columns of the Prisma schema with the migrations', async
   onTestFinished(() => db.close())
   const columns = [db, clusterPart(db)]
     .flatMap((part) => part.prepare(columnsSql[db.engine]).all())
-    .filter(([table]) => !/^(_|sqlite_)/.test(String(table)))
+    .filter(([table]) => !/^(_|sqlite_|citus_)/.test(String(table)))
     .map(([table, name, type, optional]) => {
       const kind = Object.entries(sqlKinds).find(([pattern]) => new RegExp(pattern, 'i').test(String(type)))?.[1]
       return `${table}.${name} ${kind}${optional ? '?' : ''}`

@@ -71,8 +71,11 @@ describe('keys that exceed the size of an index entry', () => {
     expect(await reader.treeAt(cluster, 1, last, shared, 0x2f, firstPage)).toHaveLength(10)
   })
 
-  it('lists them in order if more than one batch of them share a prefix', async () => {
-    const { reader, writer, cluster, append } = await testRecord()
+  it('lists them in order if more than one batch of them share a prefix', async (test) => {
+    const { reader, writer, cluster, append, databaseUrl } = await testRecord()
+    const tables = openTables(databaseUrl)
+    tables.close()
+    test.skip(tables.hasClusterSchemas, 'Citus times out on this many long keys. See docs/operations/citus.md.')
     const many = Array.from({ length: 4_500 }, (_, at) => join(shared, String(at).padStart(4, '0')))
     await append(many.map((key, at) => change({ revision: BigInt(at + 1), key })))
     const expected = many.map(nameOf)
