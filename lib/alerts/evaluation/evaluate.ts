@@ -21,15 +21,18 @@ import { windowValue } from './windowFunctions'
  */
 
 /** More series than this indicate a mistake in the rule, and each one would become an alert. */
-export const seriesLimit = 1_000
+const seriesLimit = 1_000
+/** A state can have a series for each failing workload. A large cluster can have thousands without any mistake. */
+const stateSeriesLimit = 20_000
 
 /** Throws BAD_REQUEST if vector matching is ambiguous or there are too many series. */
 export function evaluate(expression: Expression, view: View): readonly Measured[] {
   const values = vectorOf(expression, view)
-  if (values.length > seriesLimit) {
+  const limit = expression.op === 'state' ? stateSeriesLimit : seriesLimit
+  if (values.length > limit) {
     throw new ScopeError(
       'BAD_REQUEST',
-      `The measure returns ${values.length} series, but the limit is ${seriesLimit}.`,
+      `The measure returns ${values.length} series, but the limit is ${limit}.`,
       { subject: 'measure' },
     )
   }

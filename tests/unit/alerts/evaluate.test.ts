@@ -337,6 +337,12 @@ describe('vector operators', () => {
     expect(() => run(latest('m'), { m: many })).toThrow('the limit is 1000')
   })
 
+  test('accepts a series for each of thousands of failing workloads', () => {
+    const failing = Array.from({ length: 5_000 }, (_, at) => ({ labels: { name: String(at) }, value: 1 }))
+    const view = { ...viewOf({}), state: () => failing }
+    expect(evaluate({ op: 'state', state: 'rollout-failed' }, view)).toHaveLength(5_000)
+  })
+
   test('evaluates identical leaves only once', () => {
     let reads = 0
     const series = () => {
