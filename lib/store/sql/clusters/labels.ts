@@ -52,7 +52,7 @@ export function createLabelWriter(statements: Statements) {
 export function createLabelReader(statements: Statements): LabelReader {
   const texts = new Map<number, string>()
   const select = statements.select({ id: int, text }).from('label WHERE id >= ? AND id < ?')
-  const byText = statements.select(int('id')).from('label WHERE text = ?')
+  const among = statements.select(int('id')).from(`label WHERE text ${statements.dialect.inTexts} ORDER BY id`)
   const reader: LabelReader = {
     column: columnType((cell) => reader.textOf(numberOrNull(cell))),
     textOf(id) {
@@ -64,7 +64,7 @@ export function createLabelReader(statements: Statements): LabelReader {
       for (const row of select.all(from, from + labelsPerBlock)) texts.set(row.id, row.text)
       return texts.get(id) ?? null
     },
-    idsOf: (wanted) => statements.each(wanted, (text) => [byText, text]).flat(),
+    idsOf: (wanted) => (wanted.length === 0 ? [] : among.all(JSON.stringify(wanted))),
   }
   return reader
 }
