@@ -34,8 +34,10 @@ const retryAfterMs = 2_000
 const idleIntervals = 1.2
 /** A timer can fire slightly early. A cluster that is due this soon is evaluated at once. */
 const earlyMs = 5
-/** The loop pauses after each cycle, so that it uses at most 1/`cpuShareDivisor` of a core. */
+/** The loop pauses after each cycle, so that it normally uses at most 1/`cpuShareDivisor` of a core. */
 const cpuShareDivisor = 4
+/** With many clusters, a cycle is long. A proportional pause would then delay every alert by more than a minute. */
+const maxPauseMs = 10_000
 
 interface ClusterEntry {
   readonly rules: ClusterRules
@@ -66,7 +68,7 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
       continue
     }
     const tookMs = performance.now() - fromMs
-    await clock.sleep(Math.max(options.spacingMs, tookMs * (cpuShareDivisor - 1)), signal)
+    await clock.sleep(Math.max(options.spacingMs, Math.min(maxPauseMs, tookMs * (cpuShareDivisor - 1))), signal)
     await nextChange(dueMs)
   }
 }

@@ -30,11 +30,9 @@ export function evaluate(expression: Expression, view: View): readonly Measured[
   const values = vectorOf(expression, view)
   const limit = expression.op === 'state' ? stateSeriesLimit : seriesLimit
   if (values.length > limit) {
-    throw new ScopeError(
-      'BAD_REQUEST',
-      `The measure returns ${values.length} series, but the limit is ${limit}.`,
-      { subject: 'measure' },
-    )
+    throw new ScopeError('BAD_REQUEST', `The measure returns ${values.length} series, but the limit is ${limit}.`, {
+      subject: 'measure',
+    })
   }
   return values
 }
