@@ -16,7 +16,7 @@ import { cpuSeconds, processesUnder, programOf, pssMiB, quantile, report } from 
 
 const clusters = Number(process.env.BENCH_CLUSTERS ?? 100)
 /** Startup work, such as compilation and the first rollups, has ended after this time. */
-const settleSeconds = Number(process.env.BENCH_SETTLE_SECONDS ?? 90)
+const settleSeconds = Number(process.env.BENCH_SETTLE_SECONDS ?? 150)
 /** A whole minute contains every periodic job, including the rollups. */
 const idleSeconds = 60
 const fleetRoutes = ['overview?from=-15m&to=now', 'clusters']

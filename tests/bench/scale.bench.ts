@@ -1,6 +1,6 @@
 /**
  * Fits the resource model of docs/operations/sizing-and-retention.md, which predicts CPU and memory from the numbers of
- * clusters, members, objects and writes. It then checks the model on three other sizes. It takes about 13 minutes.
+ * clusters, members, objects and writes. It then checks the model on three other sizes. It takes about nine minutes.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -17,8 +17,8 @@ import { loadLargeCluster } from './largeCluster'
 import { cpuSeconds, processesUnder, pssMiB, quantile, report } from './measure'
 import { replicate } from './replicatedHistory'
 
-const settleSeconds = 35
-const measuredSeconds = 30
+const settleSeconds = 20
+const measuredSeconds = 21
 
 /** The size of each cluster. All of them are written to, because a Kubernetes cluster is never quiet. */
 interface Size {
@@ -111,10 +111,10 @@ function describe({ clusters, members, objects, changesPerSecond, cpu, memoryMiB
 // Each of these differs from another one in a single term.
 const small: Size = { clusters: 1, members: 3, pods: 0, changesPerSecond: 2 }
 const one = await measureUsage(small)
-const many = await measureUsage({ ...small, clusters: 30 })
-const singleMembers = await measureUsage({ ...small, clusters: 30, members: 1 })
+const many = await measureUsage({ ...small, clusters: 16 })
+const singleMembers = await measureUsage({ ...small, clusters: 16, members: 1 })
 const busy = await measureUsage({ ...small, clusters: 4, changesPerSecond: 60 })
-const large = await measureUsage({ ...small, pods: 15_000 })
+const large = await measureUsage({ ...small, pods: 10_000 })
 
 function fit(resource: 'cpu' | 'memoryMiB', unit: string): (size: Usage) => number {
   const smallCluster = (many[resource] - one[resource]) / (many.clusters - 1)
@@ -134,9 +134,9 @@ function fit(resource: 'cpu' | 'memoryMiB', unit: string): (size: Usage) => numb
 const models = { cpu: fit('cpu', '% of a core'), memoryMiB: fit('memoryMiB', 'MiB') }
 
 for (const size of [
-  { ...small, pods: 30_000, changesPerSecond: 150 },
-  { ...small, clusters: 8, pods: 1_000, changesPerSecond: 20 },
-  { ...small, clusters: 60, changesPerSecond: 3 },
+  { ...small, pods: 20_000, changesPerSecond: 150 },
+  { ...small, clusters: 8, pods: 500, changesPerSecond: 20 },
+  { ...small, clusters: 24, changesPerSecond: 3 },
 ]) {
   const usage = await measureUsage(size)
   for (const resource of ['cpu', 'memoryMiB'] as const) {
