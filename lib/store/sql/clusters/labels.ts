@@ -16,6 +16,9 @@ const maxCachedLabels = 50_000
 /** Labels are read in blocks, because one lookup is usually followed by more. */
 const labelsPerBlock = 128
 
+/** Only these labels are looked up through a JSON list, because PostgreSQL's JSON cannot contain NUL. */
+const isPlain = (text: string): boolean => /^[ -~]*$/.test(text)
+
 /** Interns the names of resources, namespaces and field managers. A label's ID never changes. */
 export function createLabelWriter(statements: Statements) {
   const ids = new Map<string, number>()
@@ -41,7 +44,7 @@ export function createLabelWriter(statements: Statements) {
     },
     /** Prefetches the uncached labels in one statement. */
     fetch(texts: ReadonlySet<string | null>): void {
-      const missing = [...texts].filter((text) => text !== null && !ids.has(text))
+      const missing = [...texts].filter((text) => text !== null && !ids.has(text) && isPlain(text))
       if (missing.length < 2) return
       for (const row of among.all(JSON.stringify(missing))) ids.set(row.text, row.id)
     },
@@ -52,6 +55,7 @@ export function createLabelWriter(statements: Statements) {
 export function createLabelReader(statements: Statements): LabelReader {
   const texts = new Map<number, string>()
   const select = statements.select({ id: int, text }).from('label WHERE id >= ? AND id < ?')
+  const byText = statements.select(int('id')).from('label WHERE text = ?')
   const among = statements.select(int('id')).from(`label WHERE text ${statements.dialect.inTexts} ORDER BY id`)
   const reader: LabelReader = {
     column: columnType((cell) => reader.textOf(numberOrNull(cell))),
@@ -64,7 +68,10 @@ export function createLabelReader(statements: Statements): LabelReader {
       for (const row of select.all(from, from + labelsPerBlock)) texts.set(row.id, row.text)
       return texts.get(id) ?? null
     },
-    idsOf: (wanted) => (wanted.length === 0 ? [] : among.all(JSON.stringify(wanted))),
+    idsOf: (wanted) =>
+      wanted.length > 1 && wanted.every(isPlain)
+        ? among.all(JSON.stringify(wanted))
+        : statements.each(wanted, (text) => [byText, text]).flat(),
   }
   return reader
 }

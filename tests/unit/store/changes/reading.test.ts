@@ -149,6 +149,7 @@ describe.each(seeds)('reads compared with an in-memory model (seed %i)', (seed) 
     ['a resource', { resources: ['pods'] }, (c) => c.resource === 'pods'],
     ['all but some resources', { notResources: ['pods', 'nodes'] }, (c) => c.resource !== 'pods'],
     ['a namespace', { namespaces: ['shop', 'none'] }, (c) => c.namespace === 'shop'],
+    ['a namespace, or one with a NUL', { namespaces: ['shop', 'a\0b'] }, (c) => c.namespace === 'shop'],
     ['a resource never seen', { resources: ['nodes'] }, () => false],
     ['a name', { name: 'k3' }, (c) => c.name === 'k3'],
     ['a name that is not ASCII', { name: 'k3-ü' }, (c) => c.name === 'k3-ü'],
