@@ -2,9 +2,8 @@ import type { StreamTopic } from '../../contract'
 import { errorMessage, ScopeError } from '../../core/errors'
 import type { FailureLog } from '../../core/failureLog'
 import { maxStepOf } from '../evaluation/stateMachine'
-import type { ChangeCounters } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
-import { ClusterRules } from './clusterRules'
+import { ClusterRules, type CycleOptions } from './clusterRules'
 import type { LeasedCluster } from './clusterShare'
 import { readChangeCounters, watchCommits } from './commitWatcher'
 import type { EngineOptions } from './options'
@@ -38,6 +37,8 @@ const earlyMs = 5
 const cpuShareDivisor = 4
 /** With many clusters, a cycle is long. A proportional pause would then delay every alert by more than a minute. */
 const maxPauseMs = 10_000
+/** A longer evaluation of one cluster suggests that the process was paused, which must not count as observed time. */
+const maxEvaluationMs = 2_000
 
 interface ClusterEntry {
   readonly rules: ClusterRules
@@ -45,6 +46,8 @@ interface ClusterEntry {
   appliedRules: readonly EffectiveRule[] | null
   /** The start of the last successful evaluation, and the change counters that it covered. */
   evaluated: { readonly atMs: number; readonly counters: string } | null
+  /** How long the last evaluation took, up to `maxEvaluationMs`. */
+  tookMs: number
 }
 
 export async function runRuleLoop(options: LoopOptions): Promise<void> {
@@ -83,6 +86,9 @@ async function evaluateDue(options: LoopOptions, entries: WeakMap<LeasedCluster,
   const startedMs = clock.nowMs()
   const allCounters = await readChangeCounters(options.reader)
   await ruleCache.refresh()
+  // Each cluster waits for all others. That is not an outage, or no pending alert of a large fleet would ever fire.
+  const cycleMs = options.leased().reduce((sum, leased) => sum + (entries.get(leased)?.tookMs ?? 0), 0)
+  const maxStepMs = maxStepOf(options.settings().intervalMs) + 2 * cycleMs
   const failures: unknown[] = []
   let dueMs = startedMs + idleMs
   let count = 0
@@ -102,7 +108,9 @@ async function evaluateDue(options: LoopOptions, entries: WeakMap<LeasedCluster,
       // Database calls block this thread. Yield between clusters, so that lease renewals and notifications can run.
       if (count++ > 0) await new Promise(setImmediate)
       entry.evaluated = null
-      await evaluate(options, leased, entry, counters)
+      const fromMs = clock.nowMs()
+      await evaluate(options, leased, entry, { counters, maxStepMs })
+      entry.tookMs = Math.max(0, Math.min(maxEvaluationMs, clock.nowMs() - fromMs))
       entry.evaluated = current
     } catch (error) {
       // NOT_OWNER is not a failure. It means that another process has taken over the cluster.
@@ -119,25 +127,21 @@ async function resume(options: LoopOptions, { cluster }: LeasedCluster): Promise
   const { store, ruleCache, group, openView } = options
   const events = new Set(ruleCache.rules('events', cluster).map(({ id }) => id))
   const open = (await store.openAlerts(cluster.id)).filter(({ ruleId }) => events.has(ruleId) === (group === 'events'))
-  return { rules: new ClusterRules(cluster, openView(cluster), open), appliedRules: null, evaluated: null }
+  return { rules: new ClusterRules(cluster, openView(cluster), open), appliedRules: null, evaluated: null, tookMs: 0 }
 }
 
 async function evaluate(
   options: LoopOptions,
   leased: LeasedCluster,
   entry: ClusterEntry,
-  counters: ChangeCounters,
+  cycleOptions: Pick<CycleOptions, 'counters' | 'maxStepMs'>,
 ): Promise<void> {
   const { cluster, lease, faults } = leased
   const { clock, signal, store, group } = options
-  const { intervalMs } = options.settings()
   const rules = options.ruleCache.rules(group, cluster)
   if (rules !== entry.appliedRules) entry.rules.setRules(rules)
   entry.appliedRules = rules
-  const cycle = await entry.rules.evaluateCycle(
-    { nowMs: clock.nowMs(), maxStepMs: maxStepOf(intervalMs), signal, counters },
-    refreshAfterMs,
-  )
+  const cycle = await entry.rules.evaluateCycle({ nowMs: clock.nowMs(), signal, ...cycleOptions }, refreshAfterMs)
   const { alerts, steps } = cycle
   const changed = faults.changed(group, cycle.faults)
   if (alerts.length > 0 || changed !== null) {

@@ -279,3 +279,13 @@ describe('a cluster that is removed from the configuration', () => {
     expect(await h.transitions()).toEqual(['pending a', 'firing a', 'resolved a'])
   })
 })
+
+it('fires pending alerts although a cycle over many clusters is longer than an outage', async () => {
+  const clusters = Array.from({ length: 20 }, (_, at) => `c${at}`)
+  const harness = await engineHarness(clusters)
+  harness.readMs = 1_900
+  harness.measured = [{ labels: {}, value: 0 }]
+  harness.start({ clusters })
+  await harness.clock.advance(100_000)
+  expect((await harness.transitions()).filter((kind) => kind === 'firing')).toHaveLength(clusters.length)
+})

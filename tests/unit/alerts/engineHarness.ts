@@ -17,6 +17,8 @@ export interface EngineHarness {
   measured: readonly Measured[] | Error
   /** The values that a rule gets when it counts changes. */
   changed: readonly Measured[]
+  /** How long it takes to read one cluster's data. */
+  readMs: number
   /** The clusters whose data cannot be read. */
   readonly broken: Set<string>
   /** The number of evaluations so far, per rule group. */
@@ -53,7 +55,7 @@ export function rule(overrides: Record<string, unknown> = {}): AlertRuleInput {
   })
 }
 
-export async function engineHarness(): Promise<EngineHarness> {
+export async function engineHarness(otherClusters: readonly string[] = ['lab']): Promise<EngineHarness> {
   const clock = new FakeClock()
   const record = await testRecord(clock)
   const databaseUrl = record.databaseUrl
@@ -61,7 +63,7 @@ export async function engineHarness(): Promise<EngineHarness> {
   const operator = await openOperatorWriter({ databaseUrl, clock })
   onTestFinished(() => store.close())
   onTestFinished(() => operator.close())
-  await record.writer.ensureCluster('lab', 'etcd', false)
+  for (const name of otherClusters) await record.writer.ensureCluster(name, 'etcd', false)
   // Prisma loads in real time, which the fake clock does not wait for.
   await record.reader.alertRules()
   const rows = await record.reader.clusters()
@@ -73,6 +75,7 @@ export async function engineHarness(): Promise<EngineHarness> {
     operator,
     measured: [],
     changed: [],
+    readMs: 0,
     broken: new Set(),
     evaluations: { events: 0, measures: 0 },
     start(options = {}) {
@@ -124,7 +127,8 @@ export async function engineHarness(): Promise<EngineHarness> {
 function viewOf(harness: EngineHarness, cluster: string): ClusterView {
   return {
     setDependencies: () => {},
-    async at(nowMs) {
+    async at(nowMs, signal) {
+      if (harness.readMs > 0) await harness.clock.sleep(harness.readMs, signal)
       if (harness.broken.has(cluster)) throw new Error(`${cluster} cannot be read`)
       return {
         nowMs,
