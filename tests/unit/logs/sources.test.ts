@@ -92,13 +92,15 @@ it('reads Pod logs once across a container restart, and reports a missing permis
   const { folder, follow, entries, sources, hasLines } = await setup()
   const stamped = (nth: number, text = line(nth)) =>
     `${new Date(startMs + nth).toISOString().replace('Z', '000001Z')} ${text}`
-  const pod = { isAllowed: false, previous: null, current: stamped(1) }
+  const pod = { isAllowed: false, previous: null, current: stamped(1), restart: {} }
   const server = createServer((request, response) => {
     const url = new URL(request.url, 'http://localhost')
     if (url.pathname.endsWith('/pods')) {
       const containers = [{ name: 'sidecar' }, { name: 'etcd', command: ['etcd', '--name=cp1'] }]
       return response.end(JSON.stringify({ items: [{ metadata: { name: 'etcd-cp1' }, spec: { containers } }] }))
     }
+    // The reader asks for the previous log and then the current one. A restart between the two would hide a line.
+    if (url.searchParams.has('previous')) Object.assign(pod, pod.restart)
     const text = url.searchParams.has('previous') ? pod.previous : pod.current
     response.statusCode = !pod.isAllowed
       ? 403
@@ -128,7 +130,7 @@ it('reads Pod logs once across a container restart, and reports a missing permis
   await until('the denial', async () => (await sources())[0]?.error?.includes('Grant get on pods/log in kube-system'))
   pod.isAllowed = true
   await hasLines(1)
-  Object.assign(pod, { previous: stamped(1) + stamped(2, 'panic: boom\n'), current: stamped(3) })
+  pod.restart = { previous: stamped(1) + stamped(2, 'panic: boom\n'), current: stamped(3) }
   await hasLines(3)
   await stop()
   expect((await entries()).map(({ atMs, message }) => [atMs - startMs, message])).toEqual([
