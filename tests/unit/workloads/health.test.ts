@@ -580,3 +580,16 @@ describe('GitOps', () => {
     expect(commitUrl(repository, commit)).toBe(url)
   })
 })
+
+it('opens workloads of one kind and group that are stored under different resources', async () => {
+  const widget = object('example.com/v1', 'Widget', { status: conditions('Ready True') })
+  const { scope } = await recorded([
+    change(1, 'widgets.example.com', widget, 'old'),
+    change(2, 'widgeten.example.com', { ...widget, metadata: { ...widget.metadata, uid: 'other' } }, 'new'),
+  ])
+  const [cluster] = await scope.reader.clusters()
+  for (const name of ['old', 'new']) {
+    const wanted = { kind: 'Widget', group: 'example.com', namespace: 'shop', name }
+    expect(await scope.reader.findTracked(cluster, 1, wanted)).toMatchObject({ name })
+  }
+})

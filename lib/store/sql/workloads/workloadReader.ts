@@ -39,14 +39,15 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
     return epochIds.get(name) ?? -1
   }
 
-  /** Keys of one kind and group share a prefix. This reads any one of them, and builds the wanted key from it. */
+  /** Keys of one resource share a prefix. This reads any one of them, and builds the wanted key from it. */
   function keysOfName(epochId: number, { kind, group, namespace, name }: WorkloadIdentity): Uint8Array[] {
     const [kindId] = labels.idsOf([kind])
     if (kindId === undefined) return []
     return statements
       .select({ group: labels.column('one.group_id'), sample: keyName })
-      .from(`(SELECT group_id, min(key_id) AS key_id FROM workload WHERE epoch_id = ? AND role = 0 AND kind_id = ?
-          GROUP BY group_id) AS one ${dialect.lookupJoin('key', 'k', 'k.id = one.key_id')}`)
+      .from(`(SELECT w.group_id, min(w.key_id) AS key_id FROM workload AS w ${dialect.lookupJoin('key', 'own', 'own.id = w.key_id')}
+          WHERE w.epoch_id = ? AND w.role = 0 AND w.kind_id = ? GROUP BY w.group_id, own.resource_id) AS one
+        ${dialect.lookupJoin('key', 'k', 'k.id = one.key_id')}`)
       .all(epochId, kindId)
       .filter((row) => group === null || row.group === group)
       .map(({ sample }) => {
