@@ -37,6 +37,7 @@ function ConfigUses({ cluster, params, ofPod }: { cluster: string; params: PodCo
   const items = query.data?.items ?? []
   const unknown = items.filter((item) => item.stale === null).length
   const stale = items.filter((item) => item.stale === true).length
+  const isPartial = query.data?.truncated === true
   const title = ofPod ? 'Config at start' : 'Read by'
   const note =
     items.length === 0 ? undefined : `${stale} of ${items.length} stale${unknown === 0 ? '' : `, ${unknown} unknown`}`
@@ -45,7 +46,7 @@ function ConfigUses({ cluster, params, ofPod }: { cluster: string; params: PodCo
     <Panel title={title} note={note} foot={foot} flush>
       {queryState(query, {
         failed: 'The containers’ configuration could not be determined',
-        isEmpty: items.length === 0,
+        isEmpty: items.length === 0 && !isPartial,
         empty: { title: ofPod ? 'Its running containers read no configuration' : 'No running container reads it' },
       }) ?? (
         <ul className="uses-list">
@@ -54,7 +55,11 @@ function ConfigUses({ cluster, params, ofPod }: { cluster: string; params: PodCo
           ))}
         </ul>
       )}
-      {query.data?.truncated === true && <p className="nearby-left">More Pods are being checked…</p>}
+      {isPartial && (
+        <p className="nearby-left">
+          {query.isError ? 'Not all Pods could be checked.' : 'More Pods are being checked…'}
+        </p>
+      )}
     </Panel>
   )
 }
