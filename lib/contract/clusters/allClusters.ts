@@ -42,7 +42,7 @@ export const overviewItem = z.object({
   workloads: statusCounts
     .nullable()
     .optional()
-    .describe('Current counts by status. Null if the caller has no access or nothing is recorded yet.'),
+    .describe('Current counts by status. Null if the caller has no access, or if the counts are not known.'),
   workloadHealth: healthCounts.nullable().optional().describe('The same workloads, counted by health.'),
   written: z
     .object({

@@ -20,7 +20,7 @@ export async function overview(scope: Scope, input: InputOf<'overview'>): Promis
   const [selected, incidentFreeAt] = await Promise.all([selectClusters(scope, input), scope.reader.incidentFreeAt()])
   const clusters = selected.filter(({ storageError }) => storageError === undefined)
   const items: OverviewItem[] = selected.flatMap(({ name, storageError }) =>
-    storageError === undefined ? [] : [{ cluster: name, leaderChanges: null }],
+    storageError === undefined ? [] : [{ cluster: name, leaderChanges: null, workloads: null, workloadHealth: null }],
   )
   for (let from = 0; from < clusters.length; from += clustersPerBatch) {
     scope.signal?.throwIfAborted()

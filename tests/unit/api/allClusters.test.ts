@@ -183,7 +183,9 @@ it('searches all clusters and lists only those with matches', async () => {
 
 it("reports each cluster's write rate and noise count in the overview", async () => {
   const { items } = await responseOf('overview', { from: '-1h', step: '10m' })
-  expect(items).toMatchObject(names.map((cluster) => ({ cluster, leaderChanges: [], written: { noise: 1 } })))
+  expect(items).toMatchObject(
+    names.map((cluster) => ({ cluster, leaderChanges: [], workloads: null, written: { noise: 1 } })),
+  )
   const [first] = items
   const sum = first.written.points.reduce(
     (all: number, [, rate]: [number, number | null]) => all + (rate ?? 0) * 600,

@@ -45,3 +45,8 @@ it('reports the cause in the status command without further requests', async () 
   const { cluster } = await readClusterStatus({ request: fail }, items[1])
   expect(cluster).toMatchObject({ name: 'lost', state: 'stopped', error: storageError })
 })
+
+it("reports the lost cluster's workloads as unknown in the overview, not as still loading", async () => {
+  const { items } = await (await callRoute('overview')).json()
+  expect(items[1]).toMatchObject({ cluster: 'lost', workloads: null, workloadHealth: null })
+})
