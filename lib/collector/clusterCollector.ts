@@ -97,6 +97,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     membership: membership.toStored(),
     labels: settings.labels ?? {},
     ...(overload.slowdown() > 1 && { overloaded: true }),
+    ...(overload.intervalFactor() > 1 && { intervalFactor: overload.intervalFactor() }),
     ...(settings.profiles && { profiles: settings.profiles }),
     // These settings are stored because they still apply after the cluster is removed from the configuration.
     ...{
@@ -116,7 +117,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
         if (snapshot.hasChanged()) periodicWrites.now()
       },
       slot: cluster.id,
-      slowdown: overload.slowdown,
+      overload,
     })
 
   if (settings.prometheus !== undefined) {
@@ -149,8 +150,10 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       log(`${settings.name}: handing the cluster over to a collector with spare capacity`)
       return ownedAbort.abort()
     }
-    if (!(await writer.renew(cluster, ownership, leaseTtlMs, clock.nowMs()))) return ownedAbort.abort()
-    // Check whether a database failover lost commits. The next write would detect that too, but etcd may be idle.
+    if (!(await writer.renew(cluster, ownership, leaseTtlMs, clock.nowMs()))) ownedAbort.abort()
+  }
+  // Checks whether a database failover lost commits. The next write would detect that too, but etcd may be idle.
+  const checkCursor = async () => {
     const { state, storedRevision } = status.view(members.headRevision())
     if (state !== 'live' || storedRevision === null) return
     const { revision } = await writer.cursor(cluster)
@@ -160,8 +163,14 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     log(`${settings.name}: ${message}`, 'warn')
     ownedAbort.abort()
   }
-  const lease = () => failureLog.run('failed to renew the collector lease', renew)
-  const periodicWrites = createPeriodicWrites(clock, [write, sample, lease, members.extendStates])
+  const periodicWrites = createPeriodicWrites(
+    clock,
+    [write, sample, () => failureLog.run('failed to check the stored cursor', checkCursor), members.extendStates],
+    {
+      renewLease: () => failureLog.run('failed to renew the collector lease', renew),
+      intervalFactor: overload.intervalFactor,
+    },
+  )
   const writing = periodicWrites.run(signal)
 
   const owned = { cluster, writer, clock, signal, log, ownership: () => ownership }

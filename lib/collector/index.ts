@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import { fleetFactor } from '../config/clusters/clusterDefaults'
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { errorMessage, ScopeError } from '../core/errors'
@@ -75,7 +76,7 @@ export function startCollector(options: CollectorOptions): Collector {
   const maintenanceFailures = new FailureLog(log)
   const shares = createShares({ list: () => list, writer, owner, clock, failureLog: maintenanceFailures })
   const heartbeat = shares.runHeartbeat(signal)
-  const overload = detectOverload(clock, log)
+  const overload = detectOverload(clock, log, () => fleetFactor(running.size))
   const lifecycle = options.managesLifecycle ? createLifecycle({ writer, clock, log, signal }) : null
 
   let audit = { settings: '', stop: new AbortController(), stopped: Promise.resolve() }

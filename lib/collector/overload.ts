@@ -22,12 +22,14 @@ const maxSlowdown = 4
 export interface Overload {
   /** The factor by which default intervals are lengthened. It is above 1 exactly while the collector is overloaded. */
   slowdown(): number
+  /** The factor for scrapes and routine writes. It is the slowdown or the fleet factor, whichever is larger. */
+  intervalFactor(): number
   /** Runs a status write and watches how long it takes. */
   timed(write: () => Promise<void>): Promise<void>
   run(signal: AbortSignal): Promise<void>
 }
 
-export function detectOverload(clock: Clock, log: Log): Overload {
+export function detectOverload(clock: Clock, log: Log, fleetFactor = () => 1): Overload {
   const writing = new Set<{ readonly startedMs: number }>()
   let lateTicksMs: number[] = []
   let slowdown = 1
@@ -50,6 +52,7 @@ export function detectOverload(clock: Clock, log: Log): Overload {
 
   return {
     slowdown: () => slowdown,
+    intervalFactor: () => Math.max(slowdown, fleetFactor()),
     timed(write) {
       const entry = { startedMs: clock.nowMs() }
       writing.add(entry)

@@ -6,10 +6,12 @@ import { Waker } from '../core/time/scheduler'
  * of a write, and writes that start together share one. All clusters use the same schedule.
  */
 
-/** Readers assume a failure after five seconds without a write. */
+/** Readers assume a failure after 2.5 intervals without a write. */
 export const writeIntervalMs = 2_000
 /** `soon` does not run the writers more often than this, which limits the commits of a busy cluster. */
 const minIntervalMs = 1_000
+/** A timer can fire slightly early. */
+const earlyMs = 5
 
 export interface PeriodicWrites {
   /** Runs the writers now, because another write is starting. */
@@ -20,20 +22,36 @@ export interface PeriodicWrites {
   run(signal: AbortSignal): Promise<void>
 }
 
-export function createPeriodicWrites(clock: Clock, writers: readonly (() => Promise<void>)[]): PeriodicWrites {
+type Writer = () => Promise<void>
+
+/** `intervalFactor` lengthens the interval of `writers`. It does not apply to `renewLease`, because leases are short. */
+export function createPeriodicWrites(
+  clock: Clock,
+  writers: readonly Writer[],
+  { renewLease, intervalFactor }: { renewLease: Writer; intervalFactor: () => number },
+): PeriodicWrites {
   let wake = () => {}
+  let isRequested = false
   let lastMs = Number.NEGATIVE_INFINITY
+  function now(): void {
+    isRequested = true
+    wake()
+  }
   return {
-    now: () => wake(),
+    now,
     soon() {
-      if (Math.abs(clock.nowMs() - lastMs) >= minIntervalMs) wake()
+      if (Math.abs(clock.nowMs() - lastMs) >= minIntervalMs) now()
     },
     async run(signal) {
       const waker = new Waker(clock, signal)
       wake = waker.wake
       for (; !signal.aborted; await waker.nextTick(writeIntervalMs)) {
-        lastMs = clock.nowMs()
-        await Promise.all(writers.map((write) => write()))
+        // Ticks are counted instead of milliseconds, so that a late tick does not postpone the next write.
+        const ticks = Math.round(clock.nowMs() / writeIntervalMs) - Math.floor((lastMs + earlyMs) / writeIntervalMs)
+        const isDue = isRequested || ticks < 0 || ticks >= intervalFactor()
+        isRequested = false
+        if (isDue) lastMs = clock.nowMs()
+        await Promise.all([renewLease(), ...(isDue ? writers.map((write) => write()) : [])])
       }
     },
   }

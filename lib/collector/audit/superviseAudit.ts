@@ -1,5 +1,5 @@
 import { type Attributor, createAttributor } from '../../audit/attribution/attributor'
-import { clusterDefaults } from '../../config/clusters/clusterDefaults'
+import { clusterDefaults, fleetFactor } from '../../config/clusters/clusterDefaults'
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { FailureLog } from '../../core/failureLog'
@@ -59,11 +59,12 @@ async function attributeContinuously(
   options: AuditOptions,
 ): Promise<void> {
   const { store, reader, clock, signal } = options
+  const intervalMs = attributeEveryMs * (settings.audit === undefined ? fleetFactor(options.clusters.length) : 1)
   let known: ClusterRef | null = null
   let attributor: Attributor | null = null
   let droppedMs = Number.NEGATIVE_INFINITY
   while (!signal.aborted) {
-    let pauseMs = attributeEveryMs
+    let pauseMs = intervalMs
     await failureLog.run(attributionFailed, async () => {
       known ??= await reader.cluster(settings.name)
       if (known === null) return
@@ -71,7 +72,7 @@ async function attributeContinuously(
       const startedMs = performance.now()
       const isDone = await attributor.run(budgetMs)
       const tookMs = performance.now() - startedMs
-      pauseMs = isDone ? Math.min(maxPauseMs, Math.max(attributeEveryMs, tookMs * pauseFactor)) : tookMs
+      pauseMs = isDone ? Math.min(maxPauseMs, Math.max(intervalMs, tookMs * pauseFactor)) : tookMs
     })
     await failureLog.run('failed to delete expired audit events', async () => {
       const nowMs = clock.nowMs()
@@ -79,7 +80,7 @@ async function attributeContinuously(
       await store.drop(known, nowMs - (settings.audit?.keepMs ?? clusterDefaults.auditKeepMs))
       droppedMs = nowMs
     })
-    await (pauseMs === attributeEveryMs ? nextTick(clock, pauseMs, signal) : clock.sleep(pauseMs, signal))
+    await (pauseMs === intervalMs ? nextTick(clock, pauseMs, signal) : clock.sleep(pauseMs, signal))
   }
 }
 

@@ -17,12 +17,20 @@ interface PolledStates {
   readonly atMs: number
 }
 
+interface Intervals {
+  /** Polls that are further apart leave an unobserved period. */
+  pausedAfterMs(): number
+  /** Multiplies `extendEveryMs`. */
+  intervalFactor(): number
+}
+
 export class MemberRecorder {
   readonly #cluster: ClusterRef
   readonly #writer: Pick<StoreWriter, 'observeMembers' | 'recordLeaderChange'>
-  readonly #pausedAfterMs: number
+  readonly #intervals: Intervals
   readonly #failureLog: FailureLog
-  readonly #polls: PolledStates[] = []
+  /** A poll extends a stored interval that ended at most `maxGapMs` earlier. */
+  readonly #polls: (PolledStates & { readonly maxGapMs: number })[] = []
   readonly #changes: LeaderChangeInput[] = []
   /** `#lastQueued` is the last queued poll. `#unchanged` is the latest poll since then with the same states. */
   #lastQueued = { states: '', atMs: Number.NEGATIVE_INFINITY }
@@ -32,12 +40,12 @@ export class MemberRecorder {
   constructor(
     cluster: ClusterRef,
     writer: Pick<StoreWriter, 'observeMembers' | 'recordLeaderChange'>,
-    pausedAfterMs: number,
+    intervals: Intervals,
     failureLog: FailureLog,
   ) {
     this.#cluster = cluster
     this.#writer = writer
-    this.#pausedAfterMs = pausedAfterMs
+    this.#intervals = intervals
     this.#failureLog = failureLog
   }
 
@@ -50,11 +58,7 @@ export class MemberRecorder {
 
   /** Extends the stored states to the last poll. Resolves when the write has succeeded or failed. */
   extendStates(): Promise<void> {
-    if (this.#unchanged !== null) {
-      this.#lastQueued = { ...this.#lastQueued, atMs: this.#unchanged.atMs }
-      this.#push(this.#unchanged)
-      this.#unchanged = null
-    }
+    this.#queueUnchanged()
     return this.#start()
   }
 
@@ -66,20 +70,32 @@ export class MemberRecorder {
 
   #enqueuePoll(poll: PolledStates): void {
     const states = JSON.stringify(poll.states, (_name, value) => (typeof value === 'bigint' ? String(value) : value))
-    const sinceMs = poll.atMs - this.#lastQueued.atMs
-    if (states === this.#lastQueued.states && sinceMs >= 0 && sinceMs < extendEveryMs) {
+    const sinceLastPollMs = poll.atMs - (this.#unchanged ?? this.#lastQueued).atMs
+    if (
+      states === this.#lastQueued.states &&
+      sinceLastPollMs >= 0 &&
+      sinceLastPollMs <= this.#intervals.pausedAfterMs()
+    ) {
       this.#unchanged = poll
+      if (poll.atMs - this.#lastQueued.atMs >= extendEveryMs * this.#intervals.intervalFactor()) this.#queueUnchanged()
       return
     }
     // Queue the preceding poll too, so that the old states are stored up to their last observation.
-    if (this.#unchanged !== null && states !== this.#lastQueued.states) this.#push(this.#unchanged)
-    this.#unchanged = null
+    this.#queueUnchanged()
     this.#lastQueued = { states, atMs: poll.atMs }
-    this.#push(poll)
+    this.#push(poll, 0)
   }
 
-  #push(poll: PolledStates): void {
-    this.#polls.push(poll)
+  #queueUnchanged(): void {
+    if (this.#unchanged === null) return
+    this.#push(this.#unchanged, this.#unchanged.atMs - this.#lastQueued.atMs)
+    this.#lastQueued = { ...this.#lastQueued, atMs: this.#unchanged.atMs }
+    this.#unchanged = null
+  }
+
+  /** `observedMs` is the time before the poll that was observed, but whose polls were not queued. */
+  #push(poll: PolledStates, observedMs: number): void {
+    this.#polls.push({ ...poll, maxGapMs: Math.max(observedMs, this.#intervals.pausedAfterMs()) })
     // The first entry may be in the middle of a write, so the second is dropped.
     if (this.#polls.length > maxQueuedPolls) this.#polls.splice(1, 1)
   }
@@ -99,7 +115,7 @@ export class MemberRecorder {
         this.#changes.shift()
       }
       for (let poll = this.#polls[0]; poll !== undefined; poll = this.#polls[0]) {
-        await this.#writer.observeMembers(this.#cluster, poll.states, poll.atMs, this.#pausedAfterMs)
+        await this.#writer.observeMembers(this.#cluster, poll.states, poll.atMs, poll.maxGapMs)
         this.#polls.shift()
       }
     })

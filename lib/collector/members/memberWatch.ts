@@ -8,6 +8,7 @@ import type { Log } from '../../core/log'
 import { untilSlotMs } from '../../core/time/scheduler'
 import type { ClusterRef, SampleInput, StoreWriter } from '../../store'
 import type { Membership } from '../etcd/membership'
+import type { Overload } from '../overload'
 import type { ReadLatency } from '../recording/backfillThrottle'
 import { AlarmMemory, clusterAlarms } from './alarms'
 import { type ComparisonResults, comparisonRestrictions } from './consistency/agreement'
@@ -68,8 +69,7 @@ export interface MemberWatchOptions {
   readonly onView: (view: MembersView) => void
   /** Spreads the clusters of one collector over time. See `untilSlotMs`. */
   readonly slot?: number
-  /** The collector's `Overload.slowdown`. */
-  readonly slowdown?: () => number
+  readonly overload?: Pick<Overload, 'slowdown' | 'intervalFactor'>
   /** Replaced in tests. */
   readonly transport?: MemberTransport
   readonly elapsedMs?: () => number
@@ -101,7 +101,7 @@ const maxPendingSamples = 120
 
 export function startMembers(options: MemberWatchOptions): MemberWatch {
   const { settings, cluster, writer, clock, onView, membership, namedMetrics = () => noNamedMetrics } = options
-  const { slot, slowdown = () => 1 } = options
+  const { slot, overload: { slowdown, intervalFactor } = { slowdown: () => 1, intervalFactor: () => 1 } } = options
   const log: Log = (message, level) => options.log(`${settings.name}: ${message}`, level)
   const failureLog = options.failureLog ?? new FailureLog(log)
   const stallDetector = new StallDetector(clock)
@@ -116,12 +116,12 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   }
   const transport = options.transport ?? etcdTransport(settings, clock, namedMetrics)
   const routes = new MemberRoutes(settings.endpoints, transport)
-  const pausedAfterMs = Math.max(pausedAfterMinMs, settings.statusIntervalMs * pausedAfterIntervals)
-  const recorder = new MemberRecorder(cluster, writer, pausedAfterMs, failureLog)
+  const pausedAfterMs = () => slowdown() * Math.max(pausedAfterMinMs, settings.statusIntervalMs * pausedAfterIntervals)
+  const recorder = new MemberRecorder(cluster, writer, { pausedAfterMs, intervalFactor }, failureLog)
   const vitals = new VitalsTracker(transport, settings.metricsUrls, clock)
   const scraper = new MetricsScraper(vitals, settings.metricsUrls, timing.nowMs, log)
   const readProbes = new ReadProbes(routes, timing)
-  const quietCheck = new QuietCheck(readProbes, timing)
+  const quietCheck = new QuietCheck(readProbes, timing, intervalFactor)
   const leaderConnection = new LeaderConnection(transport, clock)
   const hashChecker = new HashChecker(hashTargets, clock, log)
   const revisionChecker = new RevisionChecker(revisionTargets, clock, log)
@@ -140,7 +140,8 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
 
   /** Returns the time until a periodic job is due again. `fromMs` is when its last run started. */
   function untilDueMs(interval: 'status' | 'metrics', fromMs: number): number {
-    const factor = settings.fixedIntervals?.includes(interval) ? 1 : slowdown()
+    const factorOf = interval === 'status' ? slowdown : intervalFactor
+    const factor = settings.fixedIntervals?.includes(interval) ? 1 : factorOf()
     const intervalMs = factor * settings[`${interval}IntervalMs`]
     const tookMs = timing.elapsedMs() - fromMs
     if (slot === undefined || tookMs >= intervalMs) return intervalMs - tookMs
@@ -241,7 +242,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   }
 
   function expired(result: PollResult): PollResult {
-    return expireHealth(result, clock.nowMs() - Math.max(slowdown() * pausedAfterMs, settings.responseTimeoutMs ?? 0))
+    return expireHealth(result, clock.nowMs() - Math.max(pausedAfterMs(), settings.responseTimeoutMs ?? 0))
   }
 
   /** Expires outdated health on every call, because a poll can take several seconds to deliver a new view. */

@@ -1,6 +1,6 @@
 import { withUniqueNames } from '../../promql/ruleGroups'
 import { badSetting } from '../badSetting'
-import { alertIntervalBoundsMs, alertIntervalMs } from '../clusters/clusterDefaults'
+import { alertIntervalBoundsMs, alertIntervalMs, fleetFactor } from '../clusters/clusterDefaults'
 import { boundedDurationMs } from '../durations'
 import { type Environment, readFlag } from '../environment'
 import type { ReadConfig } from '../file/configFile'
@@ -17,7 +17,8 @@ export function configAlerts(
 ): AlertSettings {
   const alerts = config?.content.alerts
   const notify = notifyOf(config, context)
-  if (config === null || alerts === undefined) return { intervalMs: alertIntervalMs, rules: [], notify }
+  const intervalMs = intervalOf(config)
+  if (config === null || alerts === undefined) return { intervalMs, rules: [], notify }
   const names = new Set<string>()
   const rules = (alerts.rules ?? []).map((rule, index) => {
     const rulePath = ['alerts', 'rules', index]
@@ -33,7 +34,7 @@ export function configAlerts(
   if (repeated !== undefined) {
     throw badSetting(repeated.at, `${repeated.at} repeats the name "${repeated.rule.name}" of a rule in alerts.rules.`)
   }
-  return { intervalMs: intervalOf(config, alerts.interval), rules: [...rules, ...converted], notify }
+  return { intervalMs, rules: [...rules, ...converted], notify }
 }
 
 const maxPrometheusRules = 500
@@ -56,8 +57,10 @@ function prometheusRulesOf(config: ReadConfig, folder: string): AlertSettings['r
   return withUniqueNames(rules)
 }
 
-function intervalOf(config: ReadConfig, written: string | undefined): number {
-  if (written === undefined) return alertIntervalMs
+function intervalOf(config: ReadConfig | null): number {
+  const written = config?.content.alerts?.interval
+  if (config === null || written === undefined)
+    return alertIntervalMs * fleetFactor(config?.content.clusters?.length ?? 0)
   return boundedDurationMs(written, () => config.where(['alerts', 'interval']), alertIntervalBoundsMs)
 }
 

@@ -10,6 +10,12 @@ export const clusterDefaults = {
   keepLogsMs: 30 * 86_400_000,
 } as const
 
+/**
+ * A configuration with more than 20 clusters is a fleet. Its default intervals for scrapes, status writes and idle alert
+ * evaluation are multiplied by this factor (ADR 0045).
+ */
+export const fleetFactor = (clusterCount: number): number => (clusterCount > 20 ? 3 : 1)
+
 /** Shorter intervals overload the members. Longer ones leave the UI without recent data. */
 export const intervalBoundsMs = {
   status: { min: 100, max: 60_000 },

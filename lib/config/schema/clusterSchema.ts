@@ -38,7 +38,7 @@ const intervals = z.strictObject({
   metrics: optionalKey(
     quantity,
     'How often to scrape member metrics. If unset, an overloaded collector scrapes less often.',
-    '5s',
+    '5s, or 15s with more than 20 clusters',
   ),
   hash: optionalKey(
     quantity,

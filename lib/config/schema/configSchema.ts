@@ -14,7 +14,7 @@ const alerts = z.strictObject({
   interval: optionalKey(
     quantity,
     'Maximum time between rule evaluations. Rules are also evaluated when their data changes.',
-    '5s',
+    '5s, or 15s with more than 20 clusters',
   ),
   rules: optionalKey(
     z.array(alertRuleInput).max(500),

@@ -34,6 +34,8 @@ export const clusterSnapshot = z.object({
   backfill: backfill.optional(),
   /** Set while the collector is overloaded. Its next snapshot can then be late. */
   overloaded: z.boolean().optional(),
+  /** Set if the collector writes snapshots less often than usual, by this factor. */
+  intervalFactor: z.number().optional(),
   eventsPerSecond: z.number().nullable(),
   healthy: z.boolean().nullable().describe('Whether a linearizable read succeeded. Null if unknown.'),
   members: z.array(member),

@@ -11,7 +11,7 @@ export interface RecordedSnapshot {
   readonly fresh: boolean
 }
 
-/** An older snapshot is stale. The collector writes every two seconds, so this leaves room for one slow write. */
+/** An older snapshot is stale. The collector normally writes every two seconds, so this leaves room for one slow write. */
 export const staleAfterMs = 5_000
 /** Replaces `staleAfterMs` if the collector has reported that it is overloaded. */
 export const overloadedStaleAfterMs = 60_000
@@ -37,8 +37,8 @@ function storedSnapshot(row: ClusterRow, nowMs: number): RecordedSnapshot | null
   if (!row.snapshot) return null
   const parsed = clusterSnapshot.safeParse(row.snapshot.document)
   if (!parsed.success) return null
-  const { state, overloaded } = parsed.data
-  const limitMs = overloaded && state !== 'stopped' ? overloadedStaleAfterMs : staleAfterMs
+  const { state, overloaded, intervalFactor = 1 } = parsed.data
+  const limitMs = overloaded && state !== 'stopped' ? overloadedStaleAfterMs : staleAfterMs * intervalFactor
   const fresh = state === 'archived' || nowMs - row.snapshot.atMs <= limitMs
   return { document: parsed.data, atMs: row.snapshot.atMs, fresh }
 }

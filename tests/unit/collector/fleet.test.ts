@@ -12,8 +12,8 @@ import { statusOf, threeMembers, urlOf } from '../../support/fakes/fakeMembers'
 /** Watches three healthy members until they count as quiet. */
 async function watching(settings: Partial<ClusterSettings> = {}) {
   const world = threeMembers()
-  const stored = { changes: [] as LeaderChangeInput[], samples: [] as SampleInput[], observedMs: 0 }
-  const collector = { slowdown: 1 }
+  const stored = { changes: [] as LeaderChangeInput[], samples: [] as SampleInput[], observedMs: 0, gaps: 0 }
+  const collector = { slowdown: 1, fleetFactor: 1 }
   const watch = startMembers({
     settings: {
       ...clusterSettings([...'abc'].map(urlOf)),
@@ -23,12 +23,19 @@ async function watching(settings: Partial<ClusterSettings> = {}) {
     },
     cluster: { id: 1, name: 'test' },
     writer: {
-      observeMembers: async (_cluster, _states, atMs) => void Object.assign(stored, { observedMs: atMs }),
+      observeMembers: async (_cluster, _states, atMs, maxGapMs) => {
+        if (stored.observedMs > 0 && atMs - stored.observedMs > maxGapMs) stored.gaps++
+        stored.observedMs = atMs
+      },
       newestLeader: async () => null,
       recordLeaderChange: async (_cluster, change) => void stored.changes.push(change),
       writeSamples: async (_cluster, _atMs, samples) => void stored.samples.push(...samples),
     },
-    ...{ clock: world.clock, elapsedMs: world.clock.nowMs, transport: world, slowdown: () => collector.slowdown },
+    ...{ clock: world.clock, elapsedMs: world.clock.nowMs, transport: world },
+    overload: {
+      slowdown: () => collector.slowdown,
+      intervalFactor: () => Math.max(collector.slowdown, collector.fleetFactor),
+    },
     ...{ log: () => undefined, onView: () => undefined },
   })
   onTestFinished(() => world.during(watch.stop(), 1_000))
@@ -85,7 +92,37 @@ describe('a quiet cluster', () => {
   })
 })
 
+describe('a quiet cluster in a fleet', () => {
+  it('gets one read per second, a full poll and a scrape every 15 seconds, and stays observed', async () => {
+    const { collector, stored, callsIn, health } = await watching()
+    collector.fleetFactor = 3
+    await callsIn(5_000)
+    const count = await callsIn(60_000)
+    expect([count('Status'), count('read'), count('metrics')]).toEqual([12, 60, 12])
+    expect(health()).toBe('healthy healthy healthy')
+    expect(stored.gaps).toBe(0)
+  })
+
+  it.each([0, 4, 9, 14])('shows a leader change %i s after a full poll within a second', async (seconds) => {
+    const { world, watch, collector, report } = await watching()
+    collector.fleetFactor = 3
+    await world.clock.advance(seconds * 1_000)
+    report('b', { raftTerm: 3n })
+    await world.clock.advance(1_000)
+    expect(watch.view()?.leader?.memberId).toBe('b')
+  })
+})
+
 describe('an overloaded collector', () => {
+  it('leaves no gap in the member timeline when its polls are slow', async () => {
+    const { world, collector, stored } = await watching()
+    collector.slowdown = 4
+    for (const id of 'abc') world.delaysMs.set(urlOf(id), 6_000)
+    await world.clock.advance(60_000)
+    expect(stored.gaps).toBe(0)
+    expect(world.clock.nowMs() - stored.observedMs).toBeLessThanOrEqual(20_000)
+  })
+
   it('lengthens the default intervals, but not the configured ones', async () => {
     const { collector, callsIn } = await watching({ fixedIntervals: ['status'] })
     collector.slowdown = 4

@@ -13,7 +13,7 @@ function pollerOf(world: FakeMembers, ...endpoints: string[]) {
     vitals: new VitalsTracker(world, [], clock),
     timing,
     responseTimeoutMs: null,
-    pausedAfterMs: 10_000,
+    pausedAfterMs: () => 10_000,
     resumed: null,
   })
   return { poll: (withRead = true) => world.during(poller.poll(withRead)) }

@@ -25,7 +25,7 @@ function recorder() {
   const memberRecorder = new MemberRecorder(
     { id: 1, name: 'c' },
     writer,
-    5_000,
+    { pausedAfterMs: () => 5_000, intervalFactor: () => 1 },
     new FailureLog((message) => logs.push(message)),
   )
   return { writer, logs, recorder: memberRecorder }
@@ -47,6 +47,13 @@ describe('MemberRecorder', () => {
     for (const atMs of [5_000, 5_500]) memberRecorder.enqueue([{ states: nextTerm, atMs }], [])
     await memberRecorder.settle()
     expect(writer.polls.map((l) => l.atMs)).toEqual([0, 2_000, 4_000, 4_500, 5_000, 5_500])
+  })
+
+  it('stores the last poll before a pause, so that the gap starts there', async () => {
+    const { writer, recorder: memberRecorder } = recorder()
+    for (const atMs of [0, 1_000, 9_000]) memberRecorder.enqueue([{ states, atMs }], [])
+    await memberRecorder.settle()
+    expect(writer.polls.map((l) => l.atMs)).toEqual([0, 1_000, 9_000])
   })
 
   it('keeps leader changes across a store outage, and logs it once', async () => {

@@ -2,14 +2,16 @@ import { describe, expect, it } from 'vitest'
 import { createPeriodicWrites, writeIntervalMs } from '@/lib/collector/periodicWrites'
 import { FakeClock } from '../../support/fakes/fakeClock'
 
-function running() {
+function running(factor = 1) {
   const clock = new FakeClock()
   const startMs = clock.nowMs()
   const written: number[] = []
   const write = async () => void written.push(clock.nowMs() - startMs)
-  const periodicWrites = createPeriodicWrites(clock, [write, write])
+  const renewed: number[] = []
+  const renewLease = async () => void renewed.push(clock.nowMs() - startMs)
+  const periodicWrites = createPeriodicWrites(clock, [write, write], { renewLease, intervalFactor: () => factor })
   const end = new AbortController()
-  return { clock, written, moments: periodicWrites, end, ended: periodicWrites.run(end.signal) }
+  return { clock, written, renewed, periodicWrites, end, ended: periodicWrites.run(end.signal) }
 }
 
 describe('periodic writes', () => {
@@ -21,8 +23,19 @@ describe('periodic writes', () => {
     await ended
   })
 
+  it('lengthens the interval of the writers, but not of the lease or of an urgent write', async () => {
+    const { clock, written, renewed, periodicWrites, end, ended } = running(3)
+    await clock.advance(7_500)
+    periodicWrites.now()
+    await clock.advance(4_500)
+    expect([...new Set(written)]).toEqual([0, 6_000, 7_500, 12_000])
+    expect(renewed).toEqual([0, 2_000, 4_000, 6_000, 7_500, 8_000, 10_000, 12_000])
+    end.abort()
+    await ended
+  })
+
   it('runs immediately on `now`, and keeps its ticks', async () => {
-    const { clock, written, moments: periodicWrites, end, ended } = running()
+    const { clock, written, periodicWrites, end, ended } = running()
     await clock.advance(500)
     periodicWrites.now()
     await clock.advance(writeIntervalMs)
@@ -32,7 +45,7 @@ describe('periodic writes', () => {
   })
 
   it('runs at most once per second on `soon`', async () => {
-    const { clock, written, moments: periodicWrites, end, ended } = running()
+    const { clock, written, periodicWrites, end, ended } = running()
     for (let ms = 0; ms < 2_000; ms += 100) {
       await clock.advance(100)
       periodicWrites.soon()

@@ -11,11 +11,14 @@ import type { Timing } from './statusRound'
 /** A cluster must have been healthy under one leader for this long. */
 const steadyForMs = 30_000
 /** A read shows neither alarms, database sizes nor the member list, so a full poll follows after this time. */
-const fullPollAfterMs = 4_500
+const fullPollEveryMs = 5_000
+/** Polls are not exactly on time, so a full poll is due this much earlier. */
+const toleranceMs = 500
 
 export class QuietCheck {
   readonly #probes: Pick<ReadProbes, 'isCalm' | 'readHeader'>
   readonly #timing: Timing
+  readonly #intervalFactor: () => number
   #last: PollResult | null = null
   #steadySinceMs = Number.POSITIVE_INFINITY
   /** True if all members reported one revision in the last two polls. */
@@ -23,9 +26,10 @@ export class QuietCheck {
   #stallCount = 0
   #turn = 0
 
-  constructor(probes: Pick<ReadProbes, 'isCalm' | 'readHeader'>, timing: Timing) {
+  constructor(probes: Pick<ReadProbes, 'isCalm' | 'readHeader'>, timing: Timing, intervalFactor: () => number) {
     this.#probes = probes
     this.#timing = timing
+    this.#intervalFactor = intervalFactor
   }
 
   /** True if the cluster is healthy, has kept its leader and is not being written to. */
@@ -47,6 +51,7 @@ export class QuietCheck {
   /** Resolves to true if the last poll still describes the cluster, and to false if a full poll is needed. */
   async confirm(): Promise<boolean> {
     const last = this.#last
+    const fullPollAfterMs = fullPollEveryMs * this.#intervalFactor() - toleranceMs
     if (last === null || !this.isQuiet || Math.abs(this.#timing.nowMs() - last.atMs) >= fullPollAfterMs) return false
     const { members } = last.observed
     const member = members[this.#turn++ % members.length]

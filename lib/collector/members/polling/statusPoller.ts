@@ -56,7 +56,7 @@ export interface PollerOptions {
   readonly timing: Timing
   /** The response timeout. If null, it is derived from recent latencies. */
   readonly responseTimeoutMs: number | null
-  readonly pausedAfterMs: number
+  readonly pausedAfterMs: () => number
   readonly resumed: LeaderState | null
 }
 
@@ -162,7 +162,7 @@ export class StatusPoller {
       unobservedMs: stalledMs - this.#stalledMs,
     }
     this.#stalledMs = stalledMs
-    const { state, changes, memberStates } = deriveLeader(this.#leader, leaderPoll, pausedAfterMs)
+    const { state, changes, memberStates } = deriveLeader(this.#leader, leaderPoll, pausedAfterMs())
     this.#leader = state
     const direct = own.filter((a) => !a.shared)
     this.#options.leaderConnection?.follow(state?.leader ?? null, direct)
