@@ -90,7 +90,9 @@ function tolerance({ healthy, needed, unknown, tolerates, isPartial }: Cluster['
   return tolerates === 0 ? 'may not tolerate a failure' : `tolerates at least ${plural(tolerates, 'failure')}`
 }
 
-const isUnreachable = ({ quorum }: Cluster) => quorum.voters > 0 && quorum.responding === 0 && quorum.healthy === 0
+/** Members of unknown health are no evidence, unless there is also an error. */
+const isUnreachable = ({ quorum: { voters, responding, healthy, unknown }, error }: Cluster) =>
+  voters > 0 && responding === 0 && healthy === 0 && (unknown < voters || error !== null)
 const causeOf = ({ error }: Cluster, fallback: string) => error?.replace(/[.\s]+$/, '') ?? fallback
 
 function clusterIdProblems({ foreign, clusterId }: Cluster): Problem[] {

@@ -66,7 +66,7 @@ export function membersView(input: ViewInput): MembersView {
     revision: headOf(observed.members),
     compactRevision: input.compactRevision,
     // If no member responds, an earlier successful read no longer shows that the cluster is healthy.
-    healthy: healthy === true && statuses.length === 0 ? false : healthy,
+    healthy: healthy === true && statuses.length === 0 ? (isAwaited(observed) ? null : false) : healthy,
     members: observed.members.map((member) => ({
       ...memberOf(member, leading, input.extras),
       ...agreementOf(member.id, observed.members, input.extras.compared),
@@ -112,8 +112,13 @@ function memberOf(
   }
 }
 
+/** True while every request can still succeed in time, for example during the first poll of a busy collector. */
+const isAwaited = ({ members, error }: ClusterObservation) =>
+  error === null && members.every(({ liveness }) => liveness === 'awaited')
+
 function clusterError({ observed, healthy, leader, readError }: ViewInput, responding: number): string | null {
   if (responding === 0) {
+    if (isAwaited(observed)) return null
     const cause = observed.error ?? observed.members.find((m) => m.error !== null)?.error
     return cause == null ? 'No member responds' : `No member responds: ${cause}`
   }

@@ -230,6 +230,17 @@ describe('one address for several members', () => {
     await observer.stop()
   })
 
+  it('reports no error until the first requests are overdue', async () => {
+    const world = threeMembers()
+    for (const id of memberIds) world.delaysMs.set(urlOf(id), 60_000)
+    const observer = watchOf(world)
+    await world.clock.advance(1_200)
+    expect(observer.view()).toMatchObject({ error: null, healthy: null })
+    await world.clock.advance(3_000)
+    expect(observer.view()?.error).toMatch(/^No member responds: /)
+    await observer.stop()
+  })
+
   it('marks an unreachable member as unobserved instead of down, and logs it once', async () => {
     const world = threeMembers()
     const balancer = 'http://balancer:2379'

@@ -96,6 +96,13 @@ describe('cluster health', () => {
     ['one down', { quorum: quorum(2) }, 'warn', '2 of 3 members healthy', 'tolerates 0 failures'],
     ['quorum lost', { quorum: quorum(1) }, 'critical', 'No quorum', '1 of 3 members responding, 2 needed'],
     [
+      'all responses are still awaited',
+      { quorum: { ...quorum(0), state: 'unknown', unknown: 3 } },
+      'warn',
+      'Quorum not confirmed',
+      '0 of 3 members healthy, 3 unknown',
+    ],
+    [
       'no member responds',
       { quorum: quorum(0), error: 'connection refused' },
       'critical',
