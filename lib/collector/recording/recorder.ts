@@ -6,6 +6,7 @@ import type { ChangeWriter, TimestampState, WriteTarget } from '../ingest/change
 import { batchLimits, catchUpGatherMs, type Delivery, mergeDeliveries, transactionsOf } from './eventBatch'
 import { createInbox } from './inbox'
 import { type FollowedItem, withFollowing } from './withFollowing'
+import type { HeadAt } from './writeTimes'
 
 /**
  * Stores one watch session. Deliveries become ordered transactions, each of which commits changes together with the
@@ -26,6 +27,8 @@ export interface RecorderContext {
   readonly isTimeDoubted?: () => boolean
   /** For an archive, the latest time at which its contents can have been written. */
   readonly notAfterMs?: number | undefined
+  /** The head revision before the keyspace was read in full. It dates the writes that happened during that read. */
+  readonly earlierHead?: HeadAt | undefined
 }
 
 /** Items that only the API server source produces: late changes, gaps and callbacks. */
@@ -152,7 +155,8 @@ function write(
   const attributes = { 'etcdscope.cluster': target.cluster.name, 'etcdscope.events': events.length }
   return traced('record batch', { attributes }, async () => {
     const isDoubted = context.isTimeDoubted?.() ?? false
-    const timing = { ...delivery, ...timestamps, notAfterMs: context.notAfterMs, isDoubted }
+    const { notAfterMs, earlierHead } = context
+    const timing = { ...delivery, ...timestamps, notAfterMs, earlierHead, isDoubted }
     const { changes, ...next } = await context.changeWriter.append(target, { events, timing, after, through })
     const receivedMs = delivery.revisionTimes?.values().next().value ?? delivery.receivedAtMs
     const lagMs = changes === 0 ? 0 : context.nowMs() - receivedMs

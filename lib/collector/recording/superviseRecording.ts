@@ -11,9 +11,10 @@ import type { KeyspacePage } from '../ingest/storePage'
 import type { MemberWatch } from '../members/memberWatch'
 import { type BackfillThrottle, createBackfillThrottle } from './backfillThrottle'
 import { itemsThrough } from './itemsThrough'
-import { recordSession, type SessionEnd } from './recorder'
+import { type RecorderContext, recordSession, type SessionEnd } from './recorder'
 import type { KeyspaceSnapshot, RecordSource, SourceContact } from './recordSource'
 import { resync } from './resync'
+import type { HeadAt } from './writeTimes'
 
 /**
  * Records one cluster from any source until the signal aborts: the initial read, backfill, live watch, and recovery
@@ -47,16 +48,22 @@ export const recordingFailed = 'recording failed'
 /** The retry delay for errors that an operator has to fix. */
 const permanentRetryMs = 5_000
 
+/** The head revision at the start of the last full read of the keyspace, by epoch. */
+type HeadsBeforeRead = Map<number, HeadAt>
+
 export async function superviseRecording(source: RecordSource, context: RecordingContext): Promise<void> {
   const { signal, clock, status, failureLog, cluster, lastRevision } = context
   const backoff = createBackoff({ firstMs: 200, limitMs: 10_000 })
   /** True if the last keyspace read was overtaken by a compaction. The next attempt then runs unthrottled. */
   let wasCompacted = false
+  const headsBeforeRead: HeadsBeforeRead = new Map()
   while (!signal.aborted) {
     try {
       const before = await context.writer.cursor(cluster)
       const attemptContext: RecordingContext = wasCompacted ? { ...context, members: undefined } : context
-      const { epoch, revision } = await recordOnce(source, before, attemptContext, () => backoff.reset())
+      const { epoch, revision } = await recordOnce(source, before, attemptContext, headsBeforeRead, () =>
+        backoff.reset(),
+      )
       wasCompacted = false
       if (lastRevision !== undefined && revision >= lastRevision) return
       // Backs off after an attempt without progress, to avoid a busy loop.
@@ -84,20 +91,23 @@ async function recordOnce(
   source: RecordSource,
   known: Cursor,
   context: RecordingContext,
+  headsBeforeRead: HeadsBeforeRead,
   onProgress: () => void,
 ): Promise<Cursor> {
-  const { writer, cluster, status, lastRevision } = context
+  const { writer, cluster, status, lastRevision, clock } = context
+  const atMs = clock.nowMs()
   const contact = await source.contact(context.signal)
   const cursor = await resolveEpoch(contact, await applyScopeChange(known, context), context)
   status.reached(cursor.revision, contact.headRevision)
   if (lastRevision !== undefined && cursor.revision >= lastRevision) return cursor
   const missed = await contact.missed(cursor)
   if (missed !== null) {
+    headsBeforeRead.set(cursor.epoch, { revision: contact.headRevision, atMs })
     const divergence = await storeSnapshot(missed, cursor, context)
     const clusterId = contact.clusterId ?? cursor.etcdClusterId ?? 'unknown'
     return divergence === null ? writer.cursor(cluster) : openEpoch(clusterId, divergence, context)
   }
-  const end = await session(contact, cursor, context, onProgress)
+  const end = await session(contact, cursor, { ...context, earlierHead: headsBeforeRead.get(cursor.epoch) }, onProgress)
   return end?.kind === 'restored' ? openEpoch(end.etcdClusterId, end.reason, context) : writer.cursor(cluster)
 }
 
@@ -124,7 +134,7 @@ async function resolveEpoch({ clusterId }: SourceContact, cursor: Cursor, contex
 async function session(
   contact: SourceContact,
   cursor: Cursor,
-  context: RecordingContext,
+  context: RecordingContext & Pick<RecorderContext, 'earlierHead'>,
   onProgress: () => void,
 ): Promise<SessionEnd> {
   const { status, failureLog, lastRevision, clock } = context

@@ -12,12 +12,19 @@ export interface TimedChange {
   readonly written: Described['written']
 }
 
+export interface HeadAt {
+  readonly revision: bigint
+  readonly atMs: number
+}
+
 export interface Bounds {
   readonly receivedAtMs: number
   /** The time of the newest stored change. */
   readonly lastAtMs: number | null
   /** No write is later than this, according to the source. An example is the modification time of a snapshot file. */
   readonly notAfterMs?: number | undefined
+  /** The head revision at a known time. Every later revision was written after that time. */
+  readonly earlierHead?: HeadAt | undefined
   /**
    * True if objects in this keyspace normally have timestamps. A change without one gets the previous change's time.
    */
@@ -76,7 +83,10 @@ export function boundTimes(changes: readonly TimedChange[], bounds: Bounds): num
   return changes.map((change) => {
     if (change.revision !== revision) revisionIndex++
     revision = change.revision
-    return times?.[revisionIndex] ?? bounds.fallbackMs ?? Math.max(latestMs, bounds.lastAtMs ?? latestMs)
+    const atMs = times?.[revisionIndex] ?? bounds.fallbackMs ?? Math.max(latestMs, bounds.lastAtMs ?? latestMs)
+    const { earlierHead } = bounds
+    if (earlierHead === undefined || change.revision <= earlierHead.revision) return atMs
+    return Math.max(atMs, Math.min(earlierHead.atMs, latestMs))
   })
 }
 
