@@ -30,7 +30,7 @@ interface DifferencesPanelProps {
   readonly onNoise: (on: boolean) => void
 }
 
-/** Lists the keys that differ, in key order. A row opens the key's versions at the two revisions. */
+/** Lists the keys that differ, in key order. A row opens the difference between the key's two values. */
 export function DifferencesPanel(props: DifferencesPanelProps) {
   const { cluster, other, comparison, prefix, onNoise } = props
   const [chosen, setChosen] = useUrlParam('key')

@@ -156,9 +156,10 @@ async function countPathMatches(
     scope.signal?.throwIfAborted()
     const row = await scope.reader.valueAt(cluster, epoch.epoch, key, epoch.storedRevision)
     if (row === null || row.op === 'delete') continue
-    // A null value could not be parsed and was redacted entirely, so it counts as a match.
+    // A value that could not be parsed was redacted entirely and is stored as null. It always counts as a match.
     if (row.value !== null && countPartsAt(path, row.value) === 0) continue
     sum.matched++
+    // Only a value that is stored in clear text has to be masked when it is read.
     if (row.isMasked) sum.inClear++
   }
   return sum

@@ -3,7 +3,7 @@ import type { ClusterRef, Ownership } from './identity'
 
 /**
  * Alert rules, alerts and their transitions between phases. There are three writers:
- * - The engine that holds the lease writes alerts and their transitions in one transaction.
+ * - The engine that holds a cluster's lease writes its alerts and their transitions in one transaction.
  * - Users change rules and acknowledge alerts through OperatorWriter.
  * - The notifier commits its outbox together with the last `seq` that it read, so it processes each transition once.
  *
@@ -117,7 +117,7 @@ export interface AlertFilter {
 }
 
 export interface AlertReader {
-  /** Sorted by start time, newest first. `after` is the last alert of the previous page. */
+  /** Sorted by `activeMs`, newest first. `after` is the last alert of the previous page. */
   alerts(
     filter: AlertFilter,
     page: { limit: number; after: { activeMs: number; id: string } | null },
@@ -134,7 +134,7 @@ export interface AlertReader {
   alertTransitionsAfter(seq: number, limit: number): Promise<AlertTransitionRow[]>
   alertRules(): Promise<AlertRuleRow[]>
   alertEngine(): Promise<AlertEngineRow>
-  /** The summaries that `shareAlerts` stored, by cluster ID. */
+  /** When the alert engine last found no open incident, by cluster ID. */
   incidentFreeAt(): Promise<IncidentFreeAt>
   ruleFaults(): Promise<RuleError[]>
 }
@@ -155,7 +155,7 @@ export interface EvaluationReport {
 
 export interface AlertShare {
   readonly leases: readonly AlertLease[]
-  /** The IDs of the clusters that the configuration of at least one running process lists. */
+  /** The IDs of the clusters that are configured in at least one running process. */
   readonly configured: readonly number[]
   /** The reports of the other processes that are evaluating at least one cluster. */
   readonly others: readonly EvaluationReport[]

@@ -22,7 +22,7 @@ import { openWriter, upgradeDatabase } from './writer'
 export async function copyDatabase({ databaseUrl, to }: { readonly databaseUrl: string; readonly to: string }) {
   const [source, target] = [databasePath(databaseUrl), databasePath(to)]
   if (engineOf(source) === 'sqlite' && engineOf(target) === 'sqlite') return copyFile(source, target)
-  // Migrates both databases to the current schema.
+  // Both databases need the current schema. This migrates the source, and `openWriter` below migrates the target.
   await upgradeDatabase({ databaseUrl, clock: systemClock })
   rejectCitus(source)
   await (await openWriter({ databaseUrl: to, clock: systemClock })).close()
@@ -40,7 +40,7 @@ export async function copyDatabase({ databaseUrl, to }: { readonly databaseUrl: 
   }
 }
 
-/** The schemas of clusters use the same IDs, so their rows cannot share a table. */
+/** On Citus, each cluster has its own schema. Their row IDs overlap, so the rows cannot be copied into one table. */
 function rejectCitus(source: string): void {
   const db = openForReading(source)
   try {
@@ -57,7 +57,7 @@ function rejectCitus(source: string): void {
 /** `VACUUM INTO` omits unused pages. */
 function copyFile(path: string, to: string): void {
   if ((statSync(to, { throwIfNoEntry: false })?.size ?? 0) > 0) throw notEmptyError(to)
-  // Only the owner may open a new folder, because the copy is as confidential as the clusters that it records.
+  // A new folder is private to its owner, because the copy is as confidential as the recorded clusters.
   mkdirSync(dirname(to), { recursive: true, mode: 0o700 })
   const db = openForReading(path)
   try {
