@@ -38,7 +38,7 @@ export async function backUp({ databaseUrl, to, terminal, signal }: BackupOption
   const partialPath = `${to}.part`
   try {
     rmSync(partialPath, { force: true })
-    // The backup is as confidential as the clusters, so only the owner may read it.
+    // The backup is as confidential as the clusters, so only the file's owner may read it.
     writeFileSync(partialPath, '', { mode: 0o600 })
     await copyInChildProcess(databaseUrl, `file:${partialPath}`, { terminal, signal })
     terminal.progress('Verifying the copy …')

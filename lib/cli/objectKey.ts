@@ -17,7 +17,7 @@ export const namespaceOption = {
 
 export type KeyName = { readonly key: string } | { readonly keyBase64: string }
 
-/** The number of recent changes to check for the same name in several namespaces. */
+/** The number of recent changes that are read to detect whether a name exists in several namespaces. */
 const recentLimit = 200
 
 /**

@@ -8,7 +8,7 @@ interface Page<Item> {
 }
 type FetchPage<P> = (page: { readonly limit: number; readonly cursor: string | undefined }) => Promise<P>
 
-/** Returns the first `limit` items, the cursor of the rest, and the first page for its other fields. */
+/** Returns the first `limit` items and the cursor of the rest. `first` is the entire response for the first page. */
 export async function firstItems<Item, P extends Page<Item>>(
   fetchPage: FetchPage<P & Page<Item>>,
   limit: number,

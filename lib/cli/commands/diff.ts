@@ -53,7 +53,7 @@ export const diff = queryCommand(
   },
 )
 
-/** Returns the revisions before and after the key's latest change, which may be a deletion. */
+/** Returns the revisions before and after the key's latest change up to `until`. That change may be a deletion. */
 export async function latestChangeRange(source: Source, of: KeyName & { cluster: string }, until: string | undefined) {
   const bound = /^\d+$/.test(until ?? '') ? { toRevision: until } : { to: until }
   const { items } = await source.request('changes', { ...of, ...bound, limit: 2 })

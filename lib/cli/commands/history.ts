@@ -44,7 +44,7 @@ export const history = queryCommand(
   },
 )
 
-/** Returns the versions that changed the spec or metadata. If none did, as for a Lease, it returns all versions. */
+/** Unless `all` is set, returns only spec and metadata changes. If there are none, as for a Lease, returns all. */
 async function versionsOf(source: Source, parameters: KeyName & { cluster: string }, count: number, all: boolean) {
   const newest = (limit: number) => firstItems((page) => source.request('history', { ...parameters, ...page }), limit)
   if (all) return newest(count)

@@ -30,7 +30,7 @@ export const restore = command(
       const { copyKeys, keyFilesIn } = await import('../backup')
       const { migrateDatabase } = await import('../migrateDatabase')
       const { databaseUrl, dataDir } = readSettings(env).settings
-      // Copy the keys before the restore, because the copy fails if the data directory has another database's keys.
+      // Copy the keys first, so that the restore does not start if the data directory has another database's keys.
       prepareDataFolder(dataDir)
       copyKeys(keyFilesIn(dirname(from)), dataDir)
       const given = { from: `file:${from}`, to: databaseUrl }

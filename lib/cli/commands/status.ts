@@ -23,7 +23,7 @@ import { visibleText } from '../terminal/visibleText'
 /** Further alerts are only counted, so that the output fits on one screen. */
 const maxListedAlerts = 5
 
-/** Treats a denied list as empty, because users who are limited to some namespaces cannot list members or incidents. */
+/** Treats a denied request as an empty list. Users limited to some namespaces cannot list members or incidents. */
 function emptyIfDenied(error: unknown): { readonly items: readonly never[] } {
   if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return { items: [] }
   throw error
@@ -100,7 +100,6 @@ function isHealthy({ cluster, firing }: ClusterStatus): boolean {
   return attentionReasons(cluster, { leaderChanges: [], workloads: null, alerts }, Date.now()).length === 0
 }
 
-/** Formats the health, details, alerts and members of one cluster. */
 function formatClusterStatus(
   { cluster, members, firing, pending, incidents }: ClusterStatus,
   terminal: Terminal,

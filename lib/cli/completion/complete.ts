@@ -8,7 +8,7 @@ export interface Candidate {
   readonly means?: string
 }
 
-/** Fixed candidates, or a kind of value to look up. The shell looks up files, and a query finds clusters and keys. */
+/** Fixed candidates, or a kind of value to look up. The shell looks up files. The CLI looks up clusters and keys. */
 export type Completion =
   | { readonly kind: 'words'; readonly candidates: readonly Candidate[] }
   | { readonly kind: CompletionKind; readonly typed: string; readonly given: readonly string[]; readonly lead: string }

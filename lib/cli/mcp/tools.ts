@@ -9,7 +9,7 @@ import { resolveKey } from '../objectKey'
 import type { Source } from '../source/source'
 import { fits } from './boundedJson'
 
-/** The tools of `etcdscope mcp`. Each returns the response of an API endpoint, which also validates the values. */
+/** A tool of `etcdscope mcp`. It gets its result from API endpoints, which also validate the argument values. */
 
 interface Tool {
   readonly description: string

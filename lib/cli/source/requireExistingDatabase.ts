@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { ScopeError } from '../../core/errors'
 
-/** Returns the SQLite path or the PostgreSQL URL. Throws for a missing file, which a query must not create. */
+/** Returns the SQLite path or the PostgreSQL URL. Throws if the file is missing, so that no query creates it. */
 export function requireExistingDatabase(databaseUrl: string): string {
   // A missing PostgreSQL database is reported when it is opened.
   if (!databaseUrl.startsWith('file:')) return databaseUrl

@@ -60,7 +60,7 @@ export function openTerminal({ stdout, stderr, env }: Streams, onClosed: () => v
   }
 }
 
-/** NO_COLOR disables colours and FORCE_COLOR enables them. Otherwise, they require a capable terminal. */
+/** NO_COLOR takes precedence over FORCE_COLOR. If neither is set, colours require a terminal that supports them. */
 function hasColours(stdout: Streams['stdout'], env: NodeJS.ProcessEnv): boolean {
   if ((env.NO_COLOR ?? '') !== '') return false
   if (env.FORCE_COLOR !== undefined) return env.FORCE_COLOR !== '0' && env.FORCE_COLOR !== 'false'

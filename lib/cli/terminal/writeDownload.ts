@@ -4,7 +4,7 @@ import { visibleLines } from './visibleText'
 
 const progressEveryMs = 250
 
-/** Writes an export to standard output. On a screen, control characters are escaped. Otherwise, progress is shown. */
+/** Writes an export to standard output. Escapes control characters on a screen. Shows progress for a file or pipe. */
 export async function writeDownload(
   chunks: AsyncIterable<string | Uint8Array>,
   terminal: Terminal,
