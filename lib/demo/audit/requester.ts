@@ -36,7 +36,7 @@ const tools: Readonly<Record<string, Requester>> = {
   'kube-scheduler': { ...account('kube-system', '', `kube-scheduler/${release}`), user: 'system:kube-scheduler' },
 }
 
-/** Each controller has its own service account. A write is attributed to the controller of the owner's kind. */
+/** The service account of each kind's controller. Status writes use the object's kind, and others its owner's kind. */
 const controllers: Readonly<Record<string, string>> = {
   ReplicaSet: 'replicaset-controller',
   StatefulSet: 'statefulset-controller',

@@ -67,7 +67,6 @@ export function templateHash({ metadata, spec }: PodTemplate): string {
   return stableSuffix([...labels, ...spec.containers.map(({ image }) => image)].join(), 10)
 }
 
-/** Builds a new pod for an owner, in the Pending phase. */
 export function podOf(
   owner: KubeObject,
   template: PodTemplate,

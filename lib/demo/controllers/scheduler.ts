@@ -3,7 +3,7 @@ import { setCondition } from './conditions'
 import { isTerminating } from './podState'
 import { type Controller, managers } from './world'
 
-/** Binds each pending pod to the node with the fewest pods. */
+/** Binds each pending pod to the schedulable worker node with the fewest pods. */
 export const scheduler: Controller = (world) => {
   const { objects, timers, events } = world
   const pods = objects.list('Pod')

@@ -46,7 +46,7 @@ export async function startEtcdCluster(options: Options): Promise<LocalCluster> 
   throw new ScopeError('UNREACHABLE', `The demo cluster did not start. See the member logs in ${folder}.`)
 }
 
-/** If the cluster does not respond in time, stops its processes and returns null. */
+/** Starts the members in `plan`. If the cluster does not respond in time, stops them and returns null. */
 async function boot(options: Options, plan: ClusterFile): Promise<LocalCluster | null> {
   const { etcd, folder, clock, signal, log } = options
   const running = new Map<number, MemberProcess>()

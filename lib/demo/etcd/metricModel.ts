@@ -141,7 +141,7 @@ export class MetricModel {
   }
 }
 
-/** Adds the modelled metrics to those that simulated members measure. */
+/** Returns a function that renders the modelled metrics, which supplement those that simulated members measure. */
 export function modelledMetricsText(clock: Clock): NonNullable<SimulationOptions['moreMetrics']> {
   const processes = new Map<Member, { readonly startedMs: number; readonly model: MetricModel }>()
   return (member, { members, leader }, startedMs) => {

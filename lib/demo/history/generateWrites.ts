@@ -81,7 +81,7 @@ export async function generateWrites(seed: number, endMs: number): Promise<Gener
 
   for (let busyUntilMs = 0; nowMs < endMs - stepMs.idle; ) {
     for (const timer of timers) if (timer.atMs <= nowMs && timers.delete(timer)) timer.run()
-    // Yields to the event loop, so that the tasks that the timers woke and any pending lease grants can run.
+    // Yield to the event loop, so that woken sleepers and pending lease grants can continue.
     await new Promise(setImmediate)
     workload.step()
     if (workload.world.objects.takeChanged('Pod').length > 0) busyUntilMs = nowMs + busyForMs

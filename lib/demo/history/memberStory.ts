@@ -37,7 +37,7 @@ const slowDisk = { member: 0, fromMinutesAgo: 12.5, toMinutesAgo: 7 }
 const leaderlessMs = { transfer: 0, crash: 1_400, timeout: 1_700 }
 export const downtimeMs = 25_000
 
-/** The indexes of the successive leaders. When the history ends, the running cluster must have the last one. */
+/** The indexes of the successive leaders. When the history ends, the last of them must lead the running cluster. */
 export const scriptedLeaders: readonly number[] = script.map(({ to }) => to)
 
 export function memberStory(endMs: number, lastTerm: bigint): MemberStory {

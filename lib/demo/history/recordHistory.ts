@@ -147,7 +147,7 @@ async function fill(etcd: LocalCluster, { keyspace, commits }: GeneratedWrites) 
   return { members, term: termOf() }
 }
 
-/** On a busy machine, the members can hold an election of their own at any time. */
+/** Retries a call, because on a busy machine the members can start an unplanned election at any time. */
 async function retried<T>(call: () => Promise<T>, tries = 20): Promise<T> {
   try {
     return await call()

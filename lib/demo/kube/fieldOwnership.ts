@@ -56,7 +56,7 @@ const separator = '\u0001'
 const notOwned = new Set(['apiVersion', 'kind'])
 const ownedMetadata = ['labels', 'annotations', 'ownerReferences', 'finalizers', 'generateName']
 
-/** Maps each owned field's path to its JSON text. List items with a merge key count separately; other lists do not. */
+/** Maps each owned field's path to its JSON text. A list is one field, unless its items have merge keys. */
 function leavesOf(object: KubeObject): Map<string, string> {
   const leaves = new Map<string, string>()
   for (const [name, value] of Object.entries(object)) {

@@ -31,7 +31,7 @@ export type Draft<K extends Kind> = Omit<KindTable[K], 'apiVersion' | 'kind' | '
  */
 export class ObjectStore {
   readonly #byKind = new Map<Kind, Map<string, KubeObject>>()
-  /** For each kind, the applications that have changed since `takeChanged` was last called for it. */
+  /** For each kind, the applications (`app` label, or else name) that changed since its last `takeChanged` call. */
   readonly #changed = new Map<Kind, Set<string>>()
   readonly #queue: WriteQueue
   readonly #random: Random

@@ -13,7 +13,6 @@ export interface Episode {
   run(world: World, schedule: ScheduleAction): void
 }
 
-/** Runs `action` once, `delayMs` from now. */
 export type ScheduleAction = (delayMs: number, action: () => void) => void
 
 const minuteMs = 60_000

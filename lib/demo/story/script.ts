@@ -5,7 +5,7 @@ import { upgradeDatabase } from './database'
 import { badRelease, disruptNode, type Episode, editConfigOf, releaseOf } from './episodes'
 import { argo, setupSteps } from './initialWorld'
 
-/** What happens to the shop in the generated history. `history/memberStory.ts` has the events of etcd itself. */
+/** An event of the shop in the generated history. The events of etcd itself are in `history/memberStory.ts`. */
 
 export interface Scene {
   /** The time since the start of the script. */
