@@ -20,7 +20,7 @@ const cursorShape = z.tuple([
   z.array(z.tuple([z.number().int(), z.number().int().min(0), digits, z.number().int().min(0)])),
 ])
 
-/** The fewest changes to read from a cluster at a time. Normally, that is 2 × page size / number of clusters. */
+/** The minimum number of changes per read from a cluster. The usual number is 2 × page size / number of clusters. */
 const minBatchSize = 20
 
 /** Merges the change logs of several clusters, newest first. The order within each cluster is preserved. */

@@ -9,9 +9,9 @@ import { workloadCounts } from '../workloads/list'
 import { ifAllowed, selectClusters } from './selectClusters'
 
 const dayMs = 86_400_000
-/** Concurrent reads of the same kind reach the database thread in one message. */
+/** Clusters are read in batches, because concurrent reads of one kind reach the database thread in one message. */
 const clustersPerBatch = 25
-/** The alert engine renews its summary of incidents every few seconds. An older one is replaced by an analysis. */
+/** The alert engine renews its incident summary every few seconds. If it is older, the overview analyzes incidents. */
 const summaryValidMs = 60_000
 const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])
 

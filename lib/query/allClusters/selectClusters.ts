@@ -25,7 +25,7 @@ export async function selectClusters(
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** Like {@link selectClusters}, for a response that would be silently incomplete without one cluster's history. */
+/** Like {@link selectClusters}, but rejects if a cluster's history is unreadable, to avoid an incomplete response. */
 export async function selectReadableClusters(scope: Scope, selector: ClusterSelector): Promise<ClusterRow[]> {
   const rows = await selectClusters(scope, selector)
   const lost = rows.find(({ storageError }) => storageError !== undefined)

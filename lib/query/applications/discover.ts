@@ -62,7 +62,7 @@ export async function discover(
     limit: keysPerResource,
     liveAt: { epoch, revision: toRevision },
   })
-  // Query each resource separately, so that a busy lock's deletions cannot use up the limit for an election's.
+  // Query each resource separately, so that the deletions of a busy lock cannot crowd out those of an election.
   const deleted = await Promise.all(
     present.map((resource) =>
       reader.changes(

@@ -76,7 +76,7 @@ export async function deletionRequests(
 }
 
 const significances = ['spec', 'metadata', 'status'] as const
-/** A Pod counts as stuck if it still exists this long after its grace period. A working kubelet is faster. */
+/** A Pod counts as stuck if it still exists this long after its grace period. A working kubelet removes it sooner. */
 const overdueMs = 60_000
 
 /** Returns the terminating Pods that still exist after their grace period. */

@@ -22,7 +22,7 @@ import { ndjsonLine, unknownLine } from './exportLines'
 export interface Export {
   readonly fileName: string
   readonly mediaType: string
-  /** The file in chunks of at most one key each. Keys are read lazily as chunks are consumed. */
+  /** The file in chunks. YAML and NDJSON have at most one key per chunk, and read keys as chunks are consumed. */
   readonly pieces: AsyncGenerator<string>
 }
 

@@ -50,8 +50,8 @@ export function stateCoverage(row: ClusterRow, snapshot: RecordedSnapshot | null
 }
 
 /**
- * Returns the time from which writes are recorded, or null if nothing is. A history that begins with a gap has keys
- * that are dated earlier, at their last write. Its writes begin when the gap was found, or with the backfill after it.
+ * Returns when the recording of writes began, or null if nothing is recorded. After an initial gap, that is when the
+ * gap was found or the backfill starts. The initial keys do not count, because they are dated at their last write.
  */
 export function writesRecordedFromMs(row: ClusterRow): number | null {
   const epoch = row.epochs.find(({ firstMs }) => firstMs !== null)
@@ -78,7 +78,7 @@ function rangesBetweenGaps(epoch: EpochRow, gaps: readonly GapRow[], step: 0n | 
   return found
 }
 
-/** Returns an epoch's first revision. This includes an initial gap, in which the first keys read were last written. */
+/** Returns an epoch's first revision. An initial gap counts, because the initial keys were last written in it. */
 function firstRevisionOf(epoch: EpochRow, gaps: readonly GapRow[]): bigint {
   const first = epoch.firstRevision ?? epoch.storedRevision
   const firstGap = gaps[0]

@@ -16,7 +16,7 @@ import { commitUrl, originOf, type Source, type Sync, sourceOf, syncAt, toolMana
 
 type GitopsResult = ResponseOf<'gitops'>
 const unmanaged: GitopsResult = { source: null, sync: null, manual: null }
-/** A sync reports its result within this time after its last change, which includes health checks. */
+/** A sync reports its result within this time after its last change. The time includes the sync's health checks. */
 const syncMs = 600_000
 const maxVersions = 50
 const controlPlane = /^(kube-controller-manager|kube-scheduler|kube-apiserver|kubelet|k3s)$/

@@ -99,7 +99,7 @@ export function syncAt({ tool, kind }: Source, object: JsonObject, atMs: number,
 const sourcesIn = (parent: JsonObject) =>
   [...objectsAt(parent, 'sources'), objectAt(parent, 'source')].filter((source) => source.repoURL)
 
-/** Reads a Git revision of Flux, such as `main@sha1:HASH`. */
+/** Extracts the commit from a Git revision in Flux's format, such as `main@sha1:HASH`. */
 const fluxCommit = (revision: string): Sync => ({
   commit: revision.replace(/^.*(sha\d+:|\/)(?=[0-9a-f]{7,}$)/, ''),
   repository: null,

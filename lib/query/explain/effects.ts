@@ -33,7 +33,7 @@ const horizonMs = 86_400_000
 const settleMs = 600_000
 const maxCandidates = 60
 const maxDeletions = 20
-/** These resources have no derived health. They are examined if a Service or a role is involved. */
+/** These resources have no derived health. They are examined if a Service changed or has no ready endpoints. */
 const dependents = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
 
 export async function effects(scope: Scope, input: InputOf<'effects'>): Promise<Effects> {

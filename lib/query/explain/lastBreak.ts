@@ -80,7 +80,7 @@ export async function onsetOf(
   return found?.after ?? version
 }
 
-/** Like {@link lastBreak}, but may return a version found by a re-list. That dates a state, but is never its cause. */
+/** Like {@link lastBreak}, but may return a change found by a re-list, which dates a state but is never its cause. */
 export async function firstSeen(
   history: ObjectHistory,
   sources: readonly Source[],

@@ -48,7 +48,7 @@ export class ObjectHistory {
   isIncomplete = false
   /** The keys that rules have examined. Their recent changes are listed if no cause is found. */
   readonly examined = new Set<string>()
-  /** Changes of which one is probably the cause. They are listed if no cause is found. */
+  /** One of these changes is probably the cause. They are listed if no cause is found. */
   readonly suspects: ChangeRow[] = []
   /** The Services that `backendProblemOf` has already checked. */
   readonly followed = new Set<string>()

@@ -17,7 +17,7 @@ import type { Version } from './version'
 export const workloadResources = ['deployments', 'statefulsets', 'daemonsets'] as const
 const maxOwnerDepth = 4
 
-/** The key of the object that a reference by kind names. The object may be cluster-scoped. */
+/** Resolves a reference with a kind, group and name to the object's key. The object may be cluster-scoped. */
 export async function keyOfKind(
   history: ObjectHistory,
   { kind, group, name }: { readonly kind: string; readonly group: string; readonly name: string },

@@ -9,12 +9,12 @@ import type { ObjectChange, Version } from '../version'
 
 /** Finds the change that used up a quota or the capacity of Nodes. */
 
-/** A change that only prepared a problem is blamed if it is at most this much older than the problem. */
+/** A change with a delayed effect is blamed only if it precedes the problem by at most this time. */
 export const latentMs = 3_600_000
 
 const consumers = [...workloadResources, 'replicasets', 'jobs', 'pods']
 
-/** Whether the workload has been healthy since it was created. If not, its creation can be the cause. */
+/** Whether the workload was ever healthy after its creation. If not, its creation can be the cause. */
 async function wasHealthy(history: ObjectHistory, workload: Version, at: bigint): Promise<boolean> {
   const created = await createdAt(history, workload)
   const steps = await healthStepsOf(history, workload, at)

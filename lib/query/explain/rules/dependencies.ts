@@ -8,7 +8,7 @@ import type { Version } from '../version'
 import { brokenReferenceCause, type Dependency } from './references'
 import { serviceFinding } from './service'
 
-/** Explains objects that only route to others, such as an Ingress or a webhook, by the objects that they name. */
+/** Explains an object that only routes to others, such as an Ingress or a webhook, by checking its targets. */
 
 interface Named extends Dependency {
   readonly label: string

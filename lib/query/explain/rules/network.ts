@@ -20,7 +20,7 @@ export const isConnectionFailure = (message: string): boolean =>
     message,
   )
 
-/** The changes in (after, at] that took away traffic which a NetworkPolicy allowed for Pods with these labels. */
+/** Returns the NetworkPolicy changes in (after, at] that restricted the traffic of Pods with these labels. */
 export async function tightenedPolicies(
   history: ObjectHistory,
   namespace: string,

@@ -36,7 +36,7 @@ function accessRequestOf(request: AuditRequest): AccessRequest {
   return { user: request.actingAs || request.user, groups, verb, group, resource, namespace, name }
 }
 
-/** The requests that were denied shortly before the point of the history, newest first. */
+/** The requests that were denied shortly before `history.now`, newest first. */
 export async function recentDenials(history: ObjectHistory): Promise<AuditRequest[]> {
   const { scope, cluster, now } = history
   const query = {

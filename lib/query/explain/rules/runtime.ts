@@ -29,7 +29,7 @@ import { releaseOf } from './release'
  * these rules compare the Pod with the last one that worked, and blame a change only if it stands out.
  */
 
-/** A container without a readiness probe is ready until it crashes, so a shorter time proves nothing. */
+/** A Pod is proven to work after this long. Without a readiness probe, a container is ready until it crashes. */
 const provenMs = 30_000
 const programFields =
   /^(containers|initContainers|volumes|securityContext|serviceAccountName|hostNetwork|dnsPolicy|dnsConfig|hostAliases|automountServiceAccountToken|activeDeadlineSeconds)$/

@@ -18,7 +18,7 @@ import { lostPodCause } from './podRemoval'
 
 /** Explains why the scheduler finds no Node for a Pod. */
 
-/** The template fields behind the scheduler's reasons that depend on other Pods. */
+/** Maps the scheduler messages that involve other Pods to the template field that sets the constraint. */
 const constraints: readonly (readonly [RegExp, string])[] = [
   [/match pod anti-affinity/, 'affinity.podAntiAffinity'],
   [/pod affinity/, 'affinity.podAffinity'],

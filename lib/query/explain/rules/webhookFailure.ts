@@ -75,7 +75,7 @@ export async function webhookFailureCause(
   ])
 }
 
-/** The backend's certificate was replaced, but the webhook's CA bundle was not. */
+/** Finds changes to the backend's certificate. A new certificate may not match the webhook's CA bundle. */
 async function certificateEdits(history: ObjectHistory, server: Version, after: bigint, at: bigint) {
   const keys = referencesOf(podSpecOf(server.object))
     .filter(({ resource }) => resource === 'secrets')

@@ -33,7 +33,7 @@ import { terminatingFinding } from './terminating'
 /** Finds a workload's symptom. Of several, the earliest is explained, because later ones cannot have caused it. */
 
 const maxExaminedPods = 12
-/** Controllers retry a rejected creation at least every 17 minutes, so an older Event is stale. */
+/** An Event older than this is stale, because controllers retry a rejected creation at least every 17 minutes. */
 const freshEventMs = 3_600_000
 
 export async function workloadFinding(history: ObjectHistory, workload: Version, at: bigint): Promise<Finding | null> {
