@@ -1,4 +1,4 @@
-/** Builds the file for `--audit-webhook-config-file`. The API server resolves relative paths against its directory. */
+/** Builds the file for `--audit-webhook-config-file`. Paths in the file are relative to the file's directory. */
 export function auditWebhookFile(url: string, needsToken: boolean): string {
   const caLines = url.startsWith('https:')
     ? '      # Remove this line if a public CA signed the certificate.\n      certificate-authority: etcdscope-ca.crt\n'

@@ -21,7 +21,7 @@ export const staleCollectorPrefix = 'No collector has reported for'
 
 export const overloadNotice = 'etcdscope is overloaded, so its data may be delayed'
 
-/** A collector starts in the state `reconnecting`. For this long, that is not a problem unless it has an error. */
+/** A collector starts in the state `reconnecting`. Without an error, that state is not a problem for this long. */
 const connectingMs = 30_000
 const quotaWarnMs = 14 * 86_400_000
 const quotaCriticalMs = 2 * 86_400_000
@@ -90,7 +90,7 @@ function tolerance({ healthy, needed, unknown, tolerates, isPartial }: Cluster['
   return tolerates === 0 ? 'may not tolerate a failure' : `tolerates at least ${plural(tolerates, 'failure')}`
 }
 
-/** Members of unknown health are no evidence, unless there is also an error. */
+/** If the health of every voter is unknown, the cluster counts as unreachable only if it also has an error. */
 const isUnreachable = ({ quorum: { voters, responding, healthy, unknown }, error }: Cluster) =>
   voters > 0 && responding === 0 && healthy === 0 && (unknown < voters || error !== null)
 const causeOf = ({ error }: Cluster, fallback: string) => error?.replace(/[.\s]+$/, '') ?? fallback
@@ -173,7 +173,7 @@ export const hasNeverConnected = ({ state, coverage, storedRevision, demo }: Clu
 
 export const sourceName = ({ source }: Pick<Cluster, 'source'>) => (source === 'etcd' ? 'etcd' : 'the API server')
 
-/** Says when a collector that has stopped reporting sent its last data. Null if a more specific error is known. */
+/** Says when the collector last sent data. Returns null unless `error` says that the collector stopped reporting. */
 export function noDataSince({ error, since }: Pick<Cluster, 'error' | 'since'>, nowMs: number): string | null {
   return error?.startsWith(staleCollectorPrefix) ? `No data since ${formatTimestamp(Date.parse(since), nowMs)}` : null
 }

@@ -94,7 +94,6 @@ export interface WorkloadsStatus {
 
 export const notConverged = ({ Degraded, Progressing }: HealthCounts): number => Degraded + Progressing
 
-/** Summarizes the health of workloads, most severe state first. */
 /** Workload states normally trail the recording slightly, so a lag up to this many revisions is not reported. */
 const maxNormalLag = 1_000n
 

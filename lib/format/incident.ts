@@ -14,7 +14,7 @@ export function incidentDuration({ from, to }: Pick<Incident, 'from' | 'to'>, no
   return to === null ? `open for ${length}` : length
 }
 
-/** Returns the period to chart around an incident. It shows the normal values before it, and does not end in the future. */
+/** Returns the period to chart. It starts before the incident, to show normal values, and never ends in the future. */
 export function incidentChartSpan({ from, to }: Pick<Incident, 'from' | 'to'>, nowMs: number) {
   const [fromMs, toMs] = [Date.parse(from), to === null ? nowMs : Date.parse(to)]
   const marginMs = Math.max(60_000, (toMs - fromMs) / 2)

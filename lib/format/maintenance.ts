@@ -167,7 +167,7 @@ function disarm(members: readonly Member[]): Step {
   return { text: 'Disarm the alarm so that etcd accepts writes.', command: etcdctl(members, 'alarm', 'disarm') }
 }
 
-/** By default, etcdctl gives up after 5 s while etcd keeps working, so the next step would block a second member. */
+/** By default, etcdctl gives up after 5 s while etcd keeps working. The next step would then block a second member. */
 const longTimeout = '--command-timeout=10m'
 
 const hasAlarm = ({ alarms }: Cluster, type: 'NOSPACE' | 'CORRUPT') => alarms.some((alarm) => alarm.type === type)

@@ -36,7 +36,7 @@ interface Reason {
 /** How long the summary mentions an unplanned leader change. */
 const RECENT_MS = 3_600_000
 
-/** Lists why a cluster needs attention, in order of importance: incidents, members, recording, database, workloads, alerts. */
+/** Lists why a cluster needs attention: its incident, health, leader changes, Kubernetes problems, then alerts. */
 export function attentionReasons(cluster: Cluster, facts: ClusterFacts, nowMs: number): readonly Reason[] {
   const problems = [...incidentProblems(facts.incidents ?? []), ...clusterProblems(cluster, nowMs)]
   const reasons: Reason[] = problems.map(({ tone, predicate }) => ({ tone, text: predicate }))
@@ -86,7 +86,7 @@ export function overviewSummary(
 ): OverviewSummary {
   const clusters = all.filter((cluster) => cluster.state !== 'archived')
   const summary = healthSummary(clusters, factsOf, nowMs)
-  // The headline of a single healthy cluster says so itself.
+  // The headline of a single healthy cluster already contains the overload notice.
   const isOverloaded = clusters.some(({ overloaded }) => overloaded) && !summary.sentence.includes(overloadNotice)
   const sentences = [summary.reasons, backlogSentence(clusters), isOverloaded ? `${overloadNotice}.` : '']
   return { ...summary, reasons: sentences.filter(Boolean).join(' ') }

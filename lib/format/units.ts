@@ -1,5 +1,5 @@
 /**
- * Formats numbers, sizes, durations and times for display. Formatters that round have an `exact…` counterpart for
+ * Formats numbers, sizes, durations and times for display. Numbers, sizes and times have an `exact…` formatter for
  * tooltips. Callers handle null, because the text for an unknown value depends on the context.
  */
 
@@ -168,7 +168,7 @@ export function formatTimestamp(ms: number, nowMs: number): string {
   return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClock(ms)}`
 }
 
-/** Formats a time for a tooltip: the local time with milliseconds, then UTC. */
+/** Formats a time with milliseconds for a tooltip: the local time, unless the chosen zone is UTC, and then UTC. */
 export function exactTimestamp(ms: number): string {
   const text = (date: Date) => date.toISOString().replace('T', ' ').replace('Z', '')
   return `${zone === 'utc' ? '' : `${text(wallClock(ms))} local, `}${text(new Date(ms))} UTC`
