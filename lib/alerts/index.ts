@@ -1,5 +1,5 @@
 /**
- * The pure part of alerting: rules, evaluation and the state machine. One evaluation cycle looks like this:
+ * Alerting consists of rules, their evaluation and a state machine. One evaluation cycle looks like this:
  *
  *     const prepared = rules.map(prepareRule)
  *     const feed = openClusterView(reader, cluster); feed.setDependencies(prepared.map((p) => p.dependencies))

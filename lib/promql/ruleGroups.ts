@@ -12,7 +12,7 @@ export type Path = readonly (string | number)[]
 
 export interface ConvertedRule {
   readonly rule: AlertRuleInput
-  /** The location in the YAML document of the first Prometheus rule that this rule was converted from. */
+  /** The Prometheus rule's location in the YAML document. If several were merged, it is that of the first. */
   readonly path: Path
 }
 

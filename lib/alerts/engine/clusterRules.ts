@@ -38,7 +38,7 @@ interface RuleEntry {
 
 /** A long evaluation cycle yields to the event loop this often. */
 const yieldEveryMs = 8
-/** How long a new rule may wait for its first samples. Prometheus waits for one evaluation interval, by default as long. */
+/** How long a new rule may wait for its first samples. This equals the default evaluation interval of Prometheus. */
 const firstSamplesMs = 60_000
 
 export class ClusterRules {

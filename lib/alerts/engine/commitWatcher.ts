@@ -24,7 +24,7 @@ export function watchCommits({ reader, clock, topics, signal }: Options): (until
   return (untilMs) => waker.sleep(untilMs - clock.nowMs())
 }
 
-/** Reads the change counters by cluster name. An announcement names no cluster and can be repeated, unlike these. */
+/** Reads the change counters by cluster name. Announcements are not enough: they name no cluster and can repeat. */
 export async function readChangeCounters(reader: Pick<StoreReader, 'pulses'>): Promise<Map<string, ChangeCounters>> {
   const counters = new Map<string, ChangeCounters>()
   for (const { cluster, topic, seq } of await reader.pulses()) {

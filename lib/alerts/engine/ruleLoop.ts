@@ -77,8 +77,8 @@ export async function runRuleLoop(options: LoopOptions): Promise<void> {
 }
 
 /**
- * Evaluates every cluster that is due, even if one fails, and then rejects with the first failure. Otherwise, returns
- * when the next one is due if no data arrives.
+ * Evaluates every cluster that is due, and returns the time at which the next one is due if no data arrives. If a
+ * cluster fails, the others are still evaluated, and the function then rejects with the first failure.
  */
 async function evaluateDue(options: LoopOptions, entries: WeakMap<LeasedCluster, ClusterEntry>): Promise<number> {
   const { clock, ruleCache, group, topics } = options
@@ -86,7 +86,7 @@ async function evaluateDue(options: LoopOptions, entries: WeakMap<LeasedCluster,
   const startedMs = clock.nowMs()
   const allCounters = await readChangeCounters(options.reader)
   await ruleCache.refresh()
-  // Each cluster waits for all others. That is not an outage, or no pending alert of a large fleet would ever fire.
+  // Count the wait for the other clusters as observed time. Otherwise, pending alerts of a large fleet never fire.
   const cycleMs = options.leased().reduce((sum, leased) => sum + (entries.get(leased)?.tookMs ?? 0), 0)
   const maxStepMs = maxStepOf(options.settings().intervalMs) + 2 * cycleMs
   const failures: unknown[] = []

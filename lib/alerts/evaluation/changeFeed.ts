@@ -8,7 +8,7 @@ import type { ChangesRead } from './states/state'
  */
 
 const pageLimit = 1_000
-/** Limits one live read. A large backfill is spread over several evaluations, so that it blocks none of them. */
+/** Limits each live read after the first. A large backfill is then spread over several evaluations, and blocks none. */
 const maxPagesPerRead = 50
 
 export interface FedTally {

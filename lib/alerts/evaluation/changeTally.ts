@@ -9,7 +9,7 @@ import { type Labels, labelsKey, type Measured } from './measured'
  * Changes that were reconstructed after a gap are not counted, because they were not written at their recorded time.
  */
 
-/** Each change stays in memory until it leaves the window. A selector that matches more than this is rejected. */
+/** The most changes that a selector may match in its window. Each one stays in memory until it leaves the window. */
 export const tallyLimit = 200_000
 
 export interface TallyOptions {

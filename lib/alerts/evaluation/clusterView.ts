@@ -26,7 +26,7 @@ export interface FeedOptions {
 
 /** In live mode, the database rows behind a `RecordedState` are read again after this time. */
 const liveStateMs = 1_000
-/** A cluster is quiet if only its metrics have changed for this long. Every cache of a state has then expired. */
+/** A cluster is quiet if only its metrics and alerts have changed for this long. By then, all state caches expire. */
 const quietAfterMs = 60_000
 /** On a quiet cluster, a state that found nothing is read again after this time. */
 const quietStateMs = 30_000

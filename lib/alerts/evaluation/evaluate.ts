@@ -72,7 +72,7 @@ const vectorOf = (node: Expression, view: View) => asVector(operandOf(node, view
 
 const viewAt = (view: View, nowMs: number): View => ({ ...view, nowMs, memo: new Map() })
 
-/** Returns nothing if the expression selects another cluster. Otherwise, `absent(up{job="prod"})` fires for staging. */
+/** Returns nothing if a selector excludes this cluster, so that `absent(up{job="prod"})` does not fire for staging. */
 function promqlResult({ of, selectors }: Extract<Expression, { op: 'promql' }>, view: View): Measured[] {
   const { target } = view
   const isSelected = selectors.every((selector) =>

@@ -54,7 +54,7 @@ export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeA
   return itemOf(scope, await ruleOf(scope, id))
 }
 
-/** Resets an edited built-in rule to its default. Deletes any other rule. */
+/** Resets a built-in rule to its default, or deletes a custom one. Rejects a rule from the configuration file. */
 export async function deleteAlertRule(
   scope: WriteScope,
   input: InputOf<'deleteAlertRule'>,

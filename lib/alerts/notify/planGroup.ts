@@ -80,8 +80,7 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
     if (mute !== null) muted.set(one, mute)
     if (one.alert.firing) return true
     if (one.told) return rules.sendResolved
-    // The alert ended before it was sent. Send it anyway, unless it was silenced or inhibited. Quiet hours only delay
-    // it.
+    // Send an alert that ended before it was sent, unless it is silenced or inhibited. Quiet hours only delay it.
     return mute === null || mute.by === 'quiet hours'
   })
   const unmuted = members.filter((one) => !muted.has(one))

@@ -110,7 +110,7 @@ export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
   'secrets-read': 'Secret reads per user (excluding Kubernetes components)',
 }
 
-/** These rule inputs are counted over a time window. All other inputs describe a point in time. */
+/** These rule inputs are counted over a window that the rule sets. The other inputs accept no window. */
 export const windowedStates: ReadonlySet<AlertStateName> = new Set([
   'leader-changes',
   'unplanned-leader-changes',

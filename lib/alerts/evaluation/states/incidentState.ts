@@ -12,15 +12,15 @@ const freshForMs = 5_000
 
 const latest = new WeakMap<ClusterRef, { atMs: number; incidents: readonly Incident[] }>()
 
-/** When the live evaluation last found no open incident, or 0. It is stored, so that the overview needs no analysis. */
+/** The time of the last live analysis, or 0 if it found an open incident. It lets the overview skip its own. */
 export function incidentFreeMs(cluster: ClusterRef): number {
   const known = latest.get(cluster)
   return known?.incidents.every(({ to }) => to !== null) ? Math.round(known.atMs) : 0
 }
 
 /**
- * The severity of each open incident. The series is identified only by the incident's ID, so a revised cause does not
- * send a second notification. An ended incident stays in the result while it could reopen, which also avoids one.
+ * The severity of each open incident. Only the incident's ID identifies the series, so a revised cause sends no second
+ * notification. For the same reason, an ended incident stays in the result while it could reopen.
  */
 export const incidentSeverity: RecordedState = {
   kind: 'record',

@@ -18,7 +18,7 @@ const clockSlackMs = 2_000
 const stopLagMs = 15_000
 /** How long to wait for a new scrape of the old leader before a leader change counts as unplanned. */
 const unknownForMs = 30_000
-/** An inferred leader change uses the longest usual scrape interval as the bound on its time without a leader. */
+/** The longest usual scrape interval. It is the assumed time without a leader for a change inferred from samples. */
 const maxScrapeIntervalMs = 60_000
 /** A rolling restart restarts each process once, or twice with a retry. More restarts in this time are a crash loop. */
 const crashLoopMs = 3_600_000

@@ -77,8 +77,8 @@ function measure(problems: readonly KubernetesProblem[], wanted: ProblemSymptom[
 }
 
 /**
- * Returns a function that gives the problem ID of a workload. Alerts with the same problem ID share a notification. The
- * function returns undefined for a workload that is the only symptom of its problem.
+ * Returns a function that gives a workload's problem ID. Alerts with the same problem ID share a notification. The
+ * function returns undefined in a backtest, and for a workload that is the only symptom of its problem.
  */
 export async function sharedProblems(reader: StoreReader, cluster: Pick<ClusterRow, 'name'>, range: StateRange) {
   const row = range.isNow ? await reader.cluster(cluster.name) : null

@@ -98,7 +98,7 @@ export const failuresTolerated = newestOf('etcdscope_failures_tolerated', asIs, 
 /** A collector is down after this long without a sample, or after `downAfterIntervals` of its intervals if longer. */
 const downAfterMs = 15_000
 const downAfterIntervals = 3
-/** It has a sample only while the collector is overloaded. */
+/** This metric has a sample only while the collector is overloaded. */
 const overloadMetric = 'etcdscope_collector_overloaded'
 /** How far back to search for the last sample of a collector that is down. */
 const downLookbackMs = 6 * 3_600_000

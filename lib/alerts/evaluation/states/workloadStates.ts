@@ -84,7 +84,7 @@ export const nodeNotReady: RecordedState = {
   },
 }
 
-/** The last read of each cluster view, which passes the same cluster object each time. */
+/** Holds the last read of each cluster view. The key works because a view always passes the same cluster object. */
 const lastReads = new WeakMap<ClusterRef, { reader: StoreReader; range: string; epochs: EpochStatus[] }>()
 
 /** The rules about workloads share one read per evaluation, because it scans all workloads. */

@@ -25,7 +25,7 @@ const rankedChangesLimit = 10
 
 export const utcTime = (ms: number): string => `${isoOf(ms).slice(11, 19)} UTC`
 
-/** Returns one line of evidence for an alert, or null. It uses only the rule's topic, such as leadership. */
+/** Returns one line of evidence for an alert, or null. The rule's topic, such as leadership, selects the evidence. */
 export async function explain(input: ExplainInput): Promise<string | null> {
   const { cluster, rule } = input
   switch (topicOf(rule.measure)) {

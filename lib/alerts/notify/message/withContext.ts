@@ -24,9 +24,9 @@ const problemsLimit = 3
 const readTimeoutMs = 15_000
 
 /**
- * Adds the cluster's health and the likely cause to the alerts of one planning cycle. Both are read when a notification
- * is queued, so they are current for a repeat or a resolution too. A part that cannot be read in time is omitted,
- * because a notification without context is better than none.
+ * Adds the cluster's health to the alerts of one planning cycle, and the likely cause to those that are firing. Both
+ * are read when a notification is queued, so they are current for a repeat too. A part that cannot be read in time is
+ * omitted, because a notification without context is better than none.
  */
 export function contextAt(reader: StoreReader, nowMs: number, failureLog: FailureLog): WithContext {
   const scope = { reader, nowMs, version: '' }
