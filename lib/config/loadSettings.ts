@@ -128,7 +128,7 @@ function findClusters(
     )
   }
   const clusters = isInFile ? configClusters(config, { env, ...context }) : environmentClusters(env, cwd)
-  // A missing `clusters` key is an error, because a truncated file would otherwise remove all clusters.
+  // Require `clusters` unless the environment defines one. Otherwise, a truncated file would remove all clusters.
   if (listed === undefined && clusters.length === 0) {
     const at = config.where(['clusters'])
     throw badSetting(at, `${at} is missing. List the clusters, or set ETCDCTL_ENDPOINTS.`)

@@ -31,7 +31,7 @@ function entriesOf(text: string): string[] {
   })
 }
 
-/** Returns the client URLs from a line of `etcdctl member list` in plain or table format, and null for other text. */
+/** Returns the client URLs in a line of `etcdctl member list`, '' for a table's frame or header, or else null. */
 function clientUrlsOf(line: string): string | null {
   if (/^\s*\+[-+]+\+\s*$|^\s*\|\s*ID\s*\|/.test(line)) return ''
   const cells = line.includes('|') ? line.split('|').slice(1) : line.split(', ')

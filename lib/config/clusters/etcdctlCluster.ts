@@ -18,7 +18,7 @@ const clusterVariables = [
   'ETCDCTL_PASSWORD',
 ] as const
 
-/** Returns the cluster that the `ETCDCTL_*` variables define, or null if none of them is set. */
+/** Returns the cluster that the `ETCDCTL_*` variables define, or null if none of `clusterVariables` is set. */
 export function etcdctlCluster(env: Environment, name: string, cwd: string): ClusterSettings | null {
   if (clusterVariables.every((variable) => readText(env, variable) === null)) return null
   const skipVerify = readFlag(env, 'ETCDCTL_INSECURE_SKIP_TLS_VERIFY')

@@ -10,9 +10,9 @@ interface Reloaded<T> {
 }
 
 /**
- * Reads credential files now, and again whenever they are used. Only the first read throws: a file that is missing or
- * half-written later leaves the last valid value in place. Reading by path needs no file watcher, so symlink swaps and
- * network file systems work too.
+ * Reads credential files now, and again on use, at most once per `cacheMs`. Only the first read throws. If a file is
+ * later missing or half-written, the last valid value stays in place. Reading by path needs no file watcher, so symlink
+ * swaps and network file systems work too.
  */
 export function reloading<T>(read: () => T): () => Reloaded<T> {
   let current: Reloaded<T> = { value: read() }
