@@ -4,7 +4,7 @@ import { at, projectDir, typeScriptLoader } from './project.mjs'
 import { main, printLine, runStep, ScriptError } from './runStep.mjs'
 
 /**
- * `npm run bench [name…]` runs `tests/bench/<name>.bench.ts` for each name, or every benchmark.
+ * `npm run bench [name…]` runs the benchmarks in `tests/bench` whose names start with a given name, or all of them.
  * `npm run bench compare REF` compares this checkout with a commit.
  */
 const wanted = process.argv.slice(2)

@@ -21,7 +21,7 @@ export async function ensureInstalled() {
 async function install() {
   const { command, args, shell } = ownNpm()
   const flags = [
-    // Unlike `npm ci`, this keeps the packages that are already correct.
+    // Unlike `npm ci`, `npm install --no-save` keeps the packages that are already correct.
     '--no-save',
     '--include=dev',
     // No dependency needs its install script, and our own `prepare` script would call this function again.

@@ -43,7 +43,7 @@ const scripts = {
 const productSuites = ['postgresql', 'integration', 'e2e', 'acceptance']
 const allSuites = ['unit', 'simulation', ...productSuites]
 
-/** The test files that have a long version or only run in the long run. */
+/** Lists the test files that have a long version, or that only `npm run test:acceptance` runs. */
 const scalableTests = () =>
   readdirSync(at('tests'), { recursive: true, encoding: 'utf8' })
     .map((file) => at('tests', file))

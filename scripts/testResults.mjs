@@ -6,7 +6,7 @@
  */
 
 /**
- * Counts the files of Vitest's JSON report. A failure outside any test, as in an import or a hook, counts too.
+ * Counts the tests in Vitest's JSON report. A failure outside any test, as in an import or a hook, counts too.
  *
  * @param {ReportedFile[]} files
  * @param {number} exitCode

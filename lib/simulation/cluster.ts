@@ -42,7 +42,7 @@ export interface Election {
 const requestTimeoutMs = 7_000
 /** The delay between an election and the new leader's first entry. */
 const firstEntryMs = 3
-/** A member that misses more entries than this gets a snapshot. etcd also keeps 5,000. */
+/** At least this many entries are kept, as in etcd. A member that misses a discarded entry gets a snapshot. */
 const keptEntries = 5_000
 /** Enough for more than a month of an unstable cluster. */
 const keptElections = 10_000

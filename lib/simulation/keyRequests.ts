@@ -94,7 +94,6 @@ function checkOverlaps(ops: readonly RequestOp[]): Written {
   return { puts, deletes }
 }
 
-/** True if the request's range contains the key. */
 export function contains(range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array }, text: string): boolean {
   const from = textOfKey(range.key)
   if (range.rangeEnd.length === 0) return text === from

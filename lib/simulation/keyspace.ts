@@ -23,7 +23,7 @@ export interface Commit {
 
 interface History {
   readonly key: Uint8Array
-  /** Ascending. */
+  /** In ascending order of revision. */
   versions: Version[]
 }
 

@@ -68,7 +68,7 @@ export class Watchers {
     void this.#catchUp()
   }
 
-  /** Returns false if it was already removed. */
+  /** Returns false if the watcher was already removed. */
   remove(watcher: Watcher): boolean {
     return this.#synced.delete(watcher) || this.#unsynced.delete(watcher)
   }

@@ -77,7 +77,7 @@ function checkAlarms({ member }: Node, blockedBy: typeof noSpace | typeof corrup
   if (blockedBy === noSpace && raised.includes(noSpace)) throw etcdError('noSpace')
 }
 
-/** The first write above the quota raises the NOSPACE alarm, which rejects all later ones. */
+/** The first put above the quota raises the NOSPACE alarm, which rejects all later puts. */
 async function checkQuota(node: Node): Promise<void> {
   const { member, quotaBytes } = node
   if (member.state.keyspace.sizeBytes <= quotaBytes) return
