@@ -30,7 +30,7 @@ export class DecodedObjectCache {
     maxCacheBytes,
   )
 
-  /** Decodes `value`, or returns the cached result if the key has the same bytes. */
+  /** Decodes `value`, or returns the cached result if the version cached for `key` has the same bytes. */
   decode(key: string, value: Uint8Array): DecodedValue {
     const cached = this.#byKey.get(key)
     if (cached !== undefined && (cached.value === value || bufferOf(cached.value).equals(value))) return cached.decoded

@@ -34,7 +34,7 @@ const overhead: Readonly<Record<string, number>> = { aesgcm: 12 + 16, secretbox:
 const cipherBlock = 16
 
 function contentLengthBounds(scheme: string, bytes: number): Encryption['contentBytes'] {
-  // The last block has 1 to 16 bytes of padding.
+  // The value starts with a 16-byte initialization vector, and its last block has 1 to 16 bytes of padding.
   if (scheme === 'aescbc') return [bytes - 2 * cipherBlock, bytes - cipherBlock - 1]
   const overheadBytes = Object.hasOwn(overhead, scheme) ? overhead[scheme] : undefined
   return overheadBytes === undefined ? null : [bytes - overheadBytes, bytes - overheadBytes]
@@ -55,7 +55,7 @@ function kmsEncryption(version: string, plugin: string, payload: Buffer): Encryp
   }
 }
 
-/** Reads a KMS v2 EncryptedObject: the data (field 1), key ID (2) and whether the key source is a seed (5). */
+/** Reads a KMS v2 EncryptedObject: data length (field 1), key ID (2) and whether the key source is a seed (5). */
 function readKms(payload: Buffer): { data: number; keyId: string; seed: boolean } {
   const cursor = new Cursor(payload, 0, false)
   const found = { data: 0, keyId: '', seed: false }

@@ -45,7 +45,7 @@ export interface Reference {
   readonly isOptional: boolean
 }
 
-/** The ConfigMaps, Secrets and claims that the containers read. */
+/** The ConfigMaps, Secrets and PersistentVolumeClaims that the Pod's containers and volumes refer to. */
 export function referencesOf(spec: JsonObject): Reference[] {
   const containers = { containers: containersOf(spec) }
   const at = (parent: JsonObject, path: string, resource: string) =>

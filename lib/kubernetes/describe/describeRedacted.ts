@@ -61,7 +61,7 @@ export function describeRedacted(
 }
 
 /**
- * Detects a change of encryption from the previous fingerprint, because the previous value was discarded. The
+ * Detects a change of encryption. It reads the previous fingerprint, because the previous value was discarded. The
  * fingerprint records the content length only for an encrypted value.
  */
 function detectReencryption({ previousFingerprint, value }: ChangeToDescribe): Reencryption | null {

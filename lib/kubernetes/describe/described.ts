@@ -29,7 +29,7 @@ export interface Described {
   readonly resource: string | null
   readonly namespace: string | null
   readonly name: string | null
-  /** The field manager that wrote this version, from managedFields. Null for deletes. */
+  /** The field manager that wrote this version, from managedFields. Null for deletes and if it is unknown. */
   readonly manager: string | null
   readonly significance: Significance
   readonly summary: string | null

@@ -78,7 +78,7 @@ export function latestManager(object: JsonObject, setPaths: readonly (readonly s
 /** The API server merges entries beyond the tenth under this name. It is not a real manager. */
 const mergedManagers = 'ancient-changes'
 
-/** Picks the entry whose field set covers the largest share of the changed fields. */
+/** Picks the entry that owns the most changed fields, with a bonus if its subresource fits the change. */
 function bestOwner(entries: readonly ManagerEntry[], changed: readonly Difference[]): ManagerEntry | null {
   if (entries.length <= 1 || changed.length === 0) return entries.at(-1) ?? null
   const inStatus = changed.every((d) => d.path[0] === 'status')

@@ -74,7 +74,7 @@ function statusFallback(status: readonly Difference[]): string {
   return truncateSummary(names.slice(0, 4).join(', ').concat(' updated'))
 }
 
-/** Example: `created, owner checkout-5d4, 3 replicas, image web:1.4`. */
+/** Example: `created, owner checkout-5d4, 3 replicas, image web: nginx:1.4`. */
 export function createSummary(kind: string, object: JsonObject): string {
   if (kind === 'Event') return truncateSummary(eventText(object))
   const phrases = [ownerPhrase(object), joinPhrases(rbacPhrases(null, object)), ...contentPhrases(kind, object)].filter(

@@ -45,7 +45,7 @@ export function dotted(path: readonly string[]): string {
 
 const isArgument = /(args|command|arguments|argv|cmd)(\[[^\]]*\])?$/i
 
-/** The phrase for a difference whose values are never quoted, or null. */
+/** Describes a reordered list or an undecoded field, whose values are never quoted. Null for other differences. */
 function unquotedPhrase(difference: Difference): string | null {
   const { path } = difference
   if (path.at(-1) === reorderedSegment) return `${dotted(path.slice(0, -1))} reordered`

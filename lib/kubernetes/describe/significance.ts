@@ -147,7 +147,6 @@ function isByControlPlane(
   return manager !== null && controlPlane.has(manager) && filledResources.has(resource)
 }
 
-/** Matches a node's periodic status heartbeat. */
 function isNodeHeartbeat(difference: Difference): boolean {
   return difference.path[difference.path.length - 1] === 'lastHeartbeatTime'
 }

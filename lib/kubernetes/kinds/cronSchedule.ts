@@ -59,7 +59,7 @@ export function isDueAt(schedule: string, timeZone: string | null, ms: number): 
   return nextRunMs(schedule, timeZone, minute - 1) === minute
 }
 
-/** Checks the local time zone database. The API server rejects time zones that are not in its own. */
+/** Looks up the name in the local time zone database. The API server validates names against its own database. */
 export function isTimeZone(name: string): boolean {
   return wallClock(name) !== null
 }

@@ -39,7 +39,7 @@ export interface Desired {
   readonly template: number | null
   readonly replicas: number | null
   readonly rest: number
-  /** The labels of its Pods. */
+  /** The labels of the object's Pods, or its own labels if it is a Pod. */
   readonly podLabels: Labels
   readonly paused: boolean
   /** The reason why the controller cannot create Pods, or null if it can. */

@@ -16,7 +16,7 @@ export interface Kind {
   readonly listing: 'always' | 'bare' | 'never'
   /** If set, a change of the pod template triggers a rolling replacement of the Pods. */
   readonly rollsOut?: true
-  /** If set, changes of this kind are classified as heartbeats (routine noise), but lib/workloads still reads them. */
+  /** If set, lib/workloads reads the changes of this kind even if they are classified as heartbeats. */
   readonly isNoisy?: true
   /** The kind-specific kstatus rule, applied after the generic rules. The default is the Ready condition. */
   readonly status?: StatusRule

@@ -24,7 +24,7 @@ export interface PodProblem {
 
 /** An unschedulable Pod counts as a problem only after it reaches this age. kstatus uses the same window. */
 const scheduleWindowMs = 15_000
-/** A running Pod may be not ready for this long before that is a problem, because every Pod takes time to get ready. */
+/** A running Pod that is not ready counts as a problem only after this long, because every Pod takes time to start. */
 const readyWindowMs = 60_000
 /** A Pod may be pending for this long, because pulling a large image or attaching a volume can take minutes. */
 const startWindowMs = 300_000

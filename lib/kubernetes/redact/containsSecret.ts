@@ -30,7 +30,7 @@ const mayHaveData = /(?:^|[^a-z]|\\[nt])(?:data|stringData)\b/
 const yamlField = (name: string) => String.raw`^(?:[^\S\n\r\u2028\u2029]|-)*["']?${name}["']?\s*:`
 const yamlKind = new RegExp(String.raw`${yamlField('kind')}\s*["']?Secret(?:List)?["']?\s*(?:#.*)?$`, 'm')
 const yamlData = new RegExp(yamlField('(?:data|stringData)'), 'm')
-/** How deeply documents may be nested in strings. For example, an annotation of an object in a list has depth 3. */
+/** The limit on documents nested in strings, such as a manifest in an annotation. Deeper ones are not checked. */
 const maxDepth = 4
 
 function textContainsSecret(text: string, depth: number): boolean {

@@ -7,7 +7,7 @@ import type { Subject } from './subject'
 export interface DefaultRule {
   /** The name by which users disable the rule. Rules from user-defined profiles have no name. */
   readonly name?: RedactionDefault
-  /** Whether the rule applies to a value, or could apply if `value` is null. If omitted, the rule always applies. */
+  /** Whether the rule applies to `value`. For a null `value`, whether it could. If omitted, the rule always applies. */
   readonly applies?: (subject: Subject, value: Buffer | null) => boolean
   /** Dotted paths of the strings to redact. `*` is any field or element, and `**` is any depth. */
   readonly fields?: readonly string[]

@@ -61,7 +61,6 @@ export function countPartsAt(path: readonly PathStep[], value: Uint8Array): numb
   }
 }
 
-/** Matches base64-encoded gzip data. */
 const gzipBase64 = /^H4sI/
 
 function parseOrNull(text: string): unknown {

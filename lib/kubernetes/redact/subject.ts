@@ -2,7 +2,7 @@ import type { ObjectType } from '../decode/objectType'
 
 /** What a rule is matched against. */
 export interface Subject {
-  /** The key, in latin1 when it is not UTF-8. */
+  /** The key as text. If the key is too long or is not printable UTF-8, this is its first 1,024 bytes in Latin-1. */
   readonly text: string
   /** The resource name that changes are stored with. */
   readonly resource: string | null

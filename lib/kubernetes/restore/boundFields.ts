@@ -60,7 +60,7 @@ export function withoutBinding(
   return object.kind === 'PersistentVolume' ? withSafeClaimRef(unbound, live) : { object: unbound, remarks: [] }
 }
 
-/** A volume stays reserved for its previous claim, and cannot bind to a new one until that UID is removed. */
+/** A volume cannot bind to a re-created claim until the UID of the deleted claim is removed from its `claimRef`. */
 export function volumeRemarks({ kind, metadata, spec }: JsonObject, live: JsonObject | null): string[] {
   const volume = kind === 'PersistentVolumeClaim' && live === null && isJsonObject(spec) ? spec.volumeName : undefined
   if (typeof volume !== 'string' || volume === '') return []

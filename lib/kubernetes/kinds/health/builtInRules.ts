@@ -1,6 +1,6 @@
 import type { HealthRule } from '../../../core/cluster/healthRule'
 
-/** Health rules for well-known operators that do not follow conventions.ts. Each is based on their API reference. */
+/** Health rules for well-known operators that do not follow conventions.ts, based on each operator's API reference. */
 export const builtInHealthRules: readonly HealthRule[] = [
   {
     group: 'argoproj.io',

@@ -61,7 +61,7 @@ function conditionHealth({ type, status, reason }: StatusCondition): HealthStatu
     return status === 'False' && ofReason === 'Degraded' && ofType !== 'Degraded' && !transitionalReasons.test(reason)
       ? 'Degraded'
       : null
-  // Ignore Progressing=True with a success reason. Like Deployments, many operators keep it after they finish.
+  // Ignore Progressing=True with a success reason. Many operators leave it set when done, as Deployments do.
   if (ofType === 'Progressing' && ofReason === 'Healthy') return null
   if (ofType === 'Degraded' && ofReason === 'Progressing') return 'Progressing'
   if (ofType === 'Healthy' && ofReason === 'Degraded') return 'Degraded'
