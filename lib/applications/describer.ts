@@ -49,7 +49,7 @@ export function createDescriber(options: DescriberOptions): Describer {
     return { ...described, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
   }
 
-  /** Redacts the previous value too: it may predate the redaction rule, and must be comparable and never quoted. */
+  /** Redacts the previous value too, as it may predate the rule. This keeps it comparable and out of the summary. */
   function redactedPrevious(
     subject: KeySubject,
     { previous }: ChangeToDescribe,

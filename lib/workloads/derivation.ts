@@ -431,7 +431,7 @@ export class Derivation {
   }
 }
 
-/** Returns how a rollout ended, or null while it runs. Health is checked too, as the status is often Current early. */
+/** Returns a rollout's outcome, or null while it runs. Health counts too, as the status often turns Current early. */
 function outcomeOf({ status, health: { health, reason }, integers }: ObjectFacts): 'converged' | 'failed' | null {
   // Many operators report Ready=False while they work, so only an explicit failure ends a rollout.
   if (status.status === 'Failed' || (health === 'Degraded' && /fail|error|exceeded|abort/i.test(reason ?? '')))

@@ -80,7 +80,7 @@ interface Position {
   readonly derivation: Derivation
   through: bigint
   written: bigint
-  /** The last hash chain link checked for changes that a resync inserted at already processed revisions. */
+  /** A resync can insert changes at processed revisions. The hash chain has been searched for them up to this link. */
   chainSeq: number
 }
 

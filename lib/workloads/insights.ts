@@ -32,7 +32,7 @@ export interface InsightContext {
   readonly model: WorkloadModel
   /** The durations of a CronJob's earlier runs, oldest first. */
   readonly runs: readonly number[]
-  /** When the status changed away from Current since the last spec change. Null on a timer-driven evaluation. */
+  /** The times at which the status left Current since the last spec change. Null on a timer-driven evaluation. */
   readonly departures: readonly number[] | null
   /** The previous Flapping insight. */
   readonly flapping: StoredInsight | null

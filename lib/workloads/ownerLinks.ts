@@ -2,7 +2,7 @@ import type { OwnedRow } from '../store'
 import type { Entry } from './model'
 import type { RevisionTime } from './rollouts'
 
-/** Tracks ownership intervals. Each object has one open row, which is written again when its owner or node changes. */
+/** Tracks ownership intervals. An owned object has one open row. A new owner opens a new row, a new node updates it. */
 export class OwnerLinks {
   readonly #open = new Map<number, OwnedRow>()
   readonly #write: (row: OwnedRow) => void

@@ -125,7 +125,6 @@ function isSameDesiredState(before: Desired, now: Desired): boolean {
   return before.template === now.template && before.replicas === now.replicas && before.rest === now.rest
 }
 
-/** Copies a row, including its arrays. */
 function copyRow(row: RolloutRow): OpenRollout {
   return { ...row, failures: [...row.failures], replacedAt: [...row.replacedAt] }
 }

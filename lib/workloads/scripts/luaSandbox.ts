@@ -24,7 +24,7 @@ const maxMemoryMiB = 32
 /** The time limit stops what the instruction count cannot see, such as a pattern that backtracks. */
 const defaultTimeoutMs = 1_000
 const maxMessageBytes = 2_100
-/** Exceeding a limit earns a script strikes. With this many in one window, it is skipped until the window ends. */
+/** A script gets strikes for exceeding a limit. After this many in a window, it is skipped until the window ends. */
 const maxStrikes = 20
 const strikeWindowMs = 60_000
 
@@ -118,7 +118,7 @@ const withValidEscapes = (source: string) =>
       : token.replace(/\\([\s\S])/g, (whole, character) => (/[abfnrtv\\"'\d\r\n]/.test(character) ? whole : character)),
   )
 
-/** Argo CD drops null from lists. */
+/** Formats a value as a Lua literal. Null elements are dropped from lists, as in Argo CD. */
 function literalOf(value: unknown): string {
   if (typeof value === 'string')
     return `"${value.replace(/["\\\0\r\n]/g, (character) => `\\${String(character.charCodeAt(0)).padStart(3, '0')}`)}"`

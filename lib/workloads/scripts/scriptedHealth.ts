@@ -51,7 +51,7 @@ export function createScriptedHealth(
   }
 }
 
-/** The user's rules come before the scripts, so a script does not see the conditions that they ignore. */
+/** Hides from the script the conditions that the user's rules ignore, because those rules take precedence. */
 function withoutIgnored(object: JsonObject, userRules: readonly HealthRule[]): JsonObject {
   const ignored = matchingRules(object, userRules).flatMap((rule) => rule.ignoreConditions ?? [])
   const status = objectAt(object, 'status')
