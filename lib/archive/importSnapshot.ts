@@ -72,7 +72,7 @@ async function storedThrough(name: string, reader: StoreReader): Promise<bigint>
   return (await reader.cluster(name))?.epochs.at(-1)?.storedRevision ?? 0n
 }
 
-/** Rejects a cluster that is recorded live. Both the import and the next watch would start a new epoch of history. */
+/** Rejects a cluster that is recorded live, because the import and the next watch would each start a new epoch. */
 async function checkNotWatched(name: string, reader: StoreReader): Promise<void> {
   const row = await reader.cluster(name)
   if (row === null || (row.snapshot === null && row.epochs.every((epoch) => epoch.storedRevision === 0n))) return

@@ -36,7 +36,7 @@ export function runTool(program: string, args: readonly string[], context: ToolC
   })
 }
 
-/** Returns the tool's `Error:` line, or else its last line. bbolt panics with a long stack trace on a corrupt file. */
+/** Returns the tool's `Error:` line, or else its last line. A panic means that bbolt found the file corrupt. */
 function extractError(text: string): string {
   if (/^(panic: |unexpected fault address|fatal error: |goroutine \d+ )/m.test(text)) return 'the snapshot is corrupt'
   const lines = text.split('\n').filter((line) => line.trim() !== '')

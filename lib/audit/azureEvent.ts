@@ -23,7 +23,7 @@ const dynamicColumns = {
   annotations: 'Annotations',
 }
 
-/** The resource ID of the cluster that an Azure record is from, or ''. Azure's exports differ in its case. */
+/** The resource ID of an Azure record's cluster, or ''. It is lowercased, because exports differ in letter case. */
 export const azureClusterOf = (record: Json): string =>
   (textIn(record, '_ResourceId') || textIn(record, 'ResourceId') || textIn(record, 'resourceId')).toLowerCase()
 

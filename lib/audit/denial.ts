@@ -5,7 +5,7 @@ import { isJson, type Json, listIn, objectIn, textIn } from './json'
  * quote the values of the object.
  */
 
-/** The first pattern that matches a message decides. Its group is the name of the object that denied the request. */
+/** The first matching pattern applies. Its capture group, if any, names the object that denied the request. */
 const deniers: readonly (readonly [kind: string, pattern: RegExp])[] = [
   ['Webhook', /^(?:[^:]*: )?admission webhook "([\w.-]+)" denied the request/],
   ['FailedWebhook', /^Internal error occurred: failed calling webhook "([\w.-]+)"/],

@@ -8,7 +8,7 @@ export function googleEvent(entry: Json): Json {
   const payload = objectIn(entry, 'protoPayload')
   const verb = textIn(payload, 'methodName').split('.').at(-1)
   const resourcePath = textIn(payload, 'resourceName').split('/')
-  // The method name abbreviates the group: RBAC is `io.k8s.authorization.rbac`.
+  // Read the group from the resource name. The method name abbreviates it, as in `io.k8s.authorization.rbac`.
   const group = resourcePath[0] === 'core' ? '' : resourcePath[0]
   const namespaced = resourcePath[2] === 'namespaces' && resourcePath.length > 4
   const [resource = '', name = '', subresource = ''] = resourcePath.slice(namespaced ? 4 : 2)

@@ -142,7 +142,7 @@ export const rangeOf = ({ fromMs, toMs }: Period) => `[${Math.max(1, Math.ceil((
 
 export const literal = (text: string) => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&')
 
-/** Builds a selector. A string must be equal to the label, and a list contains alternative regular expressions. */
+/** Builds a selector. A string matches a label's value exactly. A list holds alternative regular expressions. */
 export function selector(matchers: Readonly<Record<string, string | readonly string[]>>): string {
   const parts = Object.entries(matchers)
     // Skip label names with other characters, because only Prometheus 3 can match them.

@@ -1,4 +1,4 @@
-/** `slotsOf[item]` lists the item's slots in the best alignments. It is empty if any leaves the item unpaired. */
+/** `slotsOf[item]` lists the item's slots in the best alignments, or none if one of them leaves the item unpaired. */
 export interface Alignment {
   readonly score: number
   readonly slotsOf: readonly (readonly number[])[]

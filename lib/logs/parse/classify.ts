@@ -11,7 +11,7 @@ const text = (value: unknown) => (typeof value === 'string' && value !== '' ? va
 const number = (value: unknown) => (/^\d{1,15}$/.test(text(value) ?? JSON.stringify(value)) ? Number(value) : undefined)
 const memberId = (value: unknown) => text(value)?.match(/^[0-9a-f]{1,16}$/)?.[0]
 
-/** For each field, its parser and its names in etcd's JSON (zap) logs. Groups in messages.ts use the field's name. */
+/** Each field's parser and its names in etcd's JSON (zap) logs. Capture groups in messages.ts use the field name. */
 const readers: { [Name in keyof LogFields]: [read: (value: unknown) => LogFields[Name], ...zapNames: string[]] } = {
   tookMs: [goDurationMs, 'took', 'exceeded-duration'],
   driftMs: [goDurationMs, 'clock-drift'],
