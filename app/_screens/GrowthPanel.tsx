@@ -22,7 +22,7 @@ interface GrowthPanelProps {
 export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }: GrowthPanelProps) {
   const { params, nowMs } = useRange()
   const shared = useSharedSearch()
-  // The range can end in the future, as it does for an active alert. That time is not recorded yet, so use "now".
+  // The range can end in the future, as it does for an active alert. Nothing is recorded there yet, so use "now".
   const to = Number(params.to) >= nowMs ? 'now' : toTimeParam(params.to)
   const query = useGrowth(cluster, { by: 'resource', limit: rows, from: toTimeParam(params.from), to })
   const { data } = query

@@ -5,7 +5,7 @@ import type { FoundScreen } from './screenPaths'
 /** The screens that have no URL. Each takes the place of another screen, depending on the state of the cluster. */
 export type Replacement = 'not-connected' | 'nodes' | 'storage'
 
-/** Returns the screen to show instead of the one that the URL names, and its cluster. Null keeps the URL's screen. */
+/** Returns the screen that replaces the requested one, and its cluster. Returns null to keep the requested screen. */
 export function replacementOf(
   { path, cluster: name }: Pick<FoundScreen, 'path' | 'cluster'>,
   clusters: readonly Cluster[],
@@ -13,7 +13,7 @@ export function replacementOf(
   const shown = clusters.filter((one) => name === null || one.name === name)
   const [first] = shown
   if (first === undefined || /^(alerts|settings|$)/.test(path)) return null
-  // Keep the member screens if there is member data. That needs no history, such as when etcd denies reading keys.
+  // Keep the member screens if there is member data. They work without history, as when etcd denies key reads.
   const hasPrometheus = first.prometheus !== undefined
   const showsMembers =
     (first.quorum.voters > 0 || hasPrometheus) && /^(members(?!\/leases)|metrics|incidents)/.test(path)

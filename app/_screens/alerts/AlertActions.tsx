@@ -9,7 +9,7 @@ import { causeHref, leaderChangeHref, ruleHref, silenceHref } from '@/lib/contra
 import { AcknowledgeForm } from './AcknowledgeForm'
 import { acknowledgementText, groupDeliveryText } from './deliveryText'
 
-/** Shows the delivery status of alerts of one rule, with the buttons that acknowledge and silence all of them. */
+/** Shows the delivery status of one rule's alerts, with buttons to acknowledge or silence all of them. */
 export function AlertActions({ alerts, children }: { alerts: readonly Alert[]; children?: ReactNode }) {
   const { nowMs } = useRange()
   const [isAcknowledging, setIsAcknowledging] = useState(false)

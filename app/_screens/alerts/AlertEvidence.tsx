@@ -8,10 +8,10 @@ import { MaintenancePanel } from '../members/MaintenancePanel'
 import { AlertLeaderChanges } from './AlertLeaderChanges'
 import { ChangedBefore } from './ChangedBefore'
 
-/** The window to use if the alert's rule has been deleted, so that its real window is unknown. */
+/** The window to use if the alert's rule is unknown, for example because it has been deleted. */
 const FALLBACK_WINDOW_MS = 3_600_000
 
-/** Shows what may have caused the alert: key changes, leader changes or maintenance, depending on the rule's topic. */
+/** Shows possible causes of the alert, by the rule's topic: key changes, leader changes, growth or maintenance. */
 export function AlertEvidence({ alert, rule }: { alert: Alert; rule: AlertRule | undefined }) {
   const maySeeMembers = useDenialReason('members') === null
   const topic = rule?.topic ?? (alert.leaderChangeTerm === null ? 'keys' : 'leadership')

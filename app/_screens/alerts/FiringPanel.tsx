@@ -80,7 +80,7 @@ function FiringGroup({ group }: { group: AlertGroup }) {
   )
 }
 
-/** A generated summary starts with the rule's name, which the entry already shows. */
+/** Returns the alert's summary without the cluster and rule names, which the screen already shows. */
 function findingOf(alert: Alert): string {
   const prefix = `${alert.cluster}: ${alert.rule}: `
   return alert.summary.startsWith(prefix) ? alert.summary.slice(prefix.length) : alertSummaryText(alert)

@@ -41,7 +41,7 @@ export function deliveryText(alert: Alert, nowMs: number): string {
   return nowMs - Date.parse(alert.startsAt) > 7 * 86_400_000 ? 'Not sent in the last 7 days' : 'Not sent'
 }
 
-/** Returns the delivery status if all alerts have the same, or else "1 of 3 sent, next notification at 07:00:00". */
+/** Returns the delivery status that all alerts share, or else "1 of 3 sent, next notification at 07:00:00". */
 export function groupDeliveryText(alerts: readonly Alert[], nowMs: number): string {
   const [first = '', ...others] = new Set(alerts.map((alert) => deliveryText(alert, nowMs)))
   if (others.length === 0) return first

@@ -18,10 +18,7 @@ import './applications.css'
 const tones = { met: 'ok', unmet: 'warn', paused: 'info', unknown: 'unknown' } as const
 const MAX_APPLICATIONS = 30
 
-/**
- * Shows the desired and actual state of applications outside Kubernetes. Set `isAlone` if the screen has no other
- * content.
- */
+/** Shows the desired and actual state of non-Kubernetes applications. `isAlone` adds a headline and an empty state. */
 export function ApplicationPanels({ cluster, isAlone }: { cluster: string; isAlone: boolean }) {
   const query = useApplications(cluster)
   const all = query.data?.items.filter(hasState) ?? []

@@ -21,8 +21,8 @@ export interface Finding {
 }
 
 /**
- * Reports etcd's elections and disk latency before an application changed its leader. Without disk samples, etcd's
- * members were not being observed. In that case, the result is "unknown" instead of "no election".
+ * Reports etcd's elections and disk latency before an application changed its leader. If there are no disk samples, the
+ * members were not observed, so an empty list of elections is reported as "unknown".
  */
 export function etcdFindings(
   elections: readonly Pick<LeaderChange, 'at' | 'toName' | 'classification'>[],

@@ -11,7 +11,7 @@ import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
 import { Steps } from './Steps'
 
-/** Shows a rollback of Kubernetes objects. The download is the file that the preview was made from. */
+/** Shows a Kubernetes rollback. The download is the previewed file, or an export if the response omits its text. */
 export function ManifestSteps({ cluster, what }: { cluster: string; what: Query<'rollback'> }) {
   const query = useQuery({
     queryKey: ['moment', cluster, 'rollback', what],

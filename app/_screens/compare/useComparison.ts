@@ -19,7 +19,7 @@ const PAGE_ITEMS = 500
 const MIN_ROWS = 60
 const MAX_AUTO_PAGES = 20
 const HISTORICAL_STALE_MS = 30_000
-/** A refetch reads all loaded pages again, so its interval grows with them. */
+/** A refetch reads all loaded pages again, so the refetch interval grows with the number of pages. */
 const REFRESH_MS_PER_PAGE = 2000
 
 export interface Comparison {

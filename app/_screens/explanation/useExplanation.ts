@@ -16,7 +16,7 @@ export function useExplanation(cluster: string, key: string, point: ExplainedPoi
   })
 }
 
-/** This query is throttled, because it explains every object that had a problem after the change. */
+/** Refetches are throttled, because the server explains every object that had a problem after the change. */
 export function useEffects(cluster: string, change: { readonly revision: string; readonly epoch: number } | null) {
   return useQuery({
     queryKey: ['changes', cluster, 'effects', change?.epoch, change?.revision],

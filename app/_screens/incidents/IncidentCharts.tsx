@@ -25,7 +25,7 @@ export function IncidentCharts({ cluster, incident }: { cluster: string; inciden
   const { marks } = useChartScope()
   const states = useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs))
   const gaps = useUnobservedGaps(cluster, states)
-  // The current member list lacks members that were removed since, so add those from the recorded states.
+  // The current member list lacks members that have since been removed, so add them from the recorded states.
   const known = [
     ...(states.data ?? []).map(({ memberId, name }) => ({ id: memberId, name })),
     ...(useMembers(cluster).data ?? []),

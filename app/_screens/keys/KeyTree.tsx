@@ -125,7 +125,7 @@ function useActiveIndex(rows: readonly TreeRow[], id: string | null): number {
   return useMemo(() => Math.max(0, id === null ? 0 : rows.findIndex((row) => row.id === id)), [rows, id])
 }
 
-/** Scrolls to the key in the URL once, when its row first appears. */
+/** Scrolls once to the key that is selected in the URL, when its row first appears. */
 function useRevealOnce(rows: readonly TreeRow[], id: string | null, reveal: (index: number) => void) {
   const done = useRef(id === null)
   const show = useRef(reveal)

@@ -44,7 +44,7 @@ export function parseTypedPointInTime(typed: string, nowMs: number): PointInTime
   return 'value' in time ? { kind: 'time', ms: time.value } : null
 }
 
-/** Returns the boundary of `nearest`, a recorded range suggested by the server, that is closest to `point`, or null. */
+/** Returns the end of `nearest` that is closest to `point`, or null. The server suggests that recorded range. */
 export function nearestRecordedPoint(
   point: PointInTime,
   nearest: Problem['nearest'],

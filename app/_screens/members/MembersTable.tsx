@@ -116,7 +116,7 @@ function MemberProblems({
   )
 }
 
-/** Names the most severe data loss bug and only counts the others, which the table's popover lists. */
+/** Names only the most severe data loss bug, and counts the others. The popover in the table lists all of them. */
 function VersionBugsLine({ bugs }: { bugs: VersionBugs }) {
   const { version, members, losing: dataLossBugs, others, fixedIn, fixedCount } = bugs
   const remedy = fixedIn === null ? 'No patch release has a fix' : `${fixedIn} fixes ${fixedCount}`

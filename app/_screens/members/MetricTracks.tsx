@@ -142,7 +142,7 @@ function PendingTrack({ cluster, bands }: Bands & { cluster: string }) {
   )
 }
 
-/** Charts changes per second from the recorded history. Its gaps are gaps in the history, not in member polling. */
+/** Charts recorded changes per second. The chart's gaps are gaps in the history, not in member polling. */
 export function ActivityTrack({ cluster, bands }: Bands & { cluster: string }) {
   const { params, span } = useRange()
   const query = useActivity(cluster, {

@@ -27,8 +27,6 @@ export interface MembersSummaryInput {
   readonly nowMs: number
 }
 
-/** Times within this period are shown without a date. */
-
 const isResponding = (member: Member) => member.latencyMs !== null && member.revision !== null
 
 export function prepareMembersSummary(input: MembersSummaryInput): MembersSummary {

@@ -8,7 +8,7 @@ import type { LeaderChange, MemberState, SeriesResponse } from '@/lib/contract'
 /** A shorter interval without states is the normal time between polls, not a gap. */
 const MIN_GAP_MS = 15_000
 
-/** The minimum gap length if the collector stalled. The collector starts a new state after a longer pause. */
+/** The minimum gap length if the collector stalled. After a pause longer than this, it starts a new member state. */
 const MIN_STALL_GAP_MS = 5_000
 /**
  * A stall explains a gap if it lasted at least this fraction of the gap. The fraction is small, because a process that
@@ -37,7 +37,7 @@ export function unobservedGaps(
     .sort((a, b) => a.fromMs - b.fromMs)
   const gaps: ChartGap[] = []
   const add = (fromMs: number, toMs: number) => {
-    // Look slightly past the gap, because a stall is reported only after it ends. It must also be long enough.
+    // Look slightly past the gap, because a stall is reported only after it ends.
     const within = stalls.filter((one) => one.fromMs <= toMs + MIN_STALL_GAP_MS && one.toMs > fromMs)
     const isStall = within.some((one) => one.forMs >= (toMs - fromMs) * MIN_STALL_SHARE)
     if (toMs - fromMs <= (isStall ? MIN_STALL_GAP_MS : MIN_GAP_MS)) return

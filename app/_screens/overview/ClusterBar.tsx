@@ -10,7 +10,7 @@ import { labelsOf, selectedLabelValues, withLabelValues } from './clusterLabels'
 
 /** Fewer clusters than this need no filter bar, unless they have labels. */
 const MIN_CLUSTERS_FOR_FILTERS = 6
-/** The option value for "Not grouped". It is a space, which is neither empty (not allowed) nor a valid label name. */
+/** The option value for "Not grouped". It is a space, because it must be neither empty nor a valid label name. */
 const NO_GROUP = ' '
 
 interface ClusterBarProps {

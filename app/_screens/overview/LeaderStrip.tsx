@@ -32,7 +32,7 @@ export const leaderChangeMarks = (changes: readonly LeaderChangeSummary[]) =>
 
 /** Shows 24 hours of leader changes, one row per cluster. Unplanned changes are solid and planned ones dashed. */
 export function LeaderStrip({ clusters, changesOf, nowMs }: LeaderStripProps) {
-  // Distinguish "no leader changes" from not knowing. An API server hides them, and a cluster may never have responded.
+  // "None" differs from unknown: an API server does not show leader changes, and a cluster may never have responded.
   const labelOf = ({ name, source, clusterId, prometheus }: Cluster) => {
     if (source === 'apiserver' && prometheus === undefined) return 'not visible'
     return clusterId === null ? 'not known' : leaderChangeCountsLabel(changesOf(name))

@@ -98,7 +98,7 @@ function oncePerRelease(changes: readonly Change[]): readonly Change[] {
     if (release === null) return true
     const id = `${change.namespace}/${release.name}`
     const known = latest.get(id)
-    // A release revision that was deleted earlier is from a previous installation. Skip it even if it is higher.
+    // A release revision that was deleted earlier is from a previous installation, so its number is ignored.
     if (known !== undefined && change.op === 'delete') deleted.add(keyOf(change))
     if (known === undefined || (release.version > known.version && !deleted.has(keyOf(change))))
       latest.set(id, { change, version: release.version })

@@ -8,7 +8,7 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { RedactionRuleItem } from '@/lib/contract'
 import { describeDefaultRedaction, describeRedactionRule, unpurgedWarning } from './prepareRedaction'
 
-/** Lists the redaction rules with their current matches, so that a rule that matches nothing stands out. */
+/** Lists the redaction rules with the number of keys that each matches, so that a rule without matches stands out. */
 export function RedactionPanel({ cluster }: { cluster: string }) {
   const { data, isError, error, refetch } = useRedaction(cluster)
   const hasRules = data !== undefined && data.rules.length > 0

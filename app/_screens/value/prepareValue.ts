@@ -52,7 +52,7 @@ export function decodedLines(value: ResponseOf<'value'>, tab: ValueTab, managers
   return splitLongLines(tab === 'json' ? printJson(stringifyExactJson(object)) : yamlLines(object))
 }
 
-/** Returns the decoded value as text. Without the final line break, a YAML block scalar at the end would change. */
+/** Returns the decoded value as text. The final line break preserves the value of a trailing YAML block scalar. */
 export const decodedText = (value: ResponseOf<'value'>, tab: ValueTab, managers: boolean): string =>
   `${codeText(decodedLines(value, tab, managers))}\n`
 

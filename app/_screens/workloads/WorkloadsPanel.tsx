@@ -63,7 +63,7 @@ export function WorkloadsPanel({ cluster, query, listKey, onClear }: WorkloadsPa
               : { title: 'No workload matches', action: { label: 'Clear the filters', onAct: onClear } },
         }) ?? (
           <DataTable
-            // A new page starts at its top.
+            // The key remounts the table, so that each page starts scrolled to the top.
             key={offset}
             id="workloads"
             label="Workloads"

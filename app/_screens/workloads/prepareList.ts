@@ -27,7 +27,7 @@ export type ListRow =
   | { readonly id: string; readonly kind: 'group'; readonly group: WorkloadSection; readonly count: number }
   | { readonly id: string; readonly kind: 'workload'; readonly group: WorkloadSection; readonly item: WorkloadItem }
 
-/** Adds a header row above each group on this page, unless the whole list is one group. It counts all pages. */
+/** Adds a header above each group on this page, unless the list is one group. Header counts cover all pages. */
 export function prepareListRows({ items, sectionCounts, total }: WorkloadsResponse): readonly ListRow[] {
   return workloadSections.flatMap((group): ListRow[] => {
     const count = sectionCounts[group]
@@ -130,7 +130,7 @@ const MIN_SHARED_WARNINGS = 3
 
 /** Formats the most common warning, such as "Node not ready: 12 workloads.", or returns "" if none is shared. */
 function sharedInsight({ insightCounts }: WorkloadsResponse): string {
-  // The cast is safe, because the response has only kinds of insight as keys.
+  // The cast is safe, because every key of `insightCounts` is an insight kind.
   const counts = Object.entries(insightCounts) as [InsightKind, number][]
   const [mostCommon] = counts.filter(([kind]) => insightSeverity(kind) === 'warning').sort(([, a], [, b]) => b - a)
   return mostCommon === undefined || mostCommon[1] < MIN_SHARED_WARNINGS

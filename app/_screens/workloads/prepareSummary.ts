@@ -26,9 +26,7 @@ export function outcomeParts(outcomes: WorkloadGroup['outcomes']): readonly Outc
   })
 }
 
-/**
- * Formats "41 completed rollouts, median 48 s". Scaling is not counted, because its duration is not comparable.
- */
+/** Formats "41 completed rollouts, median 48 s". Scaling is not counted, because its duration is not comparable. */
 export function describeConvergeTimes({ count, p50Ms, p90Ms }: WorkloadGroup['converge']): string {
   if (count === 0 || p50Ms === null) return 'No completed rollouts in this range'
   if (count === 1) return `1 completed rollout, in ${formatDuration(p50Ms)}`

@@ -43,7 +43,7 @@ function workloadColumn(column: {
   }
 }
 
-/** The server sorts the whole list by the same value as each column's `sort`. */
+/** Maps column IDs to the API's sort names. The server sorts all pages by the same value as the column's `sort`. */
 const serverSorts = new Map<string, WorkloadSort>([
   ['status', 'health'],
   ['name', 'name'],

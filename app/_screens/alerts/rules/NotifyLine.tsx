@@ -13,7 +13,7 @@ interface NotifyLineProps {
   readonly onOpenChannel: (id: string) => void
 }
 
-/** Shows the channels that would receive the rule's alerts. A rule names no channels: each channel has a filter. */
+/** Shows the channels whose filters match the rule's alerts. A rule does not name its channels. */
 export function NotifyLine({ cluster, draft, onOpenChannel }: NotifyLineProps) {
   const mayAdd = useDenialReason('createChannel') === null
   const { data: channels } = useChannels({ enabled: useDenialReason('channels') === null })

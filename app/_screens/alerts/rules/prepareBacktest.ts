@@ -27,7 +27,7 @@ export function lookbackSpan(lookback: Lookback, nowMs: number, firstMs = 0): Sp
   return { fromMs: Math.min(fromMs, toMs - gridMs), toMs }
 }
 
-/** Returns 24 hours, or one hour if no more than that is recorded. */
+/** Returns `1h` if at most one hour is recorded, or else `24h`. */
 export function defaultLookback(nowMs: number, firstMs: number): Lookback {
   return nowMs - firstMs <= (durationMs('1h') ?? 0) ? '1h' : '24h'
 }
@@ -77,7 +77,7 @@ export function missingMetricsNote(result: BacktestResponse | undefined): string
   return `There are no samples of ${names.join(', ')} in this range. Totals and rarely used metrics are only collected while a rule reads them.`
 }
 
-/** Returns a note if the data starts well after the start of the range, because no alert could fire without data. */
+/** Returns a note if the data starts late in the range, because no alert could have fired before that. */
 function missingDataNote(result: BacktestResponse): string {
   const measured = (result.series ?? []).flatMap(({ points }) => points.find(([, value]) => value !== null)?.[0] ?? [])
   const fromMs = Math.min(...measured)
@@ -134,7 +134,7 @@ export interface FiringRow {
   readonly leaderChange: LeaderChange | null
 }
 
-/** A firing's row also lists the leader changes from up to this long before the alert became active. */
+/** A firing's row shows one leader change, which can be from up to this long before the alert became active. */
 const BEFORE_MS = 120_000
 
 /** Returns the firings newest first, numbered in chronological order. */

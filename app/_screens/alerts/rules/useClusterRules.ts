@@ -10,7 +10,7 @@ const unusedGroups = {
   prometheus: ['Certificates'],
 }
 
-/** Returns a cluster's rules, without the built-in ones for data that this cluster cannot have. */
+/** Returns a cluster's rules, without the built-in rules that need data which this cluster cannot provide. */
 export function useClusterRules(cluster: string) {
   const query = useAlertRules(cluster)
   const hasKubernetes = useHasKubernetes(cluster)

@@ -33,7 +33,7 @@ const clusterColumn: Column<LogRow> = {
   cell: (row) => <b>{clusterOf(row)}</b>,
   text: clusterOf,
 }
-/** Drops two columns to make room for the cluster column. Each cluster's own history page still has them. */
+/** Drops `op` and `manager` to make room for the cluster column. A cluster's own history page still shows both. */
 const columns = changeColumns
   .filter(({ id }) => id !== 'op' && id !== 'manager')
   .toSpliced(1, 0, clusterColumn)

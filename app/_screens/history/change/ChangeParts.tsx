@@ -25,7 +25,7 @@ export function OpMark({ op }: { op: keyof typeof opMarks }) {
   )
 }
 
-/** Renders "Deployment checkout shop" for a Kubernetes object, or the key itself for a plain key. */
+/** Renders a Kubernetes object as kind, name and namespace ("Deployment checkout shop"), or else the plain key. */
 export function ObjectName({
   change,
 }: {

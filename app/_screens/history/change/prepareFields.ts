@@ -15,7 +15,7 @@ export interface FieldChanges {
   /** A multi-line text has one entry for each run of changed lines. */
   readonly fields: readonly FieldChange[]
   readonly count: number
-  /** The number of server-managed fields that changed. They change with every write, so they are not listed. */
+  /** The number of server-managed fields that changed but are not listed. Such fields change with every write. */
   readonly unimportant: number
   /** The number of changed fields that are left out because they exceed `MAX_FIELDS`. */
   readonly more: number

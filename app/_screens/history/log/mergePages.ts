@@ -22,7 +22,7 @@ interface Page {
 /** A log with more items than this is reset to its newest page, which bounds memory in a tab left open for days. */
 export const MAX_ITEMS = 150_000
 
-/** Merges a refetched newest page into the log. Without overlap, the page replaces the log to avoid a hole. */
+/** Merges a refetched newest page into the log. If they do not overlap, the page replaces the log to avoid a hole. */
 export function mergeNewestPage(loaded: ChangeLog | undefined, head: Page): ChangeLog {
   const last = head.items[head.items.length - 1]
   if (loaded === undefined || last === undefined || head.nextCursor === null) return head

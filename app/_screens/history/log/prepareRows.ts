@@ -24,7 +24,7 @@ interface TimedRow {
   readonly row: LogRow
 }
 
-/** Caches the row of each immutable change. Otherwise every new change would rebuild up to 100,000 rows. */
+/** Caches the row of each immutable change. Otherwise every new change would rebuild all loaded rows. */
 const rowCache = new WeakMap<Change, TimedRow>()
 function rowOf(change: Change): TimedRow {
   const row = rowCache.get(change) ?? {

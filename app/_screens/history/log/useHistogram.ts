@@ -24,7 +24,7 @@ export interface HistogramResult {
 
 /**
  * Counts the matching changes by category and time. If the log is not fully loaded, a rate-limited query fetches up to
- * MAX_COUNTED changes to count. If there are even more and no filter is set, the server's totals are used.
+ * MAX_COUNTED changes to count. If even more match and `isClusterWide` is true, the server's totals are used.
  */
 export function useHistogram(
   cluster: string,

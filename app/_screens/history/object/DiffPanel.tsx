@@ -31,7 +31,7 @@ interface DiffPanelProps {
   readonly named: KeyName
   readonly versions: readonly Change[]
   readonly selection: VersionSelection
-  /** True while older pages are being loaded to find a version that the URL names. */
+  /** True while older pages are being loaded in search of a version that is selected in the URL. */
   readonly seeking: boolean
 }
 

@@ -112,7 +112,7 @@ function namesOf(rows: readonly LineRow[]): readonly string[] {
   return names
 }
 
-/** Names the server-managed field that each row belongs to, or null. */
+/** Returns the name of the server-managed field that each row belongs to, or null for any other row. */
 export function serverManagedSections(rows: readonly LineRow[]): readonly (string | null)[] {
   const [left, right] = sectionsOfSides(rows)
   return rows.map((row, index) => {

@@ -24,7 +24,7 @@ export interface VersionPair {
   /** Null if no version is recorded before `to`. */
   readonly from: Change | null
   readonly to: Change | null
-  /** True if the URL names a version that is not loaded. */
+  /** True if a version that is selected in the URL is not loaded. */
   readonly missing: boolean
 }
 

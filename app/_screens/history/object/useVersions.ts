@@ -11,7 +11,7 @@ const FIRST_PAGE_SIZE = 100
 const OLDER_PAGE_SIZE = 500
 /** This many versions load automatically to fill the timeline. Older ones load on request. */
 const AUTO_LOAD_VERSIONS = 1000
-/** The maximum number of versions to load in search of one that the URL names. */
+/** The maximum number of versions to load in search of a version that is selected in the URL. */
 const MAX_SEEK_VERSIONS = 20_000
 const REMOVED_REFRESH_MS = 10_000
 const nothingRemoved: readonly RemovedChanges[] = []
@@ -37,7 +37,7 @@ export function useRemoved(cluster: string, named: KeyName): readonly RemovedCha
   return query.data ?? nothingRemoved
 }
 
-/** Loads older pages automatically. Returns true while it searches for a version that the URL names (`seek`). */
+/** Loads older pages automatically. `seek` loads more, to find a selected version. Returns true during that search. */
 export function useAutoLoadOlder({ query, readOlder, olderFailed }: Log, seek: boolean): boolean {
   const loadedCount = query.data?.items.length ?? 0
   const more = !olderFailed && query.data !== undefined && query.data.nextCursor !== null

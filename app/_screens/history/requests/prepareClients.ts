@@ -15,7 +15,7 @@ export const requestLabel = ({
   everywhere,
 }: Pick<Client, 'verb' | 'resource' | 'everywhere'>): string => `${verb} ${resource}${everywhere ? ' everywhere' : ''}`
 
-/** Returns a client's program name. Kubernetes controllers share a program, so they are named by service account. */
+/** Returns a client's program name. Controllers share a program, so kube-system service accounts use their own name. */
 const shortClient = ({ user, tool }: Pick<Client, 'user' | 'tool'>) =>
   user.startsWith('system:serviceaccount:kube-system:') || tool === ''
     ? shortUser(user).replace('kube-system/', '')

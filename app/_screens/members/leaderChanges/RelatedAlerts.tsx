@@ -9,7 +9,7 @@ import { queryState } from '@/app/_ui/States'
 import type { Alert, LeaderChange } from '@/lib/contract'
 import { severityTone } from '@/lib/format/severity'
 
-/** Alerts can be pending for minutes, so an alert is related if it became active or fired within this window. */
+/** An alert is related if it became active or fired this close to the change. Alerts can be pending for minutes. */
 const AROUND_MS = 10 * 60_000
 
 export function RelatedAlerts({ cluster, change }: { cluster: string; change: LeaderChange }) {

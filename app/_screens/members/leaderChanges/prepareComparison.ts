@@ -6,7 +6,7 @@ import { maxPoints, sumPoints } from '../prepareMemberSeries'
 
 const AROUND_MS = 60_000
 const BASELINE_MS = 30 * 60_000
-/** The baseline ends this long before the window around the change, in case the problem began before that window. */
+/** The margin between the baseline and the window around the change, in case the problem began before that window. */
 const BASELINE_MARGIN_MS = 30_000
 
 export interface ComparisonWindows {
@@ -46,7 +46,7 @@ interface Rule {
   readonly usual: 'median' | 'highest'
   /** A value below this floor is never highlighted, even if it is far above the baseline. */
   readonly floor: number
-  /** The critical threshold from etcd's own alerts, if the metric has one. */
+  /** Values at or above this are highlighted as critical. It is the threshold of etcd's own alert for the metric. */
   readonly critical?: number
 }
 

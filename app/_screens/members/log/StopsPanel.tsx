@@ -10,7 +10,7 @@ import { useLogStops } from './logQueries'
 import { levelTones, stopText } from './prepareLog'
 import './log.css'
 
-/** The last lines before each stop of a member. It renders nothing if no member stopped in the range. */
+/** Shows the last log lines before each stop of a member. Renders nothing if no member stopped in the range. */
 export function StopsPanel({ cluster, range }: { cluster: string; range: RangeParams }) {
   const query = useLogStops(cluster, range)
   if (query.isPending || query.data?.items.length === 0) return null

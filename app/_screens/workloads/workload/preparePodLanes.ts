@@ -43,7 +43,7 @@ export interface PodSegment {
   readonly from: number
   readonly to: number
   readonly phase: PodPhase
-  /** Text to show inside the bar if it fits. Empty for a ready pod. */
+  /** The phase's reason, which is shown inside the bar if it fits. Empty if the pod is ready or there is no reason. */
   readonly words: string
   readonly label: string
 }
