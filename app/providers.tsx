@@ -17,7 +17,7 @@ setNonce(pageNonce() ?? '')
 const MAX_RETRIES = 3
 const TOOLTIP_DELAY_MS = 200
 
-/** The stream invalidates queries when their data changes, so they rarely need to refetch by themselves. */
+/** Creates the query client. Queries rarely refetch by themselves, because the event stream invalidates them. */
 function makeClient(): QueryClient {
   return new QueryClient({
     queryCache: new QueryCache({ onError: signInAgain }),

@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import { ScopeError } from '@/lib/core/errors'
 
-/** Throws a BAD_REQUEST that names the first invalid query parameter. Unknown parameters need a catch-all schema. */
+/** Throws a BAD_REQUEST that names the first invalid parameter. Only a catch-all schema accepts unknown parameters. */
 export function parseQuery<Q extends z.ZodObject>(schema: Q, search: URLSearchParams): z.output<Q> {
   const known = Object.keys(schema.shape)
   const takesAny = schema.def.catchall !== undefined
