@@ -145,7 +145,7 @@ export interface StoreWriter
   cursor(cluster: ClusterRef): Promise<Cursor>
   /** Sets the etcd cluster ID of the current epoch, unless it already has one. */
   nameEpoch(cluster: ClusterRef, ownership: Ownership, etcdClusterId: string): Promise<void>
-  /** Starts the next epoch (restore or replacement) with cursor 0 and returns it. */
+  /** Starts the next epoch after etcd was restored or replaced. Returns its cursor, which is at revision 0. */
   openEpoch(
     cluster: ClusterRef,
     ownership: Ownership,
@@ -193,8 +193,8 @@ export interface StoreWriter
   newest(cluster: ClusterRef, epoch: number, keys: readonly Uint8Array[]): Promise<KeyVersion[]>
 
   /**
-   * Records a poll by extending each member's state interval.
-   * A new interval starts if the state or term has changed, or if polling was paused.
+   * Records a poll by extending each member's state interval. A new interval starts if the state, term or name has
+   * changed, or if the previous poll was more than `pausedAfterMs` ago.
    */
   observeMembers(
     cluster: ClusterRef,
@@ -296,7 +296,7 @@ export interface StoreReader
     page: { limit: number; after: ChangePosition | null },
   ): Promise<ChangeRow[]>
 
-  /** Changes or bytes per time step, for the `top` largest groups of `by`. All other groups are summed as null. */
+  /** Changes or bytes per time step, for the `top` largest groups of `by`. The rest are summed under the label null. */
   activity(
     cluster: ClusterRef,
     query: { metric: 'changes' | 'bytes'; by: ActivityBy; fromMs: number; toMs: number; stepMs: number; top: number },
@@ -319,7 +319,7 @@ export interface StoreReader
 
   /**
    * Up to `limit` named keys of each of these resources. With `liveAt`, it returns only keys that exist at that
-   * revision, and checks only the newest 20,000 keys of each resource.
+   * revision. It then skips keys with a namespace, and checks only the newest 20,000 keys of each resource.
    */
   namedKeys(
     cluster: ClusterRef,

@@ -144,7 +144,7 @@ export interface AlertLease extends Ownership {
   readonly clusterId: number
 }
 
-/** For each cluster ID, when the alert engine last found no open incident. It is 0 if one is open, or if that is unknown. */
+/** When the alert engine last found no open incident, by cluster ID. 0 if one is open or the state is unknown. */
 export type IncidentFreeAt = ReadonlyMap<number, number>
 
 export interface EvaluationReport {

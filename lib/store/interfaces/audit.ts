@@ -86,7 +86,7 @@ export interface AuditStore extends LogWriter {
   requestsWithin(cluster: ClusterRef, interval: { fromMs: number; toMs: number }): Promise<StoredRequest[]>
   /** Replaces the stored authors of these revisions. */
   saveAttributions(cluster: ClusterRef, epoch: number, attributions: readonly Attribution[]): Promise<void>
-  /** Deletes the requests of pages that end before `beforeMs`, but keeps the hash chain. Returns the page count. */
+  /** Empties the pages that end before `beforeMs`, but keeps their hash chain. Returns how many it emptied. */
   drop(cluster: ClusterRef, beforeMs: number): Promise<number>
   close(): Promise<void>
 }
@@ -118,7 +118,7 @@ export interface ClientLoad {
 }
 
 export interface AuditReader {
-  /** Null if no audit events were ever stored. */
+  /** Null if no audit events are stored. Requests that retention has deleted do not count. */
   auditSpan(cluster: ClusterRef): Promise<{ requests: number; firstMs: number; lastMs: number } | null>
   /** The known authors of these revisions. */
   authorsOf(cluster: ClusterRef, revisions: readonly { epoch: number; revision: bigint }[]): Promise<ChangeAuthor[]>

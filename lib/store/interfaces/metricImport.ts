@@ -22,7 +22,7 @@ export interface MemberStateInterval extends MemberStateInput {
 export interface MetricImporter {
   /** Call before importing. Raw samples up to `throughMs` are then kept permanently. */
   beginMetricImport(cluster: ClusterRef, throughMs: number): Promise<void>
-  /** Writes samples of any time in one transaction. An existing sample at the same time is overwritten. */
+  /** Writes scrapes, which must be in ascending order, in one transaction. Overwrites samples with the same time. */
   importSamples(
     cluster: ClusterRef,
     scrapes: readonly { readonly atMs: number; readonly samples: readonly SampleInput[] }[],
@@ -35,6 +35,6 @@ export interface MetricImporter {
   ): Promise<void>
   /** Ends an import by computing the rollups that charts use for its range. */
   finishMetricImport(cluster: ClusterRef, range: { readonly fromMs: number; readonly toMs: number }): Promise<void>
-  /** The time of the first sample of this metric that the collector took. Null if there is none. */
+  /** The time of the oldest stored sample of this metric, whether collected or imported. Null if there is none. */
   firstSampleMs(cluster: ClusterRef, metric: string): Promise<number | null>
 }

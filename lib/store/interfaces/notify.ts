@@ -123,7 +123,7 @@ export interface NotifyWriter {
   ): Promise<void>
   /** Deletes the notification state of all channels except these. */
   dropOtherChannels(channelIds: readonly string[]): Promise<void>
-  /** Deletes one batch of finished notifications, repeats and silences older than these times. Returns the count. */
+  /** Deletes old silences and a batch of old notifications. `repeatsMs` applies to sent repeats. Returns the count. */
   dropEnded(before: { notificationsMs: number; repeatsMs: number; silencesMs: number }): Promise<number>
   close(): Promise<void>
 }

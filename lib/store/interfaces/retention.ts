@@ -55,7 +55,7 @@ export interface RetentionWriter {
   usage(): Promise<StoreUsage>
   /** Every cluster with the policy that was set in the UI. `policy` and `setMs` are null if none was set. */
   uiPolicies(): Promise<{ cluster: ClusterRef; policy: unknown; setMs: number | null }[]>
-  /** For each class, the time of the oldest change above the revision it is pruned up to. Null if there is none. */
+  /** For each class, the time of the oldest stored change. Null if there is none. */
   oldestOfClasses(cluster: ClusterRef): Promise<Readonly<Record<RetentionClass, number | null>>>
   /** Stores the effective policy and the last run's result as a JSON document, which `lib/query` validates. */
   writeRetentionState(cluster: ClusterRef, state: unknown, atMs: number): Promise<void>

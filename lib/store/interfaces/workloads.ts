@@ -281,7 +281,7 @@ export interface StatusLane {
   readonly steps: readonly StatusStepRow[]
 }
 
-/** From `atMs` on, `count` more workloads of a namespace or kind are in this state. It can be negative. */
+/** From `atMs` on, `count` more workloads of a namespace or kind are in this state. `count` can be negative. */
 export interface StateDelta {
   readonly label: string | null
   readonly atMs: number
@@ -321,7 +321,7 @@ export interface TrackedFilter {
   readonly keyIds?: readonly number[] | undefined
   /** An alternative to `keyIds`. */
   readonly keys?: readonly Uint8Array[] | undefined
-  /** Objects that `lackPods` have fewer than desired, and have neither failed nor been deleted. */
+  /** `lackPods` selects the objects that have fewer Pods than desired, and have neither failed nor been deleted. */
   readonly that?: 'needAttention' | 'haveNoneReady' | 'lackPods'
   /** Keeps only this many objects: those with the newest transitions. */
   readonly newest?: number
@@ -398,13 +398,13 @@ export interface WorkloadReader {
     role: TrackedRole,
     range: { from: bigint; to: bigint },
   ): Promise<StatusLane[]>
-  /** How the totals of all workloads changed in the range. The state at its start is a change at `fromMs`. */
+  /** How the totals of all workloads changed in the range. The initial totals are returned as a delta at `fromMs`. */
   workloadDeltas(
     cluster: ClusterRef,
     epoch: number,
     query: { from: bigint; to: bigint; fromMs: number; by: 'namespace' | 'kind'; namespaces?: readonly string[] },
   ): Promise<{ states: StateDelta[]; replicas: ReplicaDelta[] }>
-  /** The rollouts of all workloads that overlap the range. Baselines and Job runs are left out. */
+  /** The rollouts of all workloads that overlap the range. Omits baselines, Job runs and edits that replace no Pod. */
   rolloutsWithin(
     cluster: ClusterRef,
     epoch: number,

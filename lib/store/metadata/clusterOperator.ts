@@ -110,7 +110,7 @@ export function createClusterOperator({ change, clock, engine }: LoggedChanges):
         await revokeLease(db, engine, id)
         await db.retentionPolicy.deleteMany({ where: { clusterId: id } })
         await invalidate(db, announce)
-        // Rules and grants keep the name. Without it, a rule could match all clusters, and a grant could be invalid.
+        // The name stays in rules and grants. Removing it could make a rule match all clusters, or a grant invalid.
         const granted = await grantsNaming(db, [], name, null)
         if (granted.length === 0) return []
         return [`Access to a future cluster named "${name}" is still granted to ${granted.join(', ')}.`]

@@ -33,7 +33,7 @@ export async function grantsNaming(
     .map(({ label }) => label)
 }
 
-/** Renames exact references to the cluster in the database. Returns a note for each one that it cannot change. */
+/** Renames exact references to the cluster in the database. Returns a note for each reference it cannot change. */
 export async function renameReferences(
   db: Models,
   groups: readonly Grant[],

@@ -40,7 +40,7 @@ export function connectSqlite(path: string, lockTimeoutMs: number): SqlDriverAda
   }
 }
 
-/** Returns false if the database is busy. The caller retries, because SQLite's busy timeout would block the thread. */
+/** Returns false if the database is busy and `mayRetry` is set. SQLite's own busy timeout would block the thread. */
 function begin(db: Database, mayRetry: boolean): boolean {
   try {
     db.exec('PRAGMA synchronous = FULL; BEGIN IMMEDIATE')

@@ -4,8 +4,8 @@ import { codeOf, linkCodes } from '../codes'
 import type { Cell, Database, Row } from './engine/database'
 
 /**
- * Copies a snapshot of all tables to a database of the other engine. The target must have no clusters, or be the result
- * of an interrupted copy, which is then resumed.
+ * Copies a snapshot of all tables to another database. The target must have no clusters, or be the result of an
+ * interrupted copy, which is then resumed.
  */
 
 /** Copied first, because other tables refer to them. */
@@ -72,7 +72,7 @@ function stampOf(db: Database): number {
   return crc32(JSON.stringify([Number(others?.[0] ?? 0), retention]))
 }
 
-/** Passes the table's rows to `store`, page by page. With `resumed`, it skips those that this database already has. */
+/** Passes the table's rows to `store`, page by page. Skips the rows that the database `resumed` already has. */
 export function copyTable(
   from: Database,
   { table, columns, primaryKey }: Table,

@@ -105,7 +105,7 @@ const keyCheck = 'fingerprint key'
 /** Caches the values that derivation has just read, because a key's next version is encoded against one of them. */
 const derivationCacheBytes = 8 * 1024 * 1024
 
-/** Creates the writer on an open, migrated database. Every method that writes is one transaction. */
+/** Creates the writer on an open, migrated database. */
 export function createWriter(db: Database, path: string, clock: Clock): StoreWriter {
   const statements = createStatements(db)
   const labels = createLabelWriter(statements)

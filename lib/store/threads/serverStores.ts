@@ -97,7 +97,7 @@ export function openServerStores(options: { databaseUrl: string; pollMs?: number
         try {
           return await requests.run(own.signal, work)
         } catch (error) {
-          // Requests share cached reads. If another request started one and was then closed, this one must read again.
+          // Requests share cached reads. If the request that started a shared read was closed, this one reads again.
           const isOthers = !own.signal.aborted && error instanceof Error && error.message === closedMessage
           if (!isOthers || attempt === maxAttempts) throw error
         }

@@ -127,7 +127,7 @@ export class ThreadPool {
     const thread = this.create()
     this.#all.add(thread)
     this.#starting++
-    // If it cannot connect, its first call tries again and reports the error.
+    // If the new thread cannot connect, its first call tries again and reports the error.
     await thread.call({ store: 'reader', method: null }).catch(() => undefined)
     this.#starting--
     this.#release(thread)

@@ -41,7 +41,7 @@ const stored = {
 }
 const common = { ...ofTable('alert', stored), cluster: ofTable('cluster', { id: int, name: text }) }
 
-/** The next two column sets are selected from {@link alertTables}. */
+/** `openAlertColumns` and `alertColumns` are selected from {@link alertTables}. */
 export const openAlertColumns = { ...common, state: json('alert.state') }
 export const alertColumns = {
   ...common,

@@ -12,7 +12,7 @@ export interface Finding {
   readonly reason: string
 }
 
-/** The state of an epoch according to the links verified so far. At the end, it is compared with the tables. */
+/** The state of an epoch according to the links verified so far. `checkEpoch` finally compares it with the tables. */
 export interface EpochProgress {
   readonly facts: EpochFacts
   /** The last covered revision. If a link ends within a revision, the next link continues it. */

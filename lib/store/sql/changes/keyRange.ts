@@ -42,7 +42,7 @@ export const keysPerPage = 2_000
 /** Splits a range into batches of a few thousand keys, and yields to the event loop between them. */
 export async function* keyBatches(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
   for (let start = from; ; await new Promise(setImmediate)) {
-    // Skip `start` itself. PostgreSQL's index treats long keys with the same beginning as equal, so it could repeat.
+    // Skips `start`, or it could end its own batch. PostgreSQL's index treats long keys that begin alike as equal.
     const { sql, values } = keysWithin(statements, clusterId, justAfter(start), to)
     const end = statements
       .select(blob('key'))

@@ -26,7 +26,7 @@ export function writeAcrossClusters(
 
   return {
     async ensureCluster(name, source, demo) {
-      // The schema comes first, so that no reader finds a cluster without one. Another process can take it in between.
+      // The schema is created first, so no reader sees a cluster without one. Another process can claim the schema.
       while (named.get(name) === undefined) {
         const id = unusedSchema(db) ?? createSchema()
         db.writeTransaction(() => insert.run(id, name, source, demo ? 1 : 0), METADATA_SCOPE)
@@ -50,7 +50,7 @@ export function writeAcrossClusters(
     },
     // Only a copy of an older database has pages without filters.
     maintainSummaries: async () => void (await each((store) => store.maintainSummaries())),
-    // A cluster on an unavailable worker must not keep the collector from starting. Its recording derives it later.
+    // An unavailable worker must not keep the collector from starting. Its clusters are derived while recording.
     underived: async () => (await each((store) => store.underived().catch(() => []))).flat(),
     usage: async () => usageOf(db),
   }

@@ -16,7 +16,7 @@ export const tablesOfAll: readonly string[] = ['label', 'audit_word', 'upkeep']
 export function copyToSchemas(from: Database, to: Database, name: string): void {
   copyTables(from, to, name, () => {
     const migrations = readMigrations(findMigrations(to.engine))
-    // An interrupted copy starts again.
+    // An interrupted copy is not resumed, so its schemas are dropped.
     for (const id of schemaIds(to)) dropSchema(to, id)
     const targets = new Map(column(from, 'SELECT id FROM cluster').map((id) => [id, to.ofCluster(id)]))
     for (const id of targets.keys()) migrateSchema(to, id, migrations)
@@ -72,7 +72,7 @@ function createRowWriter(db: Database, { table, columns }: Table) {
   return { add: (row: Row) => void (rows.push(row) >= rowsPerPage && flush()), flush }
 }
 
-/** Copies the values that the cluster's changes refer to, and those that they are deltas of. */
+/** Copies the values that the cluster's changes refer to, and the values that are needed to decode them. */
 function copyValues(from: Database, to: Database, table: Table): void {
   const writer = createRowWriter(to, table)
   const isCopied = createBitset(column(from, 'SELECT max(id) FROM value')[0] ?? 0)

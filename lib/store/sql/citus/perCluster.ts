@@ -6,7 +6,7 @@ import { createStatements } from '../engine/statements'
 import { createDeferredCounters } from './deferredCounters'
 import { hasClusterSchemas } from './schemas'
 
-/** A smaller cache could not hold a large value. */
+/** The smallest fraction of each cache that a cluster gets. A smaller one could not hold a large value. */
 const minCacheShare = 1 / 32
 
 export interface ClusterStores<Store> {
@@ -14,7 +14,7 @@ export interface ClusterStores<Store> {
   /** The store that sees only the coordinator's tables. */
   readonly root: Store
   storeOf(cluster: Pick<ClusterRef, 'id'>): Store
-  /** Runs `work` for one cluster after another. A failure is thrown last, so that it does not hold up other clusters. */
+  /** Runs `work` for each cluster in turn. The first error is thrown only after all clusters have run. */
   each<T>(work: (store: Store, cluster: ClusterRef) => Promise<T>): Promise<T[]>
 }
 

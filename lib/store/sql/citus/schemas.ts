@@ -16,7 +16,7 @@ export const createRegistrySql = `CREATE TABLE IF NOT EXISTS ${registry} (cluste
 
 export const hasClusterSchemas = (db: Database): boolean => db.engine === 'postgresql' && db.hasTable(registry)
 
-/** Workers find the store's functions only in `public`. */
+/** Whether Citus is installed and the schema is `public`. Workers find the store's functions only there. */
 export const hasCitus = (db: Database): boolean =>
   db.prepare("SELECT 1 FROM pg_extension WHERE extname = 'citus' AND current_schema() = 'public'").get() !== undefined
 
@@ -74,7 +74,7 @@ export function dropSchema(root: Database, clusterId: number): void {
   })
 }
 
-/** Finds a schema that was created for a cluster which was then not stored. */
+/** Finds a schema without a row in `cluster`, and returns the cluster ID that it was created for. */
 export const unusedSchema = (db: Database): number | undefined =>
   createStatements(db)
     .select(int('cluster_id'))

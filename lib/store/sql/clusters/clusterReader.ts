@@ -70,7 +70,7 @@ const memberStateColumns = {
 
 /** `statementsOf` is given if each cluster has its own schema. */
 export function createClusterReader(statements: Statements, statementsOf?: (id: number) => Statements): ClusterReader {
-  /** Uses three statements regardless of the number of clusters. */
+  /** Uses three statements regardless of the number of clusters, unless each cluster has its own schema. */
   function read(name: string | null): ClusterRow[] {
     const [here, values] = name === null ? ['WHERE NOT c.deleted', []] : ['WHERE c.name = ?', [name]]
     const epochRows = statements

@@ -48,7 +48,7 @@ export function createEpochReader(statements: Statements) {
     .select(int64('revision'))
     .from('change WHERE epoch_id = ? AND revision > ? ORDER BY revision LIMIT 1')
 
-  /** If the revisions after this one were pruned, returns the last of those. Otherwise returns `revision`. */
+  /** If the revisions right after `revision` were pruned, returns the last of them. Otherwise returns `revision`. */
   function includePruned(epoch: EpochBounds, revision: bigint): bigint {
     const prunedThrough = horizon.get(epoch.id) ?? null
     if (prunedThrough === null || revision > prunedThrough) return revision

@@ -16,7 +16,7 @@ const maxCachedLabels = 50_000
 /** Labels are read in blocks, because one lookup is usually followed by more. */
 const labelsPerBlock = 128
 
-/** Only these labels are looked up through a JSON list, because PostgreSQL's JSON cannot contain NUL. */
+/** Only printable ASCII labels are looked up through a JSON list, because PostgreSQL's JSON cannot contain NUL. */
 const isPlain = (text: string): boolean => /^[ -~]*$/.test(text)
 
 /** Interns the names of resources, namespaces and field managers. A label's ID never changes. */

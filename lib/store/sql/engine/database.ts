@@ -91,7 +91,7 @@ export interface Database {
   usage(): StoreUsage
   /** The server's clock, which is the same for all its clients. Null for SQLite. */
   serverMs(): number | null
-  /** It is idempotent. */
+  /** Can be called more than once. */
   close(): void
 }
 

@@ -30,7 +30,7 @@ export interface Statements {
   readonly lock: Database['lock']
   readonly inserter: Database['inserter']
   readonly readTransaction: Database['readTransaction']
-  /** Creates a cache of rows. On Citus, the clusters of a connection divide its size. */
+  /** Creates a cache of rows. On Citus, `bytes` is divided among the clusters that share the connection. */
   createCache<K, V>(bytes: number): BoundedCache<K, V>
   /** `head` precedes the select list. Pass it for `SELECT DISTINCT` or `WITH … SELECT`. */
   select<S extends Shape>(shape: S, head?: string): { from(sql: string): Select<RowOf<S>> }
@@ -50,7 +50,7 @@ export interface Statements {
   run(sql: string): Statement
   /** Inserts a row with these comma-separated columns. `onConflict` follows the VALUES clause. */
   insert(table: string, columns: string, onConflict?: string): RowWrite
-  /** Inserts a row, or updates the one with the same key. Both are comma-separated columns, bound with `key` first. */
+  /** Inserts a row, or updates the one with the same key. `key` and `others` are column lists, bound in that order. */
   upsert(table: string, key: string, others: string): RowWrite
 }
 

@@ -20,7 +20,7 @@ const pointerShape = z.object({ purgedBy: z.number().int() })
 
 export const readPurgeEntry = (body: Cell | undefined): PurgeEntry | null => parseStored(entryShape, body)
 
-/** Returns the digest that a purge stated for a link, or null if none did. */
+/** Returns a function that finds the digest that a purge stored for a link, or null if the link was not purged. */
 export function createPurgedDigests(statements: Statements, clusterId: number) {
   const select = statements.select(unchecked('body')).from('chain_link WHERE cluster_id = ? AND seq = ? AND kind = ?')
   let last: { seq: number; entry: PurgeEntry | null } | null = null

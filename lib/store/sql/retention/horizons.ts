@@ -31,7 +31,6 @@ export function horizonBody(horizons: readonly Horizon[]): Readonly<Record<strin
   return { horizons: horizons.map((each) => [each.class, String(each.revision), each.atMs]) }
 }
 
-/** The class of a stored change by its codes. */
 export function classCodeOf(significance: number, isEvent: boolean): number {
   return isEvent ? CLASS_EVENTS : (classOfSignificance[significance] ?? 3)
 }

@@ -18,7 +18,7 @@ const retentionEntryShape = z.strictObject({
   left: hex,
   kept: z.number().int(),
   removed: z.number().int(),
-  /** The number of deleted keys that were removed entirely. */
+  /** The number of keys that this batch left without any change in the epoch. */
   keys: z.number().int(),
   /** The first revision and last time that the links covered. Null if they covered no change. */
   firstRevision: digits.nullable(),

@@ -42,7 +42,7 @@ interface Sweep extends SweepParts, SweepOptions {
   readonly used: Bitset
 }
 
-/** Waits for any sweep in another process. If it returned at once, the size limit check would see no freed space. */
+/** First waits for a sweep in another process to end. Otherwise, the size limit check would see no freed space. */
 export async function sweepValues(
   parts: SweepParts,
   options: SweepOptions,

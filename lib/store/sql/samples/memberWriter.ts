@@ -40,7 +40,7 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
     },
     recordLeaderChange(clusterId: number, c: LeaderChangeInput): void {
       const { planned, transition = null } = c
-      // Leader changes are unique per term. An imported one has no term, so its negated time is stored as the term.
+      // A change is unique by term and leader. An imported one has no term, so its negated time is stored instead.
       const term = transition === 'prometheus' ? -c.atMs : c.term
       const { changes } = insertChange.save({ ...c, clusterId, term, planned: Number(planned), transition })
       if (changes > 0) counters.bump(clusterId, 'leader')

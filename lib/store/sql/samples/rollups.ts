@@ -152,7 +152,7 @@ export function createSampleMaintenance(statements: Statements, write: <T>(work:
       for (const level of sampleLevels) await pack(level)
       return { rolledUp, dropped }
     },
-    /** Marks the cluster's raw samples up to `throughMs` as imported, so that they never expire. It uses the caller's transaction. */
+    /** Marks the cluster's raw samples up to `throughMs` as imported, so they never expire. Needs a transaction. */
     keepRaw: (clusterId: number, throughMs: number) => void moveMark.run(keptRawMark(clusterId), throughMs),
     /** Recomputes one cluster's rollups for an imported range, which `maintain` has already passed. */
     async rollUpCluster(clusterId: number, fromMs: number, toMs: number): Promise<void> {

@@ -57,7 +57,7 @@ export function createSamplePages(statements: Statements) {
   const paged = ([seriesId, level, fromMs, toMs]: SampleRange) =>
     [pages, seriesId, level, fromMs - pageSpanMs(level), toMs] as const
 
-  /** On PostgreSQL, a statement costs as much as dozens of rows, so each table is read with one for all ranges. */
+  /** Uses one statement per table for all ranges, because on PostgreSQL a statement costs as much as dozens of rows. */
   function readTogether(ranges: readonly SampleRange[]): [SampleRow[][], Page[][]] {
     const ofRanges = <S extends Shape>(row: S, table: string, order: string) =>
       statements.select({ at: int('r.at'), row }).from(`${rangeRows}, LATERAL (SELECT * FROM ${table}

@@ -21,7 +21,7 @@ const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
 }
 /** The number of series per batch grows while batches return fewer than `rowsPerBatch` rows. */
 const [minSeries, maxSeries, rowsPerBatch] = [3, 48, 1_000]
-/** Series whose unread part is this short have few rows, so that many fit in one batch. Live readers ask for those. */
+/** A series with at most `shortMs` to read has few rows, so many fit in one batch. Live readers ask for such series. */
 const [shortMs, maxShortSeries] = [120_000, 500]
 
 /** A time range and the level (raw samples or one of the rollups) that it is read from. */

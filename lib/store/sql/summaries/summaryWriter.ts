@@ -142,10 +142,10 @@ export function createSummaryWriter(statements: Statements) {
       const epoch = stateOf(epochId)
       epoch.buffered = appended >= changesPerSummaryPage && epoch.sealed === cursor ? [] : null
     },
-    /** Returns the summary ID. If the revision already has a page, it is marked `late`. `key` comes from `byteText`. */
+    /** Returns the summary ID. A page that already covers the revision is marked `late`. `key` is from `byteText`. */
     add(epochId: number, { revision, summary, significance }: ChangeInput, keyId: number, key: string): number | null {
       const { ids, keys, buffered } = stateOf(epochId)
-      // A resync seals nothing until it ends. A summary that is forgotten here is only stored again.
+      // Bounds the cache during a resync, which seals nothing until it ends. An evicted summary is just stored twice.
       if (buffered === null && ids.size >= maxRemembered) ids.clear()
       const id = idOf(epochId, revision, summary)
       if (keys.size >= maxRemembered) keys.clear()

@@ -19,7 +19,7 @@ export function rewindDerivedInTransaction(
   owners.check(cluster.id, ownership)
   const epochId = epochIdOf(statements, cluster.id, epoch)
   for (const table of ['workload_step', 'workload_insight', 'pod_step']) {
-    // Listing the keys lets the delete use the primary key. Unchanged Pods are included, as a gap adds rows too.
+    // Listing keys lets the delete use the primary key. After a gap, all Pods are listed, as it adds a row to each.
     statements
       .run(
         `DELETE FROM ${table} WHERE epoch_id = @epochId AND revision > @through AND key_id IN (

@@ -47,7 +47,7 @@ export function createTrackedReader(
     "string_agg(CAST(r.converged_ms AS TEXT), ',')",
     `r.ended_revision <= point.revision AND r.cause <> ${codeOf(causeCodes, 'scale')}`,
   )
-  /** The values of the sorts that need a column of their own. */
+  /** The sort value for each order that needs an extra column. `PageCollector` computes the other sort values. */
   const sortColumns: Partial<Record<WorkloadSort, Column<SortValue>>> = {
     missingReplicas: mapped({ kind: kindColumns.kind, ...replicaColumns }, ({ kind, desired, available, present }) => {
       const actual = kind === 'Job' ? available : present

@@ -39,7 +39,7 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
     return epochIds.get(name) ?? -1
   }
 
-  /** Keys of one resource share a prefix. This reads any one of them, and builds the wanted key from it. */
+  /** Builds a workload's possible keys. Keys of one resource share a prefix, which is read from any one of them. */
   function keysOfName(epochId: number, { kind, group, namespace, name }: WorkloadIdentity): Uint8Array[] {
     const [kindId] = labels.idsOf([kind])
     if (kindId === undefined) return []
@@ -172,7 +172,7 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
       const terminating = codeOf(stepStatusCodes, 'Terminating')
       const since = `(SELECT min(revision) FROM pod_step WHERE ${ofPod} AND revision > coalesce(
         (SELECT max(revision) FROM pod_step WHERE ${ofPod} AND status <> ${terminating}), 0))`
-      // CASE fixes the order of the two lookups. Few Pods that exist need the second one.
+      // CASE fixes the order of the two lookups, so that only terminating Pods need the second one.
       return statements
         .select({ key: blob('k.key'), namespace: labels.column('k.namespace_id'), sinceRevision: int64(since) })
         .from(`key AS k WHERE k.cluster_id = @clusterId AND k.resource_id ${dialect.inLiterals(labels.idsOf(['pods']))}

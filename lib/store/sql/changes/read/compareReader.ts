@@ -189,10 +189,7 @@ export function createCompareReader(
 
 const yieldToEventLoop = () => new Promise(setImmediate)
 
-/**
- * The first bytes of a stored fingerprint cover the entire value. Only these are compared, because older rows have no
- * others.
- */
+/** Only this many bytes of a fingerprint are compared. They cover the entire value, and older rows store no more. */
 const wholeFingerprintBytes = 16
 const valueFingerprintOf = (change: ChangeRow | null): Uint8Array =>
   change?.fingerprint?.subarray(0, wholeFingerprintBytes) ?? new Uint8Array(0)

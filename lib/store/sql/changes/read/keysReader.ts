@@ -21,7 +21,7 @@ interface Branch {
   valueBytes: number
 }
 
-/** Ends a subquery. Without a limit, both engines inline it, and repeat its lookups for each aggregate. */
+/** Keeps both engines from inlining a subquery, which would repeat its lookups for each aggregate. */
 const evaluatedOnce = 'LIMIT 2147483647'
 
 export function createKeysReader({ statements, epochs, labels, pruned }: ReadParts): KeysReader {
@@ -42,7 +42,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
     return bounds === null ? null : { bounds, revision: minBigInt(revision, bounds.cursor) }
   }
 
-  /** The first live keys of each range. Either all ranges have an end, or none has. */
+  /** Returns up to `limit` live keys from the start of each range. Either all ranges have an end, or none has. */
   function liveRows(
     { bounds, revision }: { bounds: EpochBounds; revision: bigint },
     ranges: readonly KeyRange[],

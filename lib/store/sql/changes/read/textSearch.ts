@@ -112,7 +112,7 @@ interface Wanted {
   readonly specOrMetadataOnly: boolean
 }
 
-/** Yields the pages that end in the span and may contain the text. SQL tests the filters, as they total megabytes. */
+/** Yields the pages that end in the span and may contain the text. Their Bloom filters are large, so SQL tests them. */
 async function* candidatePages(
   statements: Statements,
   span: SearchedSpan,

@@ -8,7 +8,7 @@ import type { ValueWriter } from '../../values/valueWriter'
 import { justAfter, keysPerPage, keysWithin } from '../keyRange'
 import type { Keyed, KeyWriter } from '../keys'
 
-/** The collector's reads of the newest state of keys. They include the staged rows of a resync. */
+/** The collector's reads of the newest state of keys. All except `lastChanged` include a resync's staged rows. */
 
 type LiveKey = Awaited<ReturnType<StoreWriter['liveKeys']>>[number]
 

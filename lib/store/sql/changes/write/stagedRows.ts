@@ -60,7 +60,7 @@ export async function readStagedRows(
     )
   }
   const times = timesInOrder(claims, state.lastMs)
-  // If no object has a timestamp, the end of the gap is used, because the objects are known to have existed then.
+  // If neither the epoch nor any object has a time, the gap's end is used, because the objects existed then.
   const timeOf = (index: number) => times?.[index] ?? state.lastMs ?? end.gap?.atMs ?? 0
 
   return {

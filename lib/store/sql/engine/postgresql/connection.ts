@@ -40,7 +40,7 @@ function failureOf(error: unknown): Failure {
   return { message, code }
 }
 
-/** Citus reports a worker's connection error at the level ERROR. The coordinator's own have the level FATAL or none. */
+/** Citus reports a lost worker with the severity ERROR. A lost coordinator has the severity FATAL, or none. */
 const isWorkerLost = (error: unknown): boolean =>
   Object(error).severity === 'ERROR' && isConnectionLost(failureOf(error).code)
 
@@ -142,7 +142,7 @@ export function serveConnection(options: Settings): void {
   let sessionPath: SearchPath | null = { clusterId: null, isSet: null }
   let localPath: SearchPath | null = null
 
-  /** A result counts only if the returned promise resolves. Otherwise, it could come from another cluster's tables. */
+  /** Sets the search path. Use a result only if the promise resolves, or it could be from another cluster's tables. */
   function selectSchema(on: ReservedSql, clusterId: number | null, isLocal: boolean): SearchPath['isSet'] {
     const current = localPath ?? sessionPath
     if (current?.clusterId === clusterId) return current.isSet

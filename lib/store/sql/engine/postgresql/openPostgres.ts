@@ -138,7 +138,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   }
   const rows = (text: string, values: unknown[] = []) => rowsOf([{ text, values, bigIntegers: false }])[0] ?? []
 
-  /** The key is whether the tables are in a cluster's schema. All these schemas have the same tables. */
+  /** The table shapes, keyed by whether they are from a cluster's schema. All cluster schemas have the same tables. */
   const shapes = new Map<boolean, ReadonlyMap<string, TableShape>>()
   const allShapes = () => {
     const found = shapes.get(clusterId !== null) ?? readShapes(rows(shapesSql))

@@ -2,7 +2,7 @@ import { ScopeError } from '@/lib/core/errors'
 import type { Row } from '../database'
 import { schemaOf } from './messages'
 
-/** A refused connection fails faster than this. A host that does not respond takes Citus's connection timeout. */
+/** A failure that takes this long counts as a timeout. A refused connection fails faster than a silent host. */
 const slowMs = 1_000
 const avoidMs = 30_000
 
