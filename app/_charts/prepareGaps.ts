@@ -21,7 +21,7 @@ export function historyGaps(cluster: Cluster | undefined, span: Span): readonly 
   return allGaps.sort((a, b) => a.fromMs - b.fromMs)
 }
 
-/** Returns a gap for the time since the collector disconnected. That time may still be backfilled later. */
+/** Returns a gap since the archive ended or recording was interrupted. An interruption may still be backfilled. */
 function openGap(cluster: Cluster, span: Span): readonly ChartGap[] {
   const fromMs = Math.max(span.fromMs, Date.parse(cluster.since))
   if (fromMs >= span.toMs) return []

@@ -88,7 +88,7 @@ const operationMarkKinds: Readonly<Record<Operation['kind'], MarkKind>> = {
   'lease-expiry': 'expiry',
 }
 
-/** Kubernetes compacts every five minutes. In a long range, these markers would hide all others. */
+/** Above this count, compactions get no markers. Kubernetes compacts every five minutes, which crowds long ranges. */
 const MAX_COMPACTION_MARKS = 24
 
 export function operationMarks(operations: readonly Operation[]): readonly ChartMark[] {

@@ -27,7 +27,7 @@ export function printedUnit(unit: string, high: number, log = false): PrintedUni
   }
 }
 
-/** Labels a tick whose value is in the printed unit. "10,000 ms" becomes "10 s", because it is wider than the axis. */
+/** Labels a tick whose value is in the printed unit. "10,000 ms" is too wide for the axis, so it becomes "10 s". */
 export function tickLabel(value: number, unit: string): string {
   if (value === 0) return '0'
   if (unit === 'ms' && value >= 1000) return tickLabel(value / 1000, 's')

@@ -26,7 +26,7 @@ export interface XScale {
   /** The result is outside 0 to 1 for times outside the span. */
   readonly positionOf: (ms: number) => number
   readonly msAt: (position: number) => number
-  /** At most `count` ticks at round values, left to right. */
+  /** Returns ticks at round values, left to right. The step between them is at least 1/`count` of the axis. */
   readonly ticks: (count: number) => readonly XTick[]
 }
 
@@ -43,10 +43,10 @@ function stepFor(lengthMs: number, count: number): number {
   return steps.find((step) => lengthMs / step <= Math.max(1, count)) ?? steps[steps.length - 1] ?? DAY
 }
 
-/** Returns at most `count` round local times within the span. */
+/** Returns the round times within the span, at a step that divides it into at most `count` parts. */
 export function roundTimes(span: Span, count: number): { readonly stepMs: number; readonly times: readonly number[] } {
   const stepMs = stepFor(span.toMs - span.fromMs, count)
-  // Steps of hours and days are round in local time, not in UTC.
+  // Steps of hours and days are aligned to the chosen time zone.
   const zoneMs = stepMs >= HOUR ? zoneOffsetMs(span.fromMs) : 0
   const times: number[] = []
   for (let ms = Math.ceil((span.fromMs + zoneMs) / stepMs) * stepMs - zoneMs; ms <= span.toMs; ms += stepMs)

@@ -78,7 +78,7 @@ export async function request<N extends EndpointName>(
   })
   if (!response.ok) {
     const problem = await problemOf(response)
-    // The server also reports UNREACHABLE for one cluster's etcd or history. Only the cluster list speaks for all.
+    // UNREACHABLE can concern a single cluster. It means a lost connection only if listing the clusters fails.
     if (problem.status === NO_RESPONSE || (problem.code === 'UNREACHABLE' && name === 'clusters'))
       connectivity.markLost()
     else if (problem.code !== 'UNREACHABLE') connectivity.markConnected()

@@ -30,7 +30,7 @@ function escapeNode(node: Node): boolean {
   const text = holder?.nodeValue
   if (!holder || !text) return false
   const escaped = escapeBidi(text)
-  // These elements contain data. A text area also confines the effect of a control character to itself.
+  // These elements hold data, which must stay exact. A text area also confines the effect of a control character.
   if (escaped === text || holder.parentElement?.matches('textarea, script')) return false
   holder.nodeValue = escaped
   return true

@@ -9,7 +9,7 @@ import { useDenialReason } from './session'
 /** Refetch on these topics as well as on `metrics`, because incidents also change while no member can be scraped. */
 const followMembers = { topics: ['members', 'state', 'leader'], everyMs: 10_000 } as const
 
-/** True if the user may read incidents and etcd or Prometheus supplies the cluster's member metrics. */
+/** True if the user may read incidents, and the cluster has member metrics from etcd or Prometheus. */
 export function useHasIncidents(cluster: string | null): boolean {
   const hasMetrics = useClustersSelector((clusters) =>
     clusters.some(

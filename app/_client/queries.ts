@@ -139,7 +139,7 @@ export const useMembers = (cluster: string) =>
   useQuery({
     queryKey: ['members', cluster, 'members'],
     queryFn: async ({ signal }) => (await request('members', { cluster }, signal)).items,
-    // `members` events report only state changes. Also refetch on `metrics` to update latency, raft lag and sizes.
+    // `members` frames report only state changes. Also refetch on `metrics` to update latency, raft lag and sizes.
     meta: { topics: ['leader', 'state', 'metrics'], everyMs: SCRAPE_INTERVAL_MS },
   })
 
@@ -210,7 +210,6 @@ export const changesQuery = (cluster: string, params: Query<'changes'>) =>
 export const useChanges = (cluster: string, params: Query<'changes'>, { enabled = true }: QueryToggle = {}) =>
   useQuery({ ...changesQuery(cluster, params), enabled })
 
-/** Lists changes across several clusters. */
 export const allChangesQuery = (params: Query<'allChanges'>) =>
   keepAcrossRanges({
     queryKey: ['changes', '*', 'list', params] as const,
@@ -274,7 +273,7 @@ export function useAlerts<T = ResponseOf<'alerts'>>(
 ) {
   const query = alertsQuery(params)
   const loaded = useQueryClient().getQueryData<ResponseOf<'alerts'>>(query.queryKey)?.items.length ?? 0
-  // Each further 500 alerts delay the refetch, so that an open page loads the server equally at any size.
+  // The interval grows with every 500 alerts, so that a long list does not put more load on the server.
   return useQuery({
     ...query,
     ...(select && { select }),

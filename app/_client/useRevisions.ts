@@ -4,7 +4,7 @@ import { useQueries, useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { request } from './api'
 
-/** The revision for a time less than this long ago may still change, because history lags slightly behind etcd. */
+/** History lags slightly behind etcd, so the revision at a time can still change until the time is this old. */
 const SETTLED_MS = 5000
 
 /** Queries the latest recorded revision at or before a time. The result is null if history begins later. */

@@ -13,7 +13,7 @@ import {
 } from '../_client/format'
 import { useTimeZone } from '../_client/useTimeZone'
 
-/** The placeholder for null. The components below show a value in readable units, and the exact value on hover. */
+/** The placeholder for null. Sizes, durations and times below use readable units, with the exact value on hover. */
 
 const Unknown = () => <span className="dim">unknown</span>
 

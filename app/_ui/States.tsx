@@ -31,7 +31,7 @@ export interface EmptyStateProps extends PlaceholderProps {
   readonly action?: { readonly label: string; readonly onAct: () => void } | undefined
 }
 
-/** As the only content of a panel, it is folded into one line with the panel's title. */
+/** If this placeholder is the only content of a panel, it shares one line with the panel's title. */
 export function EmptyState({ title, children, action, plot = false }: EmptyStateProps) {
   return (
     <div className={plot ? 'state' : 'state state-empty'} data-plot={plot}>

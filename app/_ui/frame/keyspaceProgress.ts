@@ -1,7 +1,7 @@
 import type { Cluster, WorkloadsResponse } from '@/lib/contract'
 import { backfillProgress, derivationNote } from '@/lib/format/clusterStatus'
 
-/** A smaller keyspace is read within seconds, and a banner would only flash. */
+/** The minimum number of keys for a banner. Fewer keys are read within seconds, so the banner would only flash. */
 const shownFromKeys = 5_000
 
 /** Describes a read of the whole keyspace, or a backlog of workload states. Null at other times. */

@@ -118,7 +118,7 @@ export function adaptTitle(section: NavSection, hasKubernetes: boolean, isManage
   return section.id === 'workloads' && !hasKubernetes ? { ...section, title: 'Applications' } : section
 }
 
-/** Managed Kubernetes has no tab for etcd's log, because providers hide it. The command palette can still open it. */
+/** Managed Kubernetes has no Log tab, because providers hide etcd's log. The command palette still opens the screen. */
 const managedTabs: NonNullable<NavSection['tabs']> = [
   ['members', 'Nodes', 'workloads'],
   ['members/leases', 'Controller leaders', 'leases'],
@@ -132,7 +132,6 @@ export function sectionPath(section: NavSection, cluster: string | null): string
   return cluster !== null ? screenHref(cluster, section.id) : (section.allClustersPath ?? withBasePath('/'))
 }
 
-/** Returns the section that a screen belongs to. */
 export function sectionOfScreen(found: FoundScreen | null): NavSection | null {
   if (found === null) return null
   const [id] = found.path.replace(/^all\//, '').split('/')
