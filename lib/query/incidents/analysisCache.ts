@@ -21,7 +21,7 @@ export const chunkMs = 10 * 60_000
 const settleMs = 2 * 60_000
 /** The analysis of the current chunk is refreshed after this time. */
 const refreshMs = 10_000
-/** Rollups keep one sample per minute for this long, which bounds the cost of a request. */
+/** The longest range to analyze, which bounds a request's cost. Rollups keep one sample per minute for this long. */
 export const maxRangeMs = 14 * 86_400_000
 const chunksPerRead = 12
 const chunksPerScreening = 12 * chunksPerRead
@@ -65,7 +65,7 @@ const chunkStartOf = (ms: number) => Math.floor(ms / chunkMs) * chunkMs
 
 const withContext = (chunks: Span) => widened(chunks, baselineMs, settleMs)
 
-/** Limits a long range to the `maxRangeMs` that end when members were last observed in it. */
+/** Shortens a long range to `maxRangeMs`. The result ends at the last time in the range when members were observed. */
 export async function limited({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, wanted: Span) {
   const range = { fromMs: Math.min(wanted.fromMs, nowMs), toMs: Math.min(wanted.toMs, nowMs) }
   if (range.toMs - range.fromMs <= maxRangeMs) return { range, truncatedBeforeMs: null }

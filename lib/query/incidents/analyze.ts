@@ -21,7 +21,7 @@ export interface Analysis {
   readonly symptoms: readonly Symptom[]
   readonly operations: readonly TimedOperation[]
   readonly leaderChanges: readonly LeaderChangeInput[]
-  /** The periods in which members were observed. `isProbed` is true if reads were sent through them. */
+  /** The periods in which members were observed. `isProbed` is true if any member was probed with reads. */
   readonly observed: readonly (Span & { readonly members: readonly string[]; readonly isProbed: boolean })[]
 }
 

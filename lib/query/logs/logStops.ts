@@ -20,7 +20,7 @@ const linesPerStop = 15
 const lookbackMs = 86_400_000
 /** etcd writes a few lines before it logs that it is starting. */
 const preambleMs = 1_000
-/** One end can produce several lines, such as a fatal error, its panic and systemd's note. */
+/** Lines within this time belong to one stop, such as a fatal error, its panic and systemd's note. */
 const sameEndMs = 1_000
 /** A member can keep responding for this long after a signal, while it hands over leadership. */
 const shutdownMs = 30_000

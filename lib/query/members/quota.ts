@@ -17,7 +17,7 @@ const enoughHistoryMs = 3 * hourMs
 const reachFactor = 24
 /** Forecasts beyond this horizon are discarded. */
 const horizonMs = 365 * dayMs
-/** Finding the growing prefix reads every key. It is done only if the quota is this near, or half of it is used. */
+/** Finding the growing prefix reads every key. It is done only if the quota is half used or due within this time. */
 const prefixWithinMs = 14 * dayMs
 
 type Forecast = Omit<Cluster['quota'], 'reclaimableBytes'>

@@ -37,7 +37,7 @@ export interface FoundProblems {
   readonly isUnfinished: boolean
 }
 
-/** How many candidates one search examines. `ifPartial` applies if the result is incomplete in any case. */
+/** How many candidates one search examines. `ifPartial` applies if even `usual` would give an incomplete result. */
 interface ExaminationLimits {
   readonly usual: number
   readonly ifPartial: number
@@ -50,7 +50,7 @@ interface Examined {
   readonly recheckMs: number
 }
 
-/** Finds the problems of a cluster. It caches results between searches, so these must move forward in one epoch. */
+/** Finds a cluster's problems. Results are cached, so successive searches must move forward within one epoch. */
 export class ProblemFinder {
   readonly #tails: ChangeTails
   readonly #sources: readonly CandidateSource[]

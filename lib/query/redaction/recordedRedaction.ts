@@ -26,7 +26,7 @@ const recorded = clusterSnapshot.pick({ profiles: true }).extend({
     .optional(),
 })
 
-/** Returns the redaction rules for reads. An unconfigured cluster keeps the rules it was last recorded with. */
+/** Returns the rules for reads. An unconfigured cluster gets its last recorded rules and all configured ones. */
 export async function redactionForReading(
   reader: Pick<StoreReader, 'cluster'>,
   clusters: readonly ClusterSettings[],

@@ -15,7 +15,7 @@ import { createMask } from './maskNames'
 import { reportPage } from './reportPage'
 import { svgChart } from './svgChart'
 
-/** Further incidents are only listed, because each description reads the metrics around it. */
+/** Incidents beyond this number are listed without a description, because each description reads metrics. */
 const maxDescribed = 10
 
 /** Builds a self-contained HTML report of an incident or a time range. It reads no stored value and no setting. */

@@ -196,7 +196,7 @@ interface Changed {
   readonly document: JsonObject
 }
 
-/** Generates the file and sorts its documents by their effect. `text` is null if the file exceeds the limit. */
+/** Generates the file and groups its documents by their effect. `text` is null if the file exceeds the limit. */
 async function readFile(scope: Scope, target: ExportTarget) {
   const found = {
     text: '' as string | null,

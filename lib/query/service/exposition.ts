@@ -43,7 +43,7 @@ export async function exposedFamilies(scope: Scope, context: ServerContext): Pro
   ]
 }
 
-/** Limits the number of `ALERTS` series. So many alerts usually come from one incident, so a subset is enough. */
+/** Limits the `ALERTS` series. A subset is enough, because a larger number usually comes from one incident. */
 const alertsLimit = 5_000
 
 /** Mirrors `ALERTS` in https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/ */

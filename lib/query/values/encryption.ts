@@ -100,7 +100,7 @@ function useOf({ value, fingerprint }: ValueRow): Pick<EncryptionUse, 'state' | 
   return { state: isKnown ? 'plain' : 'unknown', provider: null, key: null }
 }
 
-/** Lists only resources with encrypted objects. Within each, the most recently used key comes first. */
+/** Lists only resources with encrypted objects. Within each, the most recently used encryption key comes first. */
 function itemsOf(uses: ReadonlyMap<string, Use>): EncryptionUse[] {
   const all = [...uses.values()]
   const usesWithPrefix = (prefix: string) => all.filter((use) => use.prefix === prefix)

@@ -77,7 +77,7 @@ function filtersOf({ kind, namespace = [], key, q, status, health, insight, sort
 
 const statuses: readonly WorkloadStatus[] = ['Current', 'InProgress', 'Failed', 'Terminating', 'Unknown']
 
-/** Throws BAD_REQUEST for an unknown one. */
+/** Throws BAD_REQUEST for an unknown status. */
 function statusesOf(values: readonly string[] = []): readonly WorkloadStatus[] {
   if (values.length === 0) return statuses
   return values.flatMap((value) => {

@@ -21,7 +21,7 @@ export function steppedPoints(
   }
   if (points.length <= maxPoints) return points
 
-  // Each interval produces two points: its minimum or maximum, and its last value.
+  // Each interval produces up to two points: its minimum or maximum, and its last value if that differs.
   const widthMs = Math.ceil((2 * (toMs - fromMs + 1)) / maxPoints)
   const intervals = new Map<number, { extreme: number; last: [number, number] }>()
   let previous = points[0]?.[1] ?? 0

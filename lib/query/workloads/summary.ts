@@ -8,7 +8,7 @@ import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { type Span, spanOf } from './span'
 import { steppedPoints } from './steppedPoints'
 
-/** Aggregates by namespace or kind: the number of workloads that are not Current over time, and rollout durations. */
+/** Aggregates workload status, health and rollouts over time, for the cluster and by namespace or kind. */
 
 export async function workloadSummary(
   scope: Scope,

@@ -7,7 +7,7 @@ import { contains, widened } from '../timeline/span'
 import { sumOf, type Timeline } from '../timeline/timeline'
 
 const largeResponseBytes = 1_000_000
-/** A client that lists in a loop pauses between its reads. */
+/** Reads up to this far apart form one episode, because a client that lists in a loop pauses between its reads. */
 const repeatMs = 20_000
 const manyKeys = 5_000
 const manyBytesPerS = 2_000_000

@@ -5,10 +5,10 @@ import { stepMs } from '../timeline/sampleGrid'
 import { chained, hullOf, lengthOf, widened } from '../timeline/span'
 import { highest, lowest, sumOf, type Timeline } from '../timeline/timeline'
 
-/** etcd reports a moving average of each round trip this often. It lags behind the network in both directions. */
+/** etcd reports a moving average of each round trip this often. The average lags when latency rises or falls. */
 const reportIntervalMs = 30_000
 const slowTripS = 0.04
-/** A rise of this size always counts. Absolute times do not, as clusters that span regions are slow by design. */
+/** A rise of this size always counts. A high round-trip time alone does not, as clusters can span regions. */
 const harmfulRiseS = 0.15
 
 export const peerLatency: Detector = {

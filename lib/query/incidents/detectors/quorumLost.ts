@@ -53,7 +53,7 @@ export const quorumLost: Detector = {
 }
 
 export function quorumLossesOf(timeline: Timeline): Span[] {
-  // The answer can change only when a member's state does.
+  // The quorum can be lost or regained only when a member's state changes.
   const edges = [
     ...new Set(timeline.histories.flatMap(({ states }) => states.flatMap((one) => [one.fromMs, one.toMs]))),
   ]

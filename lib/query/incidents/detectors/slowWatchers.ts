@@ -4,7 +4,7 @@ import { episodesWhere, sustainedMs } from '../timeline/episodes'
 import { widened } from '../timeline/span'
 import { highest } from '../timeline/timeline'
 
-/** etcd counts etcdscope's watches too. It opens one for each prefix of its scope, and all of them can fall behind. */
+/** etcd also counts etcdscope's own watches. There is one per prefix of the scope, and all can fall behind. */
 const maxOwnWatchers = 10
 
 export const slowWatchers: Detector = {

@@ -52,7 +52,7 @@ export function textOf({ message, fields: { error, signal } }: LogLine): string 
   return detail === undefined || message.includes(detail) ? message : `${message} (${detail})`
 }
 
-/** Returns the value with the highest total weight. */
+/** Groups the items by label, and returns the label with the highest total weight. */
 export function heaviest<T>(
   items: readonly T[],
   labelOf: (item: T) => string | undefined,

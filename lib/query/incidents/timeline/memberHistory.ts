@@ -32,7 +32,7 @@ export interface MemberHistory {
   readonly leaderless: readonly Span[]
   /** Oldest first. */
   readonly lifetimes: readonly ProcessLifetime[]
-  /** The periods in `down`, and the restarts that were too quick to be seen as such. Oldest first. */
+  /** The periods in `down`, and the restarts that were too quick for the member to be seen down. Oldest first. */
   readonly outages: readonly Outage[]
 }
 

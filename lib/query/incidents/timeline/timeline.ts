@@ -150,7 +150,7 @@ export class Timeline {
 
 const known = (values: readonly number[]) => values.filter((value) => !Number.isNaN(value))
 
-/** These statistics ignore missing values, and return NaN if all are missing. */
+/** These statistics ignore missing values. If all are missing, `sumOf` returns 0 and the others return NaN. */
 export const middle = (values: readonly number[]) => median(known(values)) ?? Number.NaN
 export const sumOf = (values: readonly number[]) => known(values).reduce((sum, value) => sum + value, 0)
 export const meanOf = (values: readonly number[]) => sumOf(values) / known(values).length
