@@ -7,8 +7,8 @@ import type { ClusterRef, Ownership, StoreWriter } from '../store'
 import type { Ingest } from './ingest/ingest'
 
 /**
- * Computes the workload history of clusters that are no longer watched, if an older release stored them without it. It
- * runs once at startup, one cluster at a time, and holds each cluster's lease to exclude other collectors.
+ * Computes the missing workload history of unwatched clusters that an older release recorded. This runs once at
+ * startup, one cluster at a time, and holds each cluster's lease to exclude other collectors.
  */
 
 export interface DeriveUnwatchedOptions {

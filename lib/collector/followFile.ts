@@ -12,14 +12,14 @@ import { nextTick } from '../core/time/scheduler'
 export interface FollowOptions {
   /** If the path contains `*`, the most recently written match is the current file, and the others are rotated. */
   readonly file: string
-  /** Null reads no rotated files. */
+  /** If null, no rotated files are read. */
   readonly sinceMs: number | null
   readonly maxLineLength: number
   readonly clock: Clock
   readonly signal: AbortSignal
   /**
-   * Resolves when the lines are stored. `isLive` is false for lines that existed before following began. It is called
-   * without lines when the end of the file is first reached.
+   * Resolves when the lines are stored. `isLive` is false for lines that existed before following began. This function
+   * is also called without lines when the end of the file is first reached.
    */
   readonly onLines: (lines: readonly string[], isLive: boolean) => Promise<void>
   /** Called when a line is skipped because it is too long. */

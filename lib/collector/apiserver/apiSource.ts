@@ -216,7 +216,7 @@ function partsOf(name: string): Pick<ApiResource, 'plural' | 'group' | 'namespac
   return { plural, group, namespace }
 }
 
-/** Builds a placeholder for a resource that is no longer served, of which only the name is known. */
+/** Builds a placeholder for a resource that is no longer served. Only the name of such a resource is known. */
 function resourceNamed(name: string): ApiResource {
   return { ...partsOf(name), version: '', kind: '', namespaced: false, shortNames: [] }
 }

@@ -60,7 +60,7 @@ export function storageScrape(text: string, atMs: number): StorageScrape {
   }
 }
 
-/** Adds up the series of all resources. The series of one histogram have the same bounds. */
+/** Adds up the series of all resources for each operation. The series of one histogram have the same bounds. */
 function byOperation(all: readonly MetricSeries[]): Map<string, MetricSeries> {
   const totals = new Map<string, MetricSeries>()
   for (const one of all) {

@@ -5,7 +5,7 @@ export interface Candidate {
   readonly endpoints: number
   /** The number of voting members. It is 0 when unknown, for example behind a gRPC proxy. */
   readonly voters: number
-  /** It contains recorded data, so it was restored from a backup of the recorded cluster. */
+  /** True if the candidate contains recorded data, and so was restored from a backup of the recorded cluster. */
   readonly isRestored: boolean
 }
 

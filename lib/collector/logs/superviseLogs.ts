@@ -71,7 +71,7 @@ async function follow(source: LogSourceSettings, settings: ClusterSettings, fail
   }
 }
 
-/** Opens a source, and returns the time from which its lines are not stored yet. */
+/** Opens a source. Reading resumes at the returned `sinceMs`, because earlier lines are stored or have expired. */
 async function openSource(id: LogSourceId, timeZone: string | undefined, context: Context) {
   const { store, reader, clock, cluster, settings } = context
   const { scope = null, kubernetesPrefixes } = settings

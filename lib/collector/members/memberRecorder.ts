@@ -3,8 +3,8 @@ import type { ClusterRef, LeaderChangeInput, MemberStateInput, StoreWriter } fro
 
 /**
  * Writes member states and leader changes in order, in the background. A slow database must not delay the next poll,
- * because the delay would be measured as leaderless time. Leader changes are kept until they are stored. If too many
- * polls are queued, the oldest are dropped, which leaves a gap in the member timeline.
+ * because the delay would be measured as leaderless time. Up to `maxQueuedChanges` leader changes are kept until they
+ * are stored. If too many polls are queued, the oldest are dropped, which leaves a gap in the member timeline.
  */
 
 /** How often unchanged states are written, which extends their intervals. */
@@ -93,7 +93,7 @@ export class MemberRecorder {
     this.#unchanged = null
   }
 
-  /** `observedMs` is the time before the poll that was observed, but whose polls were not queued. */
+  /** `observedMs` is the length of the period before `poll` in which polls ran but were not queued. */
   #push(poll: PolledStates, observedMs: number): void {
     this.#polls.push({ ...poll, maxGapMs: Math.max(observedMs, this.#intervals.pausedAfterMs()) })
     // The first entry may be in the middle of a write, so the second is dropped.

@@ -187,7 +187,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         const withRead = isLeaving ? fastPolls >= fastPollsPerRead : fastPolls % fastPollsPerRead === 0
         const result = expired(await poller.poll(withRead))
         quietCheck.notePoll(result)
-        // The reads that confirm a quiet cluster are its probes.
+        // A quiet cluster needs no separate probes, because the reads of `confirmQuiet` serve as probes.
         const isProbed = quietCheck.isQuiet && !settings.fixedIntervals?.includes('status')
         if (!signal.aborted && !isProbed) readProbes.probe(result.observed.members)
         applyPoll(result)

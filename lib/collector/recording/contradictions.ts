@@ -37,8 +37,8 @@ function isSameValue({ value, fingerprint, valueBytes }: LastChange, found: KeyE
 export interface Contradiction {
   readonly reason: string
   /**
-   * Set if the key has a change at this revision that was not recorded. The watch may have lost that event, so the
-   * history conflicts only if a different change is recorded at the revision. Null if the conflict is certain.
+   * The revision at which etcd has an unrecorded change to the key. The watch may have lost that event, so the history
+   * conflicts only if a different change is recorded at the revision. Null if the conflict is certain.
    */
   readonly ifRecordedAt: bigint | null
 }

@@ -187,7 +187,7 @@ async function storeSnapshot(state: KeyspaceSnapshot, cursor: Cursor, context: R
   return divergence
 }
 
-/** Throttles the pages and reports progress. It reports only after a page, so a denied read never shows as backfill. */
+/** Throttles the pages. Progress is reported only after a page arrives, so a denied read never shows as backfill. */
 async function* paced(pages: AsyncIterable<KeyspacePage>, context: RecordingContext): AsyncGenerator<KeyspacePage> {
   const throttle = throttleOf(context)
   let read = 0

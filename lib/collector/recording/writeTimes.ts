@@ -4,7 +4,7 @@ import type { Described } from '../../kubernetes'
 /**
  * Assigns a time to each change, because etcd stores none. An *observed* time is when a live event arrived. A *bound*
  * time, for backfilled revisions, is the newest consistent timestamp in the objects written up to that revision. Times
- * never decrease, and are never later than the time at which the event was received.
+ * never decrease. A time is later than the event's arrival only if an earlier change already has such a time.
  */
 
 export interface TimedChange {

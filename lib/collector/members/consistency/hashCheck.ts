@@ -7,7 +7,7 @@ import type { HashResult } from '../memberTransport'
 /**
  * Checks that the members have the same keyspace. HashKV results are comparable only if both the revision and the
  * compact revision are equal. etcd 3.4 and 3.5 do not report the hashed revision, so the request pins it. Members
- * compact at different times, so a difference counts only if a second round at a newer revision confirms it.
+ * compact at different times, so a difference counts only if a second round shows it too.
  */
 
 export type MemberHash = NonNullable<Member['hash']>

@@ -62,7 +62,7 @@ export class HashChecker {
   async run(shortestMs: number, signal: AbortSignal, dbSizeBytes = () => 0): Promise<void> {
     const scaledMs = () => shortestMs * Math.max(1, dbSizeBytes() / smallDatabaseBytes)
     await this.#clock.sleep(Math.min(firstCheckMs, shortestMs), signal)
-    // A large database is not hashed at the start, when the first read already loads the member.
+    // A large database is not hashed at the start, when the first keyspace read already puts load on the member.
     if (scaledMs() > shortestMs) await this.#clock.sleep(scaledMs(), signal)
     while (!signal.aborted) {
       const compactedAt = await this.#check(signal)

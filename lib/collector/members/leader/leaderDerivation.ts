@@ -52,12 +52,12 @@ export interface LeaderState {
 
 interface Successor {
   readonly leader: TermLeader
-  /** The time of the first poll that saw it. */
+  /** When a member first reported this successor. */
   readonly atMs: number
   readonly revision: bigint | null
   /** True if polling was paused just before the successor was first seen, so that interval is unobserved. */
   readonly afterPause: boolean
-  /** The linearizable read of the first poll that saw the successor stalled. */
+  /** True if the linearizable read stalled in the first poll that saw the successor. */
   readonly stalled: boolean
   /** True if the old leader was much slower than another member in the same poll, so it may have been paused. */
   readonly wasOldLate: boolean

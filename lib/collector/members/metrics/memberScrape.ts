@@ -109,7 +109,7 @@ function keep(
   }
 }
 
-/** Renames etcd's peer labels to lower case, or drops them (null). `ownLabels` replaces their hex IDs with names. */
+/** The stored names of etcd's peer labels. Null drops the label. `ownLabels` replaces their hex IDs with names. */
 const peerLabels: Readonly<Record<string, string | null>> = { To: 'to', From: 'from', Remote: 'to', Local: null }
 
 function ownLabels(labels: Readonly<Record<string, string>>, names: ReadonlyMap<string, string>) {

@@ -93,7 +93,7 @@ export class MetricsScraper {
     return (this.#restartsMs.get(memberId) ?? []).filter((atMs) => this.#nowMs() - atMs < restartWindowMs)
   }
 
-  /** Resets all state, because a different cluster now responds. */
+  /** Drops the state of all members and the compact revision, because a different cluster now responds. */
   forget(): void {
     this.#compactRevision = null
     this.#retainOnly([])

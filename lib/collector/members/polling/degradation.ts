@@ -4,7 +4,7 @@ import type { ProbedRead } from './readProbes'
 
 /** Decides whether a member is degraded: it responds and has a leader, but serves its clients badly. */
 
-/** These counts refer to the recent reads. One election fails at most one read, and a rolling upgrade restarts a member once. */
+/** The limits tolerate an election (at most one failed read) and a rolling upgrade (one restart per member). */
 const failedReadsLimit = 2
 const badReadsLimit = 4
 const restartsLimit = 3

@@ -11,7 +11,7 @@ export interface KnownMember extends ListedMember {
   readonly latencyMs: number | null
   /** The endpoint that responded. */
   readonly endpoint: string | null
-  /** When the request was sent whose response this poll used. Null if there was no response. */
+  /** The send time of the request whose response this poll used. Null if there was no response. */
   readonly requestedMs: number | null
   readonly error: string | null
   /** Whether the member has a leader, according to itself or its peers. Null if unknown. */

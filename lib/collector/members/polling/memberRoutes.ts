@@ -6,7 +6,7 @@ import type { ListedMember, MemberSource, MemberStatus, MemberTransport } from '
  * URLs may be unreachable from this network, so they are polled only for members without a configured endpoint.
  */
 
-/** A Status request to one member. `outcome` is null while it is pending. `StallDetector` counts the stalls. */
+/** A Status request to one member. `outcome` is null while it is pending. `stallCount` is from `StallDetector`. */
 export interface StatusRequest {
   readonly startedMs: number
   readonly awakeMs: number

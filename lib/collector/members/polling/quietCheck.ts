@@ -8,7 +8,7 @@ import type { Timing } from './statusRound'
  * proves that the leader has not changed. Any other outcome leads to a full poll at once (ADR 0045).
  */
 
-/** A cluster must have been healthy under one leader for this long. */
+/** To count as quiet, a cluster must have been healthy under one leader for this long. */
 const steadyForMs = 30_000
 /** A read shows neither alarms, database sizes nor the member list, so a full poll follows after this time. */
 const fullPollEveryMs = 5_000

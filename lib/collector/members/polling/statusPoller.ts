@@ -314,7 +314,7 @@ export class StatusPoller {
   }
 }
 
-/** Whether the read was prompt. Null if Status was slow too, as the cause is then the network or this process. */
+/** Whether the read was prompt. Null if it failed quickly, or if the network or this process also delayed Status. */
 function isPrompt({ ok, latencyMs }: ReadOutcome, statusMs: number): boolean | null {
   if (latencyMs <= promptReadMs) return ok || null
   return latencyMs - statusMs > promptReadMs ? false : null

@@ -19,7 +19,7 @@ export interface Vitals {
   readonly dbSizeBytes: number | null
   readonly dbSizeInUseBytes: number | null
   readonly isDefragmenting: boolean
-  /** It has received writes through the v2 API since it started. */
+  /** True if the member has received writes through the v2 API since it started. */
   readonly hasV2Writes: boolean
   /** Whether this member is connected to each peer, by member ID. */
   readonly peers: ReadonlyMap<string, boolean>
