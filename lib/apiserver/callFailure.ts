@@ -1,6 +1,6 @@
 import { errorMessage, ScopeError } from '../core/errors'
 
-/** Converts request failures to errors with an actionable, one-sentence message. */
+/** Converts request failures to errors with a short, actionable message. */
 
 const tlsCodes =
   /^(ERR_TLS|ERR_SSL|CERT_|DEPTH_ZERO_SELF_SIGNED_CERT|SELF_SIGNED_CERT_IN_CHAIN|UNABLE_TO_|EPROTO|HOSTNAME_MISMATCH)/

@@ -4,8 +4,8 @@ import type { ApiResource } from './apiEvent'
 import { isJson, type Json } from './parseObject'
 
 /**
- * All resources that can be listed and watched, each in its group's preferred version. Aggregated discovery (Kubernetes
- * 1.26 and later) takes two requests. Otherwise it takes one per group and version.
+ * All resources that can be listed and watched, each in the most preferred version that serves it. Aggregated discovery
+ * (Kubernetes 1.26 and later) takes two requests. Plain discovery takes one more per group and version.
  */
 export interface Discovered {
   readonly resources: readonly ApiResource[]

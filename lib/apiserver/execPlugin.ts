@@ -22,7 +22,7 @@ const hints: Readonly<Record<string, string>> = {
 }
 const maxOutputBytes = 1024 * 1024
 
-/** Runs the plugin as kubectl does. Rejects with UNAUTHENTICATED and its last error line or an install hint. */
+/** Runs the plugin as kubectl does. Rejects with UNAUTHENTICATED and the plugin's last error line or install hint. */
 export async function runPlugin(exec: Json): Promise<PluginCredential> {
   const command = String(exec.command ?? '')
   const failed = (detail: string) => new ScopeError('UNAUTHENTICATED', `The credential plugin ${command} ${detail}`)

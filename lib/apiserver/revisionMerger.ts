@@ -5,8 +5,8 @@ import type { ApiLimits } from './limits'
  * Merges the streams of many resources into revision order. Each stream is ordered, and has a frontier up to which it
  * is complete, based on its events and bookmarks.
  *
- * A revision is released when no earlier one is missing: either all earlier revisions were seen, since etcd numbers
- * them consecutively, or every frontier has passed the hole. Some revisions appear in no stream, such as the API
+ * etcd numbers revisions consecutively, so an unseen revision is a hole. A revision is released when there is no
+ * earlier hole, or when every frontier has passed that hole. Some revisions appear in no stream, such as the API
  * server's own leases and unreadable resources. A hole therefore blocks only until the streams that have not passed it
  * have been silent for a while. An event that arrives afterwards is late, and is stored at its own revision.
  *

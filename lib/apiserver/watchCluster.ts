@@ -162,7 +162,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     wake()
   }
 
-  /** Queues a re-list. `sinceMs` backdates the request, which shortens the wait. */
+  /** Queues a re-list. The request is backdated by the duration `sinceMs`, which shortens the wait. */
   function queueRelist(watch: Watch, sinceMs: number): void {
     watch.needsRelist = true
     relistQueue.push(watch)

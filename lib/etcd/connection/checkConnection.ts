@@ -71,7 +71,7 @@ export function checkEndpoints(
   )
 }
 
-/** One advertised URL for each member that none of these endpoints belongs to. The URLs are not contacted. */
+/** Returns one advertised URL for each member that responds at none of these endpoints. The URLs are not contacted. */
 export async function otherMembers(
   endpoints: readonly string[],
   settings: ClusterSettings,

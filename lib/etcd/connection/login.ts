@@ -4,7 +4,7 @@ import { isTransient } from '../../core/errors'
 
 /**
  * The auth token that all connections to a cluster share. etcd appends each login to its Raft log, and every member
- * accepts the token. One connection fetches it on first use while the others wait. It is dropped when it is rejected.
+ * accepts the token. One connection fetches the token on first use while the others wait. A rejected token is dropped.
  */
 export interface Login {
   /** The cached token. Null if there is none yet, or none is needed. */

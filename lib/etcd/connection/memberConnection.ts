@@ -26,8 +26,8 @@ import {
 import { loginOf } from './login'
 
 /**
- * A dedicated gRPC channel to one member. Every failure is a ScopeError with a one-sentence message. A rejected token
- * is renewed within the call. It has only read methods, because etcdscope never writes to a watched cluster.
+ * A dedicated gRPC channel to one member. Every failure is a ScopeError with a short message. A rejected token is
+ * renewed within the call. The connection has only read methods, because etcdscope never writes to a watched cluster.
  */
 export interface MemberConnection {
   /** The URL as configured. */

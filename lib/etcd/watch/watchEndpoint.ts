@@ -210,7 +210,7 @@ async function detectStall(parts: WatchdogContext): Promise<ScopeError> {
     }
     const timeoutFactor = assembly.through < parts.header.revision ? attempt.fragments.timeoutFactor : 1
     const isQuiet = !stream.paused && silentMs >= limits.stallMs * timeoutFactor
-    // Checks the majority only when idle or diverged, because under heavy writes the others' reports always lag.
+    // Check the majority only if the watch is idle or the member diverged. Under heavy writes, reports always lag.
     if (nowMs - comparedMs >= limits.idleMs && (isQuiet || majority.hasDiverged?.(connection.endpoint))) {
       comparedMs = nowMs
       const delivered = { ...parts.header, revision: assembly.through }

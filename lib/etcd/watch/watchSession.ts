@@ -19,8 +19,8 @@ import type { Run } from './watchSegment'
 /**
  * Watches the keyspace until the signal aborts. It delivers each event once, in order and in complete revisions, across
  * reconnects and member failures. It resumes after the last delivered event, never from a header. It ends on its own
- * only with `missing`, `compacted` or `restored`. It throws only errors that an operator must fix (login, permission,
- * TLS), after every endpoint has returned one. See lib/collector/README.md.
+ * only with `missing`, `compacted` or `restored`. It throws only errors that an operator must fix, such as a login,
+ * permission or TLS error, after every endpoint has returned one. See lib/collector/README.md.
  */
 
 export interface WatchKeyspaceOptions extends Pick<MajorityOptions, 'headRevision' | 'newestRevision' | 'hasDiverged'> {
@@ -239,7 +239,7 @@ class WatchSession {
     return votes.includes(true) || votes.filter((one) => one === false).length > 1
   }
 
-  /** Whether the endpoint continues the recorded history. Null if it does not respond. */
+  /** Whether the endpoint continues the recorded history. Null if it does not respond or is in another cluster. */
   async #continuesHistoryAt(endpoint: string): Promise<boolean | null> {
     const { settings, clock, signal } = this.#options
     const connection = connectMember(endpoint, settings, clock)
