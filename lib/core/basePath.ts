@@ -4,7 +4,7 @@
  */
 export const basePath = process.env.UI_BASE_PATH ?? ''
 
-/** Adds the base path if it is missing. No route begins with a base path, so an existing one is always recognized. */
+/** Adds the base path if it is missing. A leading base path is unambiguous, because no route begins with one. */
 export function withBasePath(path: string, base = basePath): string {
   return `${base}${withoutBasePath(path, base)}`
 }

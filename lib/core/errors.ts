@@ -35,7 +35,7 @@ export class ScopeError extends Error {
     return error instanceof Error && error.name === 'ScopeError' && 'code' in error
   }
 
-  /** `message` is one sentence that the user can act on. It must not contain credentials. */
+  /** `message` is a short text that the user can act on. It must not contain credentials. */
   constructor(
     code: ErrorCode,
     message: string,

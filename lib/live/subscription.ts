@@ -22,7 +22,7 @@ const spacingMs: Readonly<Record<StreamTopic, number>> = {
 }
 /** A client that reads nothing for this long while frames are waiting is disconnected. */
 export const stalledAfterMs = 15_000
-/** The most queued frames, at one per cluster and topic. Above this limit, the client must refetch everything. */
+/** The maximum number of waiting frames, one per cluster and topic. Above it, the client must refetch everything. */
 export const waitingLimit = 256
 
 interface WaitingFrame {

@@ -28,7 +28,7 @@ export interface AlertThreadData {
   readonly storePort: MessagePort
 }
 
-/** Sent by a child. After `failed`, the child is restarted unless `permanent` is true. */
+/** Sent by a child. A failed child restarts, but a `permanent` failure of the collector or demo stops the service. */
 export const childReport = z.discriminatedUnion('type', [
   z.object({ type: z.literal('ready'), endpoints: z.array(z.string()).optional() }),
   z.object({ type: z.literal('failed'), message: z.string(), permanent: z.boolean() }),

@@ -29,7 +29,7 @@ export interface PurgedResource {
 export interface PurgeResult {
   readonly resources: readonly PurgedResource[]
   readonly engine: StoreReader['engine']
-  /** False if old pages remain in SQLite's write-ahead log. */
+  /** False if old pages remain in SQLite's write-ahead log, and if `apply` was false. */
   readonly isErased: boolean
 }
 

@@ -169,7 +169,7 @@ function startCollection(options: ServeOptions, running: Demo, onDemoReady: () =
   const demo = superviseChild({
     name: 'demo',
     start: () => startProcess(join(options.projectDir, 'dist/demo.js'), demoEnv),
-    // A demo that is restarted after a crash resumes, because the collector is already recording it.
+    // A demo that is restarted after a crash generates no history, because the collector is already recording it.
     message: (): DemoMessage => (running.endpoints === null ? running.message : {}),
     onReport: (report) => {
       handleReport('demo', report, options)

@@ -6,7 +6,7 @@ import { every } from '../core/time/scheduler'
 const checkEveryMs = 4_000
 /** A process that uses less than this share of a core is idle. */
 const idleShare = 0.08
-/** By default, a busy heap grows to four times its live size before it is collected. */
+/** These flags limit heap growth. By default, a busy heap grows to four times its live size before it is collected. */
 const busyFlags = '--no-optimize-for-size --heap-growing-percent=50'
 /** These flags make V8 return unused memory, but cost about a quarter more CPU under load. */
 const idleFlags = '--optimize-for-size --heap-growing-percent=0'

@@ -22,7 +22,7 @@ const checkEveryMs = 10_000
 /** The alert fires only after this long, because a database restart or failover is usually over by then. */
 const failingForMs = 20_000
 
-/** Notifies when etcdscope's own database fails or its disk is nearly full. Returns a function that stops it. */
+/** Notifies when etcdscope's database fails or its disk is nearly full. Returns a function that stops the checks. */
 export function watchStorage({ configuration, reader, clock, log }: Options): () => Promise<void> {
   const { settings } = configuration
   const stop = new AbortController()

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 
-/** Identifies the processes whose PIDs this process can check. */
+/** Identifies the host and PID namespace. This process can check the PIDs of owners that have the same value. */
 const machine = `${hostname()}/${pidSpace()}`
 
 /** Returns a name for the owner of a lease. It has a random suffix, because PIDs are reused. */

@@ -1,7 +1,7 @@
 import { setFlagsFromString } from 'node:v8'
 
 /**
- * Makes V8 compile and collect less on its background threads, which costs us more CPU than it saves. The flags apply
+ * Reduces V8's background compilation and collection, because that work costs more CPU than it saves. The flags apply
  * to the whole process. They do not help a short command, because they invalidate Node's cache of its own modules.
  */
 export function reduceV8BackgroundWork(): void {

@@ -66,7 +66,7 @@ export async function every(clock: Clock, intervalMs: number, signal: AbortSigna
     await job()
 }
 
-/** A sleep that other code can end early with `wake`. If nothing is sleeping, the next sleep returns at once. */
+/** A sleep that `wake` ends early. If `wake` is called while nothing is sleeping, the next sleep returns at once. */
 export class Waker {
   #isWoken = false
   #wake: (() => void) | null = null
