@@ -35,7 +35,7 @@ export const alertStates = [
   'applied-lag', // entries behind the most advanced member; labels: member
   'alarm', // 1 for each raised alarm; labels: type, and member unless it is cluster-wide
   'hash-divergence', // 1 for a member that differs from the majority, by revision or hash; labels: member
-  'quota-hours-left', // hours until the database reaches its quota; labels: prefix
+  'quota-hours-left', // hours until the first member's database reaches its quota
   'certificate-days-left', // labels: endpoint
   'writer-share', // fraction of all bytes written within the window; labels: manager
   'recording-lag-seconds', // age of the oldest revision that is not yet stored
@@ -44,7 +44,7 @@ export const alertStates = [
   'workload-unconverged-seconds', // labels: kind, namespace, name
   'rollout-failed', // 1 while a rollout has failed; labels: kind, namespace, name
   'deletion-hangs-seconds', // age of a pending deletion; labels: resource, namespace, name
-  'writers-fight', // field manager conflicts within the window; labels: resource, namespace, name
+  'writers-fight', // times a field returned to an earlier value in the window; labels: resource, namespace, name
   'node-not-ready', // 1 while a Node is not ready; labels: name
   // Each `problem-` state is the age of a problem of one type. Labels: object_kind, namespace, name.
   'problem-service-seconds',

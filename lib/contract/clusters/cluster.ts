@@ -69,7 +69,7 @@ export type ForeignEndpoint = z.infer<typeof foreignEndpoint>
 /** Cluster labels from the configuration, such as `environment: production`. */
 export const clusterLabels = z.record(z.string(), z.string())
 
-/** A cluster as shown in lists and the cluster switcher. Unknown values are null and are never estimated. */
+/** A cluster as shown in lists and the cluster switcher. Unknown values are null, but the quota can be assumed. */
 export const cluster = z.object({
   name: clusterName,
   clusterId: hexId.nullable(),

@@ -18,7 +18,7 @@ const storedMembership = z.object({
 })
 export type StoredMembership = z.infer<typeof storedMembership>
 
-/** The collector's view of a cluster, written at least every two seconds for the web processes. */
+/** The collector's view of a cluster, for the web processes. It is normally written at least every two seconds. */
 export const clusterSnapshot = z.object({
   state: collectorState,
   since: time,

@@ -124,7 +124,7 @@ export const retentionPreview = z.object({
 })
 export type RetentionPreview = z.infer<typeof retentionPreview>
 
-/** The version of the running server, its database and its clusters. */
+/** Describes the running server: its version, its database and its clusters. */
 export const aboutResponse = z.object({
   version: z.string(),
   node: z.string(),
