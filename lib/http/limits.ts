@@ -18,7 +18,7 @@ export const limits = {
   /** Requests allowed per 10 seconds. A user is identified by session or token. */
   requestsPerAddress: 20_000,
   requestsPerUser: 5_000,
-  /** Concurrent exports, integrity checks and backtests. Each may read the whole history. */
+  /** Concurrent requests in the `costly` pool, such as exports and backtests. They may read the whole history. */
   costlyPerCaller: 8,
   costlyTotal: 24,
   streamsPerCaller: 500,

@@ -4,7 +4,7 @@ const nonceBytes = 16
 
 /**
  * Builds the Content Security Policy of one response. Only scripts with its nonce, and the scripts that they load, may
- * run. Next.js reads the nonce from the request header of the same name and adds it to every script tag.
+ * run. Next.js reads the nonce from the request's Content-Security-Policy header and adds it to every script tag.
  *
  * `style` attributes are allowed, because server-rendered pages position bars and ticks with them. They cannot load
  * anything from another origin. `dev` adds what hot reloading and the Next.js error overlay need.
