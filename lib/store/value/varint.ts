@@ -1,9 +1,12 @@
-/** Unsigned varints of at most five bytes, with seven bits per byte and the lowest bits first. */
+/** Unsigned varints, with seven bits per byte and the lowest bits first. */
+
+/** Enough for every safe integer. */
+const maxBytes = 8
 
 export function readVarint(bytes: Uint8Array, from: number): { value: number; end: number } {
   let value = 0
   let scale = 1
-  for (let at = from; at < from + 5; at++) {
+  for (let at = from; at < from + maxBytes; at++) {
     const byte = bytes[at]
     if (byte === undefined) break
     value += (byte & 0x7f) * scale
@@ -14,7 +17,7 @@ export function readVarint(bytes: Uint8Array, from: number): { value: number; en
 }
 
 export function varintsOf(numbers: readonly number[]): Buffer {
-  const bytes = Buffer.allocUnsafe(numbers.length * 5)
+  const bytes = Buffer.allocUnsafe(numbers.length * maxBytes)
   let at = 0
   for (const number of numbers) {
     let rest = number

@@ -2,7 +2,7 @@ import { gzipSync } from 'node:zlib'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { type AuditRequest, openAuditStore } from '@/lib/store'
-import { unpackRequests } from '@/lib/store/audit/requestPage'
+import { packRequests, unpackRequests } from '@/lib/store/audit/requestPage'
 import { openTables } from '../../support/history/databaseTables'
 import { readAuditRequests, readAuditText } from '../../support/history/recordedAudit'
 import { testRecord } from './recordFixture'
@@ -38,6 +38,13 @@ describe('stored audit requests', () => {
     const sizeOf = `SELECT sum(pgsize) AS bytes FROM dbstat WHERE name LIKE 'audit%'`
     const [size] = db.rows(sizeOf)
     expect(Number(size?.bytes)).toBeLessThan(gzipSync(readAuditText('audit.log.gz')).byteLength)
+  })
+
+  it('round-trips a page whose requests are years apart or took years', () => {
+    const [first] = requests
+    const page = [0, 1e11].map((ms) => ({ ...first, atMs: first.atMs + ms, tookMs: ms }))
+    const { ids, packed } = packRequests(page, first.atMs)
+    expect(unpackRequests(ids, packed, first.atMs)).toEqual(page)
   })
 
   it('attributes requests to the right clients after a failed transaction', async () => {
