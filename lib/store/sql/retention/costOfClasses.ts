@@ -95,6 +95,7 @@ async function countChanges({ statements, epoch, limits, tallies, signal }: Scan
     .from('change WHERE epoch_id = ? AND revision >= ? AND significance = ? ORDER BY revision LIMIT 1')
   const bounds = significanceCodes.map((_, code) => limits[classOfSignificance[code] ?? 3] ?? -1n)
   const first = firstRevision(statements, epoch) ?? epoch.cursor + 1n
+  const found = new Set<number>()
   for (let from = first; from <= epoch.cursor; from += revisionsPerBatch) {
     signal?.throwIfAborted()
     const end = from + revisionsPerBatch <= epoch.cursor ? from + revisionsPerBatch : epoch.cursor + 1n
@@ -104,7 +105,10 @@ async function countChanges({ statements, epoch, limits, tallies, signal }: Scan
       const { changes = 0, freed = 0 } = row?.[code] ?? {}
       if (tally === undefined || changes === 0) continue
       tally.changes += changes
-      tally.oldestMs ??= oldest.get(epoch.id, from, code) ?? null
+      // Several significances can share a class, so the oldest change of each is compared.
+      const oldestMs = found.has(code) ? undefined : oldest.get(epoch.id, from, code)
+      if (oldestMs !== undefined) tally.oldestMs = Math.min(oldestMs, tally.oldestMs ?? oldestMs)
+      found.add(code)
       tally.freed += freed
     }
     await new Promise(setImmediate)

@@ -287,3 +287,13 @@ describe('verification of pruned history', () => {
     expect((await verified(record)).firstBad).toMatchObject({ revision: BigInt(victim?.revision ?? 0) })
   })
 })
+
+it.each([
+  ['metadata', 'spec'],
+  ['spec', 'metadata'],
+] as const)('reports the oldest change of a class if a %s change precedes a %s change', async (first, second) => {
+  const record = await testRecord()
+  const changes = [first, second].map((significance, at) => change({ revision: BigInt(at + 2), significance }))
+  await record.append(changes)
+  expect((await record.reader.retentionCost(record.cluster, keepAll)).configuration.oldestMs).toBe(changes[0].atMs)
+})
