@@ -25,6 +25,7 @@ export interface TallyOptions {
 interface Entry {
   readonly atMs: number
   readonly group: string
+  readonly labels: Labels
   readonly details: Labels
 }
 
@@ -35,7 +36,6 @@ export class ChangeTally {
   #first = 0
   #next = 0
   readonly #counts = new Map<string, { readonly labels: Labels; count: number; details: Labels }>()
-  readonly #labels = new Map<string, Labels>()
 
   constructor(options: TallyOptions) {
     this.#options = options
@@ -45,9 +45,8 @@ export class ChangeTally {
     if (change.origin !== 'watch' || !this.#options.matches(change)) return
     if (this.#options.inspect !== undefined && !(await this.#options.inspect(change))) return
     const labels = this.#options.groupOf(change)
-    const group = labelsKey(labels)
-    if (!this.#labels.has(group)) this.#labels.set(group, labels)
-    if (this.#entries.length <= tallyLimit) this.#entries.push({ atMs: change.atMs, group, details: detailsOf(change) })
+    if (this.#entries.length > tallyLimit) return
+    this.#entries.push({ atMs: change.atMs, group: labelsKey(labels), labels, details: detailsOf(change) })
   }
 
   /** Returns the counts at `nowMs`, which must not decrease. Throws BAD_REQUEST if too many changes match. */
@@ -68,8 +67,7 @@ export class ChangeTally {
     for (let entry = this.#entries[this.#next]; entry !== undefined && entry.atMs <= nowMs; ) {
       const known = this.#counts.get(entry.group)
       if (known === undefined) {
-        const labels = this.#labels.get(entry.group) ?? {}
-        this.#counts.set(entry.group, { labels, count: 1, details: entry.details })
+        this.#counts.set(entry.group, { labels: entry.labels, count: 1, details: entry.details })
       } else {
         known.count += 1
         known.details = entry.details
@@ -80,10 +78,7 @@ export class ChangeTally {
     for (let entry = this.#entries[this.#first]; entry !== undefined && entry.atMs <= windowStartMs; ) {
       if (this.#first >= this.#next) break
       const known = this.#counts.get(entry.group)
-      if (known !== undefined && --known.count === 0) {
-        this.#counts.delete(entry.group)
-        this.#labels.delete(entry.group)
-      }
+      if (known !== undefined && --known.count === 0) this.#counts.delete(entry.group)
       entry = this.#entries[++this.#first]
     }
     if (this.#first > 1_000 && this.#first * 2 > this.#entries.length) {

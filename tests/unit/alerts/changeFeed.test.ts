@@ -21,3 +21,15 @@ it('counts changes with future timestamps immediately, and expires them after th
   expect(await countAt(14_000)).toEqual([5])
   expect(await countAt(20_000)).toEqual([0])
 })
+
+it('keeps the labels of a group whose later changes were prefetched, as in a backtest', async () => {
+  const labels = { name: 'web' }
+  const tally = new ChangeTally({ matches: () => true, groupOf: () => labels, windowMs: 5_000, zeroIfEmpty: false })
+  for (const [revision, atMs] of [
+    [10, 10_000],
+    [11, 60_000],
+  ])
+    await tally.add(changeRow('a', revision, { atMs }))
+  const labelsAt = (nowMs: number) => tally.at(nowMs).map((one) => one.labels)
+  expect([11_000, 30_000, 61_000].map(labelsAt)).toEqual([[labels], [], [labels]])
+})
