@@ -1,7 +1,7 @@
 import { type ChannelInput, channelInput, channelKindNames, fieldsOf, missingField } from '../../contract'
 import { badSetting } from '../badSetting'
 import type { Environment } from '../environment'
-import { errorFromIssue, type ReadConfig } from '../file/configFile'
+import { errorFromIssue, type ReadConfig, suggestKey } from '../file/configFile'
 import { readSecretFile } from '../file/namedFile'
 
 interface ConfigContext {
@@ -22,7 +22,10 @@ export function configChannels(config: ReadConfig, context: ConfigContext): Chan
   return (config.content.alerts?.channels ?? []).map((written, index) => {
     const where = (...path: (string | number)[]) => config.where(['alerts', 'channels', index, ...path])
     const { target, ...rest } = written
-    const parsed = channelInput.safeParse({ ...rest, target: withSecrets(target, where, context) })
+    const parsed = channelInput.safeParse(
+      { ...rest, target: withSecrets(target, where, context) },
+      { error: suggestKey },
+    )
     if (!parsed.success) {
       const issue = parsed.error.issues[0]
       if (issue === undefined) throw badSetting(where(), `${where()} is not a valid channel.`)

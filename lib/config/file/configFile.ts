@@ -1,9 +1,9 @@
 import { type Document, isNode, LineCounter, parseDocument } from 'yaml'
-import type { z } from 'zod'
+import { z } from 'zod'
 import type { ScopeError } from '../../core/errors'
 import type { Path } from '../../promql/ruleGroups'
 import { badSetting } from '../badSetting'
-import { type ConfigFile, configFile, knownKeys } from '../schema/configSchema'
+import { type ConfigFile, configFile } from '../schema/configSchema'
 import { nearestName } from './nearestName'
 import { lengthError, structureError, tooDeep, type YamlError } from './yamlLimits'
 
@@ -25,7 +25,7 @@ export function readConfig(fileName: string, yamlText: string): ReadConfig {
     throw badSetting(at, `${at} is not valid YAML: ${fault.reason}.`)
   }
   const where = (path: Path) => formatLocation(fileName, document, lines, path)
-  const parsed = configFile.safeParse(value)
+  const parsed = configFile.safeParse(value, { error: suggestKey })
   if (parsed.success) return { content: parsed.data, where }
   const issue = parsed.error.issues[0]
   if (issue === undefined) throw badSetting(fileName, `${fileName} is not a valid configuration.`)
@@ -73,7 +73,7 @@ function findPasteArtifact(text: string): { at: string; reason: string } | null 
   return { at: `line ${index + 1}`, reason }
 }
 
-/** Converts a schema issue to an error with its location. The message does not quote values. */
+/** Converts a schema issue to an error with its location, without quoting values. Parse with `suggestKey` first. */
 export function errorFromIssue(issue: z.core.$ZodIssue, where: (path: Path) => string): ScopeError {
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part))
   if (issue.code === 'unrecognized_keys') {
@@ -83,11 +83,8 @@ export function errorFromIssue(issue: z.core.$ZodIssue, where: (path: Path) => s
     if (value !== undefined) {
       return badSetting(where(path), `${where(path)} has an invalid key. Write a colon and a space after "${name}".`)
     }
-    const known = knownKeys[sectionOf(path)] ?? []
-    const nearest = nearestName(key, known)
-    const advice = nearest === null ? `Valid keys: ${known.join(', ')}` : `Did you mean ${nearest}?`
     const at = where([...path, key])
-    return badSetting(at, `${at} is not a known setting. ${advice}${nearest === null ? '.' : ''}`)
+    return badSetting(at, `${at} is not a known setting. ${issue.message}`)
   }
   const at = where(path)
   return badSetting(at, `${at} ${reasonOf(issue)}.`)
@@ -122,9 +119,12 @@ function describeType(expected: string): string {
   return names[expected] ?? expected
 }
 
-/** Returns the last key of a path. For example, `clusters[1].tls` is in the section `tls`. */
-function sectionOf(path: Path): string {
-  return String(path.findLast((part) => typeof part === 'string') ?? '')
+/** Supplies the message for an unknown key, from the keys of the section that rejected it. */
+export function suggestKey(issue: z.core.$ZodRawIssue): string | undefined {
+  if (issue.code !== 'unrecognized_keys' || !(issue.inst instanceof z.ZodObject)) return undefined
+  const known = Object.keys(issue.inst.shape)
+  const nearest = nearestName(issue.keys[0] ?? '', known)
+  return nearest === null ? `Valid keys: ${known.join(', ')}.` : `Did you mean ${nearest}?`
 }
 
 export function formatLocation(fileName: string, document: Document.Parsed, lines: LineCounter, path: Path): string {

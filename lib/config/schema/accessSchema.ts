@@ -55,12 +55,3 @@ export const access = z.strictObject({
     'Assigns roles to OIDC and proxy users. Each entry has one of `group`, `email` and `domain`. The first matching entry applies. Users who match none are denied access.',
   ),
 })
-
-/** The keys of each section of `access`, for suggestions after a typing mistake. */
-export const accessKeys = {
-  access: Object.keys(access.shape),
-  sessions: Object.keys(sessions.shape),
-  oidc: Object.keys(oidc.shape),
-  proxyIdentity: Object.keys(proxyIdentity.shape),
-  groups: Object.keys(groupGrant.shape),
-}

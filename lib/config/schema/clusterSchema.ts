@@ -185,20 +185,3 @@ export const configCluster = z.strictObject({
 })
 
 export type ConfigCluster = z.infer<typeof configCluster>
-
-/** The keys of each section of a cluster, for suggestions after a typing mistake. */
-export const clusterKeys = {
-  clusters: Object.keys(configCluster.shape),
-  tls: Object.keys(tls.shape),
-  auth: Object.keys(auth.shape),
-  intervals: Object.keys(intervals.shape),
-  prometheus: Object.keys(configPrometheus.shape),
-  timeouts: Object.keys(timeouts.shape),
-  scope: Object.keys(scope.shape),
-  redact: Object.keys(redact.shape),
-  defaults: Object.keys(defaults.shape),
-  kubernetes: Object.keys(kubernetes.shape),
-  paths: Object.keys(redactedPath.shape),
-  retention: Object.keys(retention.shape),
-  logs: Object.keys(logSource.shape),
-}

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { alertRuleInput, channelInput, keyRule, profile, quietHours } from '../../contract'
+import { alertRuleInput, profile } from '../../contract'
 import { healthStatuses } from '../../core/cluster/healthRule'
-import { access, accessKeys } from './accessSchema'
-import { clusterKeys, configCluster, retention } from './clusterSchema'
+import { access } from './accessSchema'
+import { configCluster, retention } from './clusterSchema'
 import { list, optionalKey, quantity, text } from './schemaParts'
 
 /**
@@ -148,16 +148,3 @@ export const configFile = z.strictObject({
 })
 
 export type ConfigFile = z.infer<typeof configFile>
-
-/** The valid keys of each section, for suggestions after a typing mistake. */
-export const knownKeys: Readonly<Record<string, readonly string[]>> = {
-  '': Object.keys(configFile.shape),
-  ...clusterKeys,
-  ...accessKeys,
-  alerts: Object.keys(alerts.shape),
-  profiles: Object.keys(profile.shape),
-  keys: Object.keys(keyRule.shape),
-  rules: Object.keys(alertRuleInput.shape),
-  channels: Object.keys(channelInput.shape),
-  quietHours: Object.keys(quietHours.shape),
-}

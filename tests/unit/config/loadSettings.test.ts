@@ -552,6 +552,12 @@ role: collector
       /clusters\[0\]\.tls\.cafile is not a known setting\. Did you mean caFile\?/,
     ],
     ['an unknown key', cluster('    colour: red\n'), /colour is not a known setting\. Valid keys: name, endpoints/],
+    ['an unknown key of audit', cluster('    audit: { colour: red }\n'), /Valid keys: logFile, keep/],
+    [
+      'a cluster key in the tls section of the server',
+      `${cluster('')}tls: { certFile: a, keyFile: b, serverName: c }\n`,
+      /Valid keys: certFile, keyFile\./,
+    ],
     ['an unknown top key', `${cluster('')}prot: 1\n`, /prot is not a known setting\. Did you mean port\?/],
     [
       'the same name twice',
