@@ -1,5 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { ScopeError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyName, keyArgument, resolveKey } from '../objectKey'
@@ -75,6 +76,6 @@ async function latestEdit(source: Source, cluster: string, keyName: KeyName) {
 async function save(name: string, content: string | AsyncIterable<string | Uint8Array>): Promise<void> {
   const existing = await readFile(name, 'utf8').catch(() => null)
   if (existing === null) await writeFile(name, content, { flag: 'wx' })
-  else if (existing !== content)
+  else if (existing !== (typeof content === 'string' ? content : await text(content)))
     throw new ScopeError('BAD_REQUEST', `${name} already exists with other content. Move or delete it, then try again.`)
 }
