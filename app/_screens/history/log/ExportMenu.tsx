@@ -16,7 +16,7 @@ export function ExportMenu({ cluster, params }: { cluster: string; params: Query
       <MenuLabel>Current filters and time range</MenuLabel>
       <MenuItem onSelect={() => save({ ...params, format: 'csv' })}>Download CSV</MenuItem>
       <MenuItem onSelect={() => save({ ...params, format: 'ndjson' })}>Download NDJSON</MenuItem>
-      <MenuLabel>Last 7 days, as CSV</MenuLabel>
+      {hasKubernetes && <MenuLabel>Last 7 days, as CSV</MenuLabel>}
       {hasKubernetes &&
         presetNames.map((preset) => (
           <MenuItem key={preset} onSelect={() => save({ preset, from: '-7d' })}>
