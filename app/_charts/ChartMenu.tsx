@@ -1,6 +1,7 @@
 'use client'
 
 import { type RefObject, useState } from 'react'
+import { copyText } from '@/app/_client/copyText'
 import { IconButton } from '../_ui/Button'
 import { Menu, MenuItem } from '../_ui/Menu'
 import { saveFile } from '../_ui/SaveButton'
@@ -22,7 +23,6 @@ interface ChartMenuProps {
 /** A menu that copies a chart as an image, CSV or JSON, or shows its data as a table. */
 export function ChartMenu({ label, table, legend, plot }: ChartMenuProps) {
   const [shown, setShown] = useState<ChartTable | null>(null)
-  const copy = (text: string) => void navigator.clipboard.writeText(text)
   const copyImage = async () => {
     const chart = plot.current?.closest<HTMLElement>('.plot, .lanes, .heat') ?? plot.current
     if (chart === null) return
@@ -37,8 +37,8 @@ export function ChartMenu({ label, table, legend, plot }: ChartMenuProps) {
     <>
       <Menu label={`Copy ${label}`} trigger={<IconButton icon="copy" label={`Copy: ${label}`} />}>
         <MenuItem onSelect={() => void copyImage()}>Copy as image</MenuItem>
-        <MenuItem onSelect={() => copy(tableCsv(table()))}>Copy as CSV</MenuItem>
-        <MenuItem onSelect={() => copy(tableJson(table()))}>Copy as JSON</MenuItem>
+        <MenuItem onSelect={() => copyText(tableCsv(table()))}>Copy as CSV</MenuItem>
+        <MenuItem onSelect={() => copyText(tableJson(table()))}>Copy as JSON</MenuItem>
         <MenuItem onSelect={() => setShown(table())}>Show as a table</MenuItem>
       </Menu>
       {shown !== null && (

@@ -1,6 +1,7 @@
 'use client'
 
 import { useEffect, useState } from 'react'
+import { copyText } from '@/app/_client/copyText'
 import { Button } from './Button'
 
 const FEEDBACK_MS = 1500
@@ -13,12 +14,7 @@ export function CopyButton({ label, text }: { label: string; text: () => string 
     const timer = setTimeout(() => setFeedback(null), FEEDBACK_MS)
     return () => clearTimeout(timer)
   }, [feedback])
-  const copy = () => {
-    navigator.clipboard.writeText(text()).then(
-      () => setFeedback('Copied'),
-      () => setFeedback('Copy failed'),
-    )
-  }
+  const copy = async () => setFeedback((await copyText(text())) ? 'Copied' : 'Copy failed')
   return (
     <Button icon={feedback === 'Copied' ? 'check' : 'copy'} className="copy-button" onClick={copy}>
       <span aria-live="polite">{feedback ?? label}</span>

@@ -1,6 +1,7 @@
 'use client'
 
 import { type ReactNode, useEffect, useRef } from 'react'
+import { copyText } from '@/app/_client/copyText'
 import { IconButton } from './Button'
 
 export interface SidePanelProps {
@@ -48,7 +49,7 @@ export function SidePanel({ title, label, onClose, actions, foot, takesFocus = t
 }
 
 function CopyLink() {
-  const copyLink = () => void navigator.clipboard.writeText(window.location.href)
+  const copyLink = () => void copyText(window.location.href)
   return <IconButton icon="link" label="Copy link" onClick={copyLink} />
 }
 

@@ -1,6 +1,7 @@
 'use client'
 
 import { memo, type ReactNode, useCallback, useEffect, useState } from 'react'
+import { copyText } from '@/app/_client/copyText'
 import { plural } from '../_client/format'
 import { IconButton } from './Button'
 import { Menu, MenuCheck, MenuItem, MenuLabel } from './Menu'
@@ -25,7 +26,6 @@ export const TableActions = memo(function TableActions<T>({
   onHidden,
 }: TableActionsProps<T>) {
   const shown = columns.filter((column) => !hidden.includes(column.id))
-  const copy = (text: string) => void navigator.clipboard.writeText(text)
   const copies = shown.map((column) => ({ head: column.head, text: (row: T) => textOf(column, row) }))
   const records = () => rows().map((row) => Object.fromEntries(copies.map((c) => [c.head, c.text(row)])))
   return (
@@ -47,10 +47,10 @@ export const TableActions = memo(function TableActions<T>({
       </Menu>
       <Menu label="Copy" trigger={<IconButton icon="copy" label="Copy rows" />}>
         <RowCount rows={rows} hasMore={hasMore} />
-        <MenuItem onSelect={() => copy(toCsv(rows(), copies))}>
+        <MenuItem onSelect={() => copyText(toCsv(rows(), copies))}>
           {hasMore ? 'Copy loaded rows as CSV' : 'Copy as CSV'}
         </MenuItem>
-        <MenuItem onSelect={() => copy(JSON.stringify(records(), null, 2))}>
+        <MenuItem onSelect={() => copyText(JSON.stringify(records(), null, 2))}>
           {hasMore ? 'Copy loaded rows as JSON' : 'Copy as JSON'}
         </MenuItem>
       </Menu>

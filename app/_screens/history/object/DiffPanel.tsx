@@ -2,6 +2,7 @@
 
 import { useMemo } from 'react'
 import { ApiProblem } from '@/app/_client/apiProblem'
+import { copyText } from '@/app/_client/copyText'
 import { formatBytes, plural } from '@/app/_client/format'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { Button, IconButton } from '@/app/_ui/Button'
@@ -141,16 +142,15 @@ function Counts({ counts: { added, removed, places, unimportant } }: { counts: R
 }
 
 function CopyMenu({ diff }: { diff: DiffResponse }) {
-  const copy = (text: string) => void navigator.clipboard.writeText(text)
   return (
     <Menu label="Copy" trigger={<IconButton icon="copy" label="Copy values" />}>
-      <MenuItem onSelect={() => copy(diff.before)} note={formatBytes(diff.before.length)}>
+      <MenuItem onSelect={() => copyText(diff.before)} note={formatBytes(diff.before.length)}>
         Copy From
       </MenuItem>
-      <MenuItem onSelect={() => copy(diff.after)} note={formatBytes(diff.after.length)}>
+      <MenuItem onSelect={() => copyText(diff.after)} note={formatBytes(diff.after.length)}>
         Copy To
       </MenuItem>
-      <MenuItem onSelect={() => copy(diff.unified)}>Copy as unified diff</MenuItem>
+      <MenuItem onSelect={() => copyText(diff.unified)}>Copy as unified diff</MenuItem>
     </Menu>
   )
 }

@@ -3,6 +3,7 @@
 import { useMemo } from 'react'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { historyGaps } from '@/app/_charts/prepareGaps'
+import { copyText } from '@/app/_client/copyText'
 import { formatCount, plural } from '@/app/_client/format'
 import { keyText } from '@/app/_client/keyName'
 import { useCluster } from '@/app/_client/queries'
@@ -52,7 +53,7 @@ export function TrackPanel({ cluster, named, versions, more, selection }: TrackP
         <code className="track-key" title={text}>
           {text}
         </code>
-        <IconButton icon="copy" label="Copy key" onClick={() => void navigator.clipboard.writeText(text)} />
+        <IconButton icon="copy" label="Copy key" onClick={() => void copyText(text)} />
         <small>
           {plural(versions.length, 'version')}
           {more ? ' loaded, older versions exist' : ' recorded'}
