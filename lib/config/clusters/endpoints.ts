@@ -42,7 +42,7 @@ function clientUrlsOf(line: string): string | null {
 function normaliseEndpoint(subject: string, entry: string, tlsGiven: boolean): string {
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(entry)?.[1]?.toLowerCase()
   if (scheme !== undefined && scheme !== 'http' && scheme !== 'https') {
-    // These schemes indicate kine, a partial etcd API. The error omits the address, which often contains a password.
+    // These schemes usually mean kine, a partial etcd API. The error omits the address, which often contains a password.
     const instead = /^(unixs?|mysql|postgres(ql)?|sqlite3?|nats)$/.test(scheme)
       ? 'Clusters backed by kine, such as k3s, are recorded through the API server. Set ETCDSCOPE_KUBECONFIG instead'
       : 'Use http or https'
@@ -58,7 +58,8 @@ function normaliseEndpoint(subject: string, entry: string, tlsGiven: boolean): s
   if (isIPv6(authority)) {
     throw badSetting(subject, `${subject} has an IPv6 address without brackets; write it as [::1]:${defaultPort}.`)
   }
-  const shown = /^[\w.-]+(:\d*)?([/?#].*)?$/.test(authority) ? `"${entry}"` : 'an entry'
+  // A query or fragment can contain a token, so the errors omit it.
+  const shown = /^[\w.-]+(:\d*)?([/?#].*)?$/.test(authority) ? `"${entry.replace(/([?#]).+/, '$1…')}"` : 'an entry'
   const port = /:(\d+)$/.exec(authority)?.[1]
   const written = `${scheme ?? (tlsGiven ? 'https' : 'http')}://${authority}${port === undefined ? `:${defaultPort}` : ''}`
   const url = parseUrl(written)

@@ -43,6 +43,7 @@ describe('normaliseEndpoints', () => {
   it.each([
     ['::1', /IPv6 address without brackets; write it as \[::1\]:2379/],
     ['unix:///var/lib/rancher/k3s/server/kine.sock', /Set ETCDSCOPE_KUBECONFIG instead/],
+    ['https://etcd:2379/?token=hunter2', /"https:\/\/etcd:2379\/\?…" with a path or query/],
     ['unixs://kine.sock', /Set ETCDSCOPE_KUBECONFIG instead/],
     ['mysql://root:hunter2@tcp(db:3306)/kine', /Set ETCDSCOPE_KUBECONFIG instead/],
     ['http://root:hunter2@10.0.0.1:2379', /an endpoint that contains credentials/],
