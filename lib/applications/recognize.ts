@@ -83,7 +83,7 @@ export const applicationName = (root: string): string => /[^/]+(\/\d+)?(?=\/$)/.
 
 const maxNameLength = 100
 
-/** The value or its name field, if that is a short text that may be quoted. */
+/** Returns the value or its name field, if that is a short text that does not look like a credential. */
 export function nameInValue(rule: KeyRule, value: Uint8Array | null): string | null {
   const text = value === null || value.length > 4 * searchedBytes ? null : plainText(value)
   const json = text === null ? undefined : parseContainer(text)

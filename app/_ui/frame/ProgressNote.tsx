@@ -15,7 +15,7 @@ export function ProgressNote({ cluster }: { readonly cluster: string }) {
   const workloads = useQuery({
     ...workloadCountsQuery(cluster),
     enabled: data?.contents.kubernetes === true && data.coverage.length > 0,
-    // The stream reports nothing if the derivation ends without finding a workload.
+    // This polls, because no live update arrives if the cluster turns out to have no workloads.
     refetchInterval: ({ state }) => (state.data && derivationNote(state.data) !== null ? DERIVING_POLL_MS : false),
   }).data
   const progress = data === undefined ? null : keyspaceProgress(data, workloads)

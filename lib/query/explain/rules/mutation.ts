@@ -18,7 +18,10 @@ import { type Admitted, interceptionStart, intercepts, webhooksOf } from './webh
 /** One collision of template hashes is chance. This many are not. */
 const minCollisions = 3
 
-/** Finds the changes that activated mutating webhooks. If `after` is 0, all must be recorded, or none is returned. */
+/**
+ * Finds the changes after the revision `after` that made a mutating webhook intercept the object. If `after` is 0, the
+ * result is empty unless history has such a change for every matching webhook.
+ */
 async function webhookStarts(history: ObjectHistory, admitted: Admitted, after: bigint, at: bigint) {
   const namespace = await history.get('namespaces', null, admitted.namespace ?? '', at)
   const webhooks = (await webhooksOf(history, ['mutating'], at)).filter(({ webhook }) =>
