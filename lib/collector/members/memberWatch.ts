@@ -152,9 +152,10 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   async function confirmQuiet(): Promise<boolean> {
     if (settings.fixedIntervals?.includes('status') || leaderConnection.disconnect !== null) return false
     const startedMs = clock.nowMs()
-    if (!(await quietCheck.confirm()) || latest === null) return false
+    const memberId = await quietCheck.confirm()
+    if (memberId === null || latest === null) return false
     const atMs = clock.nowMs()
-    poller?.confirmLeader(startedMs, atMs)
+    poller?.confirmLeader(memberId, startedMs, atMs)
     latest = { ...latest, atMs }
     recorder.enqueue([{ states: latest.stateUpdates.at(-1)?.states ?? [], atMs }], [])
     return true

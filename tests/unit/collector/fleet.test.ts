@@ -103,6 +103,18 @@ describe('a quiet cluster in a fleet', () => {
     expect(stored.gaps).toBe(0)
   })
 
+  it('keeps its leader and healthy members if a full poll is a second late', async () => {
+    const { world, watch, collector, health } = await watching()
+    collector.fleetFactor = 3
+    for (const id of 'abc') world.delaysMs.set(urlOf(id), 1_500)
+    const seen = new Set<string>()
+    for (let tick = 0; tick < 100; tick++) {
+      await world.clock.advance(200)
+      seen.add(`${watch.view()?.leader?.memberId} ${health()}`)
+    }
+    expect([...seen]).toEqual(['a healthy healthy healthy'])
+  })
+
   it.each([0, 4, 9, 14])('shows a leader change %i s after a full poll within a second', async (seconds) => {
     const { world, watch, collector, report } = await watching()
     collector.fleetFactor = 3

@@ -44,7 +44,7 @@ export class LivenessTracker {
   readonly #vitals: VitalsTracker
   readonly #lastResponses = new Map<string, LastResponse>()
   readonly #silences = new Map<string, Silence>()
-  /** When watch events last arrived from each member. */
+  /** When each member last sent watch events or served a read. */
   readonly #lastEventMs = new Map<string, number>()
   /** When any member last responded. */
   #anyRespondedAwakeMs = Number.NEGATIVE_INFINITY
@@ -58,6 +58,12 @@ export class LivenessTracker {
 
   noteActivity(memberId: string): void {
     this.#lastEventMs.set(memberId, this.#timing.nowMs())
+  }
+
+  /** Notes that the member served a read between two polls. */
+  noteRead(memberId: string): void {
+    this.noteActivity(memberId)
+    this.#anyRespondedAwakeMs = this.#timing.awakeMs()
   }
 
   /** Whether the member's peers are connected to it. Only responding peers count, as the others' data is stale. */

@@ -48,19 +48,18 @@ export class QuietCheck {
     this.#last = result
   }
 
-  /** Resolves to true if the last poll still describes the cluster, and to false if a full poll is needed. */
-  async confirm(): Promise<boolean> {
+  /** Resolves to the ID of the member that confirmed the last poll, or to null if a full poll is needed. */
+  async confirm(): Promise<string | null> {
     const last = this.#last
     const fullPollAfterMs = fullPollEveryMs * this.#intervalFactor() - toleranceMs
-    if (last === null || !this.isQuiet || Math.abs(this.#timing.nowMs() - last.atMs) >= fullPollAfterMs) return false
+    if (last === null || !this.isQuiet || Math.abs(this.#timing.nowMs() - last.atMs) >= fullPollAfterMs) return null
     const { members } = last.observed
     const member = members[this.#turn++ % members.length]
     const header = member && (await this.#probes.readHeader(member))
-    if (header == null || member?.status == null || this.#timing.stallCount() !== this.#stallCount) return false
+    if (header == null || member?.status == null || this.#timing.stallCount() !== this.#stallCount) return null
     const { status } = member
-    return (['clusterId', 'memberId', 'raftTerm', 'revision'] as const).every(
-      (field) => header[field] === status[field],
-    )
+    const fields = ['clusterId', 'memberId', 'raftTerm', 'revision'] as const
+    return fields.every((field) => header[field] === status[field]) ? member.id : null
   }
 }
 

@@ -98,7 +98,8 @@ export class StatusPoller {
   }
 
   /** Notes a read between polls that was sent at `startedMs` and proved that the leader is unchanged. */
-  confirmLeader(startedMs: number, atMs: number): void {
+  confirmLeader(memberId: string, startedMs: number, atMs: number): void {
+    this.#liveness.noteRead(memberId)
     this.#leader &&= { ...this.#leader, lastLedMs: startedMs, polledMs: atMs }
   }
 
