@@ -111,7 +111,8 @@ export function onGrid(points: SeriesPoints['points'], grid: TimeGrid): SeriesRe
   const gapAfter = (at: number) => (points[at + 1]?.[0] ?? Number.NaN) - (points[at]?.[0] ?? Number.NaN)
   const isRegular = () =>
     gapAfter(index) <= maxScrapeMs &&
-    [index - 1, index + 1].some(
+    // Gaps alternate if the scrape interval is not a multiple of the step, so the second neighbours count too.
+    [index - 2, index - 1, index + 1, index + 2].some(
       (at) => gapAfter(at) > grid.stepMs && Math.abs(gapAfter(at) - gapAfter(index)) <= grid.stepMs,
     )
   for (const t of bucketsOf(grid)) {

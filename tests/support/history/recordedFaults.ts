@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs'
 import path from 'node:path'
-import type { ChangeInput, ChangeRow, ClusterRef, StoreWriter } from '../../../lib/store'
+import type { ChangeInput, ChangeRow, ClusterRef, SampleInput, StoreWriter } from '../../../lib/store'
 import { type FaultRecording, faultFixtures, loadRecording } from './faultRecording'
 
 /** Loads the recordings of faults on real etcd whose file name contains `name`, such as `cut-link-1`. */
@@ -34,6 +34,32 @@ export async function replayFault(
   }
   if (throughMs >= snapshot.atMs) await writer.writeSnapshot(cluster, snapshot)
   return cluster
+}
+
+/** Returns the recording as a longer scrape interval would have stored it: increases add up, and a gauge's last value counts. */
+export function scrapedEvery(intervalMs: number, recording: FaultRecording): FaultRecording {
+  const merged = new Map<string, { atMs: number; sample: SampleInput }>()
+  for (const { atMs, samples } of recording.samples) {
+    for (const sample of samples) {
+      const key = JSON.stringify([Math.floor(atMs / intervalMs), sample.metric, sample.labels])
+      const before = merged.get(key)?.sample
+      merged.set(key, {
+        atMs,
+        sample: before === undefined || sample.kind === 'gauge' ? sample : added(before, sample),
+      })
+    }
+  }
+  const samples = [...merged.values()].map(({ atMs, sample }) => ({ atMs, samples: [sample] }))
+  return { ...recording, samples: samples.sort((a, b) => a.atMs - b.atMs) }
+}
+
+function added(a: SampleInput, b: SampleInput): SampleInput {
+  const histogram = b.histogram && {
+    bounds: b.histogram.bounds,
+    counts: b.histogram.counts.map((count, at) => count + (a.histogram?.counts[at] ?? 0)),
+    sum: b.histogram.sum + (a.histogram?.sum ?? 0),
+  }
+  return { ...b, value: a.value + b.value, spanMs: a.spanMs + b.spanMs, ...(histogram && { histogram }) }
 }
 
 /** Values are not recorded, so each put is stored as a redacted value of the original size. */

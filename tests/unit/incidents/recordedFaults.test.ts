@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { faultRecordings } from '../../support/history/recordedFaults'
+import { faultRecordings, scrapedEvery } from '../../support/history/recordedFaults'
 import { scoreFaults } from '../../support/history/scoreFaults'
 import { byRun, isLongRun } from '../../support/longRun'
 
@@ -18,3 +18,14 @@ it('names the causes of the recorded faults, and pages nobody for the harmless s
   expect(withoutLogs.wrongShare, report).toBeLessThanOrEqual(0.05)
   expect(withLogs.paged + withoutLogs.paged, report).toBe(0)
 }, 300_000)
+
+it('blames nothing wrongly if members are scraped only every 15 seconds, as in a fleet', async () => {
+  const some = () => ['rolling-restart-1', 'watcher-leak-1', 'damaged-wal-2'].flatMap((name) => faultRecordings(name))
+  const recordings = byRun(some, faultRecordings)()
+  const { withLogs, withoutLogs } = await scoreFaults(recordings.map((one) => scrapedEvery(15_000, one)))
+  const report = `${withoutLogs.report}\n\n${withLogs.report}\n`
+  if (isLongRun) process.stdout.write(report)
+  expect(withLogs.rightShare, report).toBeGreaterThanOrEqual(0.9)
+  expect(withLogs.wrongShare + withoutLogs.wrongShare, report).toBe(0)
+  expect(withLogs.paged + withoutLogs.paged, report).toBe(0)
+})

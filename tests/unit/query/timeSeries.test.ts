@@ -63,6 +63,12 @@ describe('onGrid', () => {
     ).map(([, value]) => value)
     expect(values).toEqual([1, 1, 2, 2, 2, 2, 2, 2, 2, null, null, null, 3, null, null])
   })
+  it('joins 15-second samples in 10-second buckets', () => {
+    const points = [0, 10, 30, 40, 60, 70].map((seconds): [number, number] => [seconds * 1_000, 1])
+    expect(onGrid(points, { fromMs: 0, toMs: 80_000, stepMs: 10_000 }).filter(([, value]) => value === null)).toEqual(
+      [],
+    )
+  })
   it('joins the samples of a longer scrape interval, but not across a missed scrape', () => {
     const points = [0, 30, 60, 120, 150, 180].map((seconds): [number, number] => [seconds * 1_000, 1])
     const missing = onGrid(points, { fromMs: 0, toMs: 195_000, stepMs: 15_000 }).filter(([, value]) => value === null)

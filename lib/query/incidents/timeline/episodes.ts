@@ -37,6 +37,8 @@ export function episodesOf(
     if (current === undefined) episodes.push({ members: [member], fromMs, toMs: fromMs + stepMs, activeMs: stepMs })
     else Object.assign(current, { toMs: fromMs + stepMs, activeMs: current.activeMs + stepMs })
   }
+  // One sample fills several steps if scrapes are rare, but it shows the condition only for one of them.
+  for (const one of episodes) one.activeMs = Math.max(stepMs, one.activeMs - (timeline.scrapeMs - stepMs))
   return episodes
 }
 
@@ -102,11 +104,18 @@ export function risesOf(timeline: Timeline, signal: Signal, minStep: number) {
     return episodesOf(timeline, member, hasRisen, 60_000).map((episode) => ({
       ...episode,
       member,
+      // A rise appears in only one step of each scrape interval.
+      activeMs: stepMs + (countSteps(timeline, episode, hasRisen) - 1) * timeline.scrapeMs,
       first:
         timeline.within(signal, member, { fromMs: episode.fromMs - 60_000, toMs: episode.fromMs }).at(-1) ?? Number.NaN,
       last: timeline.within(signal, member, episode).at(-1) ?? Number.NaN,
     }))
   })
+}
+
+function countSteps(timeline: Timeline, span: Span, isActive: (step: number) => boolean): number {
+  const first = (span.fromMs - timeline.span.fromMs) / stepMs
+  return Array.from({ length: lengthOf(span) / stepMs }, (_, at) => first + at).filter(isActive).length
 }
 
 /** Returns the periods in which these lines were logged at most `gapMs` apart. */

@@ -40,7 +40,7 @@ export interface MemberHistory {
 export function memberHistory(
   intervals: readonly MemberStateInterval[],
   processStarts: Float64Array,
-  fromMs: number,
+  { fromMs, scrapeMs }: { readonly fromMs: number; readonly scrapeMs: number },
 ): MemberHistory {
   const states = intervals
     .toSorted((a, b) => a.fromMs - b.fromMs)
@@ -56,7 +56,7 @@ export function memberHistory(
   const { memberId = '', name = '' } = states.at(-1) ?? {}
   const down = spansOf('down')
   const lifetimes = lifetimesOf(processStarts, fromMs)
-  const outages = outagesOf(down, lifetimes)
+  const outages = outagesOf(down, lifetimes, scrapeMs)
   return { memberId, name, states, down, leaderless: spansOf('no-leader'), lifetimes, outages }
 }
 
@@ -72,11 +72,11 @@ function lifetimesOf(processStarts: Float64Array, fromMs: number): ProcessLifeti
   return lifetimes
 }
 
-function outagesOf(down: readonly Span[], lifetimes: readonly ProcessLifetime[]): Outage[] {
+function outagesOf(down: readonly Span[], lifetimes: readonly ProcessLifetime[], scrapeMs: number): Outage[] {
   const restarts = lifetimes.flatMap(({ startMs, firstSeenMs }, index) => {
     const before = lifetimes[index - 1]
     // The scrape times are used where possible, because the start time comes from the member's own clock.
-    return before === undefined ? [] : [{ startMs, afterMs: before.lastSeenMs - stepMs, byMs: firstSeenMs + stepMs }]
+    return before === undefined ? [] : [{ startMs, afterMs: before.lastSeenMs - stepMs, byMs: firstSeenMs + scrapeMs }]
   })
   const isWithin = (span: Span, { afterMs, byMs }: (typeof restarts)[number]) =>
     span.toMs >= afterMs && span.fromMs <= byMs - stepMs

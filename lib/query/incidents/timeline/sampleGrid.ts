@@ -1,16 +1,19 @@
+import { median } from '../../../core/median'
 import type { StoredSample, StoredSeries } from '../../../store/interfaces/samples'
 import type { ClusterRef, StoreReader } from '../../../store/store'
 import { type Signal, type SignalSource, signals, signalsOf } from './signals'
 import { lengthOf, type Span } from './span'
 
 /**
- * Places samples on one grid, so that detectors need not know the scrape interval or whether a sample is a rollup. A
+ * Places samples on one grid, so that detectors need not know when a sample was taken or whether a sample is a rollup. A
  * grid keeps no samples, and each read fetches only the new ones. That makes following the present cheap.
  */
 
 export const stepMs = 5_000
 /** Limits one read, measured as number of metrics × period. A large result blocks the thread that receives it. */
 const maxMetricMs = 20 * 3_600_000
+/** A sample that covers more than this is an average over a long time, and counts as evidence for most of it. */
+const maxScrapeMs = 20_000
 const slowObservationS = 0.016
 
 /** One series. Its value in a step is the amount divided by the weight. */
@@ -28,6 +31,8 @@ export class SampleGrid {
   /** The time of each series' newest sample, and the interval before it. */
   readonly #newestMs = new Map<number, number>()
   readonly #intervalsMs = new Map<number, number>()
+  /** Like `#intervalsMs`, but only for samples that are not rollups. */
+  readonly #scrapeIntervalsMs = new Map<number, number>()
 
   constructor(span: Span, wanted = Object.keys(signals) as readonly Signal[]) {
     this.span = { fromMs: Math.floor(span.fromMs / stepMs) * stepMs, toMs: Math.ceil(span.toMs / stepMs) * stepMs }
@@ -61,6 +66,12 @@ export class SampleGrid {
     return values
   }
 
+  /** The usual time between two samples, as a whole number of steps. It is at most `maxScrapeMs`. */
+  scrapeMs(): number {
+    const usualMs = median([...this.#scrapeIntervalsMs.values()]) ?? stepMs
+    return Math.min(maxScrapeMs, Math.max(1, Math.round(usualMs / stepMs)) * stepMs)
+  }
+
   /** With `rollupMs`, each sample stands for that much time. */
   add(series: StoredSeries, rollupMs?: number): void {
     const { id } = series
@@ -79,6 +90,7 @@ export class SampleGrid {
       const coveredMs = rollupMs ?? (sample.spanMs || Math.min(intervalMs, this.#intervalsMs.get(id) ?? stepMs))
       this.#newestMs.set(id, sample.atMs)
       this.#intervalsMs.set(id, intervalMs)
+      if (sample.bucket === undefined) this.#scrapeIntervalsMs.set(id, intervalMs)
       const last = Math.round((sample.atMs - this.span.fromMs) / stepMs) - 1
       const first = Math.min(last, Math.round((sample.atMs - coveredMs - this.span.fromMs) / stepMs))
       const share = series.kind === 'gauge' ? 1 : 1 / (last - first + 1)

@@ -38,6 +38,8 @@ export async function readTimeline(reader: StoreReader, cluster: ClusterRef, gri
 export class Timeline {
   readonly span: Span
   readonly length: number
+  /** See `SampleGrid.scrapeMs`. */
+  readonly scrapeMs: number
   readonly histories: readonly MemberHistory[]
   /** Member names, sorted. */
   readonly members: readonly string[]
@@ -51,6 +53,7 @@ export class Timeline {
     this.#grid = grid
     this.span = { fromMs, toMs }
     this.length = Math.max(0, Math.round((toMs - fromMs) / stepMs))
+    this.scrapeMs = grid.scrapeMs()
     const named = states
       .filter((one) => one.name !== '' && one.fromMs <= toMs)
       .map((one) => ({ ...one, toMs: Math.min(one.toMs, toMs) }))
@@ -59,7 +62,7 @@ export class Timeline {
       memberHistory(
         named.filter(({ name }) => name === member),
         this.values('processStart', member),
-        fromMs,
+        { fromMs, scrapeMs: this.scrapeMs },
       ),
     )
     this.leaderChanges = leaderChanges
