@@ -87,9 +87,12 @@ export function createMetadataReader({ read }: MetadataClient): MetadataReader {
 const parse = (json: string | null): unknown => (json === null ? null : JSON.parse(json))
 
 /** Returns null if the matchers cannot be parsed. Ignoring them instead would silence every alert. */
+/** Loaded on first use, so that threads that only read history do not have to load it. */
+let schemas: Promise<typeof import('@/lib/contract/alerts/alertExpression')> | undefined
+
 async function silenceOf(row: Silence): Promise<SilenceRow | null> {
-  // The import is lazy, so that threads that only read history do not have to load the schemas.
-  const { labelMatcher } = await import('@/lib/contract/alerts/alertExpression')
+  schemas ??= import('@/lib/contract/alerts/alertExpression')
+  const { labelMatcher } = await schemas
   const matchers = labelMatcher.array().min(1).safeParse(parse(row.matchers))
   return matchers.success ? { ...withTimes(row), matchers: matchers.data } : null
 }

@@ -128,6 +128,8 @@ export async function notifyFixture(
     async silence({ id = 's1', forMs, label = ['cluster', 'prod'] }) {
       const matchers = [{ name: label[0], op: '=' as const, value: label[1] }]
       await operator.saveSilence({ ...silenceRow(id, clock.nowMs()), matchers, endsMs: clock.nowMs() + forMs })
+      // The first read of a silence loads a module in real time, which the fake clock does not wait for.
+      await record.reader.silences(0)
     },
     start() {
       const writing = openNotifyStore({ databaseUrl, clock })
