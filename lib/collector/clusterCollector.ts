@@ -169,6 +169,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     {
       renewLease: () => failureLog.run('failed to renew the collector lease', renew),
       intervalFactor: overload.intervalFactor,
+      slot: cluster.id,
     },
   )
   const writing = periodicWrites.run(signal)

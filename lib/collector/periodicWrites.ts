@@ -3,7 +3,7 @@ import { Waker } from '../core/time/scheduler'
 
 /**
  * Runs small background writes every two seconds, and whenever an urgent write starts. The commit is most of the cost
- * of a write, and writes that start together share one. All clusters use the same schedule.
+ * of a write, and writes that start together share one. All clusters use the same ticks.
  */
 
 /** Readers assume a failure after 2.5 intervals without a write. */
@@ -12,6 +12,7 @@ export const writeIntervalMs = 2_000
 const minIntervalMs = 1_000
 /** A timer can fire slightly early. */
 const earlyMs = 5
+const tickAt = (ms: number) => Math.floor((ms + earlyMs) / writeIntervalMs)
 
 export interface PeriodicWrites {
   /** Runs the writers now, because another write is starting. */
@@ -24,12 +25,17 @@ export interface PeriodicWrites {
 
 type Writer = () => Promise<void>
 
-/** `intervalFactor` lengthens the interval of `writers`. It does not apply to `renewLease`, because leases are short. */
-export function createPeriodicWrites(
-  clock: Clock,
-  writers: readonly Writer[],
-  { renewLease, intervalFactor }: { renewLease: Writer; intervalFactor: () => number },
-): PeriodicWrites {
+interface Schedule {
+  /** Runs at every tick, because leases are short. */
+  readonly renewLease: Writer
+  /** The other writers run only at every Nth tick. */
+  readonly intervalFactor: () => number
+  /** Any integer. It selects those ticks, so that the clusters of a fleet take turns. */
+  readonly slot: number
+}
+
+export function createPeriodicWrites(clock: Clock, writers: readonly Writer[], schedule: Schedule): PeriodicWrites {
+  const { renewLease, intervalFactor, slot } = schedule
   let wake = () => {}
   let isRequested = false
   let lastMs = Number.NEGATIVE_INFINITY
@@ -46,9 +52,10 @@ export function createPeriodicWrites(
       const waker = new Waker(clock, signal)
       wake = waker.wake
       for (; !signal.aborted; await waker.nextTick(writeIntervalMs)) {
-        // Ticks are counted instead of milliseconds, so that a late tick does not postpone the next write.
-        const ticks = Math.round(clock.nowMs() / writeIntervalMs) - Math.floor((lastMs + earlyMs) / writeIntervalMs)
-        const isDue = isRequested || ticks < 0 || ticks >= intervalFactor()
+        const tick = tickAt(clock.nowMs())
+        // A slow write can skip the cluster's own tick. The writers then run at the next one.
+        const isOverdue = Math.abs(tick - tickAt(lastMs)) > intervalFactor()
+        const isDue = isRequested || isOverdue || (tick + slot) % intervalFactor() === 0
         isRequested = false
         if (isDue) lastMs = clock.nowMs()
         await Promise.all([renewLease(), ...(isDue ? writers.map((write) => write()) : [])])

@@ -2,14 +2,14 @@ import { describe, expect, it } from 'vitest'
 import { createPeriodicWrites, writeIntervalMs } from '@/lib/collector/periodicWrites'
 import { FakeClock } from '../../support/fakes/fakeClock'
 
-function running(factor = 1) {
+function running(factor = 1, slot = 1) {
   const clock = new FakeClock()
   const startMs = clock.nowMs()
   const written: number[] = []
   const write = async () => void written.push(clock.nowMs() - startMs)
   const renewed: number[] = []
   const renewLease = async () => void renewed.push(clock.nowMs() - startMs)
-  const periodicWrites = createPeriodicWrites(clock, [write, write], { renewLease, intervalFactor: () => factor })
+  const periodicWrites = createPeriodicWrites(clock, [write, write], { renewLease, intervalFactor: () => factor, slot })
   const end = new AbortController()
   return { clock, written, renewed, periodicWrites, end, ended: periodicWrites.run(end.signal) }
 }
@@ -30,6 +30,14 @@ describe('periodic writes', () => {
     await clock.advance(4_500)
     expect([...new Set(written)]).toEqual([0, 6_000, 7_500, 12_000])
     expect(renewed).toEqual([0, 2_000, 4_000, 6_000, 7_500, 8_000, 10_000, 12_000])
+    end.abort()
+    await ended
+  })
+
+  it('lets the clusters of a fleet take turns', async () => {
+    const { clock, written, end, ended } = running(3, 2)
+    await clock.advance(12_000)
+    expect([...new Set(written)]).toEqual([0, 4_000, 10_000])
     end.abort()
     await ended
   })
