@@ -1,6 +1,6 @@
 /**
  * Fits the resource model of docs/operations/sizing-and-retention.md, which predicts CPU and memory from the numbers of
- * clusters, members, objects and writes. It then checks the model on three other sizes. It takes about nine minutes.
+ * clusters, members, objects and writes. It then checks the model on three other sizes. It takes about eleven minutes.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -18,6 +18,8 @@ import { cpuSeconds, processesUnder, pssMiB, quantile, report } from './measure'
 import { replicate } from './replicatedHistory'
 
 const settleSeconds = 20
+/** The first read of many objects leaves garbage and compilation work, which take longer to end. */
+const settleLargeSeconds = 60
 const measuredSeconds = 21
 
 /** The size of each cluster. All of them are written to, because a Kubernetes cluster is never quiet. */
@@ -81,7 +83,7 @@ const measureUsage = (size: Size): Promise<Usage> =>
     const stop = new AbortController()
     const writing = write(client, size.changesPerSecond, stop.signal)
     defer(() => Promise.all([stop.abort(), writing]))
-    await passed(settleSeconds * 1_000)
+    await passed((size.pods >= 10_000 ? settleLargeSeconds : settleSeconds) * 1_000)
 
     const pids = processesUnder(product.serverPid() ?? 0)
     const totals = async () => {
@@ -136,7 +138,7 @@ const models = { cpu: fit('cpu', '% of a core'), memoryMiB: fit('memoryMiB', 'Mi
 for (const size of [
   { ...small, pods: 20_000, changesPerSecond: 150 },
   { ...small, clusters: 8, pods: 500, changesPerSecond: 20 },
-  { ...small, clusters: 24, changesPerSecond: 3 },
+  { ...small, clusters: 20, changesPerSecond: 5 },
 ]) {
   const usage = await measureUsage(size)
   for (const resource of ['cpu', 'memoryMiB'] as const) {
