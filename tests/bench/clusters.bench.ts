@@ -105,8 +105,16 @@ try {
   const storedMs = await timed(() => until('a change in all clusters', isStored, 120_000))
   report('a change stored for all clusters', storedMs, ' ms', { bound: 5_000, sense: 'at most' }, '')
   const { items: alerts } = await get('alerts')
-  const rules = [...new Set(alerts.map(({ rule }) => rule))].join(', ')
+  const rules = [...new Set(alerts.map(({ rule, summary }) => `${rule}: ${summary}`))].slice(0, 5).join('; ')
   report('pending or firing alerts', alerts.length, '', { bound: 0, sense: 'at most' }, rules)
+  const { collectors } = await get('health')
+  report(
+    'overloaded clusters at the end',
+    collectors.filter((one) => one.overloaded).length,
+    '',
+    { bound: 0, sense: 'at most' },
+    '',
+  )
   for (const line of product.output.filter((one) => /stalled|overloaded|Warning| not /.test(one)).slice(0, 10))
     console.log(`      ${line}`)
 } finally {

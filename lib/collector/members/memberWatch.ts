@@ -305,7 +305,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       return []
     const alarms = clusterAlarms(members, scraper.alarms)
     return [
-      ...statusSamples(members),
+      ...statusSamples(members, slowdown() > 1),
       ...quorumSamples(observed, read?.ok ?? null),
       ...clusterSamples(members, compared(), alarms, alarmMemory.raised),
     ]

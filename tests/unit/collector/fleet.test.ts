@@ -160,6 +160,21 @@ describe('an overloaded collector', () => {
     expect(stored.changes).toEqual([])
   })
 
+  it.each([
+    [1, true],
+    [2, false],
+  ])(
+    'with a slowdown of %i, stores a slow Status call as the latency of its member: %s',
+    async (slowdown, isStored) => {
+      const { world, stored, collector } = await watching({ fixedIntervals: ['status'] })
+      collector.slowdown = slowdown
+      world.delaysMs.set(urlOf('b'), 500)
+      await world.clock.advance(30_000)
+      const latencies = stored.samples.filter(({ metric }) => metric === 'etcdscope_status_latency_seconds')
+      expect(latencies.some(({ value }) => value >= 0.5)).toBe(isStored)
+    },
+  )
+
   it('still reports a member that refuses connections', async () => {
     const { world, collector, health } = await watching()
     collector.slowdown = 4

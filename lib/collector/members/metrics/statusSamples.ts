@@ -4,12 +4,14 @@ import type { SampleInput } from '../../../store'
 import type { KnownMember } from '../polling/knownMembers'
 import { sortedLabels } from './scrape'
 
+const promptStatusMs = 30
+
 /**
  * Returns the samples that come from Status and not from `/metrics`. `up` follows the Prometheus convention. The others
  * have the etcdscope prefix, because the collector measures them. A member that is down has only `up` = 0. A member
  * that this poll did not observe has no samples.
  */
-export function statusSamples(members: readonly KnownMember[]): SampleInput[] {
+export function statusSamples(members: readonly KnownMember[], isOverloaded = false): SampleInput[] {
   const indexes = members.flatMap((m) =>
     m.liveness === 'answered' && m.status?.raftIndex != null ? m.status.raftIndex : [],
   )
@@ -31,7 +33,9 @@ export function statusSamples(members: readonly KnownMember[]): SampleInput[] {
       // Entries that the most advanced member has and this member has not applied. It is normally close to 0.
       samples.push(gauge('etcdscope_raft_lag_entries', Math.max(0, Number(head - raftAppliedIndex))))
     }
-    if (latencyMs !== null) samples.push(gauge('etcdscope_status_latency_seconds', latencyMs / 1000))
+    // An overloaded collector cannot tell its own delay from the member's, and the sample could open an incident.
+    if (latencyMs !== null && !(isOverloaded && latencyMs >= promptStatusMs))
+      samples.push(gauge('etcdscope_status_latency_seconds', latencyMs / 1000))
     return samples
   })
 }
