@@ -92,7 +92,8 @@ it('has data in every panel of every screen', async () => {
     keys: 'registry',
     compare: 'differ',
     alerts: 'WorkloadRolloutFailed',
-    'alerts/history': 'RBACWidened',
+    // Without the filter, alerts of the live etcd can push this old one out of the rendered rows.
+    'alerts/history?rule=RBACWidened': 'Alerts fired',
   }
   // The page is tall, because charts load only when they are visible.
   const { page, errors } = await openPage('/c/demo/overview', { size: { width: 1440, height: 4_000 } })
