@@ -107,6 +107,11 @@ try {
   const { items: alerts } = await get('alerts')
   const rules = [...new Set(alerts.map(({ rule, summary }) => `${rule}: ${summary}`))].slice(0, 5).join('; ')
   report('pending or firing alerts', alerts.length, '', { bound: 0, sense: 'at most' }, rules)
+  for (const { cluster } of alerts.slice(0, 3)) {
+    const { items } = await get(`clusters/${cluster}/incidents?from=-15m&to=now`)
+    for (const { from, to, observations } of items)
+      console.log(`      ${cluster}, ${from} to ${to}: ${observations.join(' ')}`)
+  }
   const { collectors } = await get('health')
   report(
     'overloaded clusters at the end',

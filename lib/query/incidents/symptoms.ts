@@ -36,11 +36,13 @@ function slowReads(timeline: Timeline): Symptom[] {
     const distanceS = lowest(timeline.members.map((one) => timeline.at('statusLatency', one, step))) || 0
     return timeline.at('readLatency', member, step) - 3 * distanceS >= slowReadS
   }
+  // An overloaded collector stores no slow reads, but a late sample can include some from the start of the overload.
+  const isUnreliable = (step: number) => timeline.wasStalled(step) || timeline.at('ownOverload', '', step) > 0
   const episodes = (isActive: typeof isSlower) =>
     episodesWhere(
       timeline,
       (member, step, sinceMs) =>
-        isActive(member, step, sinceMs) && !timeline.wasStalled(step) && !timeline.isRestarting(member, step),
+        isActive(member, step, sinceMs) && !isUnreliable(step) && !timeline.isRestarting(member, step),
     )
   return [
     ...episodes(isBad).map((episode) => ({ ...episode, opens: warnIfSustained(episode) })),

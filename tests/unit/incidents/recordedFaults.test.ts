@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { readFailuresMetric } from '@/lib/contract'
 import { faultRecordings, scrapedEvery } from '../../support/history/recordedFaults'
 import { scoreFaults } from '../../support/history/scoreFaults'
 import { byRun, isLongRun } from '../../support/longRun'
@@ -28,4 +29,22 @@ it('blames nothing wrongly if members are scraped only every 15 seconds, as in a
   expect(withLogs.rightShare, report).toBeGreaterThanOrEqual(0.9)
   expect(withLogs.wrongShare + withoutLogs.wrongShare, report).toBe(0)
   expect(withLogs.paged + withoutLogs.paged, report).toBe(0)
+})
+
+it.each([
+  [false, 1],
+  [true, 0],
+])('with an overloaded collector (%s), failed reads of one member open %i incidents', async (isOverloaded, paged) => {
+  const [recording] = faultRecordings('routine-compaction-1')
+  const overload = { metric: 'etcdscope_collector_overloaded', labels: {}, kind: 'gauge', value: 1, spanMs: 0 } as const
+  const samples = recording.samples.map(({ atMs, samples }) => ({
+    atMs,
+    samples: [
+      ...samples.map((one) =>
+        one.metric === readFailuresMetric && one.labels.member === 'm1' ? { ...one, value: 1 } : one,
+      ),
+      ...(isOverloaded ? [overload] : []),
+    ],
+  }))
+  expect((await scoreFaults([{ ...recording, samples }])).withoutLogs.paged).toBe(paged)
 })

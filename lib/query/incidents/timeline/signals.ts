@@ -46,6 +46,7 @@ export const signals = {
   readFailures: signal(readFailuresMetric, 'Failed read probes', '1/s'),
   statusLatency: signal('etcdscope_status_latency_seconds', 'Status call latency', 'seconds'),
   ownStall: signal(stallMetric, 'Stall of etcdscope', 'seconds'),
+  ownOverload: signal('etcdscope_collector_overloaded', 'Overload of etcdscope', 'ratio'),
   ownLag: signal('etcdscope_recording_lag_seconds', 'Recording lag of etcdscope', 'seconds'),
   failedCalls: signal(calls, 'Failed client requests', '1/s', {
     where: (labels) => labels.grpc_type === 'unary' && serverErrors.has(labels.grpc_code ?? ''),
