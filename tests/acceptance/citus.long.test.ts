@@ -10,7 +10,7 @@ import { report } from '../support/longRun'
 import { callWithNode, createDatabase, runSql, withDatabase, workersOf } from '../support/postgresql/postgresServer'
 import { until } from '../support/until'
 
-/** It needs running Citus servers. docs/development/technology-choices.md describes the variables. */
+/** This test needs running Citus servers. docs/development/technology-choices.md describes these variables. */
 const {
   POSTGRESQL_UNDER_TEST: coordinator = '',
   CITUS_SPARE_WORKER: spare = '',
@@ -70,7 +70,7 @@ it('records twenty clusters exactly through a killed worker and a rebalance', { 
   expect([lost.length > 0, others.length > 0, lost.length + others.length]).toEqual([true, true, names.length])
   report(`The workers have ${lost.length} and ${others.length} clusters.`)
 
-  // Every two-phase commit leaves a record on the coordinator until Citus's recovery removes it.
+  // Recording must use no two-phase commits. Each would leave a row in this table until Citus's recovery removes it.
   const twoPhaseCommits = async () =>
     (await runSql(databaseUrl, 'SELECT gid FROM pg_dist_transaction')).map(({ gid }) => gid)
   const earlier = await twoPhaseCommits()

@@ -26,7 +26,8 @@ import { until } from '../support/until'
 
 /**
  * Installs etcdscope in each documented way, for a user who has no etcd and is not root. The long version installs the
- * committed code as a clone, a tarball, an image and a git URL. The short version runs the tarball of the current build.
+ * committed code as a clone, a tarball, an image and a git URL. The short version runs the tarball of the current
+ * build.
  */
 
 const projectDir = path.resolve(import.meta.dirname, '../..')

@@ -19,7 +19,8 @@ it(
     const { failures, accuracy, wrong } = await score(driver)
     expect(failures).toEqual([])
     if (isLongRun) return expect(accuracy).toBeGreaterThanOrEqual(0.95)
-    // The short run has too few leader changes for a percentage. One may be `unknown` after a stall, but none wrong.
+    // The short run has too few leader changes for a percentage. It allows no wrong classification, except that one
+    // change may be `unknown`, which can happen after a stall.
     expect(wrong.filter(({ change }) => change?.classification !== 'unknown')).toEqual([])
     expect(wrong.length).toBeLessThanOrEqual(1)
   },

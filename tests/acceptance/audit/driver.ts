@@ -89,7 +89,10 @@ export class Driver {
     this.#objects.push(`${url}/${plural}`)
   }
 
-  /** Runs Helm as `deployer`. Helm prints no resource versions, so `score` matches object names containing `helm`. */
+  /**
+   * Runs Helm as `deployer`. Helm prints no resource versions, so its writes are not in `truth`. Instead, score.ts
+   * expects `deployer` as the author of every object with `helm` in its name.
+   */
   async runHelm(): Promise<void> {
     const { file, plane } = this.#cluster
     mkdirSync(file('chart/templates'), { recursive: true })

@@ -90,7 +90,7 @@ export class FaultCluster {
     return this.spawn(this.#binaries.etcdctl, [`--endpoints=${etcd.endpoint}`, '--command-timeout=60s', ...args], stdin)
   }
 
-  /** Makes a system call of the member slow or fail, with strace's `inject` option. Returns a function that ends this. */
+  /** Delays or fails a system call of the member with strace's `inject`. The returned function ends the fault. */
   inject({ etcd }: Node, call: string, effect: string): () => Promise<void> {
     const strace = this.spawn('strace', ['-f', `-p${etcd.pid}`, `-etrace=${call}`, `-einject=${call}:${effect}`])
     const exited = once(strace, 'exit')

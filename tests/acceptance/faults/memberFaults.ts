@@ -196,7 +196,7 @@ export const memberFaults: readonly Scenario[] = [
       const port = Number(new URL(etcd.endpoint).port)
       await repeat(80, () => sockets.push(connect(port, '127.0.0.1').on('error', () => undefined)))
       for (const socket of sockets) socket.destroy()
-      // etcd exits if it cannot open one of its own files.
+      // Restarts etcd if it exited, which it does when the limit keeps it from opening one of its own files.
       if (etcd.pid === null) etcd.spawn()
     },
   },

@@ -1,10 +1,10 @@
 import type { ChildProcess } from 'node:child_process'
 import type { ClusterOptions, FaultCluster, Node } from './faultCluster'
 
-/** What a scenario can use. All choices come from the seed. */
+/** The context of one run of a scenario. All random choices come from the seed. */
 export interface Run {
   readonly cluster: FaultCluster
-  /** The member that the fault targets, and the two others. If the target is a follower, the leader comes first. */
+  /** The member that the fault targets. If it is a follower, `others[0]` is the leader. */
   readonly target: Node
   readonly others: readonly [Node, Node]
   /** Returns an integer in the range, and notes it in the recording as the severity of the fault. */
@@ -17,13 +17,13 @@ export interface Run {
 
 export interface Scenario {
   readonly name: string
-  /** The kinds of cause that are right. A harmless scenario has none. */
+  /** The kinds of incident cause that count as a correct diagnosis. Empty for a harmless scenario. */
   readonly kinds: readonly string[]
   /** Kinds that are true but less specific. They count as neither right nor wrong. */
   readonly vagueKinds?: readonly string[]
   /** The role of the target. Without it, the seed decides. */
   readonly role?: 'leader' | 'follower'
-  /** The members that the cause must name. The default is the target. With none, any members are accepted. */
+  /** The members that the reported cause must name, by default the target. An empty list accepts any members. */
   readonly members?: (run: Run) => readonly Node[]
   readonly cluster?: ClusterOptions
   readonly hashIntervalMs?: number

@@ -13,7 +13,7 @@ export interface Operation {
   readonly run: (driver: Driver) => Promise<void>
 }
 
-/** Returns `ms` in the long run, which tests reaction times. The short run gets 2 minutes, which only stops a hang. */
+/** Returns `ms` in the long run, which tests reaction times. The short run allows 2 minutes, only to catch a hang. */
 export const timeLimit = (ms: number) => byRun(120_000, ms)
 
 /** The product must stop reporting a failed member as healthy within this time. */
@@ -25,7 +25,7 @@ const sampleMs = 250
 export class Driver {
   readonly startedMs = Date.now()
   readonly log: { operation: Operation; fromMs: number; toMs: number }[] = []
-  /** The expected cause of the election that ends each term. */
+  /** Maps a Raft term to the expected cause of the election that ends it. */
   readonly causes = new Map<number, string>()
   readonly detectionsMs: number[] = []
   readonly failures: Record<'falseHealthy' | 'missedQuorumLoss' | 'missedForeignMember' | 'notRecovered', string[]> = {

@@ -37,8 +37,8 @@ const freeze = (role: Role) =>
     await node.process?.kill('SIGSTOP')
     await holdOutage(driver, node)
     await node.process?.kill('SIGCONT')
-    // The product needs a scrape to see that the process survived the freeze. The next operation could restart the
-    // process, so it waits for that scrape.
+    // Waits for a scrape, which shows the product that the etcd process survived the freeze. Otherwise the next
+    // operation could restart the process before the product has seen that.
     if (role === 'leader') await sleep(scrapeIntervalMs)
   })
 
@@ -110,7 +110,7 @@ export const restartProduct = routine('etcdscope restart', async (driver) => {
 const hasPaged = ({ observer }: Driver, rule: string, sinceMs: number) =>
   observer.pages().some(({ labels, startsAt }) => labels.alertname === rule && Date.parse(startsAt) >= sinceMs)
 
-/** The member loses its data and starts a cluster of its own at the same address. It is then removed and added again. */
+/** The member loses its data and starts its own cluster at the same address. It is then removed and added again. */
 const wipe = fault('wiped member', async (driver) => {
   const { cluster, writer } = driver
   const node = await driver.pick('follower')

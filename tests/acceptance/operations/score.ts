@@ -5,7 +5,7 @@ import { type Driver, timeLimit } from './driver'
 import { type Page, quorumRule } from './observer'
 import { loseQuorum } from './operations'
 
-/** Compares the product's reports with the ground truth. docs/development/acceptance-operations.md states the method. */
+/** Compares the product's reports with the ground truth, as docs/development/acceptance-operations.md describes. */
 
 interface Election {
   readonly term: number
@@ -17,8 +17,8 @@ interface Election {
 
 const churnWindowMs = 15 * 60_000
 /**
- * An alert may start one evaluation interval after its fault has ended. The short schedule needs no limit, because all
- * of its routine operations come before its faults.
+ * An alert is still justified if it starts this long (one evaluation interval) after a fault has ended. The short run
+ * needs no limit: its routine operations come before all faults, so no fault can excuse an alert during them.
  */
 const evaluationMs = byRun(Number.POSITIVE_INFINITY, 5_000)
 
@@ -71,7 +71,7 @@ function readElections({ cluster, causes, firstTerm }: Driver): Election[] {
     .sort((a, b) => a.term - b.term)
   return won.map((election, index) => {
     const planned = log.includes(`${election.leaderId} [term ${election.term - 1}] received MsgTimeoutNow`)
-    // An election without an expected cause did not follow a fault of the leader, so a returning member caused it.
+    // The driver stores a cause whenever it disrupts the leader. Any other election is blamed on a rejoining member.
     const cause = causes.get(won[index - 1]?.term ?? firstTerm) ?? 'member-rejoin'
     return { ...election, planned, cause: cause === 'graceful-stop' && !planned ? 'shutdown-without-handover' : cause }
   })
@@ -82,7 +82,8 @@ function pair(elections: readonly Election[], changes: readonly LeaderChange[]) 
   const reported = new Map(changes.map((one) => [`${one.term} ${one.toMemberId}`, one]))
   return [...new Set([...actual.keys(), ...reported.keys()])].map((key) => {
     const [election, change] = [actual.get(key), reported.get(key)]
-    // A rolling restart counts as a graceful stop, because unrelated restarts in a dense schedule can look like one.
+    // `rolling-restart` counts as `graceful-stop`, because unrelated restarts in quick succession can look like a
+    // rolling restart.
     const cause = change?.causes[0]?.kind.replace('rolling-restart', 'graceful-stop')
     return {
       actual: election ? `${election.planned ? 'planned' : 'unplanned'}/${election.cause}` : 'no election',

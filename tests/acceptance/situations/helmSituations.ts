@@ -29,7 +29,7 @@ function helm(scene: Scene, files: Record<string, string>, ...flags: string[]) {
   return promisify(execFile)(program('helm'), ['upgrade', '--install', 'shop', chart, ...access, ...flags], { env })
 }
 
-/** Blames an upgrade. Both its write to the object and its release record count as the change. */
+/** Runs the upgrade. Its writes to `changed` and to Helm's release record both count as the expected root cause. */
 async function breakByUpgrade(scene: Scene, changed: Ref, upgrade: () => Promise<unknown>) {
   const { metadata } = await scene.get(changed)
   await upgrade()
@@ -55,7 +55,7 @@ export const helmSituations: Record<string, Situation> = {
         'templates/autoscaler.yaml': manifest('autoscaling/v2', 'HorizontalPodAutoscaler', 'web', { spec }),
       }),
     )
-    // The autoscaler first acts after 15 seconds. Until then, one replica serves the load of eight.
+    // Without `replicas`, the Deployment drops from eight Pods to one until the autoscaler acts after 15 seconds.
     await scene.until(web, ({ status }) => status.readyReplicas < 4)
     scene.broken(web)
     await scene.harmless(web)
@@ -81,7 +81,8 @@ export const helmSituations: Record<string, Situation> = {
     scene.blame('ci', [{ key: pending.key, revision }])
     await scene.ready(web)
     await scene.harmless(web)
-    // Only time distinguishes an abandoned operation from a running one. Nothing changes the release after this.
+    // The release must be reported as broken 20 minutes from now, because only elapsed time distinguishes an abandoned
+    // upgrade from a running one. Nothing changes the release in the meantime.
     scene.broken(pending, Date.now() + 20 * 60_000)
   },
 

@@ -4,7 +4,7 @@ import { type Ref, type Scene, type Situation, workloadSpec } from './scene'
 
 /** Situations with Nodes, Services, storage and permissions. */
 
-/** A situation that changes a Node has its own pool, which is named after it. */
+/** Each situation that changes a Node has its own Node pool. For example, only `cordon` uses `cordon-1`. */
 export const nodes = ['general-1', 'general-2', 'node-label-1', 'node-taint-1', 'cordon-1', 'drain-1', 'preemption-1']
 
 const nodeChange =

@@ -16,7 +16,7 @@ const listeningPort = 8080
 
 export function createRuntime(cluster: Cluster) {
   const stores = { configmap: cluster.mirror('/api/v1/configmaps'), secret: cluster.mirror('/api/v1/secrets') }
-  /** The database of a namespace accepts only the `DB_*` variables of the first Pod that connects to it. */
+  /** Simulates database logins. The first Pod of a namespace sets the valid `DB_*` values. Other values crash a Pod. */
   const databases = new Map<string, string>()
   const crashing = new Set<string>()
 
@@ -41,7 +41,7 @@ export function createRuntime(cluster: Cluster) {
         warning,
       ])
     }
-    // The registry has only tags with three numbers.
+    // The simulated registry has only tags of the form `1.2.3`.
     if (!/:\d+\.\d+\.\d+$/.test(image)) return pullFailure(image, `${image}: not found`)
 
     const settings: string[] = []

@@ -5,7 +5,10 @@ import { until } from '../../support/until'
 import { type Cluster, people } from './cluster'
 import type { Kubelets } from './kubelets'
 
-/** The steps that situations are written in. A scene has its own namespace, and logs the ground truth. */
+/**
+ * A situation is a script that breaks something in Kubernetes. Its `Scene` provides a namespace and the steps of the
+ * script, and logs the root cause that etcdscope is expected to find.
+ */
 
 export type Situation = (scene: Scene) => Promise<void>
 
@@ -167,7 +170,7 @@ export class Scene {
     }
   }
 
-  /** Other users make a change without any effect to each object. */
+  /** Makes a harmless change to each object, such as a new label, as a user other than the culprit. */
   async harmless(...refs: Ref[]): Promise<void> {
     for (const ref of refs) {
       const value = `v${++this.#counter}`
@@ -207,7 +210,7 @@ export class Scene {
     return ref
   }
 
-  /** The deletion of an object with finalizers takes several writes. Each of them counts as the change. */
+  /** Deletes the object as the culprit. With finalizers that takes several writes, and each counts as the cause. */
   async breakByDelete(ref: Ref): Promise<void> {
     const { metadata } = await this.get(ref)
     await this.stage.cluster.call(this.culprit, 'DELETE', ref.url)
@@ -224,7 +227,7 @@ export class Scene {
     this.#cause = { user, changes }
   }
 
-  /** Makes harmless changes to the broken objects, and logs that the blamed change explains each of them. */
+  /** Makes harmless changes, and then logs each subject as broken by the change that was passed to `blame`. */
   async after(...subjects: Ref[]): Promise<void> {
     await this.pause(5_000)
     await this.harmless(...subjects.filter(({ url }) => !url.includes('/pods/')))
