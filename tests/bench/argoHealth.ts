@@ -9,7 +9,7 @@ import { createLuaSandbox } from '../../lib/workloads/scripts/luaSandbox'
 import { scriptFinder } from '../../lib/workloads/scripts/scriptedHealth'
 
 /**
- * Measures how often etcdscope agrees with the samples in Argo CD's resource_customizations, with and without its scripts.
+ * Compares etcdscope's health with the samples in Argo CD's resource_customizations, with and without Argo's scripts.
  * `--groups` selects API groups by their first letter. The default leaves o to z as a sample that nothing was tuned on.
  *
  *   node --import @oxc-node/core/register tests/bench/argoHealth.ts DIRECTORY [--groups a-n] [--list]

@@ -1,4 +1,4 @@
-/** Measures how much the generated history adds to the demo's start. The peer is a restart, which generates none. */
+/** Measures how much generating the history adds to the demo's startup, compared with a restart that generates none. */
 import { etcdBinary } from '../support/etcd/etcdBinaries'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'

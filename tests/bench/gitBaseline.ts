@@ -5,7 +5,7 @@ import type { RecordedEvent } from '../support/history/recordedHistory'
 
 /**
  * The baseline for storage size is a git repository with one file per key and one commit per change, packed with `git
- * repack -a -d`. The files contain etcd's raw values. The same objects take as much space as YAML.
+ * repack -a -d`. The files contain etcd's raw values. Storing the objects as YAML would take the same space.
  */
 
 /** Returns the size of the packed repository, including its index and bitmap. `folder` must not exist. */

@@ -121,7 +121,7 @@ await withCleanup(async (defer) => {
   await reportAlerts(postgres.url, 'PostgreSQL', requestSeconds)
 })
 
-/** Samples the sum over the product's processes, whose peaks do not occur at the same time. */
+/** Samples the total memory (PSS) of the product's processes. They peak at different times, so peaks do not add up. */
 function samplePss(product: Product) {
   const none = { total: 0, detail: '' }
   const now = () => {

@@ -61,7 +61,7 @@ export function applicationOf(index: number): Put[] {
   return puts
 }
 
-/** Writes the recorded cluster and as many applications as have this number of Pods, and then compacts. */
+/** Writes the recorded cluster, plus enough applications to add `podCount` Pods, and then compacts. */
 export async function loadLargeCluster(client: Etcd3, podCount: number): Promise<void> {
   let revision = '0'
   const write = async (puts: readonly Put[]) => {

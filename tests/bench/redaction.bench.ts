@@ -72,7 +72,7 @@ const routes = (bytes: number) =>
     })),
   )
 
-/** Values that the quick checks cannot rule out, or only just. Each function returns about this many bytes. */
+/** Values that pass, or almost pass, the cheap checks that precede the patterns. Each is about `bytes` long. */
 const samples: Record<string, (bytes: number) => string | Buffer> = {
   certificates: bundle,
   'certificates in base64': (bytes) => JSON.stringify({ caBundle: btoa(bundle(0.75 * bytes)) }),
@@ -86,7 +86,7 @@ const samples: Record<string, (bytes: number) => string | Buffer> = {
     }),
 }
 
-/** Returns the CPU time per MB, in milliseconds. In linear time, it is no higher for large values than for small ones. */
+/** Returns the CPU milliseconds per MB. If redaction takes linear time, the result does not grow with value size. */
 async function msPerMegabyte(sample: string | Buffer): Promise<number> {
   const [key, value] = [Buffer.from('/registry/configmaps/shop/x'), Buffer.from(sample)]
   const redactor = createRedactor(options)

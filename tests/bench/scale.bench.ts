@@ -110,7 +110,7 @@ function describe({ clusters, members, objects, changesPerSecond, cpu, memoryMiB
   return `${size}: ${cpu.toFixed(1)} % of a core, ${Math.round(memoryMiB)} MiB, ${Math.round(bytesPerChange)} B per change`
 }
 
-// Each of these differs from another one in a single term.
+// These sizes vary the clusters, members, write rate and objects, so that `fit` can isolate the cost of each.
 const small: Size = { clusters: 1, members: 3, pods: 0, changesPerSecond: 2 }
 const one = await measureUsage(small)
 const many = await measureUsage({ ...small, clusters: 16 })

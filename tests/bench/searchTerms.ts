@@ -1,6 +1,5 @@
 import type { InputOf } from '../../lib/contract'
 
-/** Typical search queries, grouped by how many changes they match. */
 type Term = Partial<Pick<InputOf<'changes'>, 'q' | 'significance'>>
 
 const timesEach = 40

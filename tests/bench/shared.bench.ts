@@ -98,7 +98,6 @@ async function openBrowsers(): Promise<void> {
   const web = { DATABASE_URL: fleet.databaseUrl, ETCDSCOPE_CONFIG: config, ETCDSCOPE_ROLE: 'web', ...keys }
   webs.push(await startProduct(web), await startProduct(web))
   const abort = new AbortController()
-  /** The latest revision that each browser has received. */
   const receivedRevisions = new Array<number>(browsers).fill(0)
   const streams = receivedRevisions.map((_, at) =>
     follow(`${webs[at % 2]?.address}/api/v1/stream?cluster=one`, at, receivedRevisions, abort),

@@ -11,7 +11,6 @@ import { quantile } from './measure'
 import { searchTerms } from './searchTerms'
 
 /** The latency of one typical query on a long history. */
-
 export interface TimedRead {
   readonly name: string
   readonly goalMs: number

@@ -5,8 +5,8 @@ import { launchBrowser } from '../support/browser/browser'
 import { startProduct } from '../support/product/product'
 
 /**
- * Follows docs/getting-started/tutorial.md in Chromium and writes its screenshots to docs/images. It fails if the UI lacks
- * a label, or if the tutorial's bold labels differ from the ones used here.
+ * Follows docs/getting-started/tutorial.md in Chromium and writes its screenshots to docs/images. It fails if the UI
+ * lacks a label, or if the tutorial's bold labels differ from the ones used here.
  *
  *   npm run build && node --import @oxc-node/core/register tests/bench/tutorial.ts
  */

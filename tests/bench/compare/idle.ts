@@ -8,8 +8,8 @@ const settleMs = 60_000
 const [rounds, roundSeconds] = [3, 10]
 
 /**
- * Watches an idle cluster of three members. The versions run one after the other, because PSS would divide the pages
- * of Node.js between them.
+ * Watches an idle cluster of three members. The versions run one after the other. If they ran together, they would
+ * share the memory pages of Node.js, and each one's proportional set size (PSS) would count only part of those.
  */
 export async function idle(versions: readonly Version[]): Promise<Figure[]> {
   const runs = await alternate(versions, 1, (version) =>
