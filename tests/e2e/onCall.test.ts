@@ -139,8 +139,8 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
 
   const page = await browser.newPage()
   await page.goto(`${product.address}${leaderChangeHref('default', term)}`)
-  // A starved collector cannot tell a crash from other failures, so the page is compared with the API's cause.
-  // integration/alerts/clusterFaults.test.ts tests the classification.
+  // The page must show whichever cause the API reports, because a collector that is short of CPU cannot tell a crash
+  // from other failures. integration/alerts/clusterFaults.test.ts tests the classification.
   await until('the page to show the cause', async () => {
     const { items } = await api<{ items: LeaderChange[] }>('clusters/default/leader-changes')
     const [cause] = items.find((change) => change.term === term).causes

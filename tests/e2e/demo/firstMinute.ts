@@ -43,7 +43,7 @@ it('answers why the leader changed, what broke a workload, and who changed its C
   await main.getByRole('row').filter({ hasText: 'Slow WAL fsync' }).first().click()
   await page.getByRole('link', { name: 'Open leader change' }).click()
   await main.getByText(/Slow WAL fsync: The disk of demo-1 is slow/).waitFor()
-  // The disk has recovered by the end of the range, so this is the value at the change.
+  // The legend must show the high latency at the leader change, although the disk recovers by the end of the range.
   await main
     .getByRole('button', { name: /^demo-1 (\d{3} ms|[\d.]+ s)$/ })
     .first()
@@ -98,7 +98,7 @@ it('has data in every panel of every screen', async () => {
   // The page is tall, because charts load only when they are visible.
   const { page, errors } = await openPage('/c/demo/overview', { size: { width: 1440, height: 4_000 } })
   const main = page.getByRole('main')
-  // The application follows a changed URL only after it has rendered a screen.
+  // Waits for the first screen, because the application ignores `navigate` until it has rendered one.
   await main.locator('.verdict').first().waitFor()
   const empty: string[] = []
   for (const [path, text] of Object.entries(screens)) {

@@ -106,7 +106,7 @@ describe('a loading page', () => {
     await page.goto(product.address)
     await until('the first request', async () => release.length > 0)
     expect(await page.locator('body').innerText()).not.toMatch(/0 clusters|none|healthy/)
-    // The clusters arrive, while the leader changes are still pending.
+    // Releases only the request for the clusters. The request for the leader changes stays pending.
     release.splice(0)[0]?.()
     await until('the next request', async () => release.length > 0)
     const strip = page.getByRole('region', { name: 'Leader changes' })
