@@ -174,8 +174,8 @@ async function moveLeader(toName: string) {
 }
 
 /**
- * Transfers leadership away from a member, and returns the new term. On a busy machine, a transfer can take as long as
- * an election. It is then recorded differently, so it is repeated.
+ * Transfers leadership away from a member, and returns the new term. It retries until the change is recorded as a
+ * `transfer`, because on a busy machine a transfer can take as long as an election and be classified differently.
  */
 async function transferFrom(name: string): Promise<bigint> {
   const other = cluster.members.find((member) => member.name !== name)?.name ?? ''
@@ -225,7 +225,8 @@ describe('alerts on a real cluster', () => {
     let change: LeaderChangeInput
     try {
       change = await waitForLeaderChange(fromMs)
-      // The member stays frozen until the alert fires. Resumed before its scrape times out, it would count as slow.
+      // Keeps the member frozen until the alert fires. If it resumed before its scrape timed out, etcdscope would
+      // classify it as slow instead of frozen.
       await alerts.step('MemberDown', 'firing', fromMs, (alert) => alert.labels.member === name)
     } finally {
       memberOf(name).kill('SIGCONT')

@@ -46,7 +46,6 @@ async function startRecording(
   return [started, recording]
 }
 
-/** Makes a change and expects it to be recorded. */
 async function expectRecorded(server: FakeApiserver, recording: ApiRecording) {
   await until('every watch to be open', () => server.openWatches.length === server.model.kinds.size)
   server.model.write(paths.pods, 'ADDED', pod('new'))

@@ -325,7 +325,7 @@ describe('an unreliable API server connection', () => {
     const { server, recording } = await startRecording(model, 300n)
     server.stall('/api/v1/pods', true)
     server.publishThrough(900n)
-    // The other resources advance the cursor, so the stalled stream later delivers events below it.
+    // The other resources advance the cursor, so the stalled Pod events will arrive with revisions below the cursor.
     await recording.recorded(850n)
     await recording.stop()
     await until('the watches to be closed', () => server.openWatches.length === 0)

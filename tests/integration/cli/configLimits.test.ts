@@ -5,7 +5,6 @@ import { expect, it } from 'vitest'
 import { temporaryFolder } from '../../unit/store/recordFixture'
 
 /** Runs the built CLI's `check-config` on `yaml`. The heap is limited to 384 MB to expose excessive memory use. */
-
 function check(yaml: string) {
   const cwd = temporaryFolder()
   writeFileSync(path.join(cwd, 'scope.yaml'), yaml)

@@ -13,7 +13,7 @@ import { recordedCluster } from '../../support/history/readHistory'
 import { until } from '../../support/until'
 import { temporaryFolder } from '../../unit/store/recordFixture'
 
-/** tests/e2e/demo covers a first start on real members. This is a start after a long pause, on simulated ones. */
+/** Tests a demo restart after a long pause, on simulated members. tests/e2e/demo tests a first start on real ones. */
 
 it('generates a history in a new epoch, which the collector continues', async () => {
   const endpoints: string[] = []
@@ -67,7 +67,7 @@ it('generates a history in a new epoch, which the collector continues', async ()
   const explanation = await explain({ reader, nowMs: Date.now(), version: '' }, { cluster: 'demo', key, at: 'now' })
   expect(JSON.stringify(explanation)).toContain('/registry/configmaps/shop/checkout-config')
 
-  // Neither the installation nor the change to live recording stands out from a release.
+  // Neither the initial installation nor the switch to live recording may cause a larger write spike than a release.
   const { series } = await reader.activity(cluster, {
     metric: 'changes',
     by: 'op',

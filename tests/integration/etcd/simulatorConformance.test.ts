@@ -20,7 +20,7 @@ function seededCalls(seed: number, count: number): { readonly what: string; read
   const random = seededRandom(seed)
   const upTo = (n: number) => Math.floor(random() * n)
   const key = () => (random() < 0.02 ? Buffer.alloc(0) : Buffer.from(`k/${upTo(15)}`))
-  /** Picks a range end. One key has no `range_end`, because etcd reads an explicit empty value as "to the end". */
+  /** Picks a range end. A single-key call omits `range_end`, because etcd reads an empty one as "to the end". */
   const end = () => [{}, { range_end: Buffer.from(`k/${upTo(15)}`) }, { range_end: everything }][upTo(3)] ?? {}
   const some = () => random() < 0.5
   const lease = () => (random() < 0.3 ? 1 + upTo(4) : 0)

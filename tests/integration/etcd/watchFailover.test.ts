@@ -180,8 +180,8 @@ describe('a slow consumer', () => {
       if (proxy.bytesDown !== settledAt.bytes) settledAt = { bytes: proxy.bytesDown, sinceMs: Date.now() }
       return Date.now() - settledAt.sinceMs > 1_500
     })
-    // The member has 120 MB to send. No more may pass the proxy than fits in the watch's queue, sixteen 2 MiB messages
-    // and two 8 MiB flow control windows.
+    // The member has 120 MB to send, but must stop once the buffers are full. The limit leaves room for the watch's
+    // queue, the 2 MiB messages that gRPC buffers, and two 8 MiB flow control windows.
     expect(proxy.bytesDown).toBeLessThan(70_000_000)
     release()
     await watch.through(head)

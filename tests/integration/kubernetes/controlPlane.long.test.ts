@@ -182,7 +182,8 @@ const generatedFields = new Set([
 async function waitForHead(): Promise<string> {
   const { header } = JSON.parse(await plane.etcd.etcdctl('get', 'none', '-w', 'json'))
   await etcd.recorded(BigInt(header.revision))
-  // Some revisions change only keys that the API server does not serve, so a list gives that source's head revision.
+  // The API server source may not reach etcd's head, because some revisions change only keys that are not served. It
+  // only has to reach the resource version of a list.
   const list = JSON.parse(await plane.kubectl(['get', '--raw', '/api/v1/namespaces?limit=1']))
   await apiserver.recorded(BigInt(list.metadata.resourceVersion))
   return String(header.revision)

@@ -84,7 +84,7 @@ describe('members of a real cluster', () => {
       expect(histogram?.bounds.at(-1)).toBe(Number.POSITIVE_INFINITY)
       expect(spanMs).toBeGreaterThan(0)
     }
-    // A slow scrape shortens the time that the next sample covers, so only some sample needs a long `spanMs`.
+    // One sample with a long `spanMs` is enough, because a slow scrape shortens the time that the next sample covers.
     await until('a span of a full interval', () =>
       samplesOf('etcd_disk_wal_fsync_duration_seconds', 'm1').some(({ spanMs }) => spanMs > 500),
     )

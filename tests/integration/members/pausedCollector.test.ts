@@ -17,7 +17,6 @@ import { byRun } from '../../support/longRun'
 import { until } from '../../support/until'
 
 /** How long the collector is paused, as on a suspended or swapping machine. etcd stays healthy meanwhile. */
-
 const pauseMs = 8_000
 const rounds = byRun(1, 2)
 /** The rules about members and leadership. The test removes their pending periods, so one wrong sample fires them. */

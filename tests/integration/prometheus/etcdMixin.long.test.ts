@@ -68,7 +68,8 @@ it.skipIf(!existsSync(ruleFile))(
     }
     const seen = (promql: string) => until(promql, async () => (await query(promql)).length > 0, deadlineMs)
     const fires = (name: string, labels = '') => seen(`ALERTS{alertname="${name}",alertstate="firing"${labels}}`)
-    // The mixin counts leader changes once per minute, so both must have a sample from before the first change.
+    // The mixin samples the count of leader changes once per minute. This waits so that etcdscope and Prometheus both
+    // have a sample from before the first change.
     await seen('count_over_time(max(etcd_server_has_leader)[5m:1m]) >= 2')
 
     await cluster.members[2]?.stop()
@@ -124,7 +125,7 @@ it.skipIf(!existsSync(ruleFile))(
         leadMs: theirs - ours,
       }))
     console.info(leads.map(({ alert, leadMs }) => `${leadMs} ms earlier: ${alert}`).join('\n'))
-    // The two do not scrape at the same moments.
+    // Firing times may differ by one evaluation and one scrape, as etcdscope and Prometheus scrape at different times.
     expect(leads.filter(({ leadMs }) => !(Math.abs(leadMs) <= evaluationMs + scrapeMs))).toEqual([])
     expect(leads.length).toBeGreaterThanOrEqual(4)
   },

@@ -119,7 +119,8 @@ it('gives the results of Prometheus for random expressions', { timeout: byRun(60
         inEtcdscope(history, expr, nowMs),
         inPrometheus(prometheus.url, expr, nowMs),
       ])
-      // The guide lists this difference. etcdscope's series have no metric name, so it cannot make them collide.
+      // Skips a difference that docs/guides/promql.md lists. Prometheus rejects `(a or b)[5m:]` if both metrics have
+      // equal labels. etcdscope's series have no metric name, so it treats the two as one series.
       const isNameCollision = theirs === 'collision' && / or .*:\w*\]/.test(expr)
       if (!isNameCollision && !agree(ours, theirs === 'collision' ? 'error' : theirs))
         differences.push({ expr, nowMs, ours, theirs })

@@ -19,8 +19,8 @@ import { type RunningProgram, startPrometheusProgram } from '../../support/prome
 import { until } from '../../support/until'
 
 /**
- * Installs etcdscope after a real cluster has changed its leader four times. Prometheus scrapes the members on a separate
- * metrics port, as kube-prometheus-stack does, and also scrapes a second cluster and node_exporter.
+ * Installs etcdscope after a real cluster has changed its leader four times. Prometheus scrapes the members on a
+ * separate metrics port, as kube-prometheus-stack does, and also scrapes a second cluster and node_exporter.
  *
  * With ETCDSCOPE_TEST_RECORD=1, the test rewrites the recording that source.test.ts replays.
  */

@@ -24,14 +24,15 @@ import { program } from '../../support/processes/programs'
 import { type RunningProgram, startPrometheusProgram } from '../../support/prometheus/prometheusPrograms'
 
 /**
- * Loads the recording of source.long.test.ts into a real Prometheus. It has four leader changes from etcd's log, a second
- * cluster and node_exporter. Time is stretched to one scrape per minute, so that the backfill needs several periods.
+ * Loads the recording of source.long.test.ts into a real Prometheus. The recording has four leader changes from etcd's
+ * log, a second cluster and node_exporter. The backfill reads Prometheus in periods of two hours. Time is stretched to
+ * one scrape per minute, so that the recording spans several periods.
  */
 
 const file = path.join(import.meta.dirname, '../../fixtures/prometheus/leader-changes.json.gz')
 const recording = JSON.parse(gunzipSync(readFileSync(file)).toString())
 const minuteMs = 60_000
-/** Two periods meet here, one scrape before the second election. */
+/** The boundary between two backfill periods. The second election is placed one scrape after it. */
 const boundaryMs = Date.UTC(2026, 0, 10, 12)
 const stretched = (ms: number) => Math.round(boundaryMs + minuteMs + 60 * (ms - recording.elections[1].atMs))
 const elections = recording.elections.map((one) => ({ ...one, atMs: stretched(one.atMs) }))
@@ -53,7 +54,7 @@ function openMetrics(): string {
     { extra: { cluster: 'eu', replica: 'b' }, delayMs: 7_000 },
     { extra: { cluster: 'us', replica: 'a' }, delayMs: 0, only: 'etcd_server_id' },
   ]
-  // The recording has no metric that is collected only on demand, so one with a label of its own is added.
+  // Adds a metric that is collected only on demand and has an extra label, because the recording has no such metric.
   const onDemand = recording.series
     .filter(({ metric }) => metric.__name__ === 'etcd_server_id')
     .map(({ metric: { server_id: _, ...labels }, values }) => {
@@ -115,7 +116,7 @@ interface RunOptions {
   readonly expr?: string
 }
 
-/** Runs the source with a clock that stands at `nowMs`, until it waits for the next poll. Returns the saved snapshot. */
+/** Runs the source with a clock frozen at `nowMs`, until it waits for the next poll. Returns the saved snapshot. */
 async function run(
   cluster: ClusterRef,
   nowMs: number,

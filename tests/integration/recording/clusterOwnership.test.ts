@@ -63,7 +63,8 @@ it('takes over from a collector that is paused in a transaction, and fences its 
   first?.stderr?.on('data', (text) => stderr.push(String(text)))
   const before = await token()
   await sql.begin(async (transaction) => {
-    // In the short run this is the first value, so the collector stops while it prepares a statement.
+    // The lock blocks the collector inside its transaction. In the short run, the collector has stored no value yet, so
+    // it blocks while it prepares the statement.
     await transaction`LOCK TABLE value`
     await client.put('in').value('the middle')
     await until(

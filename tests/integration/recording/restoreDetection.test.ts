@@ -14,8 +14,9 @@ import { recordedCluster, recordedState } from '../../support/history/readHistor
 import { until } from '../../support/until'
 
 /**
- * A restore with the same names, addresses and token keeps the cluster ID, and new writes can pass the last stored
- * revision before the collector reconnects. It must still start a new epoch, unlike a restart or a compaction.
+ * A restore must start a new epoch, but a restart or a compaction must not. A restore can be hard to detect. With the
+ * same names, addresses and token, it keeps the cluster ID. New writes can also pass the last stored revision before
+ * the collector reconnects.
  */
 
 let etcd: EtcdCluster | null = null

@@ -115,7 +115,7 @@ it('responds with 503 while the database refuses connections, and resumes record
 })
 
 it('reports a frozen database, and afterwards records what happened during the freeze', async () => {
-  // The outage of the previous test is notified too if it lasted long enough.
+  // The previous test's outage may have lasted long enough to fire an alert, which must resolve first.
   await until('earlier alerts to resolve', () => notified().length === 0 || isResolved(notified().at(-1)))
   receiver.requests.length = 0
   const before = (await leaderChanges()).length
