@@ -13,7 +13,7 @@ import { createDatabase, runSql, workersOf } from '../support/postgresql/postgre
 import { bytes, change, temporaryFolder, text } from '../unit/store/recordFixture'
 import { usePostgresql } from './usePostgresql'
 
-/** Citus's layout, a schema per cluster, also works on plain PostgreSQL. These tests use it there, or on Citus. */
+/** Tests the layout for Citus, which has one schema per cluster. The tests run on Citus or on plain PostgreSQL. */
 usePostgresql()
 
 const server = () => process.env.ETCDSCOPE_TEST_POSTGRESQL ?? ''
@@ -54,7 +54,8 @@ it('gives every table a place, and applies a later migration to each schema', as
     column(databaseUrl, `SELECT tablename FROM pg_tables WHERE schemaname = '${schema}' AND tablename !~ '^_|_[0-9]+$'`)
   const [shared, own] = [await tablesIn('public'), await tablesIn('cluster_1')]
   const namesIn = (tables) => tables.flatMap(({ table, owns = [] }) => [table, ...namesIn(owns)])
-  // A new table belongs to the coordinator, or `migrate-store` must know which cluster each of its rows belongs to.
+  // `migrate-store` must know how to assign the rows of each per-cluster table to a cluster. If a new table fails this
+  // check, add it to one of these lists or keep it on the coordinator.
   expect([...namesIn(clusterTables), ...tablesOfAll, 'value']).toEqual(expect.arrayContaining(own))
   expect(shared.filter((table) => own.includes(table))).toEqual(['upkeep'])
 

@@ -11,7 +11,7 @@ import { usePostgresql } from './usePostgresql'
 
 usePostgresql()
 
-/** Counts the database round trips of `work`. These tests count round trips and scanned rows, and measure no times. */
+/** These tests count database round trips and scanned rows. They measure no times. */
 
 async function countRoundTrips<T>(work: () => Promise<T>): Promise<[roundTrips: number, result: T]> {
   const posted = vi.spyOn(MessagePort.prototype, 'postMessage')

@@ -6,7 +6,7 @@ import { findMigrations, readMigrations } from '../../lib/store/sql/engine/migra
 import { openForWriting } from '../../lib/store/sql/engine/openDatabase'
 import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
 
-/** On Citus, creating a schema takes longer than most tests. New clusters take these instead. */
+/** Creates two spare schemas for new clusters to use. On Citus, creating a schema takes longer than most tests. */
 function addUnusedSchemas(url: string): void {
   const db = openForWriting(url)
   if (hasClusterSchemas(db)) {
