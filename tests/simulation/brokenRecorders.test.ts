@@ -42,7 +42,7 @@ const table: readonly BrokenRecorder[] = [
     breakWriter: (writer) => ({
       ...writer,
       append(batch) {
-        // Picks a transaction's last change, because the store would reject one that is missing from the middle.
+        // Drops a transaction's last change. The store would reject the batch if a change in the middle were missing.
         const split = batch.changes.findIndex(
           ({ ordinal, revision }, i, all) => ordinal > 0 && all[i + 1]?.revision !== revision,
         )

@@ -34,7 +34,7 @@ export async function compareMembers(
   }
   for (const { memberId, fromMs, toMs, mustBeDetected: isPlain } of absences) {
     if (!isPlain || toMs - fromMs < mustDetectOutageMs) continue
-    // A member that has never responded may have an unreachable address, so its state is unknown and not down.
+    // Skips a member that has never responded. Its address may be unreachable, so it is shown as unknown, not down.
     const earlier = recorded.filter((one) => one.memberId === memberId && one.fromMs <= fromMs)
     if (!earlier.some(({ state }) => state === 'leader' || state === 'follower')) continue
     const isRecorded = down.some((one) => one.memberId === memberId && one.fromMs < toMs && one.toMs > fromMs)

@@ -13,7 +13,6 @@ import { FaultInjector } from './faultInjector'
 import { installVirtualTime, type VirtualTime } from './virtualTime'
 
 /** One simulation: a simulated etcd and the production collector, running in virtual time. */
-
 export interface World {
   readonly etcd: SimulatedEtcd
   readonly time: VirtualTime
@@ -104,7 +103,6 @@ export async function runWorld<T>(
   const time = installVirtualTime({ startMs, random })
   let last = ''
   const note = (message: string) => {
-    // Consecutive duplicates are dropped.
     if (message !== last) log.push(`${(time.elapsedMs() / 1_000).toFixed(3)} ${message}`)
     last = message
   }

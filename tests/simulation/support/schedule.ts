@@ -218,7 +218,7 @@ function compact({ etcd, random }: World, truth: GroundTruth): void {
     state.keyspace.compact(revision)
     return { commit: null, response: null }
   })
-  // If a restore or stop interrupts the proposal, nothing is compacted, so no gap is allowed.
+  // Only a completed compaction can justify a gap. A restore or a stop may interrupt the proposal.
   compacted.then(
     () => truth.incarnation.compactions.push(revision),
     () => undefined,
