@@ -1,5 +1,4 @@
 /** A Kubernetes resource that the fake API server serves. */
-
 export interface ServedKind {
   readonly path: string
   readonly kind: string

@@ -5,7 +5,6 @@ import { ApiserverModel } from './apiserverModel'
 import type { FakeApiserver } from './fakeApiserver'
 
 /** The kind of each captured watch stream, by API path. */
-
 const kinds: Readonly<Record<string, string>> = {
   '/api/v1/configmaps': 'ConfigMap',
   '/api/v1/events': 'Event',

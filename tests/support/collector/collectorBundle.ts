@@ -8,7 +8,7 @@ export async function bundleCollector(
   entry = path.resolve(import.meta.dirname, 'collectorProcess.ts'),
 ): Promise<{ readonly file: string; remove(): Promise<void> }> {
   const outdir = path.resolve(import.meta.dirname, `../../../dist/test-collector-${process.pid}`)
-  // Without splitting, the program would load every package at startup, including those that the product loads on demand.
+  // Without code splitting, the program would load every package at startup, even those that are needed only on demand.
   await build({ ...serverBundle, entryPoints: { main: entry }, outdir, sourcemap: false })
   return { file: path.join(outdir, 'main.js'), remove: () => rm(outdir, { recursive: true, force: true }) }
 }

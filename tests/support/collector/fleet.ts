@@ -29,7 +29,6 @@ export interface Fleet {
 
 type Comparison = { readonly name: string; readonly witnessed: WitnessEvent[]; readonly recorded: WitnessEvent[] }
 
-/** Starts a PostgreSQL server and a fleet on it. */
 export async function startFleet(names: readonly string[]): Promise<Fleet> {
   const server = await startPostgres()
   const fleet = await startFleetOn(await createDatabase(server.url), names)

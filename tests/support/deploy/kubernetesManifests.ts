@@ -6,8 +6,6 @@ import ts from 'typescript'
 import { parseAllDocuments } from 'yaml'
 import { program } from '../processes/programs'
 
-/** A rendered Kubernetes manifest. */
-
 export interface Manifest {
   readonly apiVersion: string
   readonly kind: string

@@ -3,7 +3,6 @@ import { createInterface } from 'node:readline'
 import type { EtcdCluster } from './etcdServer'
 
 /** An event as reported by etcdctl, the independent reference that recorded history is compared with. */
-
 export interface WitnessEvent {
   readonly revision: bigint
   readonly ordinal: number

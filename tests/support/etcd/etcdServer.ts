@@ -22,7 +22,6 @@ export interface StartEtcdOptions {
   readonly auth?: { readonly password: string }
   /** `server` enables HTTPS. `mutual` also requires a client certificate. */
   readonly tls?: 'server' | 'mutual'
-  /** Additional flags for every member. */
   readonly args?: readonly string[]
   /** Routes peer traffic through proxies, so that tests can cut the links between members. */
   readonly peerLinks?: boolean

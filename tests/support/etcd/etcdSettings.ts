@@ -20,7 +20,6 @@ export function clusterSettings(
   }
 }
 
-/** Returns TLS settings with the cluster's CA and client certificate. */
 export function clientTls(cluster: EtcdCluster, parts: Partial<TlsSettings> = {}): TlsSettings {
   const { certificates } = cluster
   if (!certificates) throw new Error('the cluster was started without TLS')

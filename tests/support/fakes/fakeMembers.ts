@@ -29,7 +29,6 @@ export class FakeMembers implements MemberTransport {
   readonly readLatenciesMs = new Map<string, number>()
   /** If true, MemberList fails with a permission error. */
   deniesMemberList = false
-  /** A log of all calls with their endpoints. */
   readonly calls: string[] = []
 
   readonly timing: Timing = {

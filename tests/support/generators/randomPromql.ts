@@ -1,8 +1,8 @@
 import { seededRandom } from './seededRandom'
 
 /**
- * Generates PromQL over the metrics of `randomScrapes`. Operations with jumps, such as `floor` and `==`, only get exact
- * operands, because a rounding difference would change their result.
+ * Generates PromQL over the metrics of `randomScrapes`. Discontinuous operations, such as `floor` and `==`, only get
+ * operands without rounding errors, because a tiny difference would change their result.
  */
 export function randomPromql(seed: number): () => string {
   const random = seededRandom(seed)
@@ -41,7 +41,7 @@ export function randomPromql(seed: number): () => string {
   const selector = () => any(gauge, gauge, counter) + matchers()
   const offset = () => maybe(` offset ${of('45s', '3m')}`)
   const range = () => `[${of('20s', '1m', '120s', '5m', '1h')}]${offset()}`
-  // The half second keeps each step away from the edge of the window, which Prometheus 2 includes.
+  // The extra 500 ms keep steps off the window's start. Prometheus 2 includes a sample there, and etcdscope does not.
   const subquery = () => `[${of('3m500ms', '10m500ms')}:${of('1m', '40s', '')}]${offset()}`
   const labels = () =>
     `(${of('', 'job', 'instance', 'job, instance', 'To', 'grpc_code, grpc_method', 'Remote, instance', 'le')})`

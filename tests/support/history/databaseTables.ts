@@ -23,7 +23,7 @@ const sqliteFunctions = `
   CREATE OR REPLACE FUNCTION json_set(TEXT, TEXT, BIGINT) RETURNS TEXT LANGUAGE sql
     AS 'SELECT regexp_replace($1, ''("'' || substr($2, 3) || ''":)[0-9]+'', ''\\1'' || $3)';`
 
-/** On Citus, it selects the tables of one cluster. */
+/** Returns `db` limited to one cluster's schema if each cluster has its own, as on Citus. Otherwise returns `db`. */
 export const clusterPart = (db: Database, clusterId = 1): Database =>
   hasClusterSchemas(db) ? db.ofCluster(clusterId) : db
 

@@ -11,13 +11,13 @@ import {
 } from '../../../lib/store'
 
 /**
- * The file format of a recorded fault: Brotli-compressed JSON. It holds the arguments of the store's writer instead of a
- * database, so it does not depend on the storage format. Lists are stored by column, which compresses much better.
+ * The file format of a recorded fault: Brotli-compressed JSON. It holds the arguments of calls to the store's writer,
+ * so it does not depend on the database format. Lists are stored by column, which compresses much better.
  */
 
 export const faultFixtures = path.resolve(import.meta.dirname, '../../fixtures/faults')
 
-/** What the driver did, according to its own log. */
+/** The ground truth: the fault that tests/acceptance/faults/driver.ts injected. */
 export interface Truth {
   readonly scenario: string
   readonly seed: number
@@ -25,7 +25,7 @@ export interface Truth {
   /** The role of the targeted member before the fault. */
   readonly role: 'leader' | 'follower'
   readonly parameters: Readonly<Record<string, number>>
-  /** The kinds of cause that are right. Empty for a harmless scenario. */
+  /** The kinds of incident cause that count as a correct diagnosis. Empty for a harmless scenario. */
   readonly kinds: readonly string[]
   /** Kinds that are true but less specific. */
   readonly vagueKinds: readonly string[]
@@ -63,7 +63,7 @@ export function toJson(value: unknown): string {
   })
 }
 
-/** Converts in place. A reviver would be several times slower. */
+/** Restores bigints, bytes and Infinity in place. A `JSON.parse` reviver would be several times slower. */
 function revive(value: unknown): unknown {
   if (typeof value === 'string') {
     if (value.startsWith('$n')) return BigInt(value.slice(2))

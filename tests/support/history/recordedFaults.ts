@@ -10,8 +10,8 @@ export function faultRecordings(name = '', folder = faultFixtures): FaultRecordi
 }
 
 /**
- * Stores a recording as a new cluster named `<scenario>-<seed>`, without its logs. With `throughMs`, it stores only what
- * was known at that time. The status document is stored only with the whole recording.
+ * Stores a recording as a new cluster named `<scenario>-<seed>`, without its logs. With `throughMs`, it stores only
+ * what was known at that time. The status document is stored only with the whole recording.
  */
 export async function replayFault(
   writer: StoreWriter,
@@ -36,7 +36,7 @@ export async function replayFault(
   return cluster
 }
 
-/** Returns the recording as a longer scrape interval would have stored it: increases add up, and a gauge's last value counts. */
+/** Merges samples to simulate a longer scrape interval. Increases are summed, and a gauge keeps its last value. */
 export function scrapedEvery(intervalMs: number, recording: FaultRecording): FaultRecording {
   const merged = new Map<string, { atMs: number; sample: SampleInput }>()
   for (const { atMs, samples } of recording.samples) {

@@ -3,7 +3,7 @@ import { explain } from '../../../lib/query/explain/explain'
 import type { RecordedSituations } from './recordedSituations'
 import type { Question } from './situationRecording'
 
-/** Asks the explain query every question of a recording, and compares the root causes with the driver's log. */
+/** Runs `explain` for each object and time in `questions`, and compares the root causes with the expected ones. */
 export async function scoreExplanations({ reader, cluster, questions, quietUntilMs: nowMs }: RecordedSituations) {
   const lines: Record<'missed' | 'wrong' | 'blamedHealthy', string[]> = { missed: [], wrong: [], blamedHealthy: [] }
   let right = 0
@@ -31,7 +31,7 @@ export async function scoreExplanations({ reader, cluster, questions, quietUntil
   return { rightShare: right / caused, wrongShare: lines.wrong.length / caused, ...lines, report }
 }
 
-/** The change must be the one in the log. Its author may be unknown, but must not be another user. */
+/** Whether the reported change is an expected one. Its author may be unknown, but must not be the wrong user. */
 function isRight({ key, revision, user }: Explanation['causes'][number], { cause }: Question): boolean {
   if (cause === null || (user !== null && user !== cause.user)) return false
   return cause.changes.some((change) => change.key === key && change.revision === revision)

@@ -9,7 +9,7 @@ import { type ClusterRef, openAuditStore, openReader, openWriter } from '../../.
 import type { FaultRecording, Truth } from './faultRecording'
 import { replayFault } from './recordedFaults'
 
-/** Replays recordings through the incidents query, and compares the first causes with the driver's log. */
+/** Replays recordings through the incidents query, and compares each top-ranked cause with the injected fault. */
 
 type Grade = 'right' | 'vague' | 'unknown' | 'missed' | 'wrong' | 'quiet' | 'paged'
 
@@ -58,7 +58,7 @@ export async function scoreFaults(recordings: readonly FaultRecording[]) {
   }
 }
 
-/** A fault is judged by the incident that overlaps it the longest. A harmless scenario is judged by any that notifies. */
+/** Grades the incident that overlaps the fault longest. A harmless scenario fails on any incident above `info`. */
 function judge(truth: Truth, found: readonly Incident[]): Verdict {
   const isHarmless = truth.kinds.length === 0
   const overlapMs = ({ from, to }: Incident) =>

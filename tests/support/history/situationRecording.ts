@@ -5,7 +5,7 @@ import type { KeyspacePage } from '../../../lib/collector/recording/resync'
 
 /** The file that a run of tests/acceptance/situations leaves: Brotli-compressed JSON. */
 
-/** An object at a time, and the right explanation according to the driver's log. */
+/** A test case for the `explain` query: an object, a time and the expected result. */
 export interface Question {
   readonly situation: string
   readonly key: string
@@ -38,7 +38,7 @@ const fixture = new URL('../../fixtures/kubernetes/situations.br', import.meta.u
 
 export function writeRecording(recording: SituationRecording, file: string | URL = fixture): void {
   const text = JSON.stringify(recording, function (name, value) {
-    // `value` is the result of `toJSON`, which a Buffer has.
+    // Reads `this[name]`, because `Buffer.toJSON` has already converted `value` to a plain object.
     if (this[name] instanceof Uint8Array) return { $bytes: Buffer.from(this[name]).toString('latin1') }
     if (value instanceof Map) return { $map: [...value] }
     return typeof value === 'bigint' ? { $bigint: String(value) } : value

@@ -9,7 +9,6 @@ import { program } from '../processes/programs'
 import { until } from '../until'
 
 /** A real API server and controller manager with their own etcd, on loopback. There is no node or kubelet. */
-
 export interface ControlPlane {
   readonly etcd: EtcdCluster
   readonly address: string
@@ -38,7 +37,7 @@ export interface ControlPlaneOptions {
   readonly users?: readonly string[]
   /** Additional flags for the first start of the API server. */
   readonly apiserverFlags?: readonly string[]
-  /** Whether to run the controller manager. It runs by default, unless there is a `snapshot`, whose objects it would change. */
+  /** Runs the controller manager. The default is true, but false with a `snapshot`, whose objects it would change. */
   readonly withControllers?: boolean
   /** Also runs the scheduler, and gives each component and controller its own user, as kubeadm does. */
   readonly withScheduler?: boolean
@@ -46,7 +45,6 @@ export interface ControlPlaneOptions {
 
 const components = ['system:kube-controller-manager', 'system:kube-scheduler']
 
-/** Starts a control plane. */
 export async function startControlPlane(options: ControlPlaneOptions = {}): Promise<ControlPlane> {
   const binaries = {
     apiserver: program('kube-apiserver'),

@@ -8,7 +8,6 @@ const portsPerWorker = 2_500
 const firstPort = 10_000 + (Number(process.env.VITEST_POOL_ID ?? 0) % 8) * portsPerWorker
 let next = Math.floor(Math.random() * portsPerWorker)
 
-/** Returns unused loopback ports. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
   while (ports.length < count) {

@@ -2,7 +2,6 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { Transform } from 'node:stream'
 
 /** A TCP proxy that can cut, stall and refuse connections. With several targets, it balances them round-robin. */
-
 export interface TcpProxy {
   readonly port: number
   /** `http://127.0.0.1:port`. */

@@ -55,7 +55,7 @@ export async function startPatroni(etcdUrl: string) {
   }
   const ready = (name: string, role: string) =>
     until(`${name} to be the ${role}`, async () => (await get(name, role))?.ok)
-  /** Waits until the replica has caught up. A former primary is a ready replica before it follows the new timeline. */
+  /** Waits until the replica streams. `ready` is not enough: an old primary passes it before it switches timelines. */
   const streaming = (primary: string, replica: string) =>
     until(`${replica} to stream from ${primary}`, async () => {
       const status = await (await get(primary, 'patroni'))?.json()

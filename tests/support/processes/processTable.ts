@@ -17,7 +17,6 @@ export const childrenOf = (pid: number | undefined) => processTable().filter(({ 
 
 export const isRunning = (pid: number) => processTable().some((one) => one.pid === pid)
 
-/** Returns the process and all of its descendants. */
 export function processTree(pid: number | undefined): number[] {
   return pid === undefined ? [] : [pid, ...childrenOf(pid).flatMap((child) => processTree(child.pid))]
 }

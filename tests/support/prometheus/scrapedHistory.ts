@@ -23,7 +23,7 @@ interface Exposure {
   readonly text: string
 }
 
-/** Counters start high and never reset, because the guide lists those cases as differences from Prometheus. */
+/** Counters start high and never reset. Otherwise `rate` would differ from Prometheus (docs/guides/promql.md). */
 export function randomScrapes(seed: number): Exposure[] {
   const random = seededRandom(seed)
   const below = (limit: number) => Math.floor(random() * limit)
