@@ -768,7 +768,7 @@ describe('built-in rules', () => {
       up(r, { a: during(0, 1, faultMinute + 2) })
       r.leaderChange(faultMinute + 0.2)
     }
-    // The alert waits while the member could be restarting. At minute 32 it responds with its old start time.
+    // The alert waits while the member could be restarting. At minute 32, its unchanged start time rules that out.
     expect(await firingsOf('etcdUnplannedLeaderChange', fires)).toEqual(['info 32'])
   })
 })

@@ -13,7 +13,7 @@ export interface EngineHarness {
   readonly record: TestRecord
   readonly store: AlertStore
   readonly operator: OperatorWriter
-  /** The values that a rule gets for any state (a computed alert input). An error makes the evaluation throw. */
+  /** The result for every `state` input (a computed value) that a rule reads. An Error makes the evaluation throw. */
   measured: readonly Measured[] | Error
   /** The values that a rule gets when it counts changes. */
   changed: readonly Measured[]

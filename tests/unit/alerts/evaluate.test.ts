@@ -78,7 +78,7 @@ describe('window functions', () => {
   const steady = counter({}, ...every10(-300, 0, (s) => 1000 + 2 * s))
   const table: readonly (readonly [string, AlertExpression, SampleSeries, string[]])[] = [
     ['a steady counter has its rate', windowOf('rate', 60), steady, [' 2']],
-    // The samples span -50 to 0 s. The first is within 1.1 intervals of the window start, so it extends to there.
+    // The samples span -50 to 0 s. The increase is extrapolated to -60 s, which is within 1.1 sample intervals.
     ['an increase is extrapolated to the window edges', windowOf('increase', 60), steady, [' 120']],
     // The last sample is 30 s old, so the end is extended by only half an interval. The start is fully extended.
     [

@@ -20,7 +20,7 @@ describe('a role that aggregates into built-in roles', () => {
     })
     const builtIn = { 'kubernetes.io/bootstrapping': 'rbac-defaults' }
     expect(widensAccess(edit(['get'], builtIn), edit(['get', 'delete'], builtIn))).toBe(false)
-    // A custom aggregated role is reported itself, because its source roles are not recognized.
+    // A custom aggregated role does count, because etcdscope does not recognize the roles that it copies rules from.
     expect(widensAccess(edit(['get']), edit(['get', 'delete']))).toBe(true)
   })
 })

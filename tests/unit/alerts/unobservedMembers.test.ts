@@ -4,7 +4,6 @@ import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { atMinute, cluster, FakeHistory, memberLabels, minuteOf, start } from './fakeHistory'
 
 /** The minute at which two of the three members are first seen down. */
-
 const downAtMinute = 30
 
 async function firingsOf(name: string, value: (minutes: number) => number | null): Promise<number[]> {

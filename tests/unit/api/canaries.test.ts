@@ -140,7 +140,7 @@ it('never leaks a secret to stored values, database files, responses or exports,
     for (const [name, query] of requests) {
       const response = await callRoute(name, query)
       const label = `${name} ${JSON.stringify(query)} to ${caller.role}`
-      // A key outside any namespace does not exist for a caller who is limited to one.
+      // A caller who is limited to a namespace gets a 404 for keys that have no namespace.
       expect(response.status, label).toBe(caller.namespaces !== null && response.status === 404 ? 404 : 200)
       expectNone(label, await response.text())
     }

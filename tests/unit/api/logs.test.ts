@@ -106,8 +106,9 @@ it('pages through the lines and reports the dropped ones', async () => {
 it('counts each expensive request of a real log once, and leaves out its victims', async () => {
   await serve()
   await push('m1', recordedLog('3.5-lists'))
-  // The log has 12 large reads with three lines each, 5 large transactions and 3 small requests.
-  // 28 more transactions have only a trace, which has no size. Three of those exceed the flood limit.
+  // The log has 12 large reads of three lines each and 5 large transactions (`expensive`), and 3 small requests
+  // (`delayed`). Another 28 transactions have only a trace line, which has no size. Of those, 25 are stored (`unsized`)
+  // and 3 exceed the rate limit for similar lines (`dropped`).
   const { byPrefix, byClient, expensive, delayed, unsized, dropped } = await get('logRequests')
   expect(byPrefix).toMatchObject([
     { prefixes: ['/app/pods/'], clients: ['127.0.0.1'], unpaginated: 12, maxBytes: 43_811_254, maxKeys: 4_369 },

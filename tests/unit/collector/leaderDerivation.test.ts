@@ -13,7 +13,7 @@ import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
  * Parses a poll from a line such as `start+duration a:5>a b:5>a c:x`.
  * - `a:5>b`: member a reports term 5 and leader b. The leader `-` is none, and `*` is an unidentified one.
  * - `a:x` is down, `a:?` missed this poll, and a trailing `L` marks a learner.
- * - `!read`: the linearizable read stalled. It succeeds only with a responding leader or with `+read`.
+ * - `!read`: the linearizable read stalled. Otherwise the read succeeds if a leader responds or `+read` is given.
  * - `zzz900`: the collector stalled for 900 ms before the poll.
  * - `announced@400`: how and when the connection to the leader ended.
  */

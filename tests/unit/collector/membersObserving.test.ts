@@ -6,7 +6,6 @@ import { type FakeMembers, listedAs, metricsOf, statusOf, threeMembers, urlOf } 
 import { createFakeWriter } from '../../support/fakes/fakeWriter'
 
 /** Starts a complete member watch on a fake clock, with accessors for what it records. */
-
 function watchOf(world: FakeMembers, settings: Partial<ClusterSettings> = {}) {
   const writer = createFakeWriter()
   const logs: string[] = []

@@ -103,7 +103,7 @@ describe('retention in the collector', () => {
     await setUiPolicy(record, policy({ heartbeatsMs: 24 * hourMs }))
     await runSupervisorOnce(record)
     const left = await counts(record)
-    // Of the 77 hours up to the cutoff, only the last change remains, because it was current at the cutoff.
+    // The 77 hours up to the cutoff have two heartbeats each. Only the last is kept, as it was current at the cutoff.
     expect(left).toEqual({ heartbeats: 200 - (2 * 77 - 1), configuration: 20 })
     expect(await record.reader.retentionState(record.cluster)).toMatchObject({
       removedChanges: 200 - left.heartbeats,
@@ -126,7 +126,7 @@ describe('retention in the collector', () => {
     })
     expect((await counts(record)).heartbeats).toBe(200)
     expect((await record.reader.clusters()).map(({ name }) => name)).toEqual(['prod'])
-    // The last snapshot with the file's policy now predates the Settings policy, so the Settings policy applies.
+    // Backdates the last use of the file's policy. The policy from the Settings screen is now newer, so it applies.
     await recordedAt(0)
     await runSupervisorOnce(record, { clusters: [] })
     expect((await counts(record)).heartbeats).toBeLessThan(200)

@@ -14,7 +14,7 @@ const headings: Record<AnyEndpoint['needs'], string> = {
   sender: 'Sender token or admin',
 }
 
-/** Uses the same check as the server, so the page cannot disagree with it. */
+/** Builds a row with the server's own permission check, so the reference page cannot disagree with the server. */
 function rowOf(endpoint: AnyEndpoint): string[] {
   const { method = 'GET', path, summary } = endpoint
   const scopes = [

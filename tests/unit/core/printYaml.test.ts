@@ -52,7 +52,7 @@ list:
   })
   it('prints real cluster objects like the yaml package', () => {
     const lists = Object.values(JSON.parse(gunzipSync(readFileSync(objects)).toString('utf8')))
-    // That package folds text with carriage returns over several lines.
+    // Skips lists that contain a carriage return, because the yaml package folds such text over several lines.
     const plain = lists.filter((list) => !JSON.stringify(list).includes('\\r'))
     expect(plain.length).toBeGreaterThan(50)
     for (const list of plain.filter((_list, index) => index % byRun(3, 1) === 0)) {

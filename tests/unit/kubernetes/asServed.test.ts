@@ -3,7 +3,7 @@ import { isJsonObject, type JsonObject } from '@/lib/kubernetes/decode/decodeObj
 import { fieldsOf, messageOfKind, resolveType, ruleOf } from '@/lib/kubernetes/decode/tables'
 import { asServed, successors } from '@/lib/kubernetes/restore/asServed'
 
-/** The schema of a field. kubectl rejects a manifest with a field that its API version does not define. */
+/** kubectl rejects a manifest with a field that its API version does not define. */
 
 interface Field {
   readonly shape: 'one' | 'list' | 'map'

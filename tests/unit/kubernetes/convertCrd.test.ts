@@ -3,7 +3,6 @@ import { isJsonObject, type JsonObject } from '@/lib/kubernetes/decode/decodeObj
 import { asServed } from '@/lib/kubernetes/restore/asServed'
 
 /** Builds a CustomResourceDefinition in v1beta1, the version that etcd stores. */
-
 const definition = (spec: object, more: object = {}) => ({
   apiVersion: 'apiextensions.k8s.io/v1beta1',
   kind: 'CustomResourceDefinition',

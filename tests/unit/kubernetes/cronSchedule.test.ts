@@ -2,7 +2,6 @@ import { expect, it } from 'vitest'
 import { nextRunMs } from '@/lib/kubernetes/kinds/cronSchedule'
 
 /** Returns the next run as a short ISO time. In the cases below, 2026-11-22 is a Sunday. */
-
 const next = (schedule: string, after: string, timeZone: string | null = null) => {
   const at = nextRunMs(schedule, timeZone, Date.parse(after))
   return at === null ? null : new Date(at).toISOString().replace(':00.000Z', 'Z')

@@ -75,7 +75,7 @@ describe.each([
       significance: 'spec',
       summary: 'content changed, and encrypted at rest by aescbc with key k2',
     })
-    // With an unchanged key, the API server writes only when the content changes.
+    // A write with the same encryption key must have changed the content, or the API server would have skipped it.
     expect(write(resource, writers.aesgcm(short, 'k1'), writers.aesgcm(short, 'k1')).significance).toBe('spec')
   })
 })

@@ -50,7 +50,7 @@ describe.each([
     for (const text of texts) {
       const bytes = Buffer.from(text)
       const wanted = expected.redact(text, key)
-      // The quick check may pass more values to the pattern, but never fewer.
+      // `mayMatch` must accept every value that the reference's `mayMatch` accepts. It may accept more.
       const isChecked = pattern.mayMatch(bytes) || !expected.mayMatch(bytes)
       expect([isChecked, pattern.redact(text, key)], text).toEqual([true, wanted])
       if (wanted !== text) redacted++

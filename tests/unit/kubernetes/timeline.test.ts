@@ -43,7 +43,8 @@ describe('descriptions of the recorded history', () => {
       `manager: ${right.length} of ${writes.length} right, ${wrong.length} wrong, the rest not identified by managedFields`,
     )
     expect(right.length / writes.length).toBeGreaterThanOrEqual(0.97)
-    // The log gives helm's patch of a PodDisruptionBudget revision 8966, which belongs to the next status write.
+    // The one mismatch is an error in the log. It lists revision 8966 for Helm's patch of a PodDisruptionBudget, but
+    // that revision is the status write after the patch.
     expect(wrong.map(({ entry }) => entry.resourceVersionAfter)).toEqual(['8966'])
   })
 

@@ -99,7 +99,8 @@ it('reads Pod logs once across a container restart, and reports a missing permis
       const containers = [{ name: 'sidecar' }, { name: 'etcd', command: ['etcd', '--name=cp1'] }]
       return response.end(JSON.stringify({ items: [{ metadata: { name: 'etcd-cp1' }, spec: { containers } }] }))
     }
-    // The reader asks for the previous log and then the current one. A restart between the two would hide a line.
+    // Applies a pending restart only when the previous log is requested. The reader requests the current log next, and
+    // a restart between the two requests would hide a line.
     if (url.searchParams.has('previous')) Object.assign(pod, pod.restart)
     const text = url.searchParams.has('previous') ? pod.previous : pod.current
     response.statusCode = !pod.isAllowed

@@ -85,7 +85,7 @@ describe('the revision of a sync', () => {
       'x',
     )
   const applying = [
-    // The origin still belongs to the previous artifact.
+    // While Flux applies the new artifact, `lastAppliedOriginRevision` still names the previous artifact's commit.
     kustomization(1, {
       ...reconciling,
       ...{ lastAttemptedRevision: digest, lastAppliedRevision: 'old', lastAppliedOriginRevision: 'main@sha1:0000000' },

@@ -227,7 +227,7 @@ describe('an explanation', () => {
 
 const namespaceWith = (labels) => object('Namespace', 'shop', { metadata: { name: 'shop', labels } })
 
-/** The revision of the root cause, or else those of the recent changes from revision 100 on. */
+/** Returns the root cause's revision. Without a cause, it returns the revisions in `recentChanges` from 100 on. */
 async function blamed(writes, key = web) {
   const { causes, recentChanges } = await (await recorded(writes.toSorted((a, b) => a[0] - b[0]))).explain(key)
   return causes.length > 0

@@ -93,7 +93,7 @@ describe('problems', () => {
     const { signal } = new AbortController()
     const { alerts, faults } = await rules.evaluateCycle({ nowMs, maxStepMs: minuteMs, signal }, 0)
     expect(faults).toEqual([])
-    // The recording has no denied request in the last five minutes.
+    // ClientLostPermission does not fire, because the recording has no denied request in its last five minutes.
     expect([...new Set(alerts.map(({ rule }) => rule))].sort()).toEqual(
       names.filter((name) => name !== 'ClientLostPermission').sort(),
     )

@@ -57,7 +57,7 @@ async function recorded(changes, healthRules = [], healthScripts = []) {
     workload(scope, { cluster: 'prod', kind, namespace: 'shop', name, to: isoOf(last) })
   const alerting = async () => {
     const nowMs = timeOf(last + 1_000)
-    // Reads for the same cluster object and time are shared, so each call passes a copy.
+    // Passes a copy of `cluster` to force a new read. Calls with the same cluster object and time share one result.
     const read = await workloadUnconvergedSeconds.read(
       reader,
       { ...cluster },

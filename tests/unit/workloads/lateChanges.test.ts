@@ -11,7 +11,7 @@ import { derivedRows } from './derivedRows'
 
 const end = 4_500n
 
-/** Registers all keys first, so that their IDs, which order the objects in insights, are equal in both databases. */
+/** Registers all keys first, so that both databases give them the same IDs. Insights order objects by key ID. */
 async function openWithKeyIds(changes: readonly ChangeInput[]): Promise<WorkloadDatabase> {
   const record = await openWorkloadDatabase()
   const first = [...new Map(changes.map((one) => [Buffer.from(one.key).toString(), one])).values()]

@@ -168,7 +168,7 @@ describe('a notification', () => {
     expect(parts[1]).toContain('m2 is full')
   })
 
-  /** The file has grown by 1 MiB per minute. Pods are overwritten most, but only the reports add up. */
+  /** The database grows by 1 MiB per minute. Pods get the most writes, but only `/reports` adds to the live data. */
   function growingRecord(compactRevision: string) {
     const record = recordOf({ compactRevision })
     const points = Array.from({ length: 21 }, (_, m) => [nowMs + (m - 20) * minuteMs, (40 + m) * mib] as const)

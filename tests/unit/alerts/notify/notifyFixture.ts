@@ -26,7 +26,6 @@ export interface NotifyFixture {
   /** Writes an alert and its transition. */
   alert(id: string, kind: StoredPhase, overrides?: Partial<AlertInput>): Promise<void>
   alerts(ids: readonly string[], kind: StoredPhase): Promise<void>
-  /** Replaces the channels. */
   setChannels(channels: readonly DecryptedChannel[]): Promise<void>
   silence(overrides: { id?: string; forMs: number; label?: readonly [string, string] }): Promise<void>
   start(): Notifier

@@ -127,7 +127,7 @@ describe('the outbox', () => {
     expect(delivered.map(({ notification }) => notification.alerts.map(({ id }) => id).sort())).toEqual([
       ['m1', 'm2', 'm3'],
     ])
-    // The overtaken messages are outdated and must not be sent later.
+    // The two older messages count as failed. The delivered one replaced them, so they must not be sent later.
     expect(await fixture.reader.outboxCounts()).toEqual([{ channelId: 'hook', waiting: 0, failed: 2 }])
     await fixture.alert('m1', 'resolved')
     await fixture.alert('m2', 'resolved')

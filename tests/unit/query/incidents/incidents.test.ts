@@ -17,7 +17,7 @@ const db = await openIncidentDatabase()
 afterAll(() => db.close())
 
 const scopeAt = (nowMs: number, reader = db.reader) => ({ reader, nowMs, version: '' })
-/** Results are cached per reader, so a copy behaves like another process. */
+/** Copies the reader to simulate another process. Results are cached per reader object, so the copy has none. */
 const otherReader = () => ({ ...db.reader })
 const listAt = async ({ name }: ClusterRef, nowMs: number, reader = db.reader, from = '-1h') =>
   (await incidents(scopeAt(nowMs, reader), { cluster: name, from, to: 'now' })).items

@@ -13,7 +13,7 @@ afterAll(() => db.close())
 
 const hourMs = 3_600_000
 
-/** Results are cached per reader, so each of these behaves like a new process. */
+/** Creates a reader that counts the samples it reads. Results are cached per reader, so it starts with no cache. */
 function countingReader({ hasRollups = true } = {}) {
   const read = { samples: 0, rollups: 0 }
   const samples: StoreReader['samples'] = async (cluster, query) => {

@@ -25,7 +25,7 @@ interface Row {
   value_id: number
 }
 
-/** Picks a change in the middle of the first epoch whose value no other change shares and no delta builds on. */
+/** Picks a change in the middle of the first epoch. Its value is neither shared nor the base of a delta. */
 function victim(db: DatabaseTables): Row {
   const [row] = db.rows<Row>(
     `SELECT c.revision, c.ordinal, cast(k.key AS TEXT) AS key, c.value_id FROM change AS c JOIN key AS k ON k.id = c.key_id

@@ -18,7 +18,7 @@ function startWriter(databaseUrl: string, name: string, seed: number): ChildProc
   return child
 }
 
-/** Polls the `pulse` counters, and returns updates that a reader would miss because it had passed their `seq`. */
+/** Polls `pulse`, and returns the updates whose `seq` is not above the highest one seen. Readers would miss those. */
 async function missedUpdates(reader: StoreReader, isOver: () => boolean): Promise<string[]> {
   const missed: string[] = []
   const cursors = new Map<string, string>()

@@ -1,6 +1,6 @@
 import { writeSync } from 'node:fs'
 import { systemClock } from '@/lib/core/clock'
-// The store's index file is not imported, because loading its Prisma client would use up most of this short process.
+// Bypasses the store's index file, whose Prisma client would take most of this process's short life to load.
 import { openWriter } from '@/lib/store/sql/writer'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { changesOfRevision } from './crashModel'

@@ -24,7 +24,10 @@ const redact = redactOf(
 const clusters = [{ name: 'prod', kubernetesPrefixes: [], redact }]
 const text = 'The values resemble each other, so that they are stored as deltas. '.repeat(3)
 
-/** Stores credentials unredacted: in values, in packed and unpacked summaries, and in clean values' delta bases. */
+/**
+ * Stores unredacted credentials in values, and in both packed and unpacked summaries. Some values have no credential
+ * themselves, but are stored as a delta against a value that has one.
+ */
 async function unredactedHistory() {
   const record = await testRecord()
   const versions = new Map<string, { createRevision: bigint; version: bigint }>()

@@ -74,7 +74,8 @@ describe('retention', () => {
       for (const one of gone) {
         const horizon = horizons.get(classOf(one)) ?? -1n
         const next = model.changes.find((later) => later.revision > one.revision && text(later.key) === text(one.key))
-        // A change is never removed if it is still current at its retention class's horizon, or is a live key's newest.
+        // A change may be removed only if it is at or before the horizon of its retention class. It must also have been
+        // overwritten by that horizon, or be the final deletion of its key.
         expect(one.revision <= horizon && (next === undefined ? one.op === 'delete' : next.revision <= horizon)).toBe(
           true,
         )

@@ -44,7 +44,7 @@ function fieldsIn(parent: Json): [Json, string][] {
 
 function edit(object: Json): void {
   const all = fieldsIn(object)
-  // Top-level sections border on the folded ones, so they are chosen more often.
+  // Top-level fields are edited more often, because they are next to the sections that the diff collapses.
   const sections = all.filter(([parent]) => parent === object)
   const [parent, name] = pick(sections.length > 0 && random() < 0.3 ? sections : all)
   const value = parent[name]
@@ -115,7 +115,8 @@ it('shows every differing field that the server does not manage', async () => {
       { cluster: cluster.name, key: key.toString(), from, to },
     )
 
-    // Outside the server-managed folds, each side must be exactly the user's fields. Any difference is then a row.
+    // The diff collapses server-managed fields. The remaining lines of each side must be exactly the user's fields, so
+    // that no edit can be hidden.
     const rows = parseUnified(found)
     const items = prepareDiffItems(rows, { language: found.language, foldUnimportant: true, opened: new Set() })
     const shown = items.flatMap((item) => {

@@ -191,7 +191,7 @@ describe('tree keyboard navigation', () => {
     ['app/', 'l', 'lock'],
     ['lock', 'a', 'app/'],
     ['app/', 'a', '.a'],
-    // A second letter may match the row that the first one selected.
+    // Typing `l` selected `lock`. Typing `o` next keeps that row selected.
     ['lock', 'lo', 'lock'],
     ['app/', 'zz', null],
   ])('moves from %s on typing %s to %s', (from, typed, to) => {
