@@ -3,10 +3,6 @@ import type { ApiClient } from './apiClient'
 import type { ApiResource } from './apiEvent'
 import { isJson, type Json } from './parseObject'
 
-/**
- * All resources that can be listed and watched, each in the most preferred version that serves it. Aggregated discovery
- * (Kubernetes 1.26 and later) takes two requests. Plain discovery takes one more per group and version.
- */
 export interface Discovered {
   readonly resources: readonly ApiResource[]
   /** Groups whose discovery failed or is stale. Their resources may exist although they are not listed. */
@@ -20,6 +16,10 @@ const aggregated =
 /** These groups serve objects that another group also serves. etcd's keys use the other group's name. */
 const aliasGroups = new Set(['events.k8s.io', 'extensions'])
 
+/**
+ * Returns all resources that can be listed and watched, each in the most preferred version that serves it. Aggregated
+ * discovery (Kubernetes 1.26 and later) takes two requests. Plain discovery takes one more per group and version.
+ */
 export async function discover(client: ApiClient, signal: AbortSignal): Promise<Discovered> {
   const roots = await Promise.all(
     ['/api', '/apis'].map(async (root) => ({ root, document: await client.json(root, {}, signal, aggregated) })),

@@ -49,7 +49,6 @@ export class ObjectStream {
     return this.#frontier
   }
 
-  /** True if the resource has no live objects. */
   get isEmpty(): boolean {
     return this.#known.size === 0
   }

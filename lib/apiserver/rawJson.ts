@@ -28,7 +28,6 @@ export function memberOf(text: string, at: number, name: string): Member | null 
   return found
 }
 
-/** The elements of the array that begins at `at`. */
 export function* elementsOf(text: string, at: number): Generator<{ readonly from: number; readonly to: number }> {
   let from = skipSpace(text, at + 1)
   while (from < text.length && text[from] !== ']') {

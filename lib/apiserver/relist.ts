@@ -10,11 +10,6 @@ import { listResource } from './listResource'
 import type { ObjectStream } from './objectStream'
 import type { SourceItem } from './sourceItem'
 
-/**
- * Re-lists resources that a watch cannot update: new ones, removed ones, and those whose watch history has expired, as
- * it does at every API server restart. All lists use one revision, and missing objects are deleted at that revision. A
- * gap in history is reported before the first changed object. ADR 0007 specifies which resources the gap covers.
- */
 const highChurnResources = new Set(['events', 'leases'])
 
 export interface RelistTarget {
@@ -36,7 +31,7 @@ export interface RelistContext<W extends RelistTarget> {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly backoff: Backoff
-  /** The revision that created a resource's definition, if it was recorded. */
+  /** Returns the revision that created the resource's CRD, or null if that was not recorded. */
   readonly definitionRevisionOf: (name: string) => bigint | null
   readonly deliveredThrough: () => bigint
   /** The total number of watched resources. */
@@ -49,14 +44,20 @@ export interface RelistContext<W extends RelistTarget> {
   readonly onListed: (target: W) => void
 }
 
-/** Retries until all resources are listed or the signal aborts. Rejects if the cluster was rolled back. */
+/**
+ * Re-lists resources that a watch cannot update: new ones, removed ones, and those whose watch history has expired, as
+ * it does at every API server restart. All lists use one revision, and missing objects are deleted at that revision. A
+ * gap in history is reported before the first changed object. ADR 0007 specifies which resources the gap covers.
+ * Retries until all resources are listed or the signal aborts. Rejects if the cluster was rolled back.
+ */
 export async function relist<W extends RelistTarget>(targets: readonly W[], context: RelistContext<W>): Promise<void> {
   const { signal, clock, backoff, deliveredThrough } = context
   let waiting = [...targets]
   while (waiting.length > 0 && !signal.aborted) {
     let first: ScopeError | null = null
     try {
-      // Read this before the head. Other watches keep delivering, so a later value could look like a rollback.
+      // Read this before the head. Other watches keep delivering, so if it were read afterwards, it could exceed the
+      // head and look like a rollback.
       const delivered = deliveredThrough()
       const pinned = await context.readHead()
       if (pinned < delivered) throw rolledBackError(pinned, delivered)
@@ -64,7 +65,7 @@ export async function relist<W extends RelistTarget>(targets: readonly W[], cont
       const isLowChurn = (one: W) => !highChurnResources.has(one.stream.resource.plural)
       const listed = [...waiting.filter(isLowChurn), ...waiting.filter((one) => !isLowChurn(one))]
       const lost = new Map(listed.map((one) => [one, lossOf(one, pinned, context.definitionRevisionOf)]))
-      const declare = (about: readonly W[]) => {
+      const reportGap = (about: readonly W[]) => {
         const losses = about.flatMap((one) => lost.get(one) ?? [])
         for (const one of about) lost.delete(one)
         if (losses.length > 0) context.onGap(gapOf(losses, pinned))
@@ -72,13 +73,13 @@ export async function relist<W extends RelistTarget>(targets: readonly W[], cont
       const nowMs = clock.nowMs()
       const wasBrief = ({ watchedMs }: W) => watchedMs !== null && nowMs - watchedMs < briefMs
       const push = (target: W, event: ObjectEvent) => {
-        declare(isLowChurn(target) ? listed.filter((one) => one === target || !wasBrief(one)) : [target])
+        reportGap(isLowChurn(target) ? listed.filter((one) => one === target || !wasBrief(one)) : [target])
         return context.push(target, event)
       }
       const canDeferGap = (one: W) =>
         one.stream.resource.plural === 'events' ||
         (one.stream.frontier === 0n && context.definitionRevisionOf(one.name) !== null)
-      if (!listed.every(canDeferGap) && listed.length * 2 < context.watched()) declare(listed)
+      if (!listed.every(canDeferGap) && listed.length * 2 < context.watched()) reportGap(listed)
       // List one resource at a time, because a restarted server is already busy with requests from all its clients.
       for (const each of listed) {
         first = await relistOne(each, pinned, { ...context, push })

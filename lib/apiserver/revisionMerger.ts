@@ -1,17 +1,6 @@
 import { maxBigInt } from '../core/int64'
 import type { ApiLimits } from './limits'
 
-/**
- * Merges the streams of many resources into revision order. Each stream is ordered, and has a frontier up to which it
- * is complete, based on its events and bookmarks.
- *
- * etcd numbers revisions consecutively, so an unseen revision is a hole. A revision is released when there is no
- * earlier hole, or when every frontier has passed that hole. Some revisions appear in no stream, such as the API
- * server's own leases and unreadable resources. A hole therefore blocks only until the streams that have not passed it
- * have been silent for a while. An event that arrives afterwards is late, and is stored at its own revision.
- *
- * Invariant: `take` returns complete revisions in ascending order, and each event exactly once, in order or as late.
- */
 export type MergerLimits = Pick<ApiLimits, 'holdMs' | 'holdUnopenedMs' | 'settleMs' | 'heldBytes'>
 
 export interface Mergeable {
@@ -46,6 +35,17 @@ interface BufferedRevision<E> {
   hasPut: boolean
 }
 
+/**
+ * Merges the streams of many resources into revision order. Each stream is ordered, and has a frontier up to which it
+ * is complete, based on its events and bookmarks.
+ *
+ * etcd numbers revisions consecutively, so an unseen revision is a hole. A revision is released when there is no
+ * earlier hole, or when every frontier has passed that hole. Some revisions appear in no stream, such as the API
+ * server's own leases and unreadable resources. A hole therefore blocks only until the streams that have not passed it
+ * have been silent for a while. An event that arrives afterwards is late, and is stored at its own revision.
+ *
+ * Invariant: `take` returns complete revisions in ascending order, and each event exactly once, in order or as late.
+ */
 export class RevisionMerger<E extends Mergeable> {
   readonly #limits: MergerLimits
   readonly #streams = new Map<string, Stream>()

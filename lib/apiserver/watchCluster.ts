@@ -13,11 +13,6 @@ import { RevisionMerger } from './revisionMerger'
 import type { SourceItem } from './sourceItem'
 import { watchResource } from './watchResource'
 
-/**
- * Merges all watches of one cluster into one stream in revision order. It continues when resources are added or
- * removed, and when the server drops undelivered revisions. It ends when the signal aborts, and rejects if the cluster
- * was rolled back.
- */
 export interface WatchClusterOptions {
   readonly client: ApiClient
   readonly clock: Clock
@@ -27,7 +22,7 @@ export interface WatchClusterOptions {
   readonly through: bigint
   /** The head revision at the start. Revisions up to it are not live. */
   readonly head: bigint
-  /** Each stream resumes at its frontier. A stream whose frontier is 0 starts with a list. */
+  /** Each stream resumes at its frontier, the revision up to which it is complete. At 0, it starts with a list. */
   readonly streams: readonly ObjectStream[]
   /** Streams of resources that are no longer served. Their remaining objects are deleted. */
   readonly gone: readonly ObjectStream[]
@@ -64,6 +59,11 @@ const definitions = new Set(['customresourcedefinitions', 'apiservices'])
 /** The resource that holds CRDs. Each CRD has the same name as the resource that it defines. */
 const definitionsName = 'customresourcedefinitions.apiextensions.k8s.io'
 
+/**
+ * Merges all watches of one cluster into one stream in revision order. It continues when resources are added or
+ * removed, and when the server drops undelivered revisions. It ends when the signal aborts, and rejects if the cluster
+ * was rolled back.
+ */
 export async function* watchCluster(options: WatchClusterOptions): AsyncGenerator<SourceItem> {
   const { client, clock, limits, random = Math.random } = options
   const sessionAbort = new AbortController()
@@ -79,7 +79,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   let lastLostMessage = ''
   let newest = options.head
   let deliveredThrough = options.through
-  /** The newest delivered revision at the start of the latest discovery. Resources found later did not exist then. */
+  /** `deliveredThrough` when the latest discovery started. A resource that the next discovery adds was absent then. */
   let discoveredAt = options.through
   let discoverAtMs = clock.nowMs() + limits.discoverEveryMs
   let frontiersAtMs = clock.nowMs() + limits.frontiersEveryMs
@@ -162,11 +162,11 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     wake()
   }
 
-  /** Queues a re-list. The request is backdated by the duration `sinceMs`, which shortens the wait. */
-  function queueRelist(watch: Watch, sinceMs: number): void {
+  /** Queues a re-list. The wait before it starts (see `relistAtMs`) is shortened by `earlierByMs`. */
+  function queueRelist(watch: Watch, earlierByMs: number): void {
     watch.needsRelist = true
     relistQueue.push(watch)
-    relistQueuedMs = Math.min(relistQueuedMs ?? Number.POSITIVE_INFINITY, clock.nowMs() - sinceMs)
+    relistQueuedMs = Math.min(relistQueuedMs ?? Number.POSITIVE_INFINITY, clock.nowMs() - earlierByMs)
     wake()
   }
 
@@ -247,7 +247,8 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   async function runDiscovery(): Promise<void> {
     const watched = new Map([...watches].map(([name, { stream }]) => [name, stream]))
     try {
-      // Read this before discovery. Watches keep delivering, so a later value could look like a rollback.
+      // Read this before discovery returns the head. Watches keep delivering, so if it were read afterwards, it could
+      // exceed the head and look like a rollback.
       const delivered = deliveredThrough
       const { streams, head } = await options.rediscover(watched)
       if (head < delivered) throw rolledBackError(head, delivered)
@@ -286,7 +287,10 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     return new Map(known.map(([name, { stream }]) => [name, minBigInt(stream.frontier, through)]))
   }
 
-  /** Each watch notices a server restart separately, so the re-list waits longer while some are still disconnected. */
+  /**
+   * Returns when the queued re-lists start. Each watch notices a server restart separately, so the wait is longer while
+   * some are disconnected and may still join the queue.
+   */
   function relistAtMs(): number {
     if (relistQueuedMs === null) return Number.POSITIVE_INFINITY
     const hasDisconnected = someWatch((watch) => !watch.isOpen && !watch.needsRelist && !watch.isNotFound)

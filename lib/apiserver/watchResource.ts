@@ -10,8 +10,8 @@ import type { ObjectStream } from './objectStream'
 import { parseWatchLine, type WatchLine } from './parseObject'
 
 /**
- * Receives the output of one resource's watch. After any end or failure, the next watch starts at the stream's
- * frontier, so no event is lost. Repeated events are delivered only once.
+ * Receives the output of one resource's watch. After any end or failure, the next watch starts at the stream's frontier
+ * (the revision up to which it is complete), so no event is lost. Repeated events are delivered only once.
  */
 export interface WatchSink {
   /** Resolves when there is capacity for more. The stream is not read until then. */
