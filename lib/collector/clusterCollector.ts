@@ -253,7 +253,8 @@ function createSnapshotWriter(
     async write(): Promise<void> {
       const document = build()
       const signature = signatureOf(document)
-      // The signature ignores numbers and timestamps, so backfill progress needs its own check to notify readers.
+      // Readers are also notified throughout a backfill. Its progress is numbers and times, which the signature
+      // ignores.
       const { reached, from } = document.prometheus?.backfill ?? {}
       const shouldNotify = signature !== written || document.backfill?.keys != null || reached !== from
       await writer.writeSnapshot(cluster, { state: document.state, document, atMs: clock.nowMs(), shouldNotify })

@@ -8,7 +8,6 @@ import { ScopeError } from '../core/errors'
 import { LineBuffer } from '../core/text/lineBuffer'
 import { nextTick } from '../core/time/scheduler'
 
-/** Tails a log across rotations. It starts with the files that were rotated since `sinceMs`. */
 export interface FollowOptions {
   /** If the path contains `*`, the most recently written match is the current file, and the others are rotated. */
   readonly file: string
@@ -29,7 +28,10 @@ export interface FollowOptions {
 const pollIntervalMs = 1_000
 const chunkBytes = 4 * 1024 * 1024
 
-/** Resolves when the signal aborts. Rejects if the file cannot be read. */
+/**
+ * Tails a log across rotations, starting with the files that were rotated since `sinceMs`. Resolves when the signal
+ * aborts. Rejects if the file cannot be read.
+ */
 export async function followFile(options: FollowOptions): Promise<void> {
   for (const old of await rotatedSince(options.file, options.sinceMs)) await readRotated(old, options)
   for (let isLive = false; !options.signal.aborted; isLive = true) await tailFile(options, isLive)
@@ -44,7 +46,7 @@ async function readRotated(file: string, { signal, maxLineLength, onLines, onSki
       await onLines(lines.take(bytes), false)
     }
   }
-  // A truncated archive is accepted, because compression may still be running. Its source file is then read too.
+  // Accept a truncated `.gz` file, as compression may still be running. The uncompressed original is then read too.
   const gunzip = () => createGunzip({ chunkSize: chunkBytes, finishFlush: constants.Z_SYNC_FLUSH })
   await (file.endsWith('.gz') ? pipeline(source, gunzip(), store) : pipeline(source, store))
 }

@@ -80,7 +80,7 @@ export function startCollector(options: CollectorOptions): Collector {
   const lifecycle = options.managesLifecycle ? createLifecycle({ writer, clock, log, signal }) : null
 
   let audit = { settings: '', stop: new AbortController(), stopped: Promise.resolve() }
-  /** Restarts the reading of audit logs and etcd's log if their settings changed. Reading resumes after the last stored event. */
+  /** Restarts the readers of audit and etcd logs if their settings changed. They resume after the last stored event. */
   function configureAudit(): void {
     const clusters = [...running.keys()]
     const settings = JSON.stringify(clusters.map(logSettingsText).sort())

@@ -11,9 +11,9 @@ const tickMs = 500
 /** A tick is late if its timer is this late, or if a status write has been running for `slowWriteMs`. */
 const lateTimerMs = 400
 const slowWriteMs = 1_500
-/** A single pause makes one tick late, so it does not count as overload. */
+/** This many late ticks within `windowMs` mean overload. A single pause of the process makes only one tick late. */
 const lateTicksLimit = 3
-/** Late ticks count for this long. The slowdown also stays the same for at least this long before it rises. */
+/** The window in which late ticks are counted. Also the minimum time between two increases of the slowdown. */
 const windowMs = 15_000
 /** The slowdown is halved after this long without a late tick. Shorter would make the collector oscillate. */
 const recoveryMs = 60_000
@@ -22,7 +22,7 @@ const maxSlowdown = 4
 export interface Overload {
   /** The factor by which default intervals are lengthened. It is above 1 exactly while the collector is overloaded. */
   slowdown(): number
-  /** The factor for scrapes and routine writes. It is the slowdown or the fleet factor, whichever is larger. */
+  /** The interval factor for scrapes and routine writes: the larger of `slowdown()` and `fleetFactor()`. */
   intervalFactor(): number
   /** Runs a status write and watches how long it takes. */
   timed(write: () => Promise<void>): Promise<void>
@@ -64,7 +64,7 @@ export function detectOverload(clock: Clock, log: Log, fleetFactor = () => 1): O
         await nextTick(clock, tickMs, signal)
         const nowMs = clock.nowMs()
         const [oldest] = writing
-        // Only a write that was slow before this tick counts, so that a pause of the process is not counted twice.
+        // Measure the write only up to the start of this tick, so that a pause of the process is not counted twice.
         const isWriteSlow = oldest !== undefined && fromMs - oldest.startedMs >= slowWriteMs
         if (!signal.aborted) tick(nowMs, nowMs - fromMs >= tickMs + lateTimerMs || isWriteSlow)
       }

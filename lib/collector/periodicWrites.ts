@@ -28,9 +28,9 @@ type Writer = () => Promise<void>
 interface Schedule {
   /** Runs at every tick, because leases are short. */
   readonly renewLease: Writer
-  /** The other writers run only at every Nth tick. */
+  /** Returns N, where the writers other than `renewLease` run only at every Nth tick. */
   readonly intervalFactor: () => number
-  /** Any integer. It selects those ticks, so that the clusters of a fleet take turns. */
+  /** Any integer. It offsets this cluster's Nth ticks, so that different clusters write at different ticks. */
   readonly slot: number
 }
 
@@ -53,7 +53,7 @@ export function createPeriodicWrites(clock: Clock, writers: readonly Writer[], s
       wake = waker.wake
       for (; !signal.aborted; await waker.nextTick(writeIntervalMs)) {
         const tick = tickAt(clock.nowMs())
-        // A slow write can skip the cluster's own tick. The writers then run at the next one.
+        // A slow write can make the loop miss the tick at which the writers are due. They then run at the next tick.
         const isOverdue = Math.abs(tick - tickAt(lastMs)) > intervalFactor()
         const isDue = isRequested || isOverdue || (tick + slot) % intervalFactor() === 0
         isRequested = false

@@ -16,7 +16,6 @@ import { cutoffsOf, isReplacedByFile, retentionClasses } from '../store/interfac
  */
 
 const runIntervalMs = 3_600_000
-/** How often to check for policies that were changed in the UI. */
 const policyPollMs = 4_000
 const pauseMs = 60
 /** The size limit never removes the last hour, because users are viewing it. */

@@ -17,7 +17,7 @@ export interface Shares {
   runHeartbeat(signal: AbortSignal): Promise<void>
 }
 
-/** A heartbeat expires before the collector's leases do, so that the others can take its clusters immediately. */
+/** Shorter than the lease TTL, so that other collectors' shares have grown when a dead collector's leases expire. */
 const heartbeatTtlMs = 5_500
 const heartbeatEveryMs = 2_000
 

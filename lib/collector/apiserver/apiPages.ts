@@ -38,7 +38,7 @@ export async function* apiPages(
         .sort((a, b) => Buffer.compare(a.key, b.key))
       const [first] = kvs
       if (first !== undefined && Buffer.compare(first.key, fromKey) < 0) {
-        // Continuing would record this key as deleted, because it was missing from the earlier page that covers it.
+        // This key belongs to an earlier page, which lacked it. Continuing would record the key as deleted.
         throw new ScopeError('UNREACHABLE', `The apiserver listed ${resource.plural} out of order.`)
       }
       const last = kvs.at(-1)?.key

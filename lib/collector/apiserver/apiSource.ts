@@ -35,7 +35,6 @@ export interface ApiSourceOptions {
   readonly limits?: ApiLimits
 }
 
-/** The options, with the client and the limits that all requests of this source share. */
 interface Shared extends ApiSourceOptions {
   readonly client: ApiClient
   readonly limits: ApiLimits
@@ -46,7 +45,10 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
   const { limits = apiLimits, clock, kubernetes, view } = options
   const client = createApiClient({ settings: kubernetes, clock, limits })
   const shared: Shared = { ...options, client, limits }
-  /** After a scope change, resuming at the old scope's last revision is tried only once, as it may have expired. */
+  /**
+   * After a scope change, the first list uses the last revision that the old scope recorded. That revision may have
+   * expired, so it is tried only once. Later attempts list at the head.
+   */
   let hasResumed = false
   return {
     async contact(signal) {
@@ -137,7 +139,7 @@ async function* watch(
   for (const name of vanished(saved, inventory)) {
     gone.push(await streamOf(shared, resourceNamed(name), saved, cursor.epoch))
   }
-  // Cursors of resources whose group discovery is failing. They resume when discovery recovers.
+  // The saved cursors of resources whose API group fails discovery. Their watches resume when discovery recovers.
   const parked = new Map(
     [...saved].filter(([name]) => !inventory.served.has(name) && inventory.unknownGroups.has(groupOf(name))),
   )

@@ -3,7 +3,6 @@ import type { ScopeError } from '../../core/errors'
 import type { SessionItem } from '../recording/recorder'
 import type { ApiView } from './apiView'
 
-/** Converts the items of an API server watch to the items of a recording session. */
 export async function* sessionItems(
   items: AsyncIterable<SourceItem>,
   on: {

@@ -8,7 +8,6 @@ import { nextTick } from '../../core/time/scheduler'
 import type { AsyncReader, AuditStore, ClusterRef } from '../../store'
 import { followLog } from './followLog'
 
-/** Follows audit log files, attributes changes to the stored requests, and deletes expired requests. */
 export interface AuditOptions {
   readonly clusters: readonly ClusterSettings[]
   readonly store: AuditStore
@@ -27,7 +26,7 @@ const budgetMs = 1_000
 const dropEveryMs = 3_600_000
 const retryMs = 10_000
 
-/** Resolves when the signal aborts. */
+/** Until aborted, follows audit log files, attributes changes to the stored requests, and deletes expired requests. */
 export async function superviseAudit(options: AuditOptions): Promise<void> {
   const failureLogOf = (name: string) => new FailureLog((message, level) => options.log(`${name}: ${message}`, level))
   await Promise.all([

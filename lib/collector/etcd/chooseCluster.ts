@@ -13,8 +13,8 @@ export interface Candidate {
 type Recorded = Pick<Candidate, 'endpoints' | 'voters'> & { readonly clusterId: string | null }
 
 /**
- * Returns the cluster ID to record. A new ID starts an epoch of history, so one member that wrongly formed its own
- * cluster must not be chosen (ADR 0019).
+ * Returns the ID of the cluster to record. Switching to another ID starts a new epoch. The rules therefore avoid
+ * switching to a single member that has formed its own cluster by mistake (ADR 0019).
  */
 export function chooseCluster(recorded: Recorded, candidates: readonly Candidate[]): string | null {
   const current = candidates.find(({ clusterId }) => clusterId === recorded.clusterId)

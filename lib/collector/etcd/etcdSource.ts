@@ -146,7 +146,7 @@ async function* watch(
     newestRevision,
     hasDiverged,
     async continues(connection, header, through, ended) {
-      // Wait until `through` is stored. With one watch per prefix, it may never be, so also stop when the watch ends.
+      // Wait until `through` is stored or the watch ends. With one watch per prefix, `through` may never be stored.
       while (!ended.aborted && (await writer.cursor(cluster)).revision < through) await clock.sleep(cursorPollMs, ended)
       if (ended.aborted) return null
       try {

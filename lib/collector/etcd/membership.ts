@@ -99,8 +99,8 @@ export class Membership {
   }
 
   /**
-   * Returns one URL for each voter that has no configured endpoint. The advertised URL of any other voter is not used,
-   * because its configured endpoint may be a tunnel.
+   * Returns one URL for each voter that has no configured endpoint. If a voter has a configured endpoint, its
+   * advertised URL is not used, because the endpoint may be a tunnel.
    */
   #discovered(): string[] {
     const covered = new Set(this.configured.map((url) => this.memberAt(url)?.id))

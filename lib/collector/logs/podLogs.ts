@@ -51,7 +51,8 @@ export async function findPods(
   }
   return items.map(({ metadata: { name }, spec: { nodeName, containers } }) => {
     const etcd = containers.find((one) => one.name === (wanted.container ?? 'etcd')) ?? containers[0]
-    // `--name` may be unusable, as in `--name=$(POD_NAME)`. On RKE2, the member name is the node name plus a suffix.
+    // Take the member name from `--name`. If that is unusable, as in `--name=$(POD_NAME)`, find a member that is named
+    // after the Pod or its node. On RKE2, the member name is the node name plus a suffix.
     const flag = /--name[= ]([\w.-]+)(?: |$)/.exec([...(etcd?.command ?? []), ...(etcd?.args ?? [])].join(' '))?.[1]
     const known =
       memberNames.find((one) => one === name) ??

@@ -14,7 +14,6 @@ import type { AsyncReader, ClusterRow, LogSourceId, LogWriter } from '../../stor
 import { followFile } from '../followFile'
 import { createPodLogReader, type EtcdPod, findPods } from './podLogs'
 
-/** Reads the configured sources of etcd's log, and deletes old lines. */
 export interface LogOptions {
   readonly clusters: readonly ClusterSettings[]
   readonly store: LogWriter
@@ -37,7 +36,7 @@ const podSessionMs = 300_000
 
 const keepMsOf = (settings: ClusterSettings) => settings.keepLogsMs ?? clusterDefaults.keepLogsMs
 
-/** Resolves when the signal aborts. */
+/** Reads the configured sources of etcd's log and deletes old lines, until the signal aborts. */
 export async function superviseLogs(options: LogOptions): Promise<void> {
   await Promise.all(
     options.clusters.flatMap((settings) => {

@@ -18,7 +18,7 @@ interface PolledStates {
 }
 
 interface Intervals {
-  /** Polls that are further apart leave an unobserved period. */
+  /** If two polls are further apart than this, the time between them counts as unobserved. */
   pausedAfterMs(): number
   /** Multiplies `extendEveryMs`. */
   intervalFactor(): number
@@ -29,7 +29,7 @@ export class MemberRecorder {
   readonly #writer: Pick<StoreWriter, 'observeMembers' | 'recordLeaderChange'>
   readonly #intervals: Intervals
   readonly #failureLog: FailureLog
-  /** A poll extends a stored interval that ended at most `maxGapMs` earlier. */
+  /** The queued polls. Each extends a member's stored interval if that ended at most `maxGapMs` before the poll. */
   readonly #polls: (PolledStates & { readonly maxGapMs: number })[] = []
   readonly #changes: LeaderChangeInput[] = []
   /** `#lastQueued` is the last queued poll. `#unchanged` is the latest poll since then with the same states. */

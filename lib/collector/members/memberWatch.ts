@@ -282,7 +282,6 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     })
   }
 
-  /** Logs each restriction when it is new. */
   function logNewRestrictions(restrictions: readonly Restriction[]): readonly Restriction[] {
     for (const { what, remedy } of restrictions) {
       if (loggedRestrictions.has(what)) continue
@@ -352,7 +351,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     const read = await probeQuorum(route, timedReadMs, timing)
     if (read === null) return null
     if (read.ok) quickestReadMs = Math.min(quickestReadMs, read.latencyMs)
-    // Subtracts the time in which the event loop was busy, because the response may have been waiting for it.
+    // Subtract the time in which the event loop was busy, because the response may have arrived and waited unread.
     const latencyMs = Math.round(read.latencyMs - performance.eventLoopUtilization(before).active)
     return Number.isFinite(quickestReadMs) ? { latencyMs, usualMs: Math.ceil(quickestReadMs) } : null
   }

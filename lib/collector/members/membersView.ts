@@ -112,7 +112,7 @@ function memberOf(
   }
 }
 
-/** True while every request can still succeed in time, for example during the first poll of a busy collector. */
+/** True if no member has responded or timed out yet, for example during the first poll of a busy collector. */
 const isAwaited = ({ members, error }: ClusterObservation) =>
   error === null && members.every(({ liveness }) => liveness === 'awaited')
 

@@ -35,7 +35,6 @@ const baselineFactor = 3
 
 export function createBackfillThrottle({ measure, onThrottle, clock, signal, log }: ThrottleOptions): BackfillThrottle {
   let sinceMs: number | null = null
-  /** The remaining revisions at the last pause. */
   let remainingAtLastPause: bigint | null = null
   let isLogged = false
 

@@ -37,8 +37,9 @@ function isSameValue({ value, fingerprint, valueBytes }: LastChange, found: KeyE
 export interface Contradiction {
   readonly reason: string
   /**
-   * The revision at which etcd has an unrecorded change to the key. The watch may have lost that event, so the history
-   * conflicts only if a different change is recorded at the revision. Null if the conflict is certain.
+   * Null if the contradiction is certain. Otherwise, the revision of a change to the key that etcd has and the
+   * recording lacks. The watch may have lost that event, so it is a contradiction only if another change is recorded at
+   * this revision.
    */
   readonly ifRecordedAt: bigint | null
 }

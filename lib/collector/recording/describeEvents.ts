@@ -127,7 +127,10 @@ interface KeyedEvent extends Pick<KeyEvent, 'key' | 'value'> {
   readonly id: string
 }
 
-/** Bounds memory: each delete loads its previous value, and one revision can delete every key of a cluster. */
+/**
+ * The deletes per chunk are limited to bound memory. Each delete loads its previous value, and one revision can delete
+ * every key of a cluster.
+ */
 const deletesPerChunk = 200
 
 function* chunksOf(events: readonly KeyEvent[]): Generator<KeyedEvent[]> {

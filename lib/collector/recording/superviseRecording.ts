@@ -42,7 +42,6 @@ export interface RecordingContext {
   readonly notAfterMs?: number | undefined
 }
 
-/** The failure log message for recording errors. */
 export const recordingFailed = 'recording failed'
 
 /** The retry delay for errors that an operator has to fix. */
@@ -160,7 +159,7 @@ async function session(
         status.durable(progress)
       },
       onConnection(item) {
-        // If there are changes to catch up on, the failure is only resolved once they are stored.
+        // An open watch clears the logged failure only if there is no backlog. Otherwise, the next commit clears it.
         if (item.state === 'open' && contact.headRevision <= cursor.revision) failureLog.succeeded(recordingFailed)
         status.connection(item)
       },

@@ -4,7 +4,7 @@ import type { Described } from '../../kubernetes'
 /**
  * Assigns a time to each change, because etcd stores none. An *observed* time is when a live event arrived. A *bound*
  * time, for backfilled revisions, is the newest consistent timestamp in the objects written up to that revision. Times
- * never decrease. A time is later than the event's arrival only if an earlier change already has such a time.
+ * never decrease. A change is dated after its arrival only to keep it from preceding an earlier change.
  */
 
 export interface TimedChange {
@@ -25,9 +25,7 @@ export interface Bounds {
   readonly notAfterMs?: number | undefined
   /** The head revision at a known time. Every later revision was written after that time. */
   readonly earlierHead?: HeadAt | undefined
-  /**
-   * True if objects in this keyspace normally have timestamps. A change without one gets the previous change's time.
-   */
+  /** True if this keyspace's objects normally have timestamps. A change without one gets the previous change's time. */
   readonly hasTimestamps?: boolean
   /** The time for a change without a timestamp or a predecessor. Defaults to the receive time. */
   readonly fallbackMs?: number | undefined

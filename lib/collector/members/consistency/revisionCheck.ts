@@ -5,10 +5,11 @@ import type { MemberStatus } from '../memberTransport'
  * Checks that members that applied the same Raft entries are at the same revision. A difference proves that their data
  * has diverged, and the check does not need the root role.
  *
- * Writes continue during the check, so readings are compared by Raft index instead of by time. Two consecutive readings
- * A and B of one member give two bounds. The member reached A's revision no later than B's committed index. At A's
- * applied index, its revision was at most B's revision. For example, if one member reached revision 50 by index 100, a
- * member that has applied index 100 and is still at revision 49 conflicts with it.
+ * Writes continue during the check, so readings are compared by Raft index instead of by time. For example, if one
+ * member reached revision 50 by index 100, it conflicts with a member that has applied index 100 and is still at
+ * revision 49. Such bounds come from two consecutive readings of one member, A and then B:
+ * - The member had reached `A.revision` by index `B.committedIndex`.
+ * - At index `A.appliedIndex`, the member's revision was at most `B.revision`.
  */
 
 export interface IndexReading {

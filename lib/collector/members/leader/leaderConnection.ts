@@ -5,7 +5,7 @@ import type { KnownMember } from '../polling/knownMembers'
 import type { Disconnect } from './leaderTransition'
 import type { TermLeader } from './leaderView'
 
-/** A leader that still responds this long after a disconnect is not stopping. A proxy closed the connection. */
+/** Reconnect if the leader still responds this long after a disconnect, which a proxy must then have caused. */
 const survivedMs = 1_000
 const retryMs = 10_000
 /** A handover takes a few milliseconds, so a poll after this delay normally sees its result. */

@@ -35,7 +35,6 @@ export interface LeaderState {
   readonly sinceMs: number | null
   /** The last time at which it is known to have been the leader. */
   readonly lastLedMs: number
-  /** The time of the last poll. */
   readonly polledMs: number
   /** Start of the last poll, if its linearizable read succeeded. */
   readonly readMs: number | null
@@ -190,8 +189,8 @@ function hasSettled(
 }
 
 /**
- * Detects a restore from a backup, which invalidates the known state. Terms never decrease otherwise, so a majority of
- * voters cannot report the leader of an older term.
+ * True if a majority of voters reports the leader of an older term than the known one. Terms decrease only when the
+ * cluster is restored from a backup, which invalidates the known state.
  */
 function rolledBack(known: TermLeader, reported: TermLeader, poll: LeaderPoll): boolean {
   if (reported.term >= known.term) return false
@@ -221,8 +220,8 @@ function observe(state: LeaderState, poll: LeaderPoll): LeaderState {
   const leadership = leadershipOf(leader, poll.members)
   const isLeading = leadership === 'confirmed' || leadership === 'named'
   const itself = poll.members.find((m) => m.memberId === leader.memberId)
-  // A leader that refuses clients still leads if its followers serve linearizable reads. Such a read counts as proof
-  // only at the next poll, which shows that a new leader did not serve it.
+  // A leader that refuses clients still leads if its followers serve linearizable reads. The proof is the previous
+  // poll's read (`state.readMs`). This poll's read may have been served under a new leader that is not reported yet.
   const provenMs =
     leadership === 'confirmed' ? (itself?.requestedMs ?? poll.startedMs) : isLeading ? state.readMs : null
   const ledMs = provenMs ?? (isLeading ? poll.startedMs - maxElectionTimeoutMs : state.lastLedMs)

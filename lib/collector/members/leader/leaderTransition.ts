@@ -32,7 +32,6 @@ export const noSymptoms: Symptoms = { sinceMs: null, untilMs: 0, stalled: false,
 interface Evidence {
   readonly from: TermLeader
   readonly to: TermLeader
-  /** When the old leader was last known to lead. */
   readonly lastLedMs: number
   /** When the successor was first seen. */
   readonly atMs: number
@@ -83,7 +82,7 @@ function fromPolls(evidence: Evidence): LeaderTransition {
   const follows = old.leader === to.memberId || (old.term === to.term && old.leader === null)
   if (hasFailed && symptoms.missed) return 'unresponsive'
   if (!follows) return 'isolated'
-  // If the successor still followed the old leader after that one stepped down, this was not a transfer.
+  // This was not a transfer if the old leader stepped down while the successor still reported it as the leader.
   if (hasFailed || symptoms.deserted.includes(to.memberId)) return 'timeout'
   if (!fitsHandover(evidence))
     return symptoms.sinceMs !== null || to.term === from.term + 1n ? 'timeout' : 'inconclusive'

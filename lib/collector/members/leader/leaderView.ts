@@ -54,7 +54,6 @@ export type LeadershipStatus =
   /** No member responds. */
   | 'unseen'
 
-/** Determines whether `leader` is leading in this poll. */
 export function leadershipOf(leader: TermLeader, members: readonly MemberLeaderView[]): LeadershipStatus {
   const responding = members.filter((m) => m.reachable === true)
   if (responding.length === 0) return 'unseen'

@@ -17,7 +17,6 @@ export interface ScrapedMember {
 }
 
 export interface MemberScrape extends Scrape {
-  /** The number of series that were dropped because of the limit. */
   readonly overLimit: number
   /** Negative if the quota is disabled. */
   readonly quotaBytes: number | null
@@ -109,7 +108,10 @@ function keep(
   }
 }
 
-/** The stored names of etcd's peer labels. Null drops the label. `ownLabels` replaces their hex IDs with names. */
+/**
+ * Maps etcd's peer labels to the stored label names. Null drops the label. The values are hex member IDs, which
+ * `ownLabels` replaces with member names.
+ */
 const peerLabels: Readonly<Record<string, string | null>> = { To: 'to', From: 'from', Remote: 'to', Local: null }
 
 function ownLabels(labels: Readonly<Record<string, string>>, names: ReadonlyMap<string, string>) {

@@ -12,7 +12,7 @@ import type { Scrape } from './scrape'
 
 /** Scrapes all members concurrently, and computes samples from each member's previous and current scrape. */
 
-/** The number of index readings needed for a revision comparison. Three readings give two consecutive pairs. */
+/** The number of Raft index readings that `revisionDifferences` gets per member. Three give two consecutive pairs. */
 const readingsPerComparison = 3
 /** The tolerance for process start times. They derive from the boot time, which moves when the clock is adjusted. */
 const startJitterSeconds = 2
@@ -167,7 +167,6 @@ export class MetricsScraper {
     this.#log(`${subject} ${what}`)
   }
 
-  /** Drops the state of members that are not in `members`. */
   #retainOnly(members: readonly ScrapeTarget[]): void {
     const present = new Set(members.map((m) => m.id))
     for (const map of [this.#previous, this.#quotaBytes, this.#alarms, this.#readings, this.#restartsMs]) {

@@ -1,7 +1,10 @@
 import type { ForeignEndpoint } from '../../../contract'
 import type { RouteResult } from './statusRound'
 
-/** An endpoint of another cluster is reported this long after it responded, so a missed poll keeps the alert firing. */
+/**
+ * An endpoint stays reported for this long after another cluster last responded there, so that a missed poll does not
+ * resolve the alert.
+ */
 const keptMs = 10_000
 /** Replaces `keptMs` behind a load balancer, where the other cluster serves only some of the requests. */
 const keptBehindBalancerMs = 60_000

@@ -84,8 +84,9 @@ export function matchMembers(
   const unlisted = own.flatMap((a) => (a.status !== null && !known.has(a.status.memberId) ? [placeholder(a)] : []))
   const all = [...listed, ...uniqueById(unlisted)]
   const responding = new Set(own.map((a) => a.status?.memberId))
-  // An endpoint that has never responded cannot be matched to a member by ID. If there are at least as many such
-  // endpoints as unresponsive members without an endpoint, assume that the endpoints belong to those members.
+  // An endpoint that has never responded (`unmatched`) cannot be matched to a member by ID. `silent` has the
+  // unresponsive members without a known endpoint. If there are enough unmatched endpoints for all of those members,
+  // assume that the endpoints are theirs.
   const unmatched = own.filter((a) => a.configured && a.status === null && a.memberId === null && !a.shared)
   const silent = all.filter((m) => !responding.has(m.id) && ownRoute(m, own) === null && !hasNotStarted(m))
   const unmatchedRoute = unmatched.length >= silent.length ? (unmatched[0] ?? null) : null

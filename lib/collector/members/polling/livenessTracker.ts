@@ -26,7 +26,6 @@ interface Silence {
   isDown: boolean
 }
 
-/** The number of missed polls after which a member is down. */
 const missesBeforeDown = 2
 /** How long a response stays valid. Behind a load balancer, each member responds only occasionally. */
 const responseTtlMs = 60_000
@@ -46,7 +45,6 @@ export class LivenessTracker {
   readonly #silences = new Map<string, Silence>()
   /** When each member last sent watch events or served a read. */
   readonly #lastEventMs = new Map<string, number>()
-  /** When any member last responded. */
   #anyRespondedAwakeMs = Number.NEGATIVE_INFINITY
   #stallCount: number
 

@@ -42,7 +42,6 @@ export interface Route {
   skipUntilMs: number
 }
 
-/** The maximum number of advertised URLs that are tried per member. */
 const advertisedUrlsLimit = 3
 /** The maximum number of members whose advertised URLs are tried. Real clusters are much smaller. */
 const advertisedMembersLimit = 32

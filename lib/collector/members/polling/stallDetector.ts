@@ -36,7 +36,6 @@ export class StallDetector {
     return this.#stallCount + (this.#isLate() ? 1 : 0)
   }
 
-  /** The total duration of all stalls so far. */
   stalledMs(): number {
     return this.#stalledMs + (this.#isLate() ? Math.max(0, this.#clock.nowMs() - this.#lastTickMs) : 0)
   }

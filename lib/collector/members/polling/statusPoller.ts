@@ -26,10 +26,10 @@ import type { VitalsTracker } from './vitals'
 
 /** Polls the status of all members, matches it to the member list, and derives the leader. */
 
-/** A slower read suggests a stalled leader that is about to be replaced. Healthy reads take milliseconds. */
+/** A read that takes longer suggests a stalled leader that is about to be replaced. Healthy reads take milliseconds. */
 const promptReadMs = 500
 const listIntervalMs = 2_000
-/** etcd logs and counts each denial, so a denied list is requested less often. */
+/** How often the member list is requested while etcd denies it. It is long because etcd logs and counts each denial. */
 const deniedListIntervalMs = 60_000
 /** How often the metrics of unresponsive members are scraped, to check whether they are alive. */
 const probeIntervalMs = 900
@@ -65,7 +65,7 @@ export class StatusPoller {
   readonly #liveness: LivenessTracker
   readonly #unprivileged: UnprivilegedStatus
   readonly #foreign = new ForeignEndpoints()
-  /** A removed member can keep responding, but it no longer counts. */
+  /** The IDs of removed members. Such a member can keep responding, and `#isUnrelated` filters out its responses. */
   readonly #removed = new Set<string>()
   #clusterId: string | null = null
   #listed: readonly ListedMember[] = []
@@ -315,7 +315,10 @@ export class StatusPoller {
   }
 }
 
-/** Whether the read was prompt. Null if it failed quickly, or if the network or this process also delayed Status. */
+/**
+ * True if the read succeeded quickly, and false if it stalled. Null if it failed quickly, or if Status was about as
+ * slow. In that case, the network or this process caused the delay.
+ */
 function isPrompt({ ok, latencyMs }: ReadOutcome, statusMs: number): boolean | null {
   if (latencyMs <= promptReadMs) return ok || null
   return latencyMs - statusMs > promptReadMs ? false : null

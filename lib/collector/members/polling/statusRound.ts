@@ -9,7 +9,6 @@ import { membersBehind, type Route, type StatusRequest } from './memberRoutes'
  * exclude the time in which the collector was stalled, so a stall does not make a response late.
  */
 
-/** The result of one route in one poll. */
 export interface RouteResult {
   readonly endpoint: string
   readonly configured: boolean
@@ -97,8 +96,8 @@ function timeoutOf({ latenciesMs }: Route, responseTimeoutMs: number | null, tim
 }
 
 /**
- * Predicts the next latency as the upper quartile, or the latest latency if that is higher. The maximum is not used,
- * because one request that waited for a member to start would delay the detection of its next failure.
+ * Predicts the next latency as the upper quartile, or the latest latency if that is higher. The maximum is not used:
+ * one slow request during a member's startup would lengthen the timeout, and the next failure would be detected late.
  */
 export function expectedLatencyMs(latenciesMs: readonly number[]): number {
   const sorted = [...latenciesMs].sort((a, b) => a - b)
