@@ -183,7 +183,7 @@ function plainHttpMessage(endpoint: Endpoint, setting: string): string {
   return `${endpoint.authority} does not use TLS. Use http:// in ${setting}.`
 }
 
-/** Go's TLS server also responds to plain HTTP, with an error that mentions "HTTPS server". */
+/** True if the port serves plain HTTP. Go's TLS server responds too, but with an error that mentions "HTTPS server". */
 function servesPlainHttp(endpoint: Endpoint, clock: Clock): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connectTcp({ host: endpoint.host, port: endpoint.port })

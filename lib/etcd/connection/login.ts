@@ -17,7 +17,6 @@ export interface Login {
   isNew(token: string | null, nowMs: number): boolean
 }
 
-/** The connection that performs the login. */
 export interface LoginConnection {
   authenticate(): Promise<string | null>
   readonly clock: Clock
@@ -26,7 +25,7 @@ export interface LoginConnection {
 
 /** A rejected password is not retried for this long, because each attempt costs the member a slow hash. */
 const rejectionCacheMs = 5_000
-/** How long to wait for another connection's login. Its member may be hanging. */
+/** How long to wait for another connection's login. The wait is limited because that connection's member may hang. */
 const otherLoginWaitMs = 1_000
 /** The time allowed for a token to reach the other members through the Raft log. */
 const propagationMs = 1_000

@@ -32,7 +32,6 @@ import { loginOf } from './login'
 export interface MemberConnection {
   /** The URL as configured. */
   readonly endpoint: string
-  /** The clock for deadlines. */
   readonly clock: Clock
   /** The ranges that are read: the included prefixes, or all keys. */
   readonly ranges: KeyRanges
@@ -147,7 +146,7 @@ export function connectMember(
     } catch (error) {
       throw attempt.signal.reason ?? error
     } finally {
-      // Without a reason, `abort` would create an error with a stack trace for every call.
+      // Pass null as the reason. Otherwise `abort` would create an error with a stack trace for every call.
       finished.abort(null)
       signal?.removeEventListener('abort', cancel)
     }

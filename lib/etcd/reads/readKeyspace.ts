@@ -6,8 +6,8 @@ import type { RangeResponse } from '../wire/range'
 import type { KeyRange } from './keyRanges'
 
 /**
- * A page of the connection's ranges at one revision, in key order. Every read is linearizable, because a load balancer
- * may send it to a lagging member that does not have the revision yet. `readKeyspace` rejects with
+ * Reads the connection's ranges at one revision, in pages in key order. Every read is linearizable, because a load
+ * balancer may send it to a lagging member that does not have the revision yet. `readKeyspace` rejects with
  * RevisionCompactedError if the revision is compacted during the read.
  */
 
@@ -31,8 +31,9 @@ export interface ReadKeyspaceOptions extends CallOptions {
 /** The first page is small, because values can be 1.5 MiB. Later pages adapt to the observed sizes. */
 const firstPageKeys = 32
 /**
- * Small values can be followed by large ones, as Events are by Pods, so the number of keys is limited too. etcd counts
- * all remaining keys for each page, so the limit is a hundredth of them, within these bounds.
+ * A page has at most 1% of the remaining keys, clamped to these bounds. A limit is needed because the previous page can
+ * mispredict value sizes, as when large Pods follow small Events. The limit grows with the keyspace because etcd counts
+ * all remaining keys for every page.
  */
 const maxPageKeys = { atLeast: 1_000, atMost: 10_000 }
 

@@ -10,7 +10,6 @@ export interface LeaseSurvey {
 /** Leases are read this many at a time. More would load the member and trigger Node's listener leak warning. */
 const concurrency = 8
 
-/** Lists the cluster's current leases with their keys. */
 export async function surveyLeases(
   connection: MemberConnection,
   { limit, ...call }: CallOptions & { readonly limit: number },

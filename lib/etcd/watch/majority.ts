@@ -11,8 +11,8 @@ import type { ResponseHeader } from '../wire/header'
  * have reached. A lagging or partitioned member cannot lower it, and a diverged member cannot raise it. With two
  * members the lower revision counts, because both agree up to there.
  *
- * Revisions are evidence only in time order. After a linearizable read has returned a revision, every later one returns
- * at least that revision on any member. A member that is still below it has a different history.
+ * Comparing two members' revisions depends on the order of the reads. Once a linearizable read has returned revision R,
+ * every later linearizable read must return at least R. A member that returns less has a different history.
  */
 
 /** Returns null for an empty list. */
@@ -60,7 +60,6 @@ export async function isUnconfirmed(
   return lacking >= holding
 }
 
-/** The error that explains why the endpoint is skipped. */
 export function unconfirmedError({ revision }: ResponseHeader, endpoint: string): ScopeError {
   const { authority } = parseEndpoint(endpoint)
   const message = `${authority} was skipped because the other members do not confirm its data up to revision ${revision}.`

@@ -60,7 +60,7 @@ export async function* mergeWatches(
 
 function read(lane: Lane) {
   const reading = lane.items.next().then((result) => ({ lane, result }))
-  // If another watch fails first, this promise is never awaited.
+  // Prevents an unhandled rejection: if another watch fails first, this promise is never awaited.
   reading.catch(() => undefined)
   return reading
 }

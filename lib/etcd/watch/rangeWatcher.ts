@@ -16,7 +16,7 @@ const batchRevisions = 1_000n
 /**
  * Watches one key range. While its keys do not change, only etcd's progress responses advance its revision. Before etcd
  * 3.4.31 and 3.5.13, a progress response can arrive before events that it covers. Progress is therefore trusted only
- * after later responses confirm it. An event that arrives after that is delivered as `late`.
+ * after later responses confirm it. If an event still arrives for a confirmed revision, it is delivered as `late`.
  */
 export class RangeWatcher {
   readonly #range: KeyRange

@@ -12,7 +12,8 @@ import { type Run, WatchSegment } from './watchSegment'
  * reorder buffer releases the segments in order, and the last, open-ended segment is the live watcher.
  *
  * `etcd grpc-proxy` assigns its own watch IDs and merges watchers of equal ranges, which loses events for the slower
- * one. Behind it only one watcher is opened. The first response reveals a proxy, so no other watcher is opened earlier.
+ * one. Behind the proxy, only one watcher is opened. A stream therefore starts with one watcher, and adds more only
+ * after the first response has shown that there is no proxy.
  *
  * Invariants: segments are contiguous and do not overlap. A run is released only after all earlier runs. The reorder
  * buffer stays below `reorderBytes`, plus what the first watcher needs.
@@ -73,7 +74,6 @@ export class WatchAssembly {
     return this.#segments.length === 1 && this.#segments[0]?.end === null
   }
 
-  /** The size of the reorder buffer. */
   get bufferedBytes(): number {
     return this.#segments.reduce((sum, segment) => sum + segment.bufferedBytes, 0)
   }

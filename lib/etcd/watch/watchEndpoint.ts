@@ -42,7 +42,7 @@ export interface WatchAttempt extends Pick<RangeOutput, 'progress' | 'late'> {
   readonly majority: MajorityOptions
   /** Returns null if this member continues the recorded history. */
   contradiction(header: ResponseHeader): Promise<Contradiction | null>
-  /** True if no majority confirms this member's history up to the header's revision, and there is an alternative. */
+  /** True if no majority confirms this member's history up to the header's revision, and another member can be used. */
   shouldSwitchMember(header: ResponseHeader): Promise<boolean>
   onOpen(header: ResponseHeader): void
   deliver(run: Run, liveFrom: bigint | null): void
@@ -187,10 +187,12 @@ interface WatchdogContext {
 }
 
 /**
- * Resolves with an error if the watch is silent although the member has newer revisions. The check is a linearizable
- * read on the same connection, because a watch must deliver everything that its member has applied. If the majority is
- * ahead of that read, or behind what the watch delivered, the member has diverged and the next endpoint is tried. A
- * single other member that is ahead is no reason to switch. Rejects if it is aborted or the read fails.
+ * Resolves with an error when the watch should move to the next endpoint:
+ * - The watch did not open in time.
+ * - The watch has stalled. It stays silent although a linearizable read on the same connection shows newer revisions.
+ *   A working watch delivers everything that its member has applied.
+ * - The member has diverged. The majority is ahead of that read, or behind what the watch has delivered.
+ * A single other member that is ahead is no reason to switch. Rejects if the signal aborts or the read fails.
  */
 async function detectStall(parts: WatchdogContext): Promise<ScopeError> {
   const { attempt, stream, assembly, silence, signal } = parts
@@ -210,7 +212,8 @@ async function detectStall(parts: WatchdogContext): Promise<ScopeError> {
     }
     const timeoutFactor = assembly.through < parts.header.revision ? attempt.fragments.timeoutFactor : 1
     const isQuiet = !stream.paused && silentMs >= limits.stallMs * timeoutFactor
-    // Check the majority only if the watch is idle or the member diverged. Under heavy writes, reports always lag.
+    // Compare with the majority only if the watch is idle or the member has diverged. Under heavy writes, the revisions
+    // that the other members last reported always lag behind the watch.
     if (nowMs - comparedMs >= limits.idleMs && (isQuiet || majority.hasDiverged?.(connection.endpoint))) {
       comparedMs = nowMs
       const delivered = { ...parts.header, revision: assembly.through }

@@ -66,7 +66,6 @@ export class WatchSegment {
     this.waitingBytes += run.bytes
   }
 
-  /** The bytes of the waiting runs and of the unfinished revision. */
   get bufferedBytes(): number {
     return this.waitingBytes + this.#unfinishedBytes
   }

@@ -228,9 +228,9 @@ class WatchSession {
   }
 
   /**
-   * Whether to switch to another member. This requires that the majority does not confirm this member's history. In
-   * addition, either another member must continue the recorded history, or several must contradict it. In the second
-   * case, the switch starts a new epoch.
+   * True if the majority does not confirm this member's history, and one of these applies:
+   * - Another member continues the recorded history.
+   * - Several other members contradict the recorded history. The switch then starts a new epoch.
    */
   async #shouldSwitchMember(endpoint: string, header: ResponseHeader): Promise<boolean> {
     if (!(await isUnconfirmed(header, endpoint, this.#majority))) return false

@@ -4,8 +4,6 @@ import { connectivityState, status as grpcStatus } from '@grpc/grpc-js'
 import { ScopeError } from '../../core/errors'
 import { decodeWatchResponse, encodeWatchRequest, type WatchRequest, type WatchResponse } from '../wire/watch'
 
-/** The callbacks of a raw watch stream to one member. */
-
 export interface WatchHandlers {
   onResponse(response: WatchResponse): void
   /** Called once when the stream ends for any reason other than `close`. */
@@ -26,7 +24,7 @@ interface StreamParts extends WatchHandlers {
 }
 
 /** Makes the stream buffer one message instead of 16, as each can be 64 MiB. grpc-js has no option for this. */
-function readingOneAhead<T>(open: () => T): T {
+function withOneMessageBuffer<T>(open: () => T): T {
   const usual = getDefaultHighWaterMark(true)
   setDefaultHighWaterMark(true, 1)
   try {
@@ -39,7 +37,7 @@ function readingOneAhead<T>(open: () => T): T {
 export function openWatchStream(client: Client, metadata: Metadata, parts: StreamParts): WatchStream {
   // Without this, a partitioned member keeps the stream open but sends nothing.
   metadata.set('hasleader', 'true')
-  const call = readingOneAhead(() =>
+  const call = withOneMessageBuffer(() =>
     client.makeBidiStreamRequest('/etcdserverpb.Watch/Watch', encodeWatchRequest, decodeWatchResponse, metadata),
   )
   let ended = false

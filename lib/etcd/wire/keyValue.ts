@@ -23,7 +23,7 @@ export function readKeyValue(reader: Reader): KeyEvent {
   return readFields(reader, 'put')
 }
 
-/** Reads an mvccpb.Event. Go encodes the type before the key-value pair, so the event rarely needs a copy. */
+/** Reads an mvccpb.Event. Go encodes the type first. If the type comes last, the event is copied to set it. */
 export function readEvent(reader: Reader): KeyEvent {
   let type: 'put' | 'delete' = 'put'
   let event: KeyEvent | null = null

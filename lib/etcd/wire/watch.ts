@@ -3,8 +3,6 @@ import { type KeyEvent, readEvent } from './keyValue'
 import { Reader } from './reader'
 import { Writer } from './writer'
 
-/** The requests and responses of the Watch service. */
-
 export interface WatchCreate {
   readonly create: {
     readonly key: Uint8Array
