@@ -3,7 +3,7 @@ import type { Frame, Subscription } from './subscription'
 
 /** An idle stream gets a keep-alive this often, because proxies commonly close a connection after 30 idle seconds. */
 const keepAliveMs = 15_000
-/** Streams are closed after this time. Clients then reconnect routinely, so a bug in reconnecting cannot hide. */
+/** Streams are closed after this time. That makes reconnecting routine, so a bug in it is noticed. */
 const maxLifetimeMs = 5 * 60_000
 const reconnectAfterMs = 1_000
 
@@ -64,7 +64,6 @@ export function eventStream(
   )
 }
 
-/** Waits for the promise or the timeout, and then cancels the timer. */
 async function waitWithTimeout(woken: Promise<void>, clock: Clock, ms: number): Promise<void> {
   const timer = new AbortController()
   await Promise.race([woken, clock.sleep(ms, timer.signal)])
