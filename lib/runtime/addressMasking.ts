@@ -26,7 +26,7 @@ export function withAddressMasking<T extends Pick<AuditStore, 'append' | 'append
         const { remote, ...fields } = entry.fields
         if (remote === undefined) return entry
         const [network] = maskAddress(hostOf(remote), rule)
-        // The text of a rejected connection can repeat the address.
+        // etcd's log entry about a rejected connection can repeat the address in its message and error.
         const hide = (text: string) => text.replaceAll(hostOf(remote), '…')
         return {
           ...entry,

@@ -3,7 +3,6 @@ import { parentPort } from 'node:worker_threads'
 import { errorMessage, isTransient, ScopeError } from '../core/errors'
 import type { ChildReport } from './messages'
 
-/** The argument of a child's main function. */
 export interface ChildContext {
   readonly signal: AbortSignal
   readonly report: (report: ChildReport) => void

@@ -89,7 +89,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
     return queue
   }
 
-  /** Polling by path also works for symlink swaps, renames and network file systems, where change events get lost. */
+  /** Polls the files by path, because change events get lost with symlink swaps, renames and network file systems. */
   async function watch(signal: AbortSignal): Promise<void> {
     let previous: FileVersions | null = null
     let compared: FileVersions | null = null

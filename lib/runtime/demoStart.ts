@@ -5,7 +5,7 @@ import { snapshotOf } from '../query/common/recordedSnapshot'
 import type { StoreReader } from '../store'
 import { loadFingerprintKey } from './dataFolder'
 
-/** Builds the demo's start message. It requests generated history unless that would overlap an earlier run's. */
+/** Builds the demo's start message. It requests generated history, unless that would overlap an earlier run's data. */
 export async function demoMessageFor(settings: Settings, reader: StoreReader, clock: Clock): Promise<DemoMessage> {
   if (!settings.demo) return {}
   const row = await reader.cluster(demoClusterName)
@@ -19,7 +19,7 @@ const pollMs = 100
 /** After this many polls, the pages show the collector's state and error instead of the starting state. */
 const maxPolls = 150
 
-/** Resolves when the demo has started and the collector has polled its members, or when the signal aborts. */
+/** Resolves when the demo cluster is healthy and recorded live, after `maxPolls` polls, or when the signal aborts. */
 export async function untilDemoIsRecorded(
   hasStarted: () => boolean,
   reader: StoreReader,

@@ -7,7 +7,6 @@ import { redactionOf } from '../query/redaction/redaction'
 import type { StoreReader } from '../store'
 import type { Configuration } from './configuration'
 
-/** How often to check whether the collector has caught up. */
 const pollIntervalMs = 1_000
 
 interface Options {

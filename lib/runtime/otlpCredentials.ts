@@ -21,7 +21,7 @@ export function otlpCredentials(env: Environment): { credentials?: ChannelCreden
     try {
       return readFileSync(setting(name) ?? '')
     } catch {
-      // The exporter also ignores a missing file. The failed handshake is logged.
+      // Ignore an unreadable file, as the exporter does. If the handshake then fails, that failure is logged.
       return null
     }
   }

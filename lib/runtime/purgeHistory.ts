@@ -29,7 +29,7 @@ export interface PurgedResource {
 export interface PurgeResult {
   readonly resources: readonly PurgedResource[]
   readonly engine: StoreReader['engine']
-  /** False if old pages remain in SQLite's write-ahead log, and if `apply` was false. */
+  /** True if the old values were erased. False without `apply`, or if old pages remain in SQLite's write-ahead log. */
   readonly isErased: boolean
 }
 
@@ -92,7 +92,7 @@ async function purgeAlerts(reader: StoreReader, purger: Purger, cluster: Cluster
   }
 }
 
-/** A container can run under a user ID that has no name. */
+/** Returns the OS user name, or else the user ID. A container can run under a user ID that has no name. */
 function accountName(): string {
   try {
     return userInfo().username

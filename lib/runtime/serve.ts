@@ -106,7 +106,6 @@ export async function serve(options: ServeOptions): Promise<Service> {
 
 const newClusters = (next: Settings, before: Settings) => next.clusters.filter((one) => !before.clusters.includes(one))
 
-/** Handles the reports that every child process can send. */
 function handleReport(name: string, report: ChildReport, { log, onFatal }: ServeOptions): void {
   if (report.type === 'commit') announceCommit(report.topics)
   if (report.type !== 'failed') return

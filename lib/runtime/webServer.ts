@@ -88,7 +88,10 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   return { port, stop: createStop(server) }
 }
 
-/** Next.js returns a bare 500 for an invalid router state header, but the full page if the header is absent. */
+/**
+ * Validates the router state header. Next.js returns a bare 500 if the header is invalid, but the full page if it is
+ * absent, so the caller removes an invalid one.
+ */
 function isEncodedJsonArray(escapedJson: string): boolean {
   try {
     return Array.isArray(JSON.parse(decodeURIComponent(escapedJson)))
