@@ -10,7 +10,8 @@ export function clientAuthentication({ issuer, clientSecret, clientAuthMethod }:
     const needsPost = supported.includes('client_secret_post') && !supported.includes('client_secret_basic')
     const usesPost = clientAuthMethod ? clientAuthMethod === 'client_secret_post' : needsPost || isGoogleIssuer(issuer)
     if (usesPost) return oidc.ClientSecretPost(clientSecret)(server, client, body, headers)
-    // Build the header here. openid-client also escapes "-", "." and "_", and some providers do not decode them.
+    // The header is built by hand, because openid-client would percent-encode "-", "." and "_" in the credentials. Some
+    // providers do not decode those characters.
     const credentials = [client.client_id, clientSecret].map(encodeURIComponent).join(':')
     headers.set('authorization', `Basic ${btoa(credentials)}`)
   }

@@ -50,7 +50,10 @@ function hasOverage(claims: Claims, groupsClaim: string): boolean {
   )
 }
 
-/** Converts only ASCII letters. `toLowerCase` would turn the Kelvin sign into "k", and so match another address. */
+/**
+ * Converts only ASCII letters. `toLowerCase` would turn the Kelvin sign (U+212A) into "k", so an email address with
+ * that sign could match another user's address.
+ */
 function lowerCase(value: unknown): string | null {
   return (typeof value === 'string' && value.replace(/[A-Z]/g, (letter) => letter.toLowerCase())) || null
 }
@@ -61,7 +64,7 @@ function domainOf(email: string | null): string | null {
 
 /** Accepts a list, or a string with commas or semicolons. */
 function groupsOf(claim: unknown): string[] | null {
-  // The format of object entries is unknown and they could name any group, so treat the groups as unknown.
+  // Treat the groups as unknown if the list contains an object. Its format is unknown, so it could name any group.
   if (Array.isArray(claim) && claim.some((entry) => typeof entry === 'object')) return null
   const entries = Array.isArray(claim) ? claim.map(String) : typeof claim === 'string' ? claim.split(/[,;]/) : null
   return entries?.map((entry) => entry.trim()).filter((entry) => entry !== '') ?? null

@@ -14,7 +14,8 @@ export function limitedOperator(operator: OperatorWriter, reader: StoreReader, g
   async function checkRule(id: string, document: unknown): Promise<void> {
     const before = (await reader.alertRules()).find((row) => row.id === id)
     const documents = [...(before === undefined ? [] : [before.document]), ...(document === null ? [] : [document])]
-    // Built-in rules apply to all clusters, so they are denied. An unedited one has no stored document to check.
+    // Deny built-in rules, because they apply to all clusters. They are recognized by ID, because a built-in rule has
+    // no stored document until it is edited.
     const isAllowed =
       documents.length > 0 && !id.startsWith('builtin') && documents.every((one) => isRuleWithinGrant(grant, one))
     if (!isAllowed)

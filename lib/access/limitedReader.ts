@@ -250,7 +250,7 @@ function countsOf(alerts: readonly AlertRow[]): Awaited<ReturnType<StoreReader['
   return [...counts.values()]
 }
 
-/** Removes inaccessible clusters from a rule, or returns null if none remain. A rule that lists none is unchanged. */
+/** Removes inaccessible names from a rule's `clusters`. Returns null if all are removed. An empty list is kept. */
 function restrictRuleClusters(document: unknown, isAllowed: (cluster: { name: string }) => boolean): unknown {
   if (typeof document !== 'object' || document === null || !('clusters' in document)) return document
   if (!Array.isArray(document.clusters) || document.clusters.length === 0) return document

@@ -8,9 +8,9 @@ export type GrantMatch = { readonly grant: Grant } | { readonly grant: null; rea
 export type MissingClaim = 'groups' | 'email'
 
 /**
- * Returns the grant of the first entry that matches. An entry is undecided if the identity lacks the claim that the
- * entry tests. A later match applies only if it grants no more than every undecided entry before it. Otherwise, a
- * missing claim could lift a restriction.
+ * Returns the grant of the first entry that matches. An entry is undecided if it tests a claim that the identity lacks.
+ * Access is denied if the matching entry grants more than an earlier undecided entry. For example, suppose that the
+ * group `interns` gets viewer, and then `*` gets admin. An intern whose token lacks the groups must not become admin.
  */
 export function matchGrant(entries: readonly GroupGrant[], identity: Identity): GrantMatch {
   const undecided: GroupGrant[] = []
@@ -18,7 +18,8 @@ export function matchGrant(entries: readonly GroupGrant[], identity: Identity): 
     const isMatch = matches(entry, identity)
     if (isMatch === null) undecided.push(entry)
     if (isMatch !== true) continue
-    // With too many groups for the token, the user may well be in an earlier entry's group. Deny even a lesser grant.
+    // With `hasGroupOverage`, an undecided group entry blocks every later match, even one that grants less. A user with
+    // that many groups may well be in the undecided group.
     const blocking = undecided.find(
       (earlier) => !isWithin(entry, earlier) || (identity.hasGroupOverage && earlier.group !== undefined),
     )

@@ -10,7 +10,6 @@ import { hashOfSecret, newSecret } from './secret'
 export interface Sessions {
   /** Starts a session and returns its cookie headers. It lasts for the configured time, but at most for `maxMs`. */
   start(user: UserRow, request: Headers, maxMs?: number): Promise<Headers>
-  /** Returns the request's session, or null if it has no valid one. */
   find(request: Headers): Promise<{ session: SessionRow; user: UserRow } | null>
   /** Ends the request's session, if any. Returns the headers that delete the cookie. */
   end(request: Headers): Promise<Headers>
@@ -30,8 +29,9 @@ export function createSessions(options: {
   settings: Pick<AccessSettings, 'sessionIdleMs' | 'sessionMaxMs' | 'groups'>
 }): Sessions {
   const { store, clock, settings } = options
-  // Changing `settings.groups` ends all SSO sessions, because their roles cannot be recomputed without the claims. Each
-  // SSO session's secret ends with this digest. A browser that alters the digest invalidates the secret.
+  // Each SSO session's secret ends with this digest, and `find` rejects a secret with another digest. Changing
+  // `settings.groups` thus ends all SSO sessions, whose roles cannot be recomputed without the provider's claims. A
+  // browser cannot swap the digest, because the session is looked up by the hash of the whole secret.
   const grantsDigest = hashOfSecret(JSON.stringify(settings.groups)).slice(0, 16)
 
   const attributes = (request: Headers) =>

@@ -2,7 +2,6 @@ import type { SessionResponse } from '../../contract'
 import { hasAdmin } from '../signInLink'
 import type { AccessScope } from './accessScope'
 
-/** Returns the current user and the available sign-in methods. */
 export async function session({ access, caller }: Pick<AccessScope, 'access' | 'caller'>): Promise<SessionResponse> {
   const { name, via, role, clusters, namespaces, hasPassword = false } = caller
   const needed = access.settings.signIn
