@@ -61,7 +61,7 @@ function eventsOfLine(line: string): readonly Json[] {
   return start === -1 ? [] : [...eventsIn(parsedOrNull(line.slice(start, line.lastIndexOf('}') + 1)))]
 }
 
-/** Amazon Data Firehose writes documents back to back, so there can be any number of them. */
+/** Reads any number of concatenated JSON documents, because Amazon Data Firehose writes them back to back. */
 async function* batchesFromDocuments(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
   // Without these buffers, the parser concatenates single characters, which takes 30 bytes of memory per character.
   const parser = new JSONParser({ separator: '', stringBufferSize: 64 * 1024, numberBufferSize: 64 * 1024 })

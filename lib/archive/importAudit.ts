@@ -78,7 +78,7 @@ async function chooseSource({ file, sourceCluster, signal }: AuditImportOptions)
     for (const event of events) found.add(sourceClusterOf(event))
     if (found.has('')) break
   }
-  // A cluster's name can replace its full Azure resource ID, unless two resource groups use that name.
+  // Accept an Azure cluster's name as well as its resource ID. A name is ambiguous if two resource groups use it.
   const named = (wanted: string) =>
     [...found].filter((id) => [id, shortNameOf(id)].some((name) => name.toLowerCase() === wanted.toLowerCase()))
   const [only, second] = sourceCluster === undefined ? found : named(sourceCluster)

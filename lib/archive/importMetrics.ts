@@ -108,8 +108,9 @@ async function scanFile(options: MetricImportOptions): Promise<{ survey: FileSca
 }
 
 /**
- * Skips an unterminated last line of a saved `/metrics` response, because a truncated value cannot be detected. Other
- * formats keep the line: a timestamp follows the value, and many programs omit the final line break.
+ * Handles a last line without a line break. In a saved `/metrics` response, the line is skipped, because it ends with a
+ * value that may be truncated. Other formats keep the line, because many programs omit the final line break, and the
+ * timestamp after the value shows that the value is complete.
  */
 function lastLineHandler(reading: MetricReadOptions, onSkipped: () => void): LastLineHandler {
   return (line) => {

@@ -15,7 +15,6 @@ import { formatOf, headBytes, type SnapshotFormat, type Unpacker } from './snaps
  * An uncompressed snapshot file. Archives are unpacked into a temporary directory, regardless of their extension, and a
  * member's database is copied there. The original is never modified, and the database of a running etcd is rejected.
  */
-
 export interface PlainSnapshot {
   readonly file: string
   /** `etcdctl snapshot save` appends a checksum. A copied database has none. */
@@ -83,7 +82,10 @@ function unreadable(path: string, error: unknown): ScopeError {
   return badFile(`${path} cannot be read: ${errorMessage(error)}`)
 }
 
-/** The database paths within a data directory, its subdirectories, and the parent directories of k3s and RKE2. */
+/**
+ * Where to look for the database if the user gives a directory. That can be etcd's data directory, its `member` or
+ * `snap` subdirectory, or the k3s or RKE2 directory that contains the data directory.
+ */
 const databasePaths = ['member/snap/db', 'snap/db', 'db', 'etcd/member/snap/db', 'db/etcd/member/snap/db']
 
 async function findDatabase(inputPath: string): Promise<{ source: string; mtimeMs: number }> {
@@ -113,7 +115,7 @@ async function recognise(path: string): Promise<SnapshotFormat | null> {
   }
 }
 
-/** Detects a trailing 32-byte SHA-256 from the file size. Without one, the file consists of whole bbolt pages. */
+/** Whether the file ends with a SHA-256 checksum. If so, it is 32 bytes longer than a whole number of bbolt pages. */
 async function detectChecksum(file: string, inputPath: string): Promise<boolean> {
   const trailingBytes = (await stat(file)).size % 512
   if (trailingBytes === 0 || trailingBytes === 32) return trailingBytes === 32

@@ -17,7 +17,6 @@ import { runTool } from './runTool'
  * member name, cluster token and peer URL are constant, so the cluster ID is too, and successive snapshots of a cluster
  * continue one epoch.
  */
-
 export interface RestoredEtcd {
   readonly endpoint: string
   /** The latest revision in the snapshot. */
@@ -91,7 +90,10 @@ function findEtcdServer(env: Options['env']): string {
   )
 }
 
-/** Prefers a tool in etcd's directory, whose version matches. etcd 3.6+ needs etcdutl, and etcd before 3.5 etcdctl. */
+/**
+ * Finds etcdutl or etcdctl. Restoring needs etcdutl from etcd 3.6 on, and etcdctl before 3.5. A tool next to the etcd
+ * binary is preferred, because it has the same version.
+ */
 function findSnapshotTool(env: Options['env'], etcd: string): string {
   for (const tool of ['etcdutl', 'etcdctl']) {
     const siblingPath = join(dirname(etcd), tool)

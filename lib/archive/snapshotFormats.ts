@@ -1,5 +1,4 @@
 /** A file format. It is detected from the first bytes, because file names are unreliable. */
-
 export type SnapshotFormat =
   | { readonly kind: 'database' }
   | { readonly kind: 'archive'; readonly form: 'tar' | 'zip' }

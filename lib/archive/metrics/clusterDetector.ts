@@ -1,7 +1,6 @@
 import { type ImportedSeries, serverIdMetric } from './importedSeries'
 
 /** Label names that identify a cluster. */
-
 export const clusterLabelPattern = /(cluster([._]?(id|name|u?uid))?|^env(ironment)?)$/i
 /** These labels identify a target, not a cluster. */
 const targetLabels = new Set(['instance', 'endpoint', 'server_id', 'Local', 'Remote', 'To', 'From', 'le'])

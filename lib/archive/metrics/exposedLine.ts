@@ -2,7 +2,6 @@
  * The name and labels of a line in OpenMetrics or Prometheus text format: `name{labels} value time`. They are parsed
  * once per series, because thousands of lines differ only in value and time.
  */
-
 export interface ExposedSeries {
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
@@ -43,7 +42,7 @@ export class LineReader<T extends object | null> {
   /** Returns null for comments and empty lines, and `native` for a native histogram. Throws InvalidLineError. */
   read(line: string): Sample<T> | 'native' | null {
     if (line.length === 0 || line.startsWith('#')) return null
-    // A series that was parsed before does not need to be scanned for quotes again.
+    // Fast path: if the text up to the first "}" is a known series, skip the quote-aware scan in `endOfSeries`.
     const near = line.indexOf('}') + 1
     const known = near === 0 ? undefined : this.#known.get(line.slice(0, near))
     if (known === undefined && line.trim() === '') return null

@@ -7,7 +7,6 @@ import { type ImportedSeries, importedSeries, type MetricReadOptions, serverIdMe
  * The result of the first pass over a file, which validates every line before anything is written. The sample counts
  * per time bucket let later passes read as much as fits in memory.
  */
-
 export interface FileScan {
   /** The member ID that each target reported, or null if it reported none. */
   readonly members: ReadonlyMap<string, string | null>

@@ -3,7 +3,6 @@ import { metricKind } from '../../promql/exposedMetrics'
 import { type ExposedSeries, InvalidLineError } from './exposedLine'
 
 /** A Prometheus series that belongs in the metric history of an etcd member. */
-
 export interface ImportedSeries {
   /** The scraped target, from the `instance` label or else the `endpoint` label. */
   readonly target: string
@@ -19,7 +18,6 @@ export interface ImportedSeries {
   readonly from: Readonly<Record<string, string>>
 }
 
-/** The user's options for reading the file. */
 export interface MetricReadOptions {
   /** Imports only series with these labels. */
   readonly match: Readonly<Record<string, string>>
@@ -64,8 +62,8 @@ const upMetric: WantedMetric = { kind: 'gauge' }
 export const serverIdMetric = 'etcd_server_id'
 
 /**
- * Returns null for metrics of other programs and for etcd metrics that are not stored. `named` has the additional
- * families that rules read. Throws InvalidLineError.
+ * Returns null for metrics of other programs and for etcd metrics that are not stored. The metrics in `named` are kept
+ * too, because alert rules refer to them. Throws InvalidLineError.
  */
 export function importedSeries(
   { name, labels }: ExposedSeries,

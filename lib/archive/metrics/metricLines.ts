@@ -15,7 +15,7 @@ export async function* metricLines(
     else if (format === 'series') yield lines.flatMap((line) => (line.trim() === '' ? [] : seriesLines(line, file)))
     else responseLines.push(...lines)
   }
-  // The end marker is added, because JSON that parses is known to be complete.
+  // Add `# EOF`, so that the file is not rejected as truncated. JSON that parses is known to be complete.
   if (format === 'answer') yield [...rangeQueryLines(responseLines.join('\n'), file), '# EOF']
 }
 

@@ -23,7 +23,7 @@ export async function checkPrometheus(cluster: ClusterSettings, clock: Clock = s
   try {
     await query('vector(1)', nowMs)
     add('query', 'passed', 'Prometheus responds to queries.')
-    // The check of the etcd endpoints explains why there is no member list.
+    // Skip the remaining steps if no members were found. The connection check of the etcd endpoints reports why.
     if (members?.length === 0) return { endpoint: settings.url, steps }
     const [identity, period] = [
       { match: settings.match, members },

@@ -76,7 +76,8 @@ export function queryClient(settings: PrometheusSettings, signal: AbortSignal): 
     }
     const parsed = success.safeParse(body).data
     if (parsed === undefined) throw failed('did not return a query result. Check the URL')
-    // Thanos reports an unavailable store as a warning. Accepting the result would leave a permanent gap.
+    // Fail on any warning, because Thanos reports an unavailable store as a warning. Accepting the partial result would
+    // leave a permanent gap in the metrics.
     const [warning] = parsed.warnings ?? []
     if (warning !== undefined) throw failed(`returned a partial result: ${quote(warning)}`)
     return parsed.data.result.map(({ metric, values, value }) => ({
@@ -92,7 +93,7 @@ export function queryClient(settings: PrometheusSettings, signal: AbortSignal): 
 /** Returns null if the body is not JSON. */
 async function jsonOf(response: IncomingMessage): Promise<unknown> {
   const isCompressed = response.headers['content-encoding'] === 'gzip'
-  // An error also destroys the last stream, so the loop below throws it.
+  // The callback can ignore errors: `pipeline` passes them to the gunzip stream, so the loop below throws them.
   const stream: Readable = isCompressed ? pipeline(response, createGunzip(), () => undefined) : response
   const chunks: Buffer[] = []
   let bytes = 0

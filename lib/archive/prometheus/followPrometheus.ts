@@ -13,14 +13,17 @@ import { type ClusterIdentity, noTargetsMessage } from './targets'
  * It also polls for new host metrics, and for the metrics of members that etcdscope cannot scrape.
  */
 
-/** A sample has the time at which its scrape began, so it can appear in Prometheus up to one scrape timeout later. */
+/**
+ * Reading stays this far behind the current time. A sample's timestamp is the start of its scrape, so the sample can
+ * appear in Prometheus up to one scrape timeout later.
+ */
 const settleMs = 15_000
 const pollMs = 10_000
-/** The time range that one storage page covers for a series. */
+/** The longest period that is read at once. One page of the metric store covers this much of a series. */
 const periodMs = 2 * 3_600_000
 /** After an outage, at most this much is copied, because the store keeps raw samples for only a day. */
 const maxCatchUpMs = 12 * 3_600_000
-/** Older samples are written as an import, because the rollups for their time may already have been computed. */
+/** Samples older than this go through `importSamples`, because the store may already have computed their rollups. */
 const rolledUpAfterMs = 45_000
 const scrapesPerWrite = 120
 const memberMetric = 'etcd_server_has_leader'
@@ -43,7 +46,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
   const lastScrapedMs = new Map<string, number>()
   let firstLeader: RoleReport | null = null
 
-  /** Returns when etcdscope last scraped the member. All members count as scraped until this process started. */
+  /** Returns when etcdscope last scraped the member. If it has not scraped it yet, returns `runningSinceMs`. */
   function scrapedUntilMs(memberId: string, { startedMs }: PrometheusCursor): number {
     if (members === null) return startedMs - 1
     // The time is remembered, because the scraper forgets a member as soon as it is removed.
@@ -101,7 +104,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
 
   /** Reads the newest samples if they are due, and one period of the backfill. Returns true if more is waiting. */
   async function step(): Promise<boolean> {
-    // The getter loads the rules in the background. This call starts that before the first period is read.
+    // `namedMetrics` loads the alert rules in the background. Call it now to start that before the first read.
     context.namedMetrics()
     const current = members?.view()?.members ?? null
     if (members !== null && !current?.length) return false

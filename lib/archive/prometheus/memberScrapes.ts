@@ -13,7 +13,10 @@ import type { Target } from './targets'
 /** Reads a target's raw samples and regroups them into scrapes, as the import of a file does. */
 
 const callsMetric = 'grpc_server_handled_total'
-/** These streaming methods are always read, because gRPC counts a call only when it ends, which can take days. */
+/**
+ * These streaming methods are read even if `callsMetric` shows no calls to them. That metric counts a call only when it
+ * ends, and a stream can stay open for days.
+ */
 const streamMethods = ['Watch', 'LeaseKeepAlive', 'Snapshot']
 
 const patternsOf = (families: readonly string[]) =>

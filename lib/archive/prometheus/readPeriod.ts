@@ -86,7 +86,7 @@ export async function readPeriod(query: Query, request: PeriodRequest): Promise<
       const isNewState = lacksStates(atMs)
       if (isNewState) lane.take(scrape)
       if (isNewState) reports.push(...roleReportOf(scrape, target))
-      // While etcdscope polls the members, it records `up` itself.
+      // Copy `up` only for times when etcdscope did not poll the members, because polling records `up` too.
       const kept = increases
         .samplesOf(scrape)
         .filter(({ metric, spanMs }) => (metric === 'up' ? isNewState : lacksMetrics(target.id, atMs - spanMs, atMs)))

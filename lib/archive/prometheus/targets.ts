@@ -63,7 +63,7 @@ export async function findTargets(
     )
     if (series !== null) for (const [atMs, value] of samples) detector.note(series, atMs, value)
   }
-  // The detector compares groups of peers, so it misses a cluster with a single member.
+  // Also look for a member without peers. The detector compares groups of peers, so it misses a one-member cluster.
   const linked = new Set(links.flatMap(({ labels }) => [labels.Local, labels.Remote]))
   const alone = members === null && linked.size > 0 && reported.find(({ labels }) => !linked.has(labels.server_id))
   const several =
@@ -85,11 +85,14 @@ export async function findTargets(
   )
 }
 
-/** Two jobs or two Prometheus replicas can scrape one member. Using both would count every increase twice. */
+/**
+ * Keeps one target per member at any time. Two jobs or two Prometheus replicas can scrape the same member, and using
+ * both would count every increase twice.
+ */
 function withoutDuplicates(targets: readonly Target[]): Target[] {
   const startsAfter = (one: Target, other: Target) => (one.scrapesMs[0] ?? 0) > (other.scrapesMs.at(-1) ?? 0)
   const kept: Target[] = []
-  // A difference of one scrape is ignored, so that consecutive periods use the same replica.
+  // Prefer the target with more scrapes. Ignore a difference of one, so that consecutive periods use the same replica.
   const lead = (a: Target, b: Target) => Math.trunc((b.scrapesMs.length - a.scrapesMs.length) / 2)
   for (const target of targets.toSorted((a, b) => lead(a, b) || selector(a.labels).localeCompare(selector(b.labels)))) {
     const others = kept.filter(({ id }) => id === target.id)
