@@ -19,7 +19,6 @@ export interface CommandSpec {
   readonly exitCodes?: Readonly<Record<number, string>>
   /** The exit code for errors, if the command uses 1 for something else. */
   readonly failureCode?: number
-  /** Hides an internal command from the list of commands. */
   readonly hidden?: boolean
 }
 
@@ -66,7 +65,6 @@ type ArgumentOf<A> = A extends { readonly choices: readonly (infer C)[] }
     ? string | undefined
     : string
 
-/** The parsed values of a command's arguments and options. */
 export type ParsedValues<S extends Pick<CommandSpec, 'arguments' | 'options'>> = {
   readonly [K in keyof S['arguments']]: ArgumentOf<S['arguments'][K]>
 } & { readonly [K in keyof S['options']]: ValueOf<S['options'][K]> }

@@ -1,5 +1,4 @@
 /** The maximum page size of the API. */
-
 const pageLimit = 1000
 
 interface Page<Item> {

@@ -4,7 +4,6 @@ import { nearestName } from '../config/file/nearestName'
 import { ScopeError } from '../core/errors'
 import type { Command, CommandSpec, OptionSpec } from './command'
 
-/** A parsed command line: a command with its values, or a request for help or the version. */
 export type ParsedCommandLine =
   | { readonly kind: 'run'; readonly command: Command; readonly given: Readonly<Record<string, string | boolean>> }
   | { readonly kind: 'help'; readonly command: Command | null }

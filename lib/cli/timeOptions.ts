@@ -14,7 +14,6 @@ export function parseTimeOption(text: string | undefined, option: 'at' | 'from' 
   return 'value' in utc && utc.value === local.value ? text : new Date(local.value).toISOString()
 }
 
-/** Converts an option that is a revision or a time. */
 export function parseRevisionOrTime(text: string | undefined, option: 'at' | 'from' | 'to'): string | undefined {
   return text === undefined ? undefined : (readRevision(text) ?? parseTimeOption(text, option))
 }

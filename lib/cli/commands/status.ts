@@ -177,7 +177,7 @@ function formatHistory(cluster: Cluster): string {
   const { storedRevision } = cluster
   const firstTime = recordedSince(cluster)
   const gaps = cluster.gaps.filter(isMissing)
-  // The headline or a problem line already shows why recording stopped.
+  // If recording is interrupted, show only the state. The headline or a problem line already gives the reason.
   const isInterrupted = cluster.state === 'reconnecting' || cluster.state === 'stopped'
   const text = isInterrupted ? cluster.state : formatRecordingStatus(cluster, gaps)
   if (storedRevision === null) return `empty, ${text}`

@@ -61,7 +61,6 @@ const tones: Readonly<Record<WorkloadHealth, Tone | null>> = {
   Unknown: 'dim',
 }
 
-/** The AGE column is relative to the requested time `atMs`. */
 function columnsAt(atMs: number): readonly Column<WorkloadItem>[] {
   return [
     { head: 'WORKLOAD', text: formatObject, minWidth: 24, cut: 'start' },

@@ -1,7 +1,6 @@
 import type { Command, CompletionKind, OptionSpec } from '../command'
 import { commandAt } from '../parseCommandLine'
 
-/** A possible value at the cursor. */
 export interface Candidate {
   readonly value: string
   /** The description that the shell shows next to the value. */

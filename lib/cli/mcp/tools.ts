@@ -10,7 +10,6 @@ import type { Source } from '../source/source'
 import { fits } from './boundedJson'
 
 /** A tool of `etcdscope mcp`. It gets its result from API endpoints, which also validate the argument values. */
-
 interface Tool {
   readonly description: string
   readonly inputSchema: z.ZodObject

@@ -11,8 +11,8 @@ interface SourceFlags {
 }
 
 /**
- * Opens the server in `--server` or ETCDSCOPE_URL, or else the configured database. Only a server checks tokens, so
- * with `enforcesToken`, this function throws if a token is set without a server.
+ * Opens the server in `--server` or ETCDSCOPE_URL, or else the configured database. With `enforcesToken`, it throws if
+ * a token is set but no server is, because reading the database directly would ignore the token's restrictions.
  */
 export async function openSource(
   { server, token }: SourceFlags,

@@ -88,7 +88,7 @@ async function get({ url, token }: Server, path: string, accept: string, signal:
   })
 }
 
-/** Converts a server error code. Codes that exist only in the HTTP layer, as for a wrong Host, are mapped by status. */
+/** Converts the server's error code. One that is not in `errorCodes`, as for a wrong Host, is mapped by HTTP status. */
 function codeOf(code: string, status: number): ErrorCode {
   return errorCodes.find((known) => known === code) ?? (status >= 500 ? 'UNREACHABLE' : 'PERMISSION_DENIED')
 }
