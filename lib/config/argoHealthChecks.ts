@@ -6,7 +6,6 @@ import { parseYaml } from './file/configFile'
 import { listNamedDirectory, localPath, type NamedFile, readTextFile } from './file/namedFile'
 
 /** The size limit of the Lua scripts in `argoHealthChecks`. It is needed because each cluster's writer gets a copy. */
-
 const maxTotalMiB = 4
 
 /** The order of the result matters, because the first matching wildcard applies. */
@@ -42,7 +41,10 @@ function fromDirectory(subject: string, root: string, groups: readonly string[])
 const configMap = z.object({ data: z.record(z.string(), z.unknown()).nullish() })
 const overrides = z.record(z.string(), z.object({ 'health.lua': z.string().optional() }).nullable()).nullable()
 
-/** A key for one kind replaces that kind's entry in the older `resource.customizations` key, as in Argo CD. */
+/**
+ * Reads the scripts in Argo CD's ConfigMap. As in Argo CD, a `resource.customizations.health.GROUP_KIND` key overrides
+ * the entry for that kind in the older `resource.customizations` key.
+ */
 function fromConfigMap(text: string, fault: (text: string) => Error): HealthScript[] {
   const parse = <T>(yaml: string, schema: z.ZodType<T>, which: string, expected: string): T => {
     const { value, fault: broken } = parseYaml(yaml)

@@ -9,7 +9,10 @@ import { isCheckout } from './installation'
 
 const variable = 'ETCDSCOPE_BASE_PATH'
 
-/** These base paths clash with routes. A request may omit the base path, so its URL would be ambiguous. */
+/**
+ * These base paths are rejected, because they clash with routes. Requests may omit the base path, so with the base path
+ * `/metrics`, a request for `/metrics` could mean either the home page or the metrics.
+ */
 const ambiguous = /^\/(api|c|_next|sign-in)(\/|$)|^\/(clusters|history|metrics|livez|readyz)$/
 
 /** Returns a path such as `/etcdscope`, or an empty string for the root. */

@@ -3,7 +3,7 @@ import type { ClusterSettings, Settings } from './settings'
 
 /** Compares two configurations, and decides which part of the new one applies without a restart. */
 
-/** Fields that only hold a position in the file or a message. Moving a line does not change a setting. */
+/** Comparisons skip these fields, which hold a file position or an error. Moving a line does not change a setting. */
 const ignoredFields: ReadonlySet<string> = new Set(['subject', 'at', 'reloadError'])
 
 function comparable(value: unknown, field?: string): unknown {

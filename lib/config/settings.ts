@@ -7,7 +7,6 @@ import type { AccessSettings } from './access/accessSettings'
 export type * from './access/accessSettings'
 
 /** The TLS settings of a cluster connection or of the web server. */
-
 export interface TlsSettings {
   /** PEM contents. They change when the files do, so read them for each connection. */
   readonly ca: Buffer | null
@@ -84,7 +83,7 @@ export interface ClusterSettings {
   readonly prometheus?: PrometheusSettings | undefined
   readonly statusIntervalMs: number
   readonly metricsIntervalMs: number
-  /** The intervals that the user has set. Only the others adapt to the cluster and to overload. */
+  /** The intervals that the user has set. An interval that is not listed adapts to the cluster and to overload. */
   readonly fixedIntervals?: readonly ('status' | 'metrics' | 'hash')[]
   readonly hashIntervalMs: number
   readonly commitIntervalMs?: number

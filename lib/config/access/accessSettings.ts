@@ -2,7 +2,6 @@ import type { Grant } from '../../contract'
 
 export const clientAuthMethods = ['client_secret_basic', 'client_secret_post'] as const
 
-/** An OpenID Connect identity provider. */
 export interface OidcSettings {
   /** The provider name on the sign-in button. */
   readonly name: string
@@ -19,7 +18,6 @@ export interface OidcSettings {
 /** The headers in which a reverse proxy passes the authenticated user. */
 export interface ProxyIdentitySettings {
   readonly userHeader: string
-  /** This is null if the proxy sends no groups. */
   readonly groupsHeader: string | null
   /** The header with the user's email address. The proxy must have verified that address. */
   readonly emailHeader?: string | undefined

@@ -1,4 +1,3 @@
-/** Defaults and limits of cluster settings. */
 export const clusterDefaults = {
   name: 'default',
   statusIntervalMs: 1000,
@@ -11,8 +10,8 @@ export const clusterDefaults = {
 } as const
 
 /**
- * A configuration with more than 20 clusters is a fleet. Its default intervals for scrapes, status writes and idle alert
- * evaluation are multiplied by this factor (ADR 0045).
+ * A configuration with more than 20 clusters is a fleet. In a fleet, the default intervals for scrapes, status writes
+ * and idle alert evaluation are multiplied by this factor (ADR 0045).
  */
 export const fleetFactor = (clusterCount: number): number => (clusterCount > 20 ? 3 : 1)
 

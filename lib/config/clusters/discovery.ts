@@ -4,7 +4,6 @@ import type { ClusterSettings, Settings } from '../settings'
 
 /** Discovers endpoints from DNS SRV records, like the etcd client. */
 
-/** The signature of Node's `dns.promises.resolveSrv`. */
 export type ResolveSrv = (name: string) => Promise<readonly { readonly name: string; readonly port: number }[]>
 
 /**

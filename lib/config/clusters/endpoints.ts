@@ -2,7 +2,6 @@ import { isIPv6 } from 'node:net'
 import { badSetting } from '../badSetting'
 
 const maxEndpoints = 32
-/** etcd's default client port. */
 const defaultPort = 2379
 
 /**

@@ -81,7 +81,10 @@ function namedFile(env: Environment, ...names: readonly [string, string]): Named
   return subject === undefined ? null : { subject, path: readText(env, subject) ?? '' }
 }
 
-/** Reads `user:password` from one variable or two. Unlike etcdctl, a server cannot prompt for a missing password. */
+/**
+ * Reads ETCDCTL_USER (`user` or `user:password`) and ETCDCTL_PASSWORD. A missing password is an error, because
+ * etcdscope cannot prompt for it as etcdctl does.
+ */
 function etcdctlAuth(env: Environment): ClusterSettings['auth'] {
   const written = readText(env, 'ETCDCTL_USER')
   // The password is not trimmed, because surrounding spaces may be part of it.

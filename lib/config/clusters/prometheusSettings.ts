@@ -97,7 +97,6 @@ const keys = [
 ] as const
 const variableOf: Where = (key) => `ETCDSCOPE_PROMETHEUS_${key.replace(/[A-Z]/g, '_$&').toUpperCase()}`
 
-/** The first `ETCDSCOPE_PROMETHEUS_*` variable that is set. */
 export function prometheusVariable(env: Environment): string | undefined {
   return keys.map(variableOf).find((name) => readText(env, name) !== null)
 }

@@ -73,7 +73,10 @@ function findPasteArtifact(text: string): { at: string; reason: string } | null 
   return { at: `line ${index + 1}`, reason }
 }
 
-/** Converts a schema issue to an error with its location, without quoting values. Parse with `suggestKey` first. */
+/**
+ * Converts a schema issue to an error with its location, without quoting values. The issue must come from a parse with
+ * `{ error: suggestKey }`, which supplies the hint for an unknown key.
+ */
 export function errorFromIssue(issue: z.core.$ZodIssue, where: (path: Path) => string): ScopeError {
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part))
   if (issue.code === 'unrecognized_keys') {
@@ -119,7 +122,7 @@ function describeType(expected: string): string {
   return names[expected] ?? expected
 }
 
-/** Supplies the message for an unknown key, from the keys of the section that rejected it. */
+/** Returns the hint for an unknown key: the most similar key of its section, or else all keys of that section. */
 export function suggestKey(issue: z.core.$ZodRawIssue): string | undefined {
   if (issue.code !== 'unrecognized_keys' || !(issue.inst instanceof z.ZodObject)) return undefined
   const known = Object.keys(issue.inst.shape)

@@ -7,7 +7,6 @@ import { decodeText } from '../../core/text/decodeText'
 import { badSetting } from '../badSetting'
 
 /** A file that a setting refers to. The path is unresolved user input. */
-
 export interface NamedFile {
   /** The name or location of the setting, for errors. */
   readonly subject: string

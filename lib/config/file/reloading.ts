@@ -24,7 +24,8 @@ export function reloading<T>(read: () => T): () => Reloaded<T> {
     } catch (error) {
       current = { value: current.value, error: errorMessage(error) }
     }
-    // A timer cannot fire between two synchronous reads, so a certificate and its key always come from the same load.
+    // The cache expires by timer, because a timer cannot fire between two synchronous calls. A caller that reads a
+    // certificate and then its key therefore gets both from the same load.
     isCached = true
     setTimeout(() => {
       isCached = false

@@ -21,7 +21,7 @@ export interface YamlError {
 export function lengthError(text: string): YamlError | null {
   let [tokens, offset] = [0, 0]
   for (const token of new Lexer().lex(text)) {
-    // The lexer marks scalars and documents with control characters that are not in the text.
+    // Advance only past tokens that are in the text. The lexer also emits its own markers for scalars and documents.
     if (text.startsWith(token, offset)) offset += token.length
     if (++tokens > maxTokens) return { offset, reason: `the file is too long (more than ${count(maxTokens)} tokens)` }
   }

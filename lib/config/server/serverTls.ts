@@ -4,7 +4,6 @@ import { localPath, type NamedFile } from '../file/namedFile'
 import { readTls } from '../file/tlsFiles'
 import type { TlsSettings } from '../settings'
 
-/** The certificate with which the web server serves HTTPS. Null means plain HTTP. */
 export function serverTls(
   env: Environment,
   config: ReadConfig | null,
