@@ -3,7 +3,6 @@ import { pageParams, time } from '../api/common'
 import { chainHash } from '../history/change'
 
 /** A change that a user made in etcdscope, with the state before and after it. */
-
 export const operatorLogEntry = z.object({
   seq: z.number().int(),
   at: time,

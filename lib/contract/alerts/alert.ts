@@ -4,7 +4,8 @@ import { severity } from './alertRule'
 
 /**
  * Schemas for active and past alerts. The alert engine sets the state, value and times and records state transitions.
- * The notifier provides `silencedBy`, `notified` and `unsent`. Users set `acknowledged` through POST /alerts/{id}/acknowledge.
+ * The notifier provides `silencedBy`, `notified` and `unsent`. Users set `acknowledged` through POST
+ * /alerts/{id}/acknowledge.
  */
 
 export const alertPhase = z.enum(['pending', 'firing', 'resolved'])

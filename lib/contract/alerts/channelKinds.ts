@@ -244,7 +244,7 @@ export type ChannelTarget = {
 
 export const fieldsOf = (kind: ChannelKind): readonly ChannelField[] => channelKinds[kind].fields
 
-/** Returns the name of the first missing required field. Secrets can be required here, but not in the schema. */
+/** Returns the name of the first missing required field. Unlike the schema, this also checks for required secrets. */
 export function missingField(target: ChannelTarget): string | null {
   const given = new Map<string, unknown>(Object.entries(target))
   return fieldsOf(target.kind).find(({ name, optional }) => !optional && given.get(name) === undefined)?.name ?? null

@@ -28,7 +28,8 @@ export function withShortDurationNames<Schema extends z.ZodType>(schema: Schema)
       if (!shortNames.includes(name)) return [name, value]
       const message = `set either ${name} or ${name}Ms`
       if (`${name}Ms` in input) context.issues.push({ code: 'custom', input, path: [name], message })
-      // A bare number could mean seconds. As a string it has no unit, so the schema rejects it.
+      // Convert to a string, so that `for: 10` is rejected for having no unit. The number 10 would be read as
+      // milliseconds, although the user could mean seconds.
       return [`${name}Ms`, String(value)]
     })
     return Object.fromEntries(fields)

@@ -12,7 +12,6 @@ export type ConnectionStep = (typeof connectionSteps | typeof apiServerSteps | t
 export const severities = ['info', 'warning', 'critical'] as const
 export const comparisons = ['>', '>=', '<', '<=', '==', '!='] as const
 
-/** The fields that change counts can be grouped by. */
 export const changeGroupNames = ['resource', 'namespace', 'name', 'manager', 'key'] as const
 
 /** States are values that etcdscope computes for alert rules to measure. Each has one value per set of labels. */
@@ -117,6 +116,6 @@ export const hostMetrics = {
 /** The prefix of the message that is shown if members cannot be scraped. */
 export const noMetricsMessage = 'Metrics are not recorded'
 
-/** The collector reports this as a cluster restriction. The UI also warns of it, because the history lacks keys. */
+/** The collector lists this in a cluster's `restrictions`. The UI also warns of it, because the history lacks keys. */
 export const v2InUseMessage =
   'Clients write through the v2 API, whose keys are not recorded. For Patroni, use etcd3 instead of etcd'

@@ -140,7 +140,6 @@ export interface Endpoint<
 const none = z.object({})
 const clusterParams = z.object({ cluster: clusterName })
 const range = { from: instantParam.default('-24h'), to: instantParam.default('now') }
-/** Defaults for JSON endpoints without query parameters. */
 const json = { query: none, produces: 'application/json' } as const
 
 function jsonEndpoint<Q extends z.ZodObject, A extends z.ZodType>(
@@ -171,7 +170,6 @@ function itemEndpoint<P extends z.ZodObject, A extends z.ZodType>(
   return { ...route, ...json, summary, params, response } as const
 }
 
-/** An endpoint that takes a JSON request body. */
 function bodyEndpoint<P extends z.ZodObject, B extends z.ZodType, A extends z.ZodType>(
   route: Route,
   summary: string,

@@ -32,7 +32,6 @@ export interface KeyName {
   readonly keyBase64?: string | undefined
 }
 
-/** Returns the query parameter that identifies a key: either `key` or `keyBase64`. */
 export function keyParams(named: KeyName): Record<'key', string> | Record<'keyBase64', string> {
   return named.key === undefined ? { keyBase64: named.keyBase64 ?? '' } : { key: named.key }
 }

@@ -66,10 +66,9 @@ export type Restriction = z.infer<typeof restriction>
 export const foreignEndpoint = z.object({ endpoint: z.string(), clusterId: hexId })
 export type ForeignEndpoint = z.infer<typeof foreignEndpoint>
 
-/** Cluster labels from the configuration, such as `environment: production`. */
 export const clusterLabels = z.record(z.string(), z.string())
 
-/** A cluster as shown in lists and the cluster switcher. Unknown values are null, but the quota can be assumed. */
+/** A cluster as shown in lists and the cluster switcher. Unknown values are null, but `quotaBytes` can be a guess. */
 export const cluster = z.object({
   name: clusterName,
   clusterId: hexId.nullable(),

@@ -3,7 +3,6 @@ import { int64, keyFields, time } from '../api/common'
 import { apiServerSteps, connectionSteps, prometheusSteps } from '../api/constants'
 
 /** Fields shared by responses that are read from etcd on demand. This data is not recorded. */
-
 const liveReadFields = {
   at: time,
   problem: z.string().nullable().describe('Why etcd could not be queried. If set, the other fields contain no data.'),

@@ -68,7 +68,8 @@ export function quorumOf(
 export function hasLeader({ leader, quorum, dbSizeBytes }: Pick<Cluster, 'leader' | 'quorum' | 'dbSizeBytes'>) {
   if (leader !== null) return true
   if (quorum.state === 'lost') return false
-  // If the size is known, Status or /metrics responded. Either would have reported a leader, so there is none.
+  // A known database size means that a member answered Status or /metrics. If the cluster had a leader, that response
+  // would have reported it.
   if (dbSizeBytes !== null) return false
   return quorum.state === 'available' ? true : null
 }

@@ -22,7 +22,6 @@ export type ChangeOp = z.infer<typeof changeOp>
 export const significance = z.enum(['spec', 'status', 'metadata', 'heartbeat', 'none'])
 export type Significance = z.infer<typeof significance>
 
-/** One stored change of one key. */
 export const change = z.object({
   revision: int64,
   ordinal: z.number().int().describe('Zero-based position within the revision.'),

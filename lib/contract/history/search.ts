@@ -3,7 +3,6 @@ import { int64, keyFields, time } from '../api/common'
 import { leaderClassifications } from '../clusters/leaderTransition'
 import { change } from './change'
 
-/** Searches by name, key, revision or Raft term. */
 export const searchQuery = z.object({
   q: z
     .string()

@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import { time } from '../api/common'
 
-/** An object whose deletion was requested but has not completed. */
 export const pendingDeletion = z.object({
   key: z.string(),
   resource: z.string(),

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 
-/** The objects that share an encryption provider and key, in a resource that has encrypted objects. */
+/** A resource's objects that share an encryption provider and key. Only resources with encrypted objects are listed. */
 export const encryptionUse = z.object({
   resource: z.string(),
   state: z

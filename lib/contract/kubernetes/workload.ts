@@ -199,7 +199,7 @@ const derivedThrough = int64.describe(
     'database is being reprocessed.',
 )
 
-/** By default, items are sorted by health (worst first), then by whether they have an insight, then by namespace and name. */
+/** The default order is by health (worst first), then by whether an item has an insight, then by namespace and name. */
 export const workloadsResponse = z.object({
   revision: int64,
   at: time,
