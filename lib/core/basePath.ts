@@ -4,7 +4,7 @@
  */
 export const basePath = process.env.UI_BASE_PATH ?? ''
 
-/** Adds the base path if it is missing. A leading base path is unambiguous, because no route begins with one. */
+/** Adds the base path unless `path` already starts with it. This is safe, because no route starts with a base path. */
 export function withBasePath(path: string, base = basePath): string {
   return `${base}${withoutBasePath(path, base)}`
 }

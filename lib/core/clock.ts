@@ -2,7 +2,7 @@
 export interface Clock {
   /** Epoch milliseconds. */
   nowMs(): number
-  /** True while a jump of the system clock has not been accepted yet. Clocks that do not detect jumps omit it. */
+  /** True while this clock is ignoring a jump of the system clock (see time/steadyClock.ts). Other clocks omit it. */
   isDoubted?(): boolean
   /** Resolves after `ms`, or as soon as the signal aborts. It never rejects, so the caller must check the signal. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>

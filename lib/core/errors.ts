@@ -28,7 +28,10 @@ export class ScopeError extends Error {
   /** Additional fields for the API response. They must be serializable as JSON. */
   readonly detail: Readonly<Record<string, unknown>> | undefined
 
-  /** Route handlers are bundled separately from the store, so an error can come from another copy of this class. */
+  /**
+   * Makes `instanceof` check the error's name instead of its prototype. Route handlers are bundled separately from the
+   * store, so an error can come from another copy of this class.
+   */
   static override [Symbol.hasInstance](error: unknown): boolean {
     // biome-ignore lint/complexity/noThisInStatic: A subclass inherits this method, and must match only its own instances.
     if (this !== ScopeError) return Function.prototype[Symbol.hasInstance].call(this, error)

@@ -1,5 +1,4 @@
 /** Whether an OpenID Connect issuer is Google, which needs special treatment. */
-
 export const isGoogleIssuer = (issuer: string): boolean => new URL(issuer).hostname === 'accounts.google.com'
 
 /** The UUID in this list is Microsoft's tenant for personal accounts. */

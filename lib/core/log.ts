@@ -5,7 +5,6 @@ export type LogLevel = 'info' | 'warn' | 'error'
 /** Logs a message. The default level is `info`. */
 export type Log = (message: string, level?: LogLevel) => void
 
-/** The process names that appear in log lines. */
 export type LoggingProcess = 'web' | 'collector' | 'alerts' | 'demo'
 
 /** The log is plain text until the process calls `openLog`. */

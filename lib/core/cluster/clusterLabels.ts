@@ -1,10 +1,9 @@
 /** Labels such as `environment=production`. They are set in the configuration and used to filter clusters. */
-
 export type ClusterLabels = Readonly<Record<string, string>>
 
 export const labelText = (name: string, value: string): string => `${name}=${value}`
 
-/** Formats labels for display, such as `production`. A value with no word in it gets its name, such as `tier 1`. */
+/** Shows each label as its value, such as `production`. If the value contains no word, the name is added: `tier 1`. */
 export const labelCaptions = (labels: ClusterLabels): readonly string[] =>
   Object.entries(labels).map(([name, value]) => (/[a-z]{2}/i.test(value) ? value : `${name} ${value}`))
 

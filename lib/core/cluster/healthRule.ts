@@ -1,5 +1,4 @@
 /** The health statuses that built-in and configured rules can assign. */
-
 export const healthStatuses = ['Healthy', 'Progressing', 'Degraded', 'Suspended', 'Unknown'] as const
 export type HealthStatus = (typeof healthStatuses)[number]
 

@@ -2,7 +2,6 @@ import { parse, stringify } from 'lossless-json'
 import { writeJson } from './writeJson'
 
 /** Detects integers that may exceed 2^53. They are parsed as bigints, because `JSON.parse` would round them. */
-
 const longInteger = /[:,[]\s*-?\d{16}/
 
 export function parseExactJson(text: string): unknown {

@@ -26,7 +26,7 @@ export function proxyFor(target: URL, env: Environment = process.env): OutboundP
   const exceptions = variable(env, 'NO_PROXY').split(/[\s,;]+/)
   if (exceptions.some((entry) => matches(entry.toLowerCase(), target))) return null
   const url = proxyUrl(value)
-  // A proxy on another machine would connect to its own loopback address.
+  // Bypass a remote proxy for a loopback target, because the proxy would connect to its own machine.
   if (isLoopback(target.hostname) && !isLoopback(url?.hostname ?? '')) return null
   if (url === null) {
     throw new ProxyFailure(

@@ -76,7 +76,6 @@ function readEpoch(text: string): ParseResult<number> | null {
   return ms <= maxDateMs ? { value: ms } : null
 }
 
-/** Converts the fractional digits of a second. */
 function millisecondsOf(fraction = ''): number {
   return Number(fraction.slice(0, 3).padEnd(3, '0'))
 }

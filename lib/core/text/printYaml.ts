@@ -96,7 +96,6 @@ const nonStringPatterns = [
   /^\d{4}-\d\d?-\d\d?([Tt ]|$)/,
 ] as const
 
-/** Uses single quotes if that avoids escapes. */
 function quoted(text: string): string {
   const isSingle = text.includes('"') && !text.includes("'") && !text.includes('\n') && printable.test(text)
   return isSingle ? `'${text}'` : JSON.stringify(text).replace(unescaped, escaped)

@@ -21,15 +21,16 @@ export function nextTick(clock: Clock, intervalMs: number, signal: AbortSignal):
 }
 
 const slotCount = 20
-/** Jobs whose slots are less than this far apart share a wake-up. */
+/** Slot offsets are rounded down to a multiple of this, so that jobs in nearby slots share a wake-up. */
 const slotGrainMs = 250
 
 /**
- * Spreads jobs with the same interval evenly over it. Returns the time from the start of one run to the next, which is
- * the interval once the job has reached its slot. Until then, it is at least half the interval. `slot` is any integer.
+ * Returns the time from the start of a job's run to the start of its next run. `slot` is any integer, and selects a
+ * fixed offset within the interval. This spreads jobs that have the same interval. If the run started at that offset,
+ * the result is `intervalMs`. Otherwise it is 0.5 to 1.5 intervals, so that the next run starts at the offset.
  */
 export function untilSlotMs(startedMs: number, intervalMs: number, slot: number): number {
-  // The factor is coprime to `slotCount`, so that a few consecutive slots cover the whole interval.
+  // Multiplying by 7 puts consecutive slots far apart. Every position is used, because 7 is coprime to `slotCount`.
   const phaseMs = (intervalMs * ((slot * 7) % slotCount)) / slotCount
   const offsetMs = phaseMs - (phaseMs % slotGrainMs)
   return (Math.round((startedMs - offsetMs) / intervalMs) + 1) * intervalMs + offsetMs - startedMs
@@ -82,7 +83,6 @@ export class Waker {
     this.#wake?.()
   }
 
-  /** Waits for `ms` at most. */
   sleep(ms: number): Promise<void> {
     return this.#wait((done) => {
       const timer = new AbortController()

@@ -1,9 +1,8 @@
 /**
- * A timestamp found in a write. The order of writes is certain, but a timestamp can be wrong, for example because a
- * clock was ahead. The accepted claims are those that never go back in time and have the greatest total weight. The
- * other claims are ignored, so one wrong timestamp affects only its own write.
+ * A claim is a timestamp found in a write. The order of writes is certain, but a claim can be wrong, for example
+ * because a clock was ahead. Of all sequences of claims that never go back in time, the one with the greatest total
+ * weight is accepted. Claims outside it are ignored, so one wrong timestamp affects only its own write.
  */
-
 export interface TimeClaim {
   readonly ms: number
   /** How much this claim counts when it contradicts other claims. It must be positive. */
