@@ -8,8 +8,8 @@ import { reduceV8BackgroundWork } from '../core/system/v8Flags'
 import { runningDemo, startDemo } from './startDemo'
 
 /**
- * The demo process, bundled to `dist/demo.js`. It reads ETCDSCOPE_DEMO_DIR and the optional ETCDSCOPE_DEMO_SEED, receives a
- * `demoMessage` and reports its endpoints over IPC. It stops its members and exits when its parent exits.
+ * The demo process, bundled to `dist/demo.js`. It reads ETCDSCOPE_DEMO_DIR and the optional ETCDSCOPE_DEMO_SEED. Over
+ * IPC, it receives a `demoMessage` and reports its endpoints. It stops its members and exits when its parent exits.
  */
 const abort = new AbortController()
 for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => {})
@@ -17,7 +17,7 @@ process.on('SIGTERM', () => abort.abort())
 process.on('disconnect', () => abort.abort())
 process.stdout.on('error', () => {})
 
-// grpc-js would send the demo's connections to its own members through https_proxy or http_proxy.
+// Connect to the members directly. Otherwise, grpc-js would use the proxy in https_proxy or http_proxy.
 process.env.no_grpc_proxy = '127.0.0.1'
 
 reduceV8BackgroundWork()

@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto'
 import { appendFileSync, existsSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import type { Requester } from './requester'
 
-/** One request to the demo's API server. */
 export interface DemoRequest {
   readonly by: Requester
   readonly verb: string

@@ -36,7 +36,10 @@ const tools: Readonly<Record<string, Requester>> = {
   'kube-scheduler': { ...account('kube-system', '', `kube-scheduler/${release}`), user: 'system:kube-scheduler' },
 }
 
-/** The service account of each kind's controller. Status writes use the object's kind, and others its owner's kind. */
+/**
+ * The service account of each kind's controller. A status write comes from the controller of the object's kind. Other
+ * writes come from the controller of the object's owner, if it has one.
+ */
 const controllers: Readonly<Record<string, string>> = {
   ReplicaSet: 'replicaset-controller',
   StatefulSet: 'statefulset-controller',
@@ -53,7 +56,6 @@ const controllers: Readonly<Record<string, string>> = {
   HorizontalPodAutoscaler: 'horizontal-pod-autoscaler',
 }
 
-/** Derives the sender of a write from its field manager. */
 export function requesterOf({ manager, subresource }: Actor, object: KubeObject): Requester {
   const known = tools[manager]
   if (known !== undefined) return known

@@ -2,7 +2,6 @@ import type { Condition, Deployment } from '../kube/objects'
 import { setCondition } from './conditions'
 import { managers, type World } from './world'
 
-/** Writes a Deployment's status, computed from the status of its ReplicaSets. */
 export function reportDeployment(world: World, deployment: Deployment, newestName: string): void {
   const { objects } = world
   const sets = objects.ownedBy('ReplicaSet', deployment)

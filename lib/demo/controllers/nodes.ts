@@ -65,7 +65,6 @@ function heartbeat(world: World, node: Node): void {
   })
 }
 
-/** Sets a node's Ready condition as the kubelet would. */
 export function setNodeReady(world: World, node: Node, ready: boolean): void {
   world.objects.update<'Node'>(node, managers.kubeletStatus, (draft) => {
     const next = ready

@@ -13,7 +13,6 @@ export function isFinished(pod: Pod): boolean {
   return pod.status.phase === 'Succeeded' || pod.status.phase === 'Failed'
 }
 
-/** Controllers count only active pods towards their replicas. */
 export function isActive(pod: Pod): boolean {
   return !isTerminating(pod) && !isFinished(pod)
 }

@@ -61,7 +61,10 @@ export function podTemplate(options: {
   }
 }
 
-/** Hashes only labels and images, as nothing else changes in the demo. The full JSON would differ after decoding. */
+/**
+ * Hashes only labels and images, because the demo changes nothing else in a template. A hash of the full JSON would
+ * change when the template is read back from etcd and decoded.
+ */
 export function templateHash({ metadata, spec }: PodTemplate): string {
   const labels = Object.entries(metadata.labels ?? {}).sort()
   return stableSuffix([...labels, ...spec.containers.map(({ image }) => image)].join(), 10)

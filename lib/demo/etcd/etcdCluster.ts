@@ -15,7 +15,10 @@ interface Options extends LocalClusterOptions {
 }
 
 const bootTimeoutMs = 30_000
-/** A stopping leader first transfers leadership, which can take seconds if the other members are stopping too. */
+/**
+ * The delay between SIGTERM and SIGKILL. Without SIGKILL, a leader can spend seconds trying to transfer leadership to
+ * members that are stopping too.
+ */
 const killAfterMs = 1500
 
 /** Starts real etcd members. It reuses the data of an earlier run if that cluster comes up again. */

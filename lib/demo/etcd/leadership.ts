@@ -1,6 +1,9 @@
 import { Etcd3 } from 'etcd3'
 
-/** Recording the demo's history can block this process for seconds. With a short deadline, calls would run twice. */
+/**
+ * The deadline is long, because recording the demo's history can block this process for seconds. A call that timed out
+ * in the meantime would be retried, and so run twice.
+ */
 const deadlineMs = 120_000
 
 /** Returns the index of the leader and every member's ID and status. Rejects if there is no leader. */

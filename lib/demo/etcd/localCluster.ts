@@ -7,7 +7,7 @@ export interface LocalCluster {
   readonly endpoints: readonly string[]
   readonly names: readonly string[]
   readonly seed: number
-  /** Loads the keyspace into an empty cluster, which ends at the keyspace's revision. `commits` lists every write. */
+  /** Loads `keyspace` into an empty cluster, which then has the same revision. `commits` lists every write. */
   load(keyspace: Keyspace, commits: readonly Commit[]): Promise<void>
   /** Stops one member and restarts it after `downtimeMs`. */
   restartMember(index: number, how: 'stopped' | 'killed', downtimeMs: number): Promise<void>

@@ -12,7 +12,6 @@ export interface MemberActivity {
   readonly revision: number
   readonly sizeBytes: number
   readonly peers: readonly { readonly id: string; readonly isUp: boolean }[]
-  /** The collector's watch is connected to this member. */
   readonly isWatched: boolean
 }
 

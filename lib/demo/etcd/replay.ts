@@ -7,9 +7,10 @@ const everyKey = new Uint8Array(1)
 const leaseTtlSeconds = 600
 
 /**
- * Replays the commits into an empty etcd, which ends with the keyspace's values, revisions, versions and leases.
+ * Replays the commits into an empty etcd, so that it has the values, revisions, versions and leases of `keyspace`.
  * Sequential writes would take too long, because each waits for the disk. Only the first and last write of each
- * surviving key need an exact revision. All other writes are concurrent placeholders, which are compacted at the end.
+ * surviving key need an exact revision. The other writes only advance the revision and version counters, so they are
+ * sent concurrently with empty values. A final compaction removes them.
  */
 export async function replay(endpoints: readonly string[], keyspace: Keyspace, commits: readonly Commit[]) {
   const live = new Map([...keyspace.range(everyKey, everyKey)].map((version) => [textOfKey(version.key), version]))

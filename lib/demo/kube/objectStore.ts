@@ -31,7 +31,10 @@ export type Draft<K extends Kind> = Omit<KindTable[K], 'apiVersion' | 'kind' | '
  */
 export class ObjectStore {
   readonly #byKind = new Map<Kind, Map<string, KubeObject>>()
-  /** For each kind, the applications (`app` label, or else name) that changed since its last `takeChanged` call. */
+  /**
+   * The applications that changed since the last `takeChanged` call for each kind. An object's application is its `app`
+   * label, or else its name.
+   */
   readonly #changed = new Map<Kind, Set<string>>()
   readonly #queue: WriteQueue
   readonly #random: Random

@@ -45,7 +45,6 @@ export interface Condition {
   lastProbeTime?: string | null
 }
 
-/** The fields that every kind has. */
 export interface KubeObject {
   apiVersion: string
   kind: string

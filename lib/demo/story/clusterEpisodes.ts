@@ -4,7 +4,6 @@ import { findLeader, moveLeader } from '../etcd/leadership'
 import type { LocalCluster } from '../etcd/localCluster'
 import type { Random } from '../random'
 
-/** The schedule of leader changes and member outages. */
 export interface ClusterSchedule {
   readonly firstLeaderMoveMs: number
   readonly firstMemberStopMs: number

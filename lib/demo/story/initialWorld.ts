@@ -21,7 +21,6 @@ const shopDeployments = [
   { namespace: 'platform', name: 'notifier', replicas: 1, port: 8090, version: '1.1.0' },
 ] as const
 
-/** The steps that install the shop, in order. */
 export const setupSteps: readonly ((world: World) => void)[] = [
   createNamespaces,
   initialNodes,

@@ -6,7 +6,6 @@ import { badRelease, disruptNode, type Episode, editConfigOf, releaseOf } from '
 import { argo, setupSteps } from './initialWorld'
 
 /** An event of the shop in the generated history. The events of etcd itself are in `history/memberStory.ts`. */
-
 export interface Scene {
   /** The time since the start of the script. */
   readonly atMs: number
