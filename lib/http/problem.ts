@@ -2,7 +2,6 @@ import type { Problem } from '../contract'
 import { type ErrorCode, ScopeError } from '../core/errors'
 import { limits } from './limits'
 
-/** Maps error codes to HTTP statuses. */
 const responses: Readonly<Record<ErrorCode, { status: number; title: string }>> = {
   BAD_SETTING: { status: 500, title: 'Invalid configuration' },
   BAD_REQUEST: { status: 400, title: 'Bad request' },
@@ -37,7 +36,6 @@ export function problemOf(error: unknown): Problem {
   }
 }
 
-/** Returns the error's retry delay in seconds, or null if it has none. */
 export function retryAfterOf(error: unknown): number | null {
   const seconds = error instanceof ScopeError ? error.detail?.retryAfterS : undefined
   return typeof seconds === 'number' ? seconds : null

@@ -16,8 +16,9 @@ const route = /^\/api\/v1\/clusters\/([^/?]+)\/audit-events(?:\?|$)/
 const maxEntries = 500
 
 /**
- * Counts the audit webhook batches that this process has rejected. The API server drops them, so their changes get no
- * authors. Responses are observed at the server, because the Host check rejects requests before any route runs.
+ * Counts the audit webhook batches that this process has rejected. The API server drops a rejected batch, so the
+ * changes that it describes get no authors. Counting happens in the HTTP server instead of the route, because the Host
+ * check rejects requests before any route runs.
  */
 export class RejectedBatches {
   readonly #entries = new Map<string, Rejection & { readonly cluster: string }>()
