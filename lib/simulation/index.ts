@@ -47,7 +47,6 @@ export interface SimulatedEtcd {
   readonly cluster: Cluster
   readonly auth: Auth
   readonly endpoints: readonly string[]
-  /** Resets the connections of one member's clients. */
   resetConnections(member: Member): void
   /** If false, clients cannot reach the member, but it stays connected to its peers. */
   setReachable(member: Member, isReachable: boolean): void

@@ -84,7 +84,6 @@ export class Member {
     this.#sleepAbort.abort()
   }
 
-  /** Resolves once this member has applied the entry at `index`. */
   applied(index: bigint): Promise<void> {
     if (this.appliedIndex >= index) return Promise.resolve()
     return new Promise((done) => this.#waiting.push({ index, done }))

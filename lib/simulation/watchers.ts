@@ -80,7 +80,7 @@ export class Watchers {
   async #catchUp(): Promise<void> {
     if (this.#catchingUp) return
     this.#catchingUp = true
-    // etcd sends batches on a fixed timer, so the first one follows the request after half an interval on average.
+    // Wait half an interval before the first batch. That is the average delay in etcd, which uses a fixed timer.
     await this.#clock.sleep(batchIntervalMs / 2, this.#ended)
     while (this.#unsynced.size > 0 && !this.#ended.aborted) {
       for (const [watcher, next] of this.#unsynced) this.#sendBatch(watcher, next)

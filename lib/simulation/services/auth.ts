@@ -41,7 +41,6 @@ export function authService(node: Node): readonly Method[] {
     })
   }
 
-  /** Defines a method that changes users, roles or permissions. */
   function mutatingMethod<Q extends Shape>(name: string, shape: Q, work: (request: Message<Q>) => void): Method {
     return rootMethod(name, [shape, headerOnly], (request) => {
       work(request)

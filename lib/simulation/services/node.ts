@@ -17,7 +17,6 @@ export interface Node {
   readonly faults: Faults
   /** etcd's `--quota-backend-bytes`. */
   readonly quotaBytes: number
-  /** Server version, e.g. `3.5.21`. */
   readonly version: string
   /** Watch responses above this size are fragmented, for watchers that requested it. */
   readonly fragmentBytes: number
@@ -66,7 +65,10 @@ export function unary<Q extends Shape, A extends Shape & { readonly header: { re
   return { path, streams: false, handle }
 }
 
-/** A write reports its own revision, because other writes may be applied before the response is sent. */
+/**
+ * Returns the revision that a handler set in its response header, or null. A write sets it, because other writes may
+ * advance the member's revision before the response is sent.
+ */
 function revisionOf({ header: sent }: { readonly header?: unknown }): bigint | null {
   const revision = typeof sent === 'object' && sent !== null && 'revision' in sent ? sent.revision : null
   return typeof revision === 'bigint' ? revision : null

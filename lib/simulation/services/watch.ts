@@ -127,7 +127,7 @@ async function serve(node: Node, call: Stream): Promise<void> {
   const [needsLeader] = call.metadata.get('hasleader')
   let progressMs = cluster.clock.nowMs()
   while (!ended.signal.aborted) {
-    // A `hasleader` stream ends at the first check without a leader. Real etcd waits for three election timeouts.
+    // End a `hasleader` stream within a second if the member has no leader. Real etcd waits three election timeouts.
     await cluster.clock.sleep(needsLeader === 'true' ? 1_000 : progressIntervalMs, ended.signal)
     if (needsLeader === 'true' && member.leaderId === 0n) return fail(etcdError('noLeader'))
     if (cluster.clock.nowMs() - progressMs < progressIntervalMs) continue
