@@ -121,7 +121,7 @@ function quorumProblems(cluster: Cluster): Problem[] {
     const detail = causeOf(cluster, count)
     return [{ tone: 'warn', label: 'Quorum not confirmed', detail, predicate: `has no confirmed quorum (${detail})` }]
   }
-  // Two voters are less available than one: a failure of either stops the cluster.
+  // Report a cluster of two voters even if both are healthy, because a failure of either one stops the cluster.
   if (healthy === voters && (voters !== 2 || quorum.isPartial)) return []
   const predicate =
     healthy === needed && !quorum.isPartial && quorum.unknown === 0 ? 'tolerates no further failure' : `has ${count}`

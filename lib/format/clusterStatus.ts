@@ -3,8 +3,6 @@ import { hasFreeSpace, timeToQuota, wasNeverCompacted } from './clusterHealth'
 import type { StatusTone } from './statusTone'
 import { formatBytes, formatCount, formatLag, formatSpan, plural } from './units'
 
-/** Formats the quota, backup, recording and workload status of a cluster. */
-
 /** When the current epoch's recording began. Null if nothing is recorded. */
 export function recordedSince(cluster: Pick<Cluster, 'firstTime' | 'source' | 'epoch' | 'epochs'>): string | null {
   if (cluster.firstTime === null) return null

@@ -1,6 +1,5 @@
 import type { ConnectionStep } from '../contract/api/constants'
 
-/** Labels of the connection check steps, in the UI and the CLI. */
 export const connectionStepLabels: Readonly<Record<ConnectionStep, string>> = {
   credentials: 'Credentials',
   name: 'DNS',

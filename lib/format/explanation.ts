@@ -2,7 +2,7 @@ import type { Explanation, ExplanationStep, KubernetesProblem } from '../contrac
 
 /** The text of an explanation, shared by the pages, the CLI and notifications. */
 
-/** A user belongs to no namespace. Its `namespace` is where its requests were denied. */
+/** Formats `Kind namespace/name`. A User's `namespace` is omitted: it only says where the requests were denied. */
 export const objectName = ({ kind, namespace, name }: Pick<ExplanationStep, 'kind' | 'namespace' | 'name'>): string =>
   `${kind} ${namespace === null || kind === 'User' ? '' : `${namespace}/`}${name}`
 

@@ -22,9 +22,8 @@ export interface ClusterFacts {
     | undefined
   /** The firing alerts that are neither silenced nor inhibited. */
   readonly alerts: readonly Pick<Alert, 'severity'>[] | null | undefined
-  /** The open incidents. */
   readonly incidents?: readonly Pick<Incident, 'severity' | 'title'>[] | null | undefined
-  /** The number of problems that are not limited to workloads. It is loaded only on a single cluster's overview. */
+  /** The number of Kubernetes problems whose first symptom is not a workload. Set only on one cluster's overview. */
   readonly otherProblems?: number | undefined
 }
 

@@ -17,7 +17,6 @@ export function unsuppressed<T extends Pick<Alert, 'silencedBy' | 'supersededBy'
   return firing.filter((one) => one.silencedBy === null && one.supersededBy === null)
 }
 
-/** Returns the highest severity of the alerts, or null if there are none. */
 export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Severity | null {
   return severitiesDescending.find((one) => alerts.some(({ severity }) => severity === one)) ?? null
 }
