@@ -11,7 +11,7 @@ import { ifAllowed, selectClusters } from './selectClusters'
 const dayMs = 86_400_000
 /** Clusters are read in batches, because concurrent reads of one kind reach the database thread in one message. */
 const clustersPerBatch = 25
-/** The alert engine renews its incident summary every few seconds. If it is older, the overview analyzes incidents. */
+/** How long to trust the alert engine's report that a cluster has no incident. It is renewed every few seconds. */
 const summaryValidMs = 60_000
 const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])
 

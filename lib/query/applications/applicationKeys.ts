@@ -5,7 +5,6 @@ import { plainText } from '../../kubernetes/decode/plainText'
 import type { ChangeRow, ClusterRow, StoreReader, ValueRow } from '../../store/store'
 import { bytesOfText, prefixRange, textOfBytes } from '../common/keyBytes'
 
-/** The epoch and cluster to read from, with the reader to use. */
 export interface EpochSource {
   readonly reader: StoreReader
   readonly cluster: ClusterRow

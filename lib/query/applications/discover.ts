@@ -78,7 +78,7 @@ export async function discover(
   for (const key of [...keys.keys()].sort()) {
     for (const { profile, rule } of rules.get(keys.get(key) ?? '') ?? []) {
       const match = patternOf(rule)(key, null)
-      // If a rule does not check the value, its `root` pattern is the only evidence of the application and must match.
+      // A rule without a `value` check can identify the application only by its `root` pattern, so that must match.
       if (match === null || (rule.value === undefined && rule.root?.test(match.root) === false)) continue
       add(found, key, match.root, profile, rule)
       break

@@ -72,7 +72,7 @@ async function withRefinedTimes(
   for (const standing of standings) {
     const last = all.at(-1)
     if (standing.isEstimated && last?.isEstimated === false) {
-      // The previous state lasted at least until recording was interrupted.
+      // Extend the previous state to the last change that was seen live. The state lasted at least that long.
       const atMs = await lastObservedMs(source, standing)
       if (atMs > last.atMs) all.push({ ...last, atMs })
     }

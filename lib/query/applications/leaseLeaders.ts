@@ -33,7 +33,7 @@ export async function readLeaseChanges(
   const timingOf = ({ revision, atMs, origin }: ChangeRow) => ({ revision, atMs, isEstimated: origin === 'resync' })
   for (const row of rows.toReversed()) {
     const change = row.resource === 'leases' ? holderChangeOf(row.summary ?? '') : null
-    // A restarted API server or kubelet reacquires its own Lease. These Leases are not used for elections.
+    // Skip the Leases of kubelets and API servers. They are reacquired after a restart, but are not used for elections.
     if (change === null || row.namespace === 'kube-node-lease' || /^(kube-)?apiserver-/.test(row.name ?? '')) continue
     const key = textOfBytes(row.key) ?? ''
     const lease = leases.get(key) ?? {

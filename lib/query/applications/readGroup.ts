@@ -56,7 +56,7 @@ export async function readGroup(
     newest({ ...within, ops: ['create', 'delete'] }, eventsLimit),
     rule.role === 'lock' ? [] : newest({ ...within, ops: ['update'], significances }, eventsLimit),
   ])
-  // A full page may omit older changes, so the history then starts at the page's oldest change instead of `from`.
+  // A query that reached `eventsLimit` may have missed older changes. Start at its oldest result instead of `from`.
   const [cut] = pages
     .flatMap((rows) => (rows.length === eventsLimit ? (rows.at(-1) ?? []) : []))
     .sort((a, b) => Number(b.revision - a.revision))

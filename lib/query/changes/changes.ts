@@ -11,7 +11,6 @@ import { pageFrom, positionShape, readCursor, writeCursor } from '../common/page
 import { prunedSince } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** Lists the changes that match all of the given filters. */
 export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<ResponseOf<'changes'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const filter = await changeFilter(scope, cluster, input)

@@ -24,7 +24,6 @@ const epochShape = z.number().int().min(0)
 const cursorShape = z.tuple([epochShape, digits, epochShape, digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
 /** A page ends after this many keys, even if none of them differs. */
 const keysPerPage = 4_000
-/** Keys read at a time from each cluster. */
 const batchSize = 500
 
 interface Side {

@@ -82,7 +82,6 @@ function onlyKey(input: Selection): Uint8Array | null {
   return key
 }
 
-/** Resolves the keys and the point in history that an export selects. */
 export async function exportSourceOf(scope: Scope, cluster: ClusterRow, input: Selection): Promise<Source> {
   const key = onlyKey(input)
   if (input.namespace !== undefined && (key !== null || hasPrefixIn(input))) {

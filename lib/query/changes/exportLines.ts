@@ -58,10 +58,10 @@ export function restorePart(
   owned: boolean,
 ): YamlPart {
   const at = `revision ${row.revision}`
-  if (row.value === null) return withheld(row, at, live.isThere)
+  if (row.value === null) return redactedPart(row, at, live.isThere)
   const presented = presentValue(row.key, row.value, row.revision)
   const recorded = presented.encoding === 'kubernetes' && isJsonObject(presented.object) ? presented.object : null
-  if (recorded?.kind === 'Secret') return withheld(row, at, live.isThere, 'Secret')
+  if (recorded?.kind === 'Secret') return redactedPart(row, at, live.isThere, 'Secret')
   const restorable = recorded && restorableObject(recorded, live.object)
   if (!restorable) {
     const isOverLimit = presented.encoding === 'text' && presented.note !== null
@@ -108,7 +108,7 @@ export function unknownPart(key: Uint8Array): YamlPart {
 }
 
 /** Describes a redacted value. Callers pass `kind` if the value itself shows that it is a Secret. */
-function withheld(
+function redactedPart(
   row: ValueRow,
   at: string,
   isThere: boolean,

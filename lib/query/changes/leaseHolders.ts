@@ -44,7 +44,6 @@ export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>)
   return { items, changes, thinned: await prunedSince(scope, cluster, range) }
 }
 
-/** Returns the leader election Leases as of a revision. */
 export async function electedLeases(
   scope: Scope,
   cluster: ClusterRow,

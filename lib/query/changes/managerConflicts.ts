@@ -31,7 +31,6 @@ interface Span {
 interface Write {
   readonly atMs: number
   readonly manager: string | null
-  /** What the write set the field to. */
   readonly value: string
 }
 

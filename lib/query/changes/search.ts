@@ -11,7 +11,6 @@ import { keyFieldsOf, textOfBytes } from '../common/keyBytes'
 import { kindNames } from '../common/kinds'
 import { clusterOf, type Scope } from '../common/scope'
 
-/** Searches the objects, revisions and leader changes of a cluster. */
 export async function search(scope: Scope, input: InputOf<'search'>): Promise<ResponseOf<'search'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const [objects, changes, incidents] = await Promise.all([

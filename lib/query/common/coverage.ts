@@ -50,8 +50,9 @@ export function stateCoverage(row: ClusterRow, snapshot: RecordedSnapshot | null
 }
 
 /**
- * Returns when the recording of writes began, or null if nothing is recorded. After an initial gap, that is when the
- * gap was found or the backfill starts. The initial keys do not count, because they are dated at their last write.
+ * Returns when the recording of writes began, or null if nothing is recorded. If history starts with a gap, this is
+ * the time when the gap was found or when the backfilled changes start, whichever is earlier. Keys that already
+ * existed are ignored, because each has the time of its last write.
  */
 export function writesRecordedFromMs(row: ClusterRow): number | null {
   const epoch = row.epochs.find(({ firstMs }) => firstMs !== null)
@@ -78,7 +79,7 @@ function rangesBetweenGaps(epoch: EpochRow, gaps: readonly GapRow[], step: 0n | 
   return found
 }
 
-/** Returns an epoch's first revision. An initial gap counts, because the initial keys were last written in it. */
+/** Returns an epoch's first revision. It includes an initial gap, in which the preexisting keys were last written. */
 function firstRevisionOf(epoch: EpochRow, gaps: readonly GapRow[]): bigint {
   const first = epoch.firstRevision ?? epoch.storedRevision
   const firstGap = gaps[0]

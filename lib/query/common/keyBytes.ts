@@ -51,7 +51,6 @@ export interface KeyRange {
   readonly to: Uint8Array
 }
 
-/** The range that contains only this key. */
 export function keyRange(key: Uint8Array): KeyRange {
   return { from: key, to: Buffer.concat([key, Buffer.of(0)]) }
 }
@@ -61,7 +60,6 @@ export function overlap(a: KeyRange, b: KeyRange): boolean {
   return startsBefore(a, b) && startsBefore(b, a)
 }
 
-/** The range that contains all keys with the prefix. */
 export function prefixRange(prefix: string | Uint8Array): KeyRange {
   const from = typeof prefix === 'string' ? bytesOfText(prefix) : prefix
   for (let i = from.length - 1; i >= 0; i--) {

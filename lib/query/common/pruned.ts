@@ -6,7 +6,6 @@ import type { Scope } from './scope'
 
 /** Reports what retention has pruned. A response includes this report if pruning may have made it incomplete. */
 
-/** The maximum number of removed ranges that are listed for one key. */
 const maxRemovedRanges = 1_000
 
 /** Returns the retention classes that were pruned at any of these points. */

@@ -79,7 +79,10 @@ function epochOf(row: ClusterRow, wanted: number | undefined): EpochRow {
   return found
 }
 
-/** Finds the epoch that contains a revision. Changing the recorded scope starts an epoch but keeps the numbering. */
+/**
+ * Finds the epoch that contains a revision. A change of the recorded scope starts a new epoch, but revision numbers
+ * continue. A revision from before such a change therefore belongs to an earlier epoch than `epoch`.
+ */
 function epochWith(row: ClusterRow, epoch: EpochRow, revision: bigint): EpochRow {
   const isEarlier = row.gaps.some(
     (gap) => gap.epoch === epoch.epoch && gap.reason === earlierScope && revision < gap.toRevision,

@@ -82,7 +82,7 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
   }
 }
 
-/** Selects the changes that this Helm operation made. Helm's annotations are not enough, as others edit its objects. */
+/** Selects a Helm operation's changes. It also checks the field manager, as other clients edit Helm's objects too. */
 async function ownChanges(
   scope: Scope,
   cluster: ClusterRow,

@@ -55,8 +55,9 @@ export interface Sync {
 const toleranceMs = 2_000
 
 /**
- * Returns the revision of each source of the sync that ran at `atMs`, or none if no sync ran. `isLater` means that
- * `object` was written after the change.
+ * Returns the commit, chart or artifact of each source that was being synced at `atMs`, the time of a change.
+ * The list is empty if no sync ran. `object` is a version of the Argo CD or Flux object, such as an Application.
+ * `isLater` is true if that version was written after the change.
  */
 export function syncAt({ tool, kind }: Source, object: JsonObject, atMs: number, isLater: boolean): Sync[] {
   const status = objectAt(object, 'status')

@@ -54,7 +54,7 @@ export async function explainAt(
     throw new ScopeError('NOT_FOUND', 'No version of this key is recorded at that time.', { subject: 'key' })
   const subject = await subjectOf(history, key, point.revision)
   const finding = await diagnose(history, key)
-  const chain = finding === null ? noCause : await standingChainTo(history, finding)
+  const chain = finding === null ? noCause : await unrevertedChainTo(history, finding)
   const isReadable = (await history.at(key, point.revision))?.object.kind !== undefined
   return {
     ...subject,
@@ -69,7 +69,7 @@ export async function explainAt(
 }
 
 /** Like `chainTo`, but drops a root cause that was since reverted, unless the finding is a deletion. */
-async function standingChainTo(history: ObjectHistory, finding: Finding): Promise<Chain> {
+async function unrevertedChainTo(history: ObjectHistory, finding: Finding): Promise<Chain> {
   const chain = await chainTo(finding)
   const root = rootOf(chain)
   if (root === undefined || finding.state === 'deleted' || !(await isReverted(history, root))) return chain
@@ -85,7 +85,7 @@ export async function explainDenial(scope: Scope, cluster: ClusterRow, point: Ex
 }
 
 export async function subjectOf(history: ObjectHistory, key: string, revision: bigint) {
-  // A workload that was only listed can have a later revision than the Pod whose problem it shows.
+  // Fall back to the latest version. A workload first recorded by a list can have a later revision than its Pod.
   const row = (await history.rowAt(key, revision)) ?? (await history.rowAt(key, history.now.revision))
   const version =
     row && (await history.at(key, row.op === 'delete' ? row.revision - 1n : maxBigInt(revision, row.revision)))

@@ -32,7 +32,7 @@ const maxUndone = 1_000
 const pageSize = 24
 const specWrites: readonly Significance[] = ['spec', 'metadata']
 const allWrites: readonly Significance[] = [...specWrites, 'status']
-/** Status writes have no index across many keys, so that search is limited to this many revisions. */
+/** Limits a search of a large prefix that includes status writes, because no index covers such a search. */
 const maxScannedRevisions = 300_000n
 
 export const specOf = ({ key }: { readonly key: string }): Source => ({ key, isSpecOnly: true })

@@ -16,7 +16,7 @@ export interface ExplainPoint {
   readonly atMs: number
 }
 
-/** See follow.ts. */
+/** The rules that call each other recursively. Other rules call them through the wrappers in follow.ts. */
 interface RecursiveRules {
   traceChange(history: ObjectHistory, change: ObjectChange): Promise<Chain>
   backendFinding(history: ObjectHistory, namespace: string, name: string, at: bigint): Promise<Finding | null>
@@ -35,7 +35,7 @@ interface Listed {
 }
 const listedByScope = new WeakMap<Scope, Listed>()
 
-/** The explanations of one request share the objects that they list, because each can list thousands of Nodes. */
+/** Returns the cache of listed objects. A request's explanations share it, as each can list thousands of Nodes. */
 export function listedBy(scope: Scope): Listed {
   const listed = listedByScope.get(scope) ?? { versions: new Map(), reads: 0 }
   listedByScope.set(scope, listed)

@@ -48,7 +48,7 @@ async function autoscalerCause(history: ObjectHistory, { before, after, revision
   return bound !== null && bound.revision > (reached?.revision ?? 0n) ? originOf(history, bound) : noCause
 }
 
-/** The rules of an aggregated ClusterRole are copied from the roles that it selects. */
+/** Finds why an aggregated ClusterRole lost a rule: a change to one of the roles that its rules are copied from. */
 async function aggregationCause(
   history: ObjectHistory,
   { before, after, revision, atMs }: ObjectChange,
@@ -66,7 +66,7 @@ async function aggregationCause(
   return soleCause(history, changes.filter(withdraws))
 }
 
-/** A controller writes the objects that it owns after the spec of their owner changed. */
+/** Traces a controller's write to an owned object, such as a ReplicaSet, back to a spec change of the owner. */
 async function ownerCause(history: ObjectHistory, change: ObjectChange): Promise<Chain> {
   const { after, revision } = change
   const owner = after && after.resource !== 'pods' ? await ownerOf(history, after, revision) : null

@@ -66,7 +66,7 @@ export function hasSameTemplate(a: JsonObject | null, b: JsonObject | null): boo
   return isSame(comparable(a), comparable(b))
 }
 
-/** Returns a Pod's template history as a search source. It ends at the template that the Pod was created from. */
+/** Returns a `Source` for `lastBreak`: the Pod's workload, up to the template that the Pod was created from. */
 export async function templateSourceOf(
   history: ObjectHistory,
   pod: Version,

@@ -80,7 +80,7 @@ export async function soleCause(history: ObjectHistory, suspects: readonly (Obje
 
 const isIndex = (part: string) => /^\[\d+\]$/.test(part)
 
-/** One comparison can address a list element by its index, and another by its name. They may mean the same element. */
+/** Whether one field path contains the other. A list index matches any name, as both may mean the same element. */
 const overlap = (a: Difference, b: Difference) =>
   a.path.every((part, index) => {
     const other = b.path[index] ?? part

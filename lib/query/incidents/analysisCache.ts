@@ -197,7 +197,7 @@ function unusualSpansOf({ findings, symptoms, operations, leaderChanges }: Analy
   return [
     ...[...findings, ...symptoms].filter((one) => one.opens !== null || lengthOf(one) >= sustainedMs),
     ...symptoms.filter(({ kind }) => kind === 'outage'),
-    // Compactions are frequent, and the first pass has read their raw samples.
+    // Skip compactions. They are frequent, and the first pass of `analyzeChunks` has already read their raw samples.
     ...operations.filter(({ kind }) => kind !== 'compaction'),
     ...leaderChanges.map(({ atMs }) => ({ fromMs: atMs, toMs: atMs })),
   ]

@@ -65,7 +65,6 @@ export function metricClue(weight: number, signal: Signal, text: string): Clue {
 
 const maxQuoteLength = 240
 
-/** Quotes a log line, if there is one. */
 export function logClue(weight: number, line: LogLine | undefined): Clue | false {
   if (line === undefined) return false
   const text = textOf(line)

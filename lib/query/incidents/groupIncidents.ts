@@ -5,13 +5,11 @@ import { isEffect, rankCauses } from './rankCauses'
 import type { Symptom } from './symptoms'
 import { hullOf, overlaps, type Span } from './timeline/span'
 
-/** Groups findings and symptoms into incidents. */
-
 /** An incident ends after this long without trouble. */
 const quietMs = 20_000
 /** The same problem on the same member continues its incident if it returns within this time. */
 export const recurrenceMs = 60_000
-/** A problem joins the incident of a long-lasting (chronic) condition only if it begins within this time. */
+/** A problem joins the incident of a long-lasting (chronic) condition only within this time of the incident's start. */
 const onsetMs = 60_000
 /** A cause that appears this long after an incident began starts a new incident, even if the first continues. */
 const developmentMs = 5 * 60_000

@@ -1,8 +1,9 @@
 import { lengthOf, overlaps, type Span, widened } from './timeline/span'
 
 /**
- * An incident's ID is its start time, such as `20270105T140210Z`, so every process derives the same one without storing
- * it. Later evidence can move the start. The ID that was issued first is then kept, and any ID within an incident finds it.
+ * An incident's ID is its start time, such as `20270105T140210Z`, so every process derives the same ID without storing
+ * it. If later evidence moves the start, the incident keeps the ID that was issued first. A lookup accepts the ID of
+ * any time within the incident.
  */
 
 const maxIssued = 2_000
@@ -23,7 +24,7 @@ function isSame(known: Span, incident: Span): boolean {
   return known.fromMs >= incident.fromMs - (lengthOf(incident) > dayMs ? dayMs : shiftMs)
 }
 
-/** `issued` remembers the IDs of one cluster. The incidents are ordered oldest first. */
+/** Adds IDs to `incidents`, which must be oldest first. Reuses and updates the cluster's earlier IDs in `issued`. */
 export function withIds<T extends Span>(incidents: readonly T[], issued: Map<string, Span>): (T & { id: string })[] {
   const taken = new Set<string>()
   // Assign IDs newest first. Otherwise a long incident could take the ID of a later one that it overlaps.

@@ -21,7 +21,6 @@ export async function incidents(scope: Scope, input: InputOf<'incidents'>): Prom
   return { items, nextCursor: null, truncatedBefore }
 }
 
-/** Returns one incident with a comparison of its members' metrics. */
 export async function incident(
   scope: Scope,
   input: { readonly cluster: string; readonly id: string },

@@ -1,8 +1,6 @@
 import { convincingScore, type Finding } from './finding'
 import { lengthOf, type Span, widened } from './timeline/span'
 
-/** Separates causes from their effects, and orders the causes. */
-
 /** An effect can outlast its cause by this time. It can also be reported up to half this time before its cause. */
 const effectLagMs = 30_000
 /** A cause explains another finding only if its score is at most this much lower. */

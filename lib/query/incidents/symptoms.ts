@@ -32,11 +32,12 @@ function slowReads(timeline: Timeline): Symptom[] {
   const isBad = (member: string, step: number) => {
     if (timeline.at('readFailures', member, step) > 0) return true
     if (!(timeline.at('readLatency', member, step) >= slowReadS)) return false
-    // If every Status call is slow, the delay is in etcdscope or in its network.
+    // Discount the latency of the fastest Status call. A delay that all members share is in etcdscope or its network.
     const distanceS = lowest(timeline.members.map((one) => timeline.at('statusLatency', one, step))) || 0
     return timeline.at('readLatency', member, step) - 3 * distanceS >= slowReadS
   }
-  // An overloaded collector stores no slow reads, but a late sample can include some from the start of the overload.
+  // Ignore steps in which etcdscope was stalled or overloaded. An overloaded collector stores no slow reads, but a
+  // late sample can still include slow reads from the start of the overload.
   const isUnreliable = (step: number) => timeline.wasStalled(step) || timeline.at('ownOverload', '', step) > 0
   const episodes = (isActive: typeof isSlower) =>
     episodesWhere(
@@ -71,7 +72,7 @@ function failedCalls(timeline: Timeline): Symptom[] {
   )
 }
 
-/** etcd's own counters are the only sign of slow requests in imported metrics. */
+/** Finds slow or failed requests from etcd's Raft counters. Imported metrics have no other sign of slow requests. */
 function slowRaft(timeline: Timeline): Symptom[] {
   const isSlow = (member: string, step: number) =>
     (timeline.at('slowReadIndexes', member, step) >= 0.1 || timeline.at('failedProposals', member, step) >= 0.1) &&
@@ -118,7 +119,7 @@ function elections(timeline: Timeline): Symptom[] {
       fromMs: atMs - Math.min(leaderlessMs, 60_000),
       toMs: atMs,
       members: [],
-      // A leader that is stopped in a rolling restart does not always manage to hand over.
+      // A stopped leader opens no incident. Even in a routine rolling restart, the handover sometimes fails.
       opens: transition === 'stopped' ? null : 'info',
       text: `${toName} was elected${fromName === null || fromName === toName ? '' : ` in place of ${fromName}`}. Writes paused for up to ${formatDuration(leaderlessMs)}.`,
     }))

@@ -25,7 +25,7 @@ export async function withWriter(reader: StoreReader, cluster: ClusterRef, findi
   const known = completed.get(finding)
   if (question === undefined || known !== undefined) return known ?? finding
   const { op, noun, weightOf } = question
-  // The writes that fill a database come before its alarm.
+  // For a chronic condition such as a full database, look before the finding, because the writes precede the alarm.
   const span = finding.detector.isChronic
     ? { fromMs: finding.fromMs - 10 * 60_000, toMs: finding.fromMs + 5_000 }
     : { fromMs: finding.fromMs, toMs: finding.toMs - Math.min(5_000, (finding.toMs - finding.fromMs) / 4) }

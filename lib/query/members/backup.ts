@@ -58,7 +58,7 @@ async function find(end: 'first' | 'last', reader: StoreReader, cluster: Cluster
   for (const fromMs of end === 'first' ? buckets : buckets.reverse()) {
     const toMs = Math.min(search.toMs, fromMs + coarseStepMs)
     const times = await positiveTimes(reader, cluster, { ...search, fromMs, toMs }, fineStepMs)
-    // In a backtest, the last bucket may contain only samples after the requested time.
+    // `times` can be empty in a backtest, where all samples of the last bucket may be later than `search.toMs`.
     const found = times.at(end === 'first' ? 0 : -1)
     if (found !== undefined) return found
   }

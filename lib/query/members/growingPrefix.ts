@@ -12,8 +12,9 @@ interface Period {
 }
 
 /**
- * Returns the prefix that added the most to the database in a period, or null if none explains the growth. Compaction
- * frees overwritten values, so the growth of live keys counts first. Without compaction, every write stays in the file.
+ * Returns the prefix that added the most to the database in a period, or null if none explains the growth.
+ * Prefixes are ranked by the growth of their live keys, because compaction frees overwritten values. If that explains
+ * too little, or no write of the period has been compacted, they are ranked by all bytes written.
  */
 export async function growingPrefix(reader: StoreReader, row: ClusterRow, period: Period): Promise<string | null> {
   try {

@@ -52,7 +52,7 @@ export function quotaForecast(
     const { bytesPerMs, fullAtMs } = forecastOf(points, quotaBytes, nowMs)
     const share = quotaBytes ? (points.at(-1)?.[1] ?? 0) / quotaBytes : 0
     const isNear = share >= 0.5 || (fullAtMs !== null && fullAtMs - nowMs < prefixWithinMs)
-    // Find the prefix again after every 5% of the quota, because another writer may have caused the new growth.
+    // The cache key changes with every 5% of the quota used, because another prefix may have caused the new growth.
     const prefix = () =>
       cachedPrefix(reader, row, String(Math.floor(share * 20)), nowMs, () => mainPrefix(reader, row, nowMs))
     return {
@@ -83,7 +83,7 @@ export async function mainPrefix(reader: StoreReader, row: ClusterRow, nowMs: nu
   return growingPrefix(reader, row, { fromMs, nowMs, minBytes: Math.max(1, (after - before) / 10, after / 1000) })
 }
 
-/** The member with the largest file reaches the quota first. */
+/** Takes the largest member's size in each bucket, because that member reaches the quota first. */
 function largestPerBucket(series: readonly Points[]): [number, number][] {
   const largest = new Map<number, number>()
   for (const [t, value] of series.flat()) largest.set(t, Math.max(largest.get(t) ?? 0, value))

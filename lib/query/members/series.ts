@@ -111,7 +111,8 @@ export function onGrid(points: SeriesPoints['points'], grid: TimeGrid): SeriesRe
   const gapAfter = (at: number) => (points[at + 1]?.[0] ?? Number.NaN) - (points[at]?.[0] ?? Number.NaN)
   const isRegular = () =>
     gapAfter(index) <= maxScrapeMs &&
-    // Gaps alternate if the scrape interval is not a multiple of the step, so the second neighbours count too.
+    // Look for a similar gap among the two before and the two after this one. Adjacent gaps are not enough, because
+    // gap lengths alternate if the scrape interval is not a multiple of the step.
     [index - 2, index - 1, index + 1, index + 2].some(
       (at) => gapAfter(at) > grid.stepMs && Math.abs(gapAfter(at) - gapAfter(index)) <= grid.stepMs,
     )

@@ -19,7 +19,7 @@ export interface Finding extends Pick<Explanation, 'causes' | 'evidence'> {
 
 export interface Candidate {
   readonly id: string
-  /** Examining is expensive, so its result is cached. A different marker discards the cached result. */
+  /** Identifies the candidate's state, such as its revision. If it changes, the cached `examine` result is renewed. */
   readonly marker: string
   /** Resolves to null if the candidate has no problem. */
   examine(): Promise<Finding | null>

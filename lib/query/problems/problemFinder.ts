@@ -23,7 +23,7 @@ const sourcesByType: Readonly<Record<ProblemSymptom['type'], readonly CandidateS
 const maxCandidatesPerSource = 200
 /** Concurrent examinations share round trips to the store, but each holds its objects in memory. */
 const examinedAtOnce = 4
-/** A limited search also ends after its examinations have listed this many objects, which are mostly Nodes. */
+/** A search with `ExaminationLimits` also ends once it has read this many objects for lists, mostly of Nodes. */
 const maxListedReads = 2_500
 /** A new result is checked again soon, because Events and authors arrive late. The interval then doubles. */
 const firstRecheckMs = 15_000
@@ -37,7 +37,10 @@ export interface FoundProblems {
   readonly isUnfinished: boolean
 }
 
-/** How many candidates one search examines. `ifPartial` applies if even `usual` would give an incomplete result. */
+/**
+ * The maximum number of candidates that one search examines. `ifPartial` replaces `usual` if the result will be
+ * incomplete anyway: more than `usual` candidates are due, or a source's list was truncated.
+ */
 interface ExaminationLimits {
   readonly usual: number
   readonly ifPartial: number

@@ -62,7 +62,7 @@ export async function currentProblems(
   const searches = lastSearches.get(reader) ?? new Map<number, LastSearch>()
   lastSearches.set(reader, searches)
   const last = searches.get(cluster.id)
-  // Concurrent callers read slightly different times, so the clock may go back by `reuseMs` without a new search.
+  // Accept a search that started up to `reuseMs` after `nowMs`, because concurrent callers have different `nowMs`.
   const isCurrent = last?.epoch === epoch && nowMs > last.fromMs - reuseMs
   const resultOf = ({ known, result }: LastSearch) => (withoutWaiting ? (known ?? result) : result)
   const extraMs = withoutWaiting && !last?.known?.isUnfinished ? extraReuseMs : 0

@@ -8,7 +8,7 @@ import type { Scope } from '../common/scope'
 
 type RangeCoverage = NonNullable<VerifyResponse['range']>
 
-/** The collector's last status update can be this old, so the end of a range is not reported as missing. */
+/** History may end this long before a range does and still count as complete. A collector's status can be this old. */
 const slackMs = 10_000
 
 /** Lists the intervals of a time range in which not every change is recorded, with the reasons. */

@@ -17,7 +17,6 @@ import { clusterOf, type Scope, type WriteScope } from '../common/scope'
 
 const noCutoffs: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
 
-/** Returns the retention policy, where it is set, and the current storage usage. */
 export async function retention(scope: Scope, input: InputOf<'retention'>): Promise<ResponseOf<'retention'>> {
   return describeRetention(scope, await clusterOf(scope, input.cluster))
 }

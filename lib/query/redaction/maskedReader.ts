@@ -31,7 +31,7 @@ export function maskedReader(
     const masker =
       maskers.get(key) ??
       createMasker(reader, cluster, await redactionForReading(reader, clusters, cluster.name), fingerprintKey)
-    // A reload may have replaced the rules in the meantime.
+    // Do not cache the masker if a configuration reload replaced the rules during the `await`.
     if (clusters === used) maskers.set(key, masker)
     return masker
   }

@@ -26,7 +26,10 @@ const recorded = clusterSnapshot.pick({ profiles: true }).extend({
     .optional(),
 })
 
-/** Returns the rules for reads. An unconfigured cluster gets its last recorded rules and all configured ones. */
+/**
+ * Returns the redaction rules to apply when reading a cluster. If the cluster is not in the configuration, these are
+ * the rules that it was last recorded with, plus the rules of every configured cluster.
+ */
 export async function redactionForReading(
   reader: Pick<StoreReader, 'cluster'>,
   clusters: readonly ClusterSettings[],

@@ -19,7 +19,7 @@ function storagePrefixOf(key: Uint8Array): string | null {
   return storagePrefixes.find((prefix) => text?.startsWith(prefix)) ?? null
 }
 
-/** Returns the keys of the Namespace and the definition that an object needs. */
+/** Returns the keys of the Namespace and the CustomResourceDefinition that an object needs. */
 export function prerequisiteKeysOf(key: Uint8Array): string[] {
   const parsed = parseKey(key, [])
   const prefix = storagePrefixOf(key)
@@ -56,7 +56,7 @@ export async function definitionsOfApp(scope: Scope, target: ExportTarget, anyKe
   return keys
 }
 
-/** Returns the key prefix of the objects that a definition defines, or null for any other key. */
+/** Returns the key prefix of a CustomResourceDefinition's objects, or null if `definitionKey` is not a CRD's key. */
 export function prefixOfInstances(definitionKey: Uint8Array): string | null {
   const [prefix, name] = (textOfBytes(definitionKey) ?? '').split(definitionsFolder)
   const [, plural, group] = /^([^./]+)\.([^/]+)$/.exec(name ?? '') ?? []

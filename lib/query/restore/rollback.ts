@@ -96,7 +96,7 @@ async function contentsOf({ reader }: Scope, cluster: ClusterRow, { key, resourc
   return any === undefined ? null : { namespace: name }
 }
 
-/** Only Helm can roll back a release, because its release Secrets are not stored. */
+/** Defers to Helm for a change to a release Secret, as etcdscope does not store its value. Null for other changes. */
 function helmRollbackOf({ resource, namespace, name }: ChangeRow): RollbackResponse | null {
   const [, release, version] = /^sh\.helm\.release\.v1\.(.+)\.v(\d{1,9})$/.exec(name ?? '') ?? []
   if (resource !== 'secrets' || release === undefined || namespace === null) return null

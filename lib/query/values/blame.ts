@@ -101,7 +101,7 @@ async function walkBack(
       const found = await scope.reader.valueAt(cluster, change.epoch, row.key, change.revision)
       if (!found || found.revision !== change.revision) throw unreadableVersion(change.revision)
       const older = blamedVersion(found)
-      // Early releases stored no fingerprint per Secret entry. Without those, the comparison has a gap.
+      // Early etcdscope releases stored no fingerprint per Secret entry. Treat such a version like a gap.
       const known = older.withEntries || !newer.withEntries
       const olderValue = older.language === newer.language && known ? older.value : undefined
       compareWithOlder(root, newer.value, olderValue, known ? origin : { ...origin, afterGap: true })

@@ -35,7 +35,6 @@ export async function encryption(scope: Scope, input: InputOf<'encryption'>): Pr
 }
 
 interface Use extends Omit<EncryptionUse, 'newest'> {
-  /** The key prefix of the resource. */
   readonly prefix: string
   revision: bigint
 }

@@ -17,8 +17,8 @@ const podsPerRead = 500
 const cursorShape = z.tuple([z.number().int().min(0), digits, z.string().regex(/^[A-Za-z0-9_-]*$/)])
 
 /**
- * A container reads its configuration at startup, so it runs with the version that was current then. That version is
- * inferred by comparing the kubelet's timestamps with recorded ones. Each item explains its result.
+ * Lists the ConfigMap and Secret versions that containers run with, which are those that were current at startup.
+ * They are inferred by comparing the kubelet's timestamps with recorded ones. Each item explains its result.
  */
 export async function podConfig(scope: Scope, input: InputOf<'podConfig'>): Promise<ResponseOf<'podConfig'>> {
   const cluster = await clusterOf(scope, input.cluster)

@@ -17,8 +17,6 @@ import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { workloadServices } from './services'
 import { type Span, spanOf } from './span'
 
-/** Builds the detail view of one workload over time, using only the recorded history. */
-
 const maxSteps = 20_000
 
 export async function workload(scope: Scope, input: InputOf<'workload'>): Promise<ResponseOf<'workload'>> {

@@ -17,8 +17,6 @@ import { insightItem, insightMessage } from './insightItems'
 import { convergedBy, rolloutsAsOf, spanOfRollout, usualDuration } from './rolloutSpans'
 import type { TimedPoint } from './span'
 
-/** Converts tracked workloads at one point in history to their API representation. */
-
 const maxSteps = 200
 
 export async function workloadItems(

@@ -50,7 +50,7 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   }
 }
 
-/** The current counts by status and by health. Null until the first read has been derived completely. */
+/** The current counts by status and by health. Null until workload state is derived for the epoch's initial keys. */
 export async function workloadCounts(scope: Scope, cluster: ClusterRow) {
   const newest = cluster.epochs.at(-1)
   if (newest === undefined || !(await scope.reader.derivedThrough(cluster, newest.epoch))) return null
@@ -77,7 +77,6 @@ function filtersOf({ kind, namespace = [], key, q, status, health, insight, sort
 
 const statuses: readonly WorkloadStatus[] = ['Current', 'InProgress', 'Failed', 'Terminating', 'Unknown']
 
-/** Throws BAD_REQUEST for an unknown status. */
 function statusesOf(values: readonly string[] = []): readonly WorkloadStatus[] {
   if (values.length === 0) return statuses
   return values.flatMap((value) => {

@@ -35,7 +35,7 @@ export async function withPodRejections(
 
 /** The `PodsRefused` insights of the whole cluster, by key ID. */
 export async function allPodRejections(reader: StoreReader, cluster: ClusterRow, point: Point) {
-  // The store's condition is broader than `lacksPods`, so it also matches running Jobs.
+  // Read extra rows, because the store's `lackPods` filter is broader than `lacksPods` and matches running Jobs.
   const filter = { kinds: eventOnlyKinds, that: 'lackPods', newest: 20 * maxWorkloads } as const
   const rows = await reader.trackedAt(cluster, point.epoch, point.revision, 'workload', filter)
   return podRejections(reader, cluster, point, rows)

@@ -72,7 +72,6 @@ async function ownedItems(
 
 type ObjectDescription = Omit<OwnedObject, 'relation' | 'of' | 'from' | 'to'>
 
-/** Returns an object's identity and, if it still exists, its status. */
 async function describeObject(
   objects: ObjectCache | null,
   key: string,

@@ -52,7 +52,6 @@ export interface Span {
   readonly toMs: number
 }
 
-/** The history of one cluster within a span. */
 export interface SpanSource {
   readonly reader: Scope['reader']
   readonly cluster: ClusterRow

@@ -16,7 +16,7 @@ export async function workloadSummary(
 ): Promise<ResponseOf<'workloadSummary'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const requested = await spanOf(scope, cluster, input)
-  // Before the first listing, the counts are unknown instead of zero.
+  // Start no earlier than the epoch's first read of all keys. Before that read, the counts are unknown, not zero.
   const listing = cluster.gaps.find((gap) => gap.epoch === requested.epoch && gap.beforeMs === null && !gap.keyPrefixes)
   const span = { ...requested, fromMs: Math.max(requested.fromMs, Math.min(listing?.atMs ?? 0, requested.toMs)) }
   const { reader } = scope

@@ -43,7 +43,7 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
   [/is invalid/, (history, rejection) => policyOrTemplate(history, rejection, {})],
 ]
 
-/** Identifies the obstacle that a message names. Messages about one obstacle differ in Pod names and amounts. */
+/** Extracts the part of a rejection message that stays the same across retries, unlike Pod names and amounts. */
 export const obstacleIn = (message: string): string =>
   rules.map(([pattern]) => pattern.exec(message)?.[0]).find(Boolean) ?? ''
 

@@ -21,7 +21,8 @@ const parameterPaths = (code: string): string[][] =>
   )
 
 function valueAt(object: JsonObject | null, path: readonly string[]): unknown {
-  // `params` without a field is a null check or an alias. Ignore metadata and status, which change constantly.
+  // An empty path means that the CEL uses `params` without a field, in a null check or an alias.
+  // Return the whole object except for its metadata and status, which change constantly.
   if (path.length === 0) return object && { ...object, metadata: null, status: null }
   return path.reduce<unknown>((value, name) => (isJsonObject(value) ? value[name] : undefined), object)
 }

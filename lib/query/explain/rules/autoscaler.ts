@@ -20,7 +20,7 @@ const metricsGroups = {
   External: 'external.metrics.k8s.io',
 }
 
-/** Utilization is a share of the request, so every container needs one. */
+/** Whether a container lacks the resource request that a Utilization target needs to compute its percentage. */
 const lacksRequest = (autoscaler: JsonObject | null, target: JsonObject | null) =>
   objectsIn(autoscaler, 'spec.metrics.resource')
     .filter((metric) => textIn(metric, 'target.type') === 'Utilization')

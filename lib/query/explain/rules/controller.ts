@@ -8,8 +8,8 @@ import type { ObjectHistory } from '../objectHistory'
 import { denialFinding } from './permissions'
 
 /**
- * Explains why a controller stopped working. The audit log names the service account behind one of its earlier writes,
- * and the controller is the workload that used that account then.
+ * Explains why a controller stopped working. `write` is an earlier write by the controller. The audit log names the
+ * service account that made the write. The workload that used this account at the time is taken to be the controller.
  */
 export async function controllerOutageCause(history: ObjectHistory, write: ChangeRow, at: bigint): Promise<Chain> {
   const request = await history.requestOf(write.revision)

@@ -32,7 +32,7 @@ export async function deletionCause(history: ObjectHistory, change: ObjectChange
   )
 }
 
-/** The garbage collector deletes an object when its last owner is gone. */
+/** Traces a deletion by the garbage collector back to the deletion of the object's last remaining owner. */
 async function ownersDeletion(history: ObjectHistory, owned: Version, at: bigint): Promise<Chain> {
   const deletions: ObjectChange[] = []
   for (const owner of objectsIn(owned.object, 'metadata.ownerReferences')) {

@@ -94,7 +94,7 @@ export async function dependencyFinding(history: ObjectHistory, version: Version
       if (!(await history.canSee(resource, namespace))) continue
       const chain = await brokenReferenceCause(history, specOf(version), refers, dependency, at)
       const last = chain.steps.at(-1)
-      // Controllers accept a class name without an IngressClass object. Only deleting an existing one is a problem.
+      // Report a missing IngressClass only if it once existed. Controllers accept a class name without such an object.
       const isCreation = last === undefined || (await history.at(last.key, last.revision - 1n)) === null
       if (resource === 'ingressclasses' && isCreation) continue
       const since = last?.revision ?? (await onsetOf(history, version, refers)).revision

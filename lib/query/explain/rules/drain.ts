@@ -89,7 +89,7 @@ async function blockedDrain(
   )
 }
 
-/** The eviction API refuses a Pod that more than one budget covers, whatever they allow. */
+/** Reports Pods that several budgets cover. The eviction API rejects such a Pod, even if each budget allows it. */
 async function overlapFinding(
   history: ObjectHistory,
   node: Version,

@@ -40,7 +40,7 @@ export async function resourceBreak(
   return change !== null && change.revision > (admitted ?? 0n) ? change : null
 }
 
-/** A workload that never had a Pod may have been created in violation of an existing limit. */
+/** Blames `change` if the workload ever had a Pod. Otherwise, the workload's own creation can be the cause too. */
 const blame = (history: ObjectHistory, rejection: Rejection, change: ObjectChange | null): Promise<Chain> =>
   change !== null && rejection.admitted !== null
     ? originOf(history, change)
@@ -53,7 +53,8 @@ export async function limitRangeCause(history: ObjectHistory, rejection: Rejecti
   const isRejected = ({ spec, ranges }: Admission) => violatesLimits(spec, ranges, resource)
   const change = await resourceBreak(history, rejection, null, isRejected)
   if (change !== null) return blame(history, rejection, change)
-  // The violation may be in a claim or an injected container, where evaluating the template cannot find it.
+  // Fall back to edits of the violated limit. The search above evaluates only the Pod template, so it misses a
+  // violation in a PersistentVolumeClaim or an injected container.
   const field = message.includes('minimum') ? 'min' : message.includes('ratio') ? 'maxLimitRequestRatio' : 'max'
   const bounds = (range: JsonObject | null) =>
     objectsIn(range, 'spec.limits').flatMap((one) => objectIn(one, field)[resource] ?? [])
@@ -63,7 +64,7 @@ export async function limitRangeCause(history: ObjectHistory, rejection: Rejecti
   })
 }
 
-/** A quota on CPU or memory requires every container to state them, or a LimitRange to supply defaults. */
+/** Explains a Pod that lacks a CPU or memory request or limit that a quota requires. LimitRange defaults count. */
 export async function requiredResourcesCause(
   history: ObjectHistory,
   rejection: Rejection,

@@ -15,7 +15,7 @@ import { type Admitted, interceptionStart, intercepts, webhooksOf } from './webh
 
 /** Explains objects that differ from their template because they were altered at admission. */
 
-/** One collision of template hashes is chance. This many are not. */
+/** The lowest `status.collisionCount` that is reported. A single template hash collision can happen by chance. */
 const minCollisions = 3
 
 /**
@@ -58,7 +58,7 @@ export async function injectionCause(
   ])
 }
 
-/** If admission alters every new ReplicaSet, none matches the template, and the Deployment keeps creating more. */
+/** Reports a Deployment that keeps creating ReplicaSets, because admission makes each differ from the template. */
 export async function runawayFinding(history: ObjectHistory, deployment: Version, at: bigint): Promise<Finding | null> {
   const collisions = numberIn(deployment.object, 'status.collisionCount') ?? 0
   if (deployment.resource !== 'deployments' || collisions < minCollisions) return null

@@ -70,7 +70,10 @@ async function blockingChange(history: ObjectHistory, pod: Version, service: Ver
   })
 }
 
-/** Finds a Service that the Pod calls and that failed or was blocked after `after`. The error or Pod must name it. */
+/**
+ * Blames a Service that failed or was blocked after revision `after`. Only the Services named in the error message,
+ * or in the Pod's environment, arguments or ConfigMaps, are checked.
+ */
 export async function calledServiceCause(
   history: ObjectHistory,
   pod: Version,

@@ -7,7 +7,7 @@ import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import type { ObjectChange, Version } from '../version'
 
-/** A Node fails without any change, so its failure is a root cause that has no author. */
+/** Explains Node failures, cordons and taints. No edit causes a failure, so it is a root cause without an author. */
 
 const pressures = ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'NetworkUnavailable']
 
@@ -33,7 +33,7 @@ export async function nodeFailureCause(history: ObjectHistory, node: Version | n
 export const cordonOf = (history: ObjectHistory, node: Pick<Version, 'key'>, revision: bigint) =>
   lastBreakOf(history, { key: node.key, isSpecOnly: true }, revision, isCordoned)
 
-/** The node controller mirrors a cordon and each bad condition in a taint. */
+/** Traces a taint that the node controller added back to the cordon or Node condition that the taint reflects. */
 export async function taintCause(history: ObjectHistory, { before, after, revision }: ObjectChange): Promise<Chain> {
   if (after?.resource !== 'nodes') return noCause
   const nameOf = (taint: JsonObject) => `${textIn(taint, 'key')}:${textIn(taint, 'effect')}`

@@ -147,7 +147,7 @@ export async function lostPodCause(
   from: bigint,
   to: bigint,
 ): Promise<Chain> {
-  // The replacement can appear a few revisions before the old Pod's deletion is complete.
+  // Read past `to`, because a replacement Pod can appear a few revisions before the old Pod's deletion completes.
   const pods = await podsOf(history, workload, from, history.now.revision)
   const left = pods.filter(
     ({ created, ended, steps }) => created < to && (ended !== null || steps.at(-1)?.phase === 'terminating'),

@@ -24,11 +24,11 @@ export async function podSecurityCause(history: ObjectHistory, rejection: Reject
   await history.canSee('namespaces', null)
   const key = history.keyOf('namespaces', null, rejection.workload.namespace ?? '')
   const present = labelIn((await history.at(key, at))?.object, 'enforce')
-  // Without a label, the default of the cluster applies.
+  // The `enforce` levels that reject the Pod. `present` counts even if unset, as the cluster default then applies.
   const rejecting = [present, 'restricted', ...(baselineViolations.test(rejection.message) ? ['baseline'] : [])]
   return policyOrTemplate(history, rejection, {
     start: await lastBreakOf(history, specOf({ key }), at, (object) => rejecting.includes(labelIn(object, 'enforce'))),
-    // Later versions of the standard add checks, so pinning an earlier version rejects nothing new.
+    // Only raising the pinned version is suspect, because later versions of the standard add checks.
     edits: async (after) =>
       (await suspectsIn(history, key, after, at, minorOf)).filter(
         ({ before, after }) => minorOf(after?.object) > minorOf(before?.object),

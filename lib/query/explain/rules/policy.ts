@@ -35,7 +35,8 @@ export async function policyOrTemplate(history: ObjectHistory, rejection: Reject
   const edits = await editsOf(history, workload.key, admitted ?? 0n, onset.revision)
   if (admitted === null) {
     const created = await createdAt(history, workload)
-    // Blame a new workload for violating a policy, unless the policy is newer or was just imposed on existing Pods.
+    // No Pod of this workload was ever admitted. Blame a recent policy change if it is newer than the workload, or if
+    // the namespace already had Pods when the policy changed. Otherwise, blame the creation of the workload.
     const applies = await Promise.all(imposed.map((one) => one.revision > created || hadPods(history, rejection, one)))
     const suspects = imposed.filter((_, index) => applies[index])
     return soleCause(history, suspects.length > 0 ? suspects : edits.filter(({ revision }) => revision === created))

@@ -41,7 +41,7 @@ export async function brokenReferenceCause(
   return originOf(history, change)
 }
 
-/** The entries of an encrypted object are unknown, so only its absence counts. */
+/** Whether the target or the referenced entry is missing. An encrypted target is assumed to have the entry. */
 const lacks =
   ({ entry }: Reference) =>
   (target: JsonObject | null) =>

@@ -7,9 +7,9 @@ import { changeOf, lastBreakOf } from '../lastBreak'
 import { keyTextOf, type ObjectHistory } from '../objectHistory'
 import type { Version } from '../version'
 
-/** Helm keeps one Secret per release revision. Its `status` label is pending while the operation runs. */
+/** Explains a failed or stuck Helm operation from the `status` label of its Secret (one per release revision). */
 
-/** Helm's default timeout. An operation that is still pending afterwards has lost its client. */
+/** Helm's default timeout. If an operation is still pending after this time, the Helm client is assumed to be gone. */
 const timeoutMs = 300_000
 
 const statusOf = (secret: Version | null) => textIn(labelsOf(secret?.object), 'status')

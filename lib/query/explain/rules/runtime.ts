@@ -29,11 +29,11 @@ import { releaseOf } from './release'
  * these rules compare the Pod with the last one that worked, and blame a change only if it stands out.
  */
 
-/** A Pod is proven to work after this long. Without a readiness probe, a container is ready until it crashes. */
+/** A Pod counts as working if it stays ready this long. Without a probe, even one about to crash is briefly ready. */
 const provenMs = 30_000
 const programFields =
   /^(containers|initContainers|volumes|securityContext|serviceAccountName|hostNetwork|dnsPolicy|dnsConfig|hostAliases|automountServiceAccountToken|activeDeadlineSeconds)$/
-/** The fields that are suspect when the failure's message matches. */
+/** Pairs a pattern of failure messages with a pattern of the field paths that typically cause that failure. */
 const suspectFields: readonly (readonly [RegExp, RegExp])[] = [
   [/OOMKilled/, /resources\.(limits|requests)(\.memory)?$|resources$/],
   [/[Rr]eadiness probe/, /readinessProbe/],
@@ -129,7 +129,7 @@ export async function programCause(history: ObjectHistory, pod: Version, message
     if (top.length === 0)
       return isSame(programOf(good), programOf(pod)) ? noCause : injectionCause(history, pod, created, good)
     if (top.length === 1) return originOf(history, top[0]?.change)
-    // Changes from one Helm operation count as one cause. Blame the first, which is the template's if it changed.
+    // Changes from one Helm operation count as one cause, so blame only the first. Template edits are listed first.
     const releases = await Promise.all(top.map(({ change }) => releaseOf(history, change.key, change.revision)))
     return releases.every((one) => one !== null && isSame(one, releases[0]))
       ? originOf(history, top[0]?.change)

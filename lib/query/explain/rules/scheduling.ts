@@ -66,7 +66,7 @@ export async function schedulingCause(history: ObjectHistory, pod: Version, mess
       const runtime = history.keyOf('runtimeclasses', null, textIn(spec, 'runtimeClassName'))
       const ranges = history.keyOf('limitranges', pod.namespace)
       const sources = [nodes, { ...specOf({ key: runtime }), until }, { ...specsUnder(ranges), until }]
-      // `fitting` remembers its results by the identity of the spec.
+      // Reuse one object for equal specs, because `fitting` caches its results by object identity.
       const specs = new Map<string, JsonObject>()
       const fitsNone = (objects: Objects) => {
         const admitted = withRuntimeClass(withDefaults(written, objects.under(ranges)), objects.get(runtime))

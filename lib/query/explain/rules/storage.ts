@@ -8,7 +8,7 @@ import type { Version } from '../version'
 
 /** Explains a claim that is not bound, and a volume that lost its claim. */
 
-/** The API server stores a new claim without a phase, and adds the default only when it reads it. */
+/** A claim without a phase is Pending. The API server adds that default on reads, and does not store it. */
 const phaseOf = (object: JsonObject) => textIn(object, 'status.phase') || (object.kind === undefined ? '' : 'Pending')
 const isDefault = (storageClass: JsonObject) =>
   objectIn(storageClass, 'metadata.annotations')['storageclass.kubernetes.io/is-default-class'] === 'true'
@@ -50,7 +50,7 @@ async function classCause(history: ObjectHistory, claim: Version, at: bigint): P
   const key = history.keyOf('storageclasses', null, name)
   const current = await history.at(key, at)
   if (current !== null) {
-    // A class cannot be edited, so it is changed by deleting it and creating it again.
+    // Look for a StorageClass that was deleted and re-created with another provisioner. That field cannot be edited.
     const creation = await lastBreakOf(history, { key }, at, (object) => object !== null)
     const deletion = creation && (await lastBreakOf(history, { key }, creation.revision - 1n, isGone))
     const isDifferent = deletion?.before && deletion.before.object.provisioner !== current.object.provisioner

@@ -32,12 +32,12 @@ async function finalizerCause(history: ObjectHistory, { key, object }: Version, 
   if (added === null) return noCause
   return firstRooted(
     () => controllerOutageCause(history, added.row, at),
-    // No controller removes a finalizer that a user added by hand.
+    // Blame a user who added the finalizer by hand, because no controller will remove it.
     async () => (added.before !== null && (await isByPerson(history, added)) ? originOf(history, added) : noCause),
   )
 }
 
-/** A namespace is deleted only after all APIs have been listed and all of its objects are gone. */
+/** Finds what blocks the deletion of a namespace: an unavailable APIService, or an object that remains in it. */
 async function contentCause(history: ObjectHistory, namespace: Version, at: bigint): Promise<Chain> {
   const discovery = textIn(conditionIn(namespace.object, 'NamespaceDeletionDiscoveryFailure', 'True'), 'message')
   const remaining = textIn(conditionIn(namespace.object, 'NamespaceContentRemaining', 'True'), 'message')

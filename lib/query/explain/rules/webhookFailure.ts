@@ -49,7 +49,7 @@ export async function webhookFailureCause(
       ? originOf(history, latest)
       : outage
   }
-  // The quoted parts are the webhook's name and its URL, which always ends in "?timeout=".
+  // Remove the quoted webhook name and URL. The URL's "?timeout=" would otherwise match the timeout test below.
   const error = message.replace(/"[^"]*"/g, '')
   const isCertificate = /x509|certificate/.test(error)
   const settings = (webhook: JsonObject) => [
@@ -84,7 +84,7 @@ async function certificateEdits(history: ObjectHistory, server: Version, after: 
   return (await Promise.all(edits)).flat()
 }
 
-/** A webhook with a working backend can still fail, which only the audit log shows. */
+/** Reports a webhook whose backend is down, or whose calls fail. Only the audit log shows the failed calls. */
 export async function webhookFinding(
   history: ObjectHistory,
   configuration: Version,

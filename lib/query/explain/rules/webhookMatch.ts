@@ -28,7 +28,7 @@ export function intercepts(webhook: JsonObject, admitted: Admitted, namespace: J
   )
 }
 
-/** Finds the change after which the webhook intercepts the object and has its current values of `fields`. */
+/** Finds the change since which both are true: the webhook intercepts `admitted`, and `fields` are as they are now. */
 export function interceptionStart(
   history: ObjectHistory,
   { configuration, webhook }: { readonly configuration: Version; readonly webhook: JsonObject },
@@ -48,7 +48,7 @@ export function interceptionStart(
   )
 }
 
-/** The lasting changes in (after, at] to some settings of one webhook. */
+/** Returns the unreverted changes in (after, at] to the webhook settings that `settingsOf` selects. */
 export function webhookEdits(
   history: ObjectHistory,
   { configuration, webhook }: { readonly configuration: Version; readonly webhook: JsonObject },

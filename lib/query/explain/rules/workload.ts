@@ -98,7 +98,7 @@ export async function podsFinding(history: ObjectHistory, workload: Version, at:
   const ignored = ['ready', 'succeeded', ...(hasFailed ? [] : ['failed'])]
   // A terminating Pod is a problem only for a StatefulSet, which cannot replace it until it is gone.
   if (workload.resource !== 'statefulsets') ignored.push('terminating')
-  // A Node that is down reports nothing, so its Pods can stay ready or terminating.
+  // Include Pods on failed Nodes in any phase. Such a Node reports nothing, so they can stay ready or terminating.
   const stranded = step?.healthReason === 'NodeNotReady' ? await podsOnFailedNodes(history, pods, at) : []
   const unready = pods
     .filter((one) => stranded.includes(one) || !ignored.includes(one.steps.at(-1)?.phase ?? ''))
@@ -169,7 +169,7 @@ async function podsOnFailedNodes(history: ObjectHistory, pods: readonly PodLife[
   return pods.filter((_pod, index) => isNodeDown(nodes[index]?.object ?? {}))
 }
 
-/** A custom resource stalls if its controller is down, and fails if the controller rejects its new spec. */
+/** Explains an unhealthy custom resource: its controller is down, or the controller rejected a spec edit. */
 async function customCause(history: ObjectHistory, resource: Version, since: bigint): Promise<Chain> {
   const [written] = await history.changes(
     { key: bytesOfText(resource.key), significances: ['status'], toRevision: since },
@@ -197,7 +197,7 @@ const rejectionIn = (object: JsonObject): string => {
   )
 }
 
-/** Deployments and ReplicaSets report a rejected creation in a condition, and other workloads only in an Event. */
+/** Reports rejected creations. Deployments and ReplicaSets show them in a condition, other kinds only in an Event. */
 async function rejectionFinding(
   history: ObjectHistory,
   workload: Version,

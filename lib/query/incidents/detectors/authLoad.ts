@@ -8,7 +8,7 @@ export const authLoad: Detector = {
     // A login costs about 60 ms of CPU time with the default bcrypt cost.
     const isSurging = (member: string, step: number, sinceMs: number) => {
       const rate = timeline.at('logins', member, step)
-      // The counter does not exist before the first login.
+      // Without a baseline, assume 0, because the counter does not exist before the first login.
       return rate >= 2 && rate >= 5 * (timeline.usual('logins', member, sinceMs - sustainedMs) || 0)
     }
     return episodesWhere(timeline, isSurging).map((episode) => {

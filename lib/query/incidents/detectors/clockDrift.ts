@@ -66,7 +66,10 @@ function peerOf({ histories }: Timeline, { fields }: LogLine): string | undefine
   return histories.find(({ memberId }) => memberId === fields.peer)?.name
 }
 
-/** etcd assumes that both directions of a link take equally long, so it also logs drift if a response was delayed. */
+/**
+ * Returns the evidence against a logged clock drift. etcd assumes that both directions of a link take equally long,
+ * so it mistakes a delayed response for drift.
+ */
 function doubtsAbout(timeline: Timeline, lines: readonly LogLine[], span: Span, driftS: number) {
   const around = widened(span, repeatMs)
   const tripS = highest(
@@ -81,7 +84,7 @@ function doubtsAbout(timeline: Timeline, lines: readonly LogLine[], span: Span, 
   const clocksAgree = offsets.every(Number.isFinite) && highest(offsets) - lowest(offsets) < maxDriftS / 2
   const trip = formatMetric(tripS, 'seconds')
   return [
-    // The round trip is a moving average, so it is far below the delay of a single response.
+    // A tenth of the drift is enough. The round trip is a moving average, so it understates one delayed response.
     tripS >= driftS / 10 &&
       metricClue(-0.4, 'roundTrip', `The round trip reached ${trip}, and etcd mistakes a delayed response for drift.`),
     clocksAgree && metricClue(-0.4, 'clockOffset', 'The clocks of all members agreed when etcdscope read them.'),

@@ -6,7 +6,6 @@ import { stepMs } from '../timeline/sampleGrid'
 import { widened } from '../timeline/span'
 import { highest, type Timeline } from '../timeline/timeline'
 
-/** Returns the periods in which members compacted their history. */
 export function compactionsOf(timeline: Timeline): Episode[] {
   const isCompacting = (member: string, step: number) => {
     const revision = timeline.at('compactedRevision', member, step)

@@ -72,7 +72,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   const slowFsyncs = compare(timeline, 'slowFsyncShare', episode)
   const pressure = compare(timeline, 'hostCpuPressure', episode)
   const steal = compare(timeline, 'hostCpuSteal', episode)
-  // etcd reports round trips only every 30 s.
+  // Look 30 s past the episode, because etcd reports round trips only that often.
   const reported = widened(episode, 0, 30_000)
   const inbound = highest(peers.map((peer) => timeline.peak('roundTrip', peer, reported, member)))
   const outbound = highest(peers.map((peer) => timeline.peak('roundTrip', member, reported, peer)))

@@ -35,7 +35,7 @@ export const fdExhaustion: Detector = {
     return joined([...episodesWhere(timeline, isShort), ...logged], 10_000).map((episode) => {
       const [member = ''] = episode.members
       const names = listText(episode.members)
-      // A member that accepts no connections cannot be scraped either.
+      // Include overlapping outages, because a member that accepts no connections cannot be scraped either.
       const outages = outagesOf(timeline).filter((one) => one.member === member && overlaps(one, episode, stepMs))
       const measured = widened(episode, 3 * stepMs, 0)
       const [open, limit] = [timeline.peak('openFiles', member, measured), timeline.peak('maxFiles', member, measured)]

@@ -16,7 +16,6 @@ function expiryRate(timeline: Timeline, step: number): number {
   return middle(all('endedLeases')) - sumOf(all('revokeCalls'))
 }
 
-/** Returns the periods in which far more leases expired than usual. */
 export function massExpiriesOf(timeline: Timeline) {
   const isExpiring = (step: number, sinceMs: number) => {
     const rate = expiryRate(timeline, step)

@@ -34,7 +34,7 @@ function cutsFromLeader(timeline: Timeline): Suspicion[] {
     }))
 }
 
-/** A follower that still hears its leader does not notice that its own messages are lost. */
+/** Finds followers whose messages do not reach the leader. They still receive its messages, so they notice nothing. */
 function oneWayCuts(timeline: Timeline): Suspicion[] {
   return timeline.members.flatMap((member) =>
     timeline.othersThan(member).flatMap((leader) => {
@@ -57,7 +57,7 @@ function oneWayCuts(timeline: Timeline): Suspicion[] {
   )
 }
 
-/** Followers exchange no messages, so only the state of their connection shows a cut. */
+/** Finds cut links between followers from the `activePeers` gauge, because followers exchange no Raft messages. */
 function cutsBetweenFollowers(timeline: Timeline): Suspicion[] {
   const pairs = timeline.members.flatMap((a) => timeline.members.flatMap((b) => (a < b ? [[a, b] as const] : [])))
   return pairs.flatMap(([a, b]) => {

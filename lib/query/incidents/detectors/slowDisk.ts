@@ -8,7 +8,7 @@ import type { Timeline } from '../timeline/timeline'
 
 /** One heartbeat interval. A leader syncs its WAL before it can send the next heartbeat. */
 const harmfulFsyncS = 0.1
-/** Disk utilization thresholds. If etcd is waiting for a disk, that disk cannot be idle. */
+/** Disk utilization from `saturatedShare` up is evidence for a slow disk. Below `idleShare`, it is evidence against. */
 const saturatedShare = 0.7
 const idleShare = 0.1
 

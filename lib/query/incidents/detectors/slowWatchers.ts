@@ -4,7 +4,7 @@ import { episodesWhere, sustainedMs } from '../timeline/episodes'
 import { widened } from '../timeline/span'
 import { highest } from '../timeline/timeline'
 
-/** etcd also counts etcdscope's own watches. There is one per prefix of the scope, and all can fall behind. */
+/** While etcdscope lags, up to this many slow watchers may be its own. It has one watch per recorded prefix. */
 const maxOwnWatchers = 10
 
 export const slowWatchers: Detector = {

@@ -25,7 +25,7 @@ export function snapshotsOf(timeline: Timeline) {
     const isServing = (step: number) =>
       timeline.at('backupMessages', sender, step) > 0 || timeline.at('backupTime', sender, step) > 0
     const backups = episodesOf(timeline, sender, isServing, 0)
-      // The duration metric also counts snapshots for peers.
+      // Drop episodes that overlap a transfer to a peer, because `backupTime` counts those transfers too.
       .filter((one) => !toPeers.some((other) => overlaps(one, other, stepMs)))
       .map((one) => ({ ...one, sender, receiver: null }))
     return [...toPeers, ...backups]

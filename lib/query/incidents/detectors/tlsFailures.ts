@@ -7,7 +7,7 @@ import { stepMs } from '../timeline/sampleGrid'
 import { lengthOf, overlaps } from '../timeline/span'
 import type { Timeline } from '../timeline/timeline'
 
-/** Port scans and TCP health checks cause other errors, such as EOF. */
+/** Matches only certificate errors. Other errors, such as EOF, also come from port scans and TCP health checks. */
 const certificateError = /x509|certificate|tls: .{0,100}does not match/i
 const minLines = 3
 

@@ -147,7 +147,7 @@ export const eventRules: readonly EventRule[] = [
       const wasAlone = leaderOf(election)?.leaderless.some(
         ({ fromMs, toMs }) => fromMs <= change.atMs + pollSlackMs && toMs > change.atMs + pollSlackMs,
       )
-      // A leader that waits for its disk looks isolated without a network fault.
+      // Ignore the `isolated` transition if the leader's disk was slow. Waiting for a disk looks like isolation.
       const hasSlowDisk = isFound(election, 'slow-disk')
       const isIsolated = change.transition === 'isolated' && !hasSlowDisk
       if (!isIsolated && !(wasAlone && isCut)) return null

@@ -29,7 +29,7 @@ const maxCauses = 8
 /** A cause with this score explains the change. Weak findings are then dropped as likely effects or coincidence. */
 const conclusiveScore = 0.9
 const minContributingScore = 0.5
-/** A problem on a follower rarely causes an election. */
+/** Scales down the score of a finding on a follower, because such a problem rarely causes an election. */
 const followerFactor = 0.5
 /** A finding may be a coincidence, so it ranks below direct evidence such as a crash or a handover. */
 const findingFactor = 0.9

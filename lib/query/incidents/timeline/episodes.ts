@@ -21,7 +21,10 @@ export function severityOfLoad(episode: Episode, isHeavy: boolean) {
   return isHeavy && lengthOf(episode) >= 2 * sustainedMs ? 'warning' : 'info'
 }
 
-/** Returns the periods in which `isActive` is true. `sinceMs` is the start of the open episode, or else of the step. */
+/**
+ * Returns the periods in which `isActive` is true. It is called for each 5-second step of the timeline.
+ * Its `sinceMs` is the start of the episode in progress, or the start of the step if there is no such episode.
+ */
 export function episodesOf(
   timeline: Timeline,
   member: string,
@@ -37,7 +40,8 @@ export function episodesOf(
     if (current === undefined) episodes.push({ members: [member], fromMs, toMs: fromMs + stepMs, activeMs: stepMs })
     else Object.assign(current, { toMs: fromMs + stepMs, activeMs: current.activeMs + stepMs })
   }
-  // One sample fills several steps if scrapes are rare, but it shows the condition only for one of them.
+  // If scrapes are further apart than `stepMs`, one sample fills several steps. Subtract the extra steps of one
+  // sample, so that a single unusual scrape counts as only one step.
   for (const one of episodes) one.activeMs = Math.max(stepMs, one.activeMs - (timeline.scrapeMs - stepMs))
   return episodes
 }
@@ -52,7 +56,6 @@ export function joined(episodes: readonly Episode[], gapMs = 0): Episode[] {
   })
 }
 
-/** Returns the episodes of a condition on any member. */
 export function episodesWhere(
   timeline: Timeline,
   isActive: (member: string, step: number, sinceMs: number) => boolean,
@@ -97,14 +100,14 @@ export function risesOf(timeline: Timeline, signal: Signal, minStep: number) {
       if (!Number.isNaN(value)) previous = value
       return rise
     })
-    // Small fluctuations must not make one jump look like steady growth.
+    // Ignore rises below a tenth of the largest. Otherwise, noise around one jump would look like steady growth.
     const limit = Math.max(minStep, highest(rises) / 10)
     const hasRisen = (step: number) => (rises[step] ?? 0) >= limit
     // The long gap allows for imported metrics, which may have only one sample per minute.
     return episodesOf(timeline, member, hasRisen, 60_000).map((episode) => ({
       ...episode,
       member,
-      // A rise appears in only one step of each scrape interval.
+      // Count each rise after the first as a full scrape interval, because a rise shows in only one step per scrape.
       activeMs: stepMs + (countSteps(timeline, episode, hasRisen) - 1) * timeline.scrapeMs,
       first:
         timeline.within(signal, member, { fromMs: episode.fromMs - 60_000, toMs: episode.fromMs }).at(-1) ?? Number.NaN,

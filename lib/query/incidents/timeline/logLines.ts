@@ -42,7 +42,7 @@ export function linesIn(
   )
 }
 
-/** Selects the lines that report an operating system error, including fatal lines, which have a different kind. */
+/** Selects the lines about an OS error: those of `kind`, and lifecycle lines (such as fatal ones) that match `text`. */
 export function systemErrorsOf({ logLines }: { readonly logLines: readonly LogLine[] }, kind: LogKind, text: RegExp) {
   return logLines.filter((line) => line.kind === kind || (lifecycle.includes(line.kind) && text.test(textOf(line))))
 }

@@ -3,8 +3,6 @@ import type { Outage } from './memberHistory'
 import { chained, contains, hullOf, lengthOf, overlaps, type Span, widened } from './span'
 import { middle, type Timeline } from './timeline'
 
-/** The facts about outages that several detectors share. */
-
 /** An outage is seen up to this long after the event that caused it, and log timestamps come from another clock. */
 const lagMs = 10_000
 

@@ -5,14 +5,18 @@ import { type Signal, type SignalSource, signals, signalsOf } from './signals'
 import { lengthOf, type Span } from './span'
 
 /**
- * Places samples on one grid, so that detectors need not know when a sample was taken or whether a sample is a rollup. A
- * grid keeps no samples, and each read fetches only the new ones. That makes following the present cheap.
+ * Places samples on a grid of 5-second steps. Detectors then need not know when a sample was taken, or whether it is
+ * a rollup (a stored aggregate of samples). A grid keeps only per-step values, and each read fetches only new samples.
+ * That makes it cheap to update the grid of the current period.
  */
 
 export const stepMs = 5_000
 /** Limits one read, measured as number of metrics × period. A large result blocks the thread that receives it. */
 const maxMetricMs = 20 * 3_600_000
-/** A sample that covers more than this is an average over a long time, and counts as evidence for most of it. */
+/**
+ * Caps `scrapeMs()`, by which `episodesOf` shortens episodes. A sample that covers more time than this is a long
+ * average, so most of the time that it covers should count towards an episode.
+ */
 const maxScrapeMs = 20_000
 const slowObservationS = 0.016
 

@@ -31,7 +31,7 @@ const variesLessThan =
   (limit: number): IsQuiet =>
   ({ min, max }) =>
     max - min < limit
-/** A surge is at least three times the usual value. */
+/** A series is quiet if it stays below `floor` or below 3 × its minimum. A surge is at least 3 × the usual value. */
 const noSurgeAbove =
   (floor: number): IsQuiet =>
   ({ min, max }) =>

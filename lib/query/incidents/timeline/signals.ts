@@ -21,8 +21,8 @@ export interface SignalSource {
   /** The label that names the other end of a link. */
   readonly peer?: 'to' | 'from'
   /**
-   * Reads a histogram as its observations per second, their sum per second, or the share of them above 16 ms. `last` is
-   * for gauges whose mean has no meaning.
+   * How to read a histogram: `count` is observations per second, `sum` is their sum per second, and `slowShare` is the
+   * share above 16 ms. `last` takes a gauge's last value instead of its mean, as for a process start time.
    */
   readonly as?: 'count' | 'sum' | 'slowShare' | 'last'
 }
@@ -128,7 +128,6 @@ for (const name of Object.keys(signals) as Signal[]) {
   byMetric.set(signals[name].metric, [...(byMetric.get(signals[name].metric) ?? []), name])
 }
 
-/** Returns the signals of which a series is a source. */
 export function signalsOf({ metric, labels }: { readonly metric: string; readonly labels: Labels }): Signal[] {
   return byMetric.get(metric)?.filter((name) => signals[name].where?.(labels) !== false) ?? []
 }

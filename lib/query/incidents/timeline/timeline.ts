@@ -8,8 +8,9 @@ import type { Signal } from './signals'
 import { contains, overlaps, type Span, widened } from './span'
 
 /**
- * Everything that was recorded about a cluster in a period, as detectors read it. A missing value is NaN. Every
- * comparison with NaN is false, so a missing metric is evidence neither for nor against a cause.
+ * Everything that was recorded about a cluster in a period, as detectors read it. A `step` is the index of a 5-second
+ * interval in that period. A missing value is NaN. Every comparison with NaN is false, so a missing metric is evidence
+ * neither for nor against a cause.
  */
 
 /** The usual value of a signal is its median over at most this long. */
