@@ -163,7 +163,7 @@ export class Derivation {
 
   /** Marks all objects as unrecorded until {@link begin} is called. */
   beginGap(at: RevisionTime): void {
-    // This also removes insights about later times, which remain if the derivation was rewound to an earlier point.
+    // After a rewind, stored insights can refer to times later than `at`. Advancing also removes those insights.
     this.advance(at.atMs)
     for (const [keyId, track] of this.#tracks) {
       if (track.last !== null) this.#close(keyId, 'unrecorded', at, track)

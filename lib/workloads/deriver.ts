@@ -80,7 +80,7 @@ interface Position {
   readonly derivation: Derivation
   through: bigint
   written: bigint
-  /** A resync can insert changes at processed revisions. The hash chain has been searched for them up to this link. */
+  /** The last hash chain entry that was checked for late changes, which a resync inserts at processed revisions. */
   chainSeq: number
 }
 

@@ -28,7 +28,10 @@ export class PartialGaps {
       .reduce((next, edge) => (edge > after && edge < next ? edge : next), end)
   }
 
-  /** Returns the gaps that end at the revision and those still open. `ended` omits the resources of open gaps. */
+  /**
+   * Returns the gaps that end at the revision (`ended`), and those that cover the next revision (`begun`).
+   * A resource is left out of `ended` if a gap in `begun` still affects it.
+   */
   edgesAt(revision: bigint) {
     const open = this.#gaps.filter(({ gap }) => gap.fromRevision - 1n <= revision && revision < gap.toRevision)
     const hidden = new Set(open.flatMap(({ resources }) => resources))

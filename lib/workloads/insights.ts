@@ -121,7 +121,7 @@ function joinReason(reason: string, detail: string): string {
   return detail === '' ? reason : `${reason}, ${detail}`
 }
 
-/** If a webhook, quota or policy rejects the Pods, no Pod exists to report the reason. */
+/** Reports Pods that a webhook, quota or policy rejected. No Pod exists, so the reason comes from ReplicaFailure. */
 function refusalInsights({ facts: { desired, status } }: Entry): StoredInsight[] {
   if (desired?.replicaFailure == null || status.status === 'Current') return []
   return [insight('PodsRefused', desired.replicaFailure.message || desired.replicaFailure.reason, [])]

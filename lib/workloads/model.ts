@@ -145,7 +145,7 @@ export class WorkloadModel {
   /** Counts a Service's endpoints. Null if EndpointSlices are not recorded, which is assumed if the model has none. */
   endpointsOf(service: Entry): { ready: number; notReady: number } | null {
     if (this.#slices.isEmpty || this.unrecorded.has('endpointslices')) return null
-    // A Pod can appear in several slices if ports differ between Pods.
+    // Count each Pod once per address family. A Pod can appear in several slices if ports differ between Pods.
     const families = new Map<string, Map<string, boolean>>()
     for (const { keyId, facts } of this.#slices.of(`${service.namespace}/${service.name}`)) {
       if (facts.slice === null) continue

@@ -19,7 +19,7 @@ export class OwnerLinks {
     return [...this.#open.keys()]
   }
 
-  /** A Pod that no workload owns belongs to itself. */
+  /** Records the object's current owner and node. A Pod that no workload owns is recorded as its own owner. */
   link(entry: Entry, isListed: boolean, at: RevisionTime): void {
     const bare = entry.facts.pod !== null && isListed
     const node = entry.facts.pod?.node ?? null

@@ -15,7 +15,8 @@ export function readFacts(
   before: ObjectFacts | null,
   rules: readonly HealthRule[],
 ): ObjectFacts | null {
-  // Objects of other tenants are skipped. Their names contain a slash (see `tenantNames`).
+  // If several control planes share one etcd, only the first has workloads. `tenantNames` gives the objects of the
+  // other control planes a name with a slash.
   if (row.name?.includes('/')) return null
   const decoded = row.value === null ? null : decodeOnce(row.value)
   if (decoded?.object == null) {
