@@ -114,7 +114,7 @@ export const classCodes = [
   'status',
   'configuration',
 ] as const satisfies readonly RetentionClass[]
-/** Maps a significance code to a class code. Changes to Events are always in the class `events`. */
+/** Maps a significance code to a retention class code. Kubernetes Events bypass it: their class is always `events`. */
 export const classOfSignificance = [3, 2, 3, 0, 0] as const
 export const CLASS_EVENTS = 1
 export const eventsResource = 'events'

@@ -9,7 +9,7 @@ import type { StreamTopic } from '../contract'
 const channelName = 'etcdscope commits'
 const pending = new Set<StreamTopic>()
 
-/** Safe to call inside a synchronous transaction, because the message is sent asynchronously, after it ends. */
+/** Safe to call inside a synchronous transaction, because the message is sent only after the transaction ends. */
 export function announceCommit(topics: readonly StreamTopic[]): void {
   if (pending.size === 0 && topics.length > 0) queueMicrotask(sendPending)
   for (const topic of topics) pending.add(topic)

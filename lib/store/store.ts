@@ -318,8 +318,8 @@ export interface StoreReader
   ): Promise<FoundKey[]>
 
   /**
-   * Up to `limit` named keys of each of these resources. With `liveAt`, it returns only keys that exist at that
-   * revision. It then skips keys with a namespace, and checks only the newest 20,000 keys of each resource.
+   * Up to `limit` keys of each resource, among those with an object name. With `liveAt`, returns only keys that exist
+   * at that revision. It then skips keys with a namespace, and checks only the newest 20,000 keys of each resource.
    */
   namedKeys(
     cluster: ClusterRef,

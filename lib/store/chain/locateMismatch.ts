@@ -18,7 +18,7 @@ export interface Mismatch {
 
 type Bounds = { from: bigint; through: bigint }
 
-/** Returns the first difference, or null if all checksums match. `bounds` limit the range reported as missing. */
+/** Returns the first difference, or null if all checksums match. `bounds` is the link's range of revisions. */
 export function locateMismatch(checksums: Uint8Array, rows: readonly LinkedRow[], bounds: Bounds): Mismatch | null {
   const view = new DataView(checksums.buffer, checksums.byteOffset, checksums.byteLength)
   const count = Math.floor(checksums.byteLength / bytesPerChecksum)

@@ -94,7 +94,6 @@ export interface AlertEngineRow {
   readonly error: string | null
 }
 
-/** The error of a rule that cannot be evaluated for a cluster. */
 export interface RuleError {
   readonly ruleId: string
   readonly clusterId: number
@@ -123,7 +122,6 @@ export interface AlertReader {
     page: { limit: number; after: { activeMs: number; id: string } | null },
   ): Promise<AcknowledgeableAlert[]>
   alert(id: string): Promise<AcknowledgeableAlert | null>
-  /** How many alerts of each rule are pending and firing. */
   alertCounts(): Promise<{ ruleId: string; clusterId: number; pending: number; firing: number }[]>
   /** Newest first. `beforeSeq` is the last entry of the previous page. */
   alertHistory(
@@ -134,7 +132,6 @@ export interface AlertReader {
   alertTransitionsAfter(seq: number, limit: number): Promise<AlertTransitionRow[]>
   alertRules(): Promise<AlertRuleRow[]>
   alertEngine(): Promise<AlertEngineRow>
-  /** When the alert engine last found no open incident, by cluster ID. */
   incidentFreeAt(): Promise<IncidentFreeAt>
   ruleFaults(): Promise<RuleError[]>
 }
@@ -144,7 +141,7 @@ export interface AlertLease extends Ownership {
   readonly clusterId: number
 }
 
-/** When the alert engine last found no open incident, by cluster ID. 0 if one is open or the state is unknown. */
+/** When the alert engine last found no open incident, by cluster ID. 0 if an incident is open or that is unknown. */
 export type IncidentFreeAt = ReadonlyMap<number, number>
 
 export interface EvaluationReport {
@@ -184,7 +181,10 @@ export interface AlertWriter {
     outcome: {
       alerts: readonly AlertInput[]
       steps: readonly AlertTransitionInput[]
-      /** Replaces the leased cluster's rule errors (every cluster's, if the coordinator writes). Null keeps them. */
+      /**
+       * Replaces the rule errors of the lease's cluster, or of all clusters with the coordinator's lease.
+       * Null leaves the stored errors unchanged.
+       */
       faults: readonly RuleError[] | null
     },
   ): Promise<void>
@@ -208,7 +208,6 @@ export interface AlertOperator {
   acknowledgeAlert(alertId: string, acknowledged: { by: string; note: string }): Promise<boolean>
 }
 
-/** Opened by the alert engine. */
 export interface AlertStore extends AlertWriter {
   close(): Promise<void>
 }

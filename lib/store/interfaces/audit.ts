@@ -110,7 +110,7 @@ export interface ClientLoad {
   /** Whether the list or watch covered all namespaces. */
   readonly everywhere: boolean
   readonly requests: number
-  /** Counts responses with status 400 or above, and watches that ended within a minute. */
+  /** The number of responses with status 400 or above, plus the watches that ended within a minute. */
   readonly failed: number
   readonly tookMs: number
   /** The request count of each minute, with the minute's start time. */
@@ -120,7 +120,6 @@ export interface ClientLoad {
 export interface AuditReader {
   /** Null if no audit events are stored. Requests that retention has deleted do not count. */
   auditSpan(cluster: ClusterRef): Promise<{ requests: number; firstMs: number; lastMs: number } | null>
-  /** The known authors of these revisions. */
   authorsOf(cluster: ClusterRef, revisions: readonly { epoch: number; revision: bigint }[]): Promise<ChangeAuthor[]>
   /** Newest first, starting before the given position. */
   notableRequests(

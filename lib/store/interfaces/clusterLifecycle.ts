@@ -23,9 +23,9 @@ export interface ClusterLifecycleWriter {
 /** Each method returns notes about what the admin still has to change by hand. */
 export interface ClusterOperator {
   /**
-   * Also renames the cluster in stored grants, rules, silences and channels.
-   * Rejects if the new name would give anyone access to the cluster.
-   * `isArchived` is false if a configuration may still list the old name. `groups` are the configuration file's grants.
+   * Also renames the cluster in stored grants, rules, silences and channels. Rejects if a grant lists the new name but
+   * not the old one, because its holder would gain access. `groups` are the grants of the configuration file.
+   * Unless `isArchived` is set, the old name is kept as `renamedFrom`, because a configuration may still list it.
    */
   renameCluster(
     cluster: ClusterRef,

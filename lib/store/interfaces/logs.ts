@@ -47,7 +47,7 @@ export interface LogWriter {
   ): Promise<{ stored: number; duplicates: number; dropped: number }>
   updateLogSource(cluster: ClusterRef, source: LogSourceUpdate): Promise<void>
   removeLogSource(cluster: ClusterRef, source: LogSourceId): Promise<void>
-  /** Deletes what was stored before `beforeMs` and the oldest lines beyond `maxLines`. Counts the deleted lines. */
+  /** Deletes the lines stored before `beforeMs`, and the oldest lines beyond `maxLines`. Returns their count. */
   trimLog(cluster: ClusterRef, limits: { beforeMs: number; maxLines: number }): Promise<number>
 }
 

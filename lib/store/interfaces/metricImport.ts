@@ -27,7 +27,10 @@ export interface MetricImporter {
     cluster: ClusterRef,
     scrapes: readonly { readonly atMs: number; readonly samples: readonly SampleInput[] }[],
   ): Promise<void>
-  /** Replaces the stored member states within the range. Without a range, it extends the imported states that overlap. */
+  /**
+   * With a `range`, replaces the member states stored within it.
+   * Without one, merges each interval into an overlapping imported interval of the same member and state, or adds it.
+   */
   importMemberStates(
     cluster: ClusterRef,
     range: { readonly fromMs: number; readonly toMs: number } | null,

@@ -85,7 +85,6 @@ export interface NotifyReader {
   notifiedOf(
     alertIds: readonly string[],
   ): Promise<{ alertId: string; channelId: string; atMs: number; state: NotificationState }[]>
-  /** The alert groups of all channels. */
   notifyGroups(): Promise<NotifyGroupRow[]>
   /** `cursor` is the last processed alert transition. `revision` increases when a silence or channel changes. */
   notifyState(): Promise<{ cursor: number; revision: number }>
@@ -93,7 +92,7 @@ export interface NotifyReader {
 
 /** The notifications and group updates that result from a batch of alert transitions. They are written atomically. */
 export interface NotifyPlan {
-  /** The coordinator's lease. The plan is rejected with NOT_OWNER if another process has taken it. */
+  /** The lease from `acquireAlerts`. The plan is rejected with NOT_OWNER if another process has taken that lease. */
   readonly ownership: Ownership
   /** The cursor when planning began. The plan is rejected with NOT_OWNER if the stored cursor has moved since. */
   readonly fromCursor: number
@@ -123,13 +122,15 @@ export interface NotifyWriter {
   ): Promise<void>
   /** Deletes the notification state of all channels except these. */
   dropOtherChannels(channelIds: readonly string[]): Promise<void>
-  /** Deletes old silences and a batch of old notifications. `repeatsMs` applies to sent repeats. Returns the count. */
+  /**
+   * Deletes silences and a batch of notifications that ended before these times, and returns the count.
+   * `repeatsMs` is an additional cutoff for delivered reminders (notifications with the reason `repeat`).
+   */
   dropEnded(before: { notificationsMs: number; repeatsMs: number; silencesMs: number }): Promise<number>
   close(): Promise<void>
 }
 
 export interface NotifyOperator {
-  /** Creates or replaces a silence. */
   saveSilence(silence: SilenceRow): Promise<void>
   /** Returns false if the silence does not exist. */
   deleteSilence(id: string): Promise<boolean>

@@ -11,7 +11,6 @@ export const operatorKinds = [
   'purge',
   'cluster',
 ] as const
-/** The kind of object that was changed. */
 export type OperatorKind = (typeof operatorKinds)[number]
 
 export interface OperatorLogRow {

@@ -21,7 +21,6 @@ export interface StoredValues {
 
 /** Counts the stored values that a redaction rule applies to. */
 export interface RedactionReader {
-  /** The distinct resource names of the cluster's keys. */
   resourcesOf(cluster: ClusterRef): Promise<string[]>
   /** Counts in short batches, up to 50,000 keys or 500,000 versions. */
   storedValues(cluster: ClusterRef, selection: KeySelection, signal?: AbortSignal): Promise<StoredValues>

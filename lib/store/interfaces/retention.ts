@@ -2,7 +2,7 @@ import type { RetentionClass, RetentionPolicy } from '../../contract'
 import type { ClusterRef, Ownership } from './identity'
 
 /**
- * Retention prunes each class of changes up to a revision, called the horizon of the class. Its invariants are:
+ * Retention sorts changes into classes, such as heartbeats. It prunes each class up to a revision, called its horizon.
  * - The newest change of a live key is never removed. The state of each class stays exact from its horizon on.
  * - The transaction that removes changes also records a pruned range for the key and a link in the hash chain.
  * - Changes that fail verification against the chain are never removed, because they are evidence.

@@ -5,7 +5,6 @@ import type { ClusterRef } from './identity'
 
 /** The result types for reading history. int64 values are bigint, and times are epoch milliseconds. */
 
-/** The newest stored version of a key. */
 export interface KeyVersion {
   readonly key: Uint8Array
   readonly modRevision: bigint
@@ -16,7 +15,6 @@ export interface KeyVersion {
   readonly leaseId: bigint
 }
 
-/** A key that matched a text search. */
 export interface FoundKey {
   readonly key: Uint8Array
   /** Whether the key exists in the current epoch. */
@@ -68,7 +66,7 @@ export interface ClusterRow extends ClusterRef {
   readonly archivedMs?: number | null
   /** After a rename, the name that the configuration still uses. */
   readonly renamedFrom?: string | null
-  /** Why the cluster's Citus worker cannot be read. Its epochs and gaps are then unknown. Only `clusters` sets it. */
+  /** Why the cluster's Citus worker is unreadable. Epochs and gaps are then unknown. Set only by `clusters()`. */
   readonly storageError?: string
   /** Newest last. Empty only with a `storageError`. */
   readonly epochs: readonly EpochRow[]
@@ -107,7 +105,6 @@ export interface ChangeFilter {
   readonly toRevision?: bigint
 }
 
-/** Position within (epoch, revision, ordinal). */
 export interface ChangePosition {
   readonly epoch: number
   readonly revision: bigint

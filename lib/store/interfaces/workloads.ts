@@ -62,7 +62,7 @@ export interface WorkloadStepRow extends StepReplicaCounts, StatusStepRow {
   readonly revision: bigint
   readonly generation: number | null
   readonly observedGeneration: number | null
-  /** The insights at this transition. For the newest transition in a range, those at the end of the range. */
+  /** The insights at this transition. The last transition of a queried range has the insights at the range's end. */
   readonly insights: readonly StoredInsight[]
 }
 
@@ -132,7 +132,6 @@ export interface TrackedInput {
   readonly endedRevision: bigint | null
 }
 
-/** A key with its ID and its stored description. */
 export interface KeyName {
   readonly keyId: number
   readonly key: Uint8Array
@@ -183,8 +182,8 @@ export interface DerivationEpoch {
   /** In ascending order. Overlapping gaps are merged. */
   readonly gaps: readonly DerivationGap[]
   /**
-   * A resync can add a change or gap at a revision that the history had already passed, which is called late. This is
-   * the lowest such revision since the last derivation, or null.
+   * The lowest revision that got a late change or gap since the last derivation, or null. "Late" means that a resync,
+   * which reads all keys again, inserted it at a revision that the history had already passed.
    */
   readonly lateFrom: bigint | null
   /** True if the epoch was derived with other health rules. `lateFrom` is then where derivation must restart. */
@@ -195,7 +194,7 @@ export interface DerivationEpoch {
 
 /** The state from which the derivation of a live object resumes. */
 export interface TrackedResumeState extends TrackedInput {
-  /** The object's transitions within `recentMs`, oldest first. Has at least the newest, unless it was deleted. */
+  /** The transitions from the one in effect `recentMs` ago, oldest first. Empty if the object was deleted. */
   readonly recent: readonly WorkloadStepRow[]
   /** The revision of its newest insight row, or null if it has none. */
   readonly insightRevision: bigint | null
@@ -218,7 +217,7 @@ export interface DerivedBatch {
   readonly epoch: number
   readonly ownership: Ownership
   readonly through: bigint
-  /** The last hash chain link checked for late changes. Those at or below `through` are included in these rows. */
+  /** The last hash chain link checked for late changes. These rows include the late changes up to `through`. */
   readonly chainSeq: number
   readonly rules: string
   readonly tracked: readonly TrackedInput[]
@@ -235,7 +234,10 @@ export type DerivedRewind = Pick<DerivedBatch, 'cluster' | 'epoch' | 'ownership'
 export interface WorkloadWriter {
   /** The clusters that have stored changes that are not derived yet. */
   underived(): Promise<ClusterRef[]>
-  /** The progress of each epoch. `taken` is the last chain link that the caller has handled but not yet stored. */
+  /**
+   * The progress of each epoch. `taken` is the last hash chain link whose late changes the caller has handled.
+   * It overrides the stored `chainSeq` if it is higher, so that `lateFrom` does not report those changes again.
+   */
   derivation(
     cluster: ClusterRef,
     filter: ObjectFilter,
@@ -337,7 +339,7 @@ export interface TrackedQuery {
   readonly kinds?: readonly string[] | undefined
   /** In lower case. It must occur in the kind, namespace, name, a reason or an insight. */
   readonly text?: string | undefined
-  /** Insights that are not stored, by key ID. They count like the others, but are not added to the rows. */
+  /** Insights computed by the caller, by key ID. They count like stored insights, but the returned rows omit them. */
   readonly addedInsights?: ReadonlyMap<number, StoredInsight>
   readonly statuses?: readonly WorkloadStatus[] | undefined
   readonly healths?: readonly WorkloadHealth[] | undefined
@@ -368,7 +370,7 @@ export interface WorkloadReader {
     role: TrackedRole,
     filter?: TrackedFilter,
   ): Promise<TrackedRow[]>
-  /** One page of those objects, with exact counts of all of them. */
+  /** One page of the objects that exist at the revision, with exact counts across all pages. */
   trackedPage(
     cluster: ClusterRef,
     epoch: number,

@@ -8,7 +8,6 @@ import { createClusterOperator } from './clusterOperator'
 import { type LoggedChanges, loggedChanges } from './loggedChanges'
 import { createNotifyOperator } from './notifyOperator'
 
-/** Opens an existing, migrated database for the changes that users make. */
 export async function openOperatorWriter(options: { databaseUrl: string; clock: Clock }): Promise<OperatorWriter> {
   const client = createMetadataClient(options.databaseUrl)
   function as(by: string | null): OperatorWriter {

@@ -40,7 +40,10 @@ export function connectSqlite(path: string, lockTimeoutMs: number): SqlDriverAda
   }
 }
 
-/** Returns false if the database is busy and `mayRetry` is set. SQLite's own busy timeout would block the thread. */
+/**
+ * Starts a write transaction. Returns false if the database is busy and `mayRetry` is set.
+ * The caller retries asynchronously, because SQLite's own busy timeout would block the thread.
+ */
 function begin(db: Database, mayRetry: boolean): boolean {
   try {
     db.exec('PRAGMA synchronous = FULL; BEGIN IMMEDIATE')
@@ -93,7 +96,7 @@ function columnTypeOf(declared: string | null): ColumnType {
   return type
 }
 
-/** Prisma accepts text for an integer that a double cannot hold. */
+/** Returns an integer as text if a double cannot hold it. Prisma accepts both forms. */
 function resultOf(cell: Cell): unknown {
   if (typeof cell !== 'bigint') return cell
   const number = Number(cell)

@@ -26,7 +26,7 @@ export function notEmptyError(name: string): ScopeError {
   })
 }
 
-/** `copyRest` runs in the same snapshot, for the tables that `to` does not list. Such a copy cannot be resumed. */
+/** `copyRest` copies the tables missing from `to.tables()`, in the same snapshot. With it, a copy cannot be resumed. */
 export function copyTables(from: Database, to: Database, name: string, copyRest?: () => void): void {
   const tables = [...to.tables()]
     .filter(({ table }) => !table.startsWith('_') && !table.startsWith('sqlite_'))
@@ -39,7 +39,7 @@ export function copyTables(from: Database, to: Database, name: string, copyRest?
   const stamp = stampOf(from)
   const isResuming = copyRest === undefined && unfinished?.[0] === stamp
   to.writeTransaction(() => {
-    // Staged resync rows that were copied earlier may have been deleted since.
+    // Deletes the copied rows of an unfinished resync, because the source may have deleted them since.
     if (isResuming) to.prepare(`DELETE FROM change WHERE revision > ${cursorOf('change')}`).run()
     for (const { table } of tables.toReversed()) {
       if (!isResuming || !appendOnlyTables.includes(table)) to.prepare(`DELETE FROM "${table}"`).run()

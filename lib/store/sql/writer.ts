@@ -105,7 +105,6 @@ const keyCheck = 'fingerprint key'
 /** Caches the values that derivation has just read, because a key's next version is encoded against one of them. */
 const derivationCacheBytes = 8 * 1024 * 1024
 
-/** Creates the writer on an open, migrated database. */
 export function createWriter(db: Database, path: string, clock: Clock): StoreWriter {
   const statements = createStatements(db)
   const labels = createLabelWriter(statements)
@@ -336,7 +335,8 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
       const id = found
       statements.run('UPDATE cluster SET source = ?, demo = ? WHERE id = ?').run(source, demo ? 1 : 0, id)
       if (!chain.isEmpty(id)) return id
-      // With a schema per cluster, the cluster's row is stored before its first epoch.
+      // The chain is empty, so the history predates the chain, or the cluster is new and has its own schema.
+      // In the second case, its row already exists but its first epoch does not.
       if (db.clusterId === null || epochs.query(id)[0].get(id)) adoptHistory(statements, chain, { id, name })
       else startHistory({ id, name })
       return id

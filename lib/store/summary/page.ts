@@ -61,7 +61,6 @@ export function unpackSummaries(packed: Uint8Array) {
   }
 
   return {
-    /** Null if the page does not contain the ID. */
     textOf: (wanted: number): string | null => textAt(indexOf(ids, wanted)),
     texts: (): ReadonlyMap<number, string> => new Map(ids.map((id, index) => [id, textAt(index) ?? ''])),
     /** The IDs of all texts that contain `needle`, a search text from {@link needleOf}. False positives are possible. */
@@ -89,7 +88,6 @@ function foldedOf(bytes: Buffer): string {
   return bytes.toString('latin1').toLowerCase()
 }
 
-/** Returns -1 if the value is not in the list. */
 function indexOf(ascending: readonly number[], wanted: number): number {
   const at = lastAtOrBelow(ascending, wanted)
   return ascending[at] === wanted ? at : -1

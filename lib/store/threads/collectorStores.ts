@@ -38,7 +38,6 @@ export function openCollectorStores(databaseUrl: string) {
     writer: writerOf(await open(writerMethods), isPostgres(databaseUrl)),
     audit: await open(auditMethods),
     reader: await open(readerMethods),
-    /** Opens another store, given its method table. */
     open,
   }))
 }

@@ -70,7 +70,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
   ],
 })
 
-/** An iterator cannot be sent to another thread. */
+/** Omits `objectsAt`, because the iterator that it returns cannot be sent to another thread. */
 export type RemoteWriter = Omit<ThreadWriter, 'objectsAt'>
 
 // biome-ignore format: One name per line would make the table hard to scan.

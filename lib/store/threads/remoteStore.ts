@@ -13,7 +13,8 @@ export async function remoteStore<Store>(
   dispatch: Dispatch,
 ) {
   const routed = Object.entries(routes) as [Route, readonly string[]][]
-  // Open the store now. Opening a writer waits for all transactions, which would delay a later lease renewal.
+  // Opens the store now instead of on first use. Opening a writer waits for all running transactions,
+  // and a lease renewal must not be delayed by that.
   for (const [route] of routed) if (route !== 'cluster') await dispatch(route, { store, method: null })
   const system = engineOf(databasePath(databaseUrl))
 

@@ -97,7 +97,8 @@ export function openServerStores(options: { databaseUrl: string; pollMs?: number
         try {
           return await requests.run(own.signal, work)
         } catch (error) {
-          // Requests share cached reads. If the request that started a shared read was closed, this one reads again.
+          // HTTP requests share cached reads, so closing one request can cancel a read that another is waiting for.
+          // If the cancellation came from another request, `work` runs again.
           const isOthers = !own.signal.aborted && error instanceof Error && error.message === closedMessage
           if (!isOthers || attempt === maxAttempts) throw error
         }

@@ -40,7 +40,10 @@ const [earlyCheckBytes, earlyCheckDistinct] = [128, 70]
 /** A delta of at most this fraction of the value's size is used directly. A larger one is compared with deflate. */
 const goodShare = 0.25
 const tolerableShare = 0.5
-/** A delta is chosen only if deflate is this many times larger, because decoding a delta needs its sources too. */
+/**
+ * A delta larger than `goodShare` is used only if deflate's output is more than this many times its size.
+ * Deflate is preferred, because decoding a delta also needs its sources.
+ */
 const deflatePreference = 1.5
 
 /**

@@ -153,8 +153,9 @@ export function spliceOf(
 }
 
 /**
- * Searching at every position of random text, such as base64, costs more than all other work on a change. The step
- * therefore grows with the distance from the last good match. It is odd, so that it still meets the indexed positions.
+ * How far to advance after a failed match. Searching every position of random text, such as base64, costs more than
+ * all other work on a change, so the step grows with the distance from the last good match.
+ * The step is odd, because sources are indexed at every fourth position and an even step could miss all of those.
  */
 const stepAfter = (unmatchedBytes: number) => Math.min(63, unmatchedBytes >> 9) | 1
 

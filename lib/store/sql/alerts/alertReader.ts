@@ -5,7 +5,6 @@ import type { Statements } from '../engine/statements'
 import { incidentFreePrefix } from './alertLeases'
 import { alertColumns, alertTables, transitionColumns, transitionTables } from './alertRows'
 
-/** Reads alerts, their history and the engine status, for the UI and the notifier. */
 export function createAlertReader(statements: Statements): Omit<AlertReader, keyof MetadataReader> {
   return {
     async alerts(filter, { limit, after }) {

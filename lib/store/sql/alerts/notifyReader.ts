@@ -3,7 +3,6 @@ import type { MetadataReader } from '../../metadata/metadataReader'
 import { int, json, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** Reads the delivery state of notifications. `NotifyReader` describes each method. */
 export function createNotifyReader(statements: Statements): Omit<NotifyReader, keyof MetadataReader> {
   return {
     outboxCounts: async () =>

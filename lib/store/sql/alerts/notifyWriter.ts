@@ -6,10 +6,8 @@ import { METADATA_SCOPE } from '../engine/database'
 
 /** Limits the rows deleted per transaction, so that other writers do not wait long. */
 const deleteBatchSize = 500
-/** The maximum number of alert groups that `dueGroups` returns at once. */
 const maxDueGroups = 500
 
-/** Writes the notification outbox for the alert engine. */
 export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'close'> {
   const { statements, counters } = parts
   const write = <T>(work: () => T) => parts.write(work, METADATA_SCOPE)
@@ -69,7 +67,8 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
         if (notifications.length > 0) announce()
       }),
 
-    // Retrying only the oldest notification would make one undeliverable message look like a broken channel.
+    // Returns each group's least attempted notification as well as its oldest. If only the oldest were retried, one
+    // undeliverable message would make the whole channel look broken.
     waiting: async (channelId, limit) =>
       statements
         .select({ id: int, channelId: text, groupKey: text, key: text, attempts: int, createdMs: int, document: json })

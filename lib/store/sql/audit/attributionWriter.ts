@@ -18,8 +18,8 @@ interface Parts {
 }
 
 /**
- * The API server's default request timeout. Pages are indexed by the end times of their requests, so a lookup extends
- * this far past its interval to find the requests that were still running.
+ * The API server's default request timeout. Pages are indexed by when their requests ended. A request that ran during
+ * an interval can end this much later, so a lookup also reads the pages up to this long after the interval.
  */
 const maxWriteDurationMs = 60_000
 const rowsPerTransaction = 1_000

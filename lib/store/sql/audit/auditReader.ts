@@ -34,7 +34,7 @@ export function createAuditReader(statements: Statements): AuditReader {
         const row = matches.get(`${epoch} ${revision}`)
         const request = row === undefined ? undefined : pageOf(row.page)[row.place]
         if (row === undefined || request === undefined) return []
-        // attributionWriter.ts wrote this JSON.
+        // The cast is safe, because attributionWriter.ts wrote this JSON.
         const positions = JSON.parse(row.alternatives ?? '[]') as [page: number, place: number][]
         const alternatives = positions.flatMap(([page, place]) => pageOf(page)[place] ?? [])
         return [{ epoch, revision, certainty: fromCode(certaintyCodes, row.certainty), request, alternatives }]

@@ -11,7 +11,7 @@ import { createValueReader } from '../values/valueReader'
 
 export type ChainRows = ReturnType<typeof createChainRows>
 
-/** Identifies the link whose changes are read. Each key gets the resource, namespace and name that it had then. */
+/** The link whose changes are read. Keys get the resource, namespace and name that they had when it was written. */
 export interface LinkOfRows {
   readonly epochId: number
   readonly seq: number
@@ -38,7 +38,7 @@ export function* pagesAfter(start: ChainPosition, read: (after: ChainPosition) =
   }
 }
 
-/** The key to name in a finding, or null if the row has none. */
+/** The key to name in a verification failure, or null if the row has none. */
 export const keyOfRow = ({ key }: ChainRow): Buffer | null => (key instanceof Uint8Array ? bytesOf(key) : null)
 
 /** Selects the resource, namespace or name that the key had when the link was written. */

@@ -85,7 +85,6 @@ export function createChainWriter(statements: Statements) {
     return built.hash
   }
 
-  /** Adds the next change to the open link. */
   function add(change: ChainedChange): void {
     if (link === null) throw new TypeError('cannot add a change: no hash chain link is open')
     if (link.last !== null && isFull(link, change)) {
@@ -148,7 +147,8 @@ export function createChainWriter(statements: Statements) {
         links.push(built)
         open = nextLink(own, open, built.hash)
       }
-      // Use each key's current resource, namespace and name. Any change to them would have added a link.
+      // Reading as of the next link gives each key its current resource, namespace and name.
+      // If those change in the meantime, the chain grows, and `write` rejects these links.
       const now = { epochId: epoch.id, seq: afterSeq + 1 }
       let index = 0
       for (const page of pagesAfter(after, (from) => rows.inOrder(now, from, endOfRevision(through)))) {

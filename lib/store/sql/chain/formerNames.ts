@@ -6,8 +6,8 @@ import type { Statements } from '../engine/statements'
 const logged = z.object({ id: z.number(), name: z.string() })
 
 /**
- * Returns the cluster's current and former names, because an `epoch` link contains the name at that time. A former name
- * counts only if renames in the operator log, which has its own hash chain, lead from it to the current name.
+ * Returns the cluster's current and former names, because an `epoch` link has the name from when it was written.
+ * Former names come only from the operator log, which has its own hash chain, by following the renames backwards.
  */
 export function namesOf(statements: Statements, cluster: ClusterRef): string[] {
   const entries = statements

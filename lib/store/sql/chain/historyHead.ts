@@ -21,7 +21,7 @@ export interface EpochFacts {
   readonly lastMs: number | null
   /** The link body of each gap, keyed by its first revision. */
   readonly gaps: ReadonlyMap<string, string>
-  /** The revision of a change that a resync stored below the cursor and whose link is missing. Null if none. */
+  /** The revision of a late change (stored below the cursor by a resync) that no link covers. Null if there is none. */
   readonly strayLate: bigint | null
   /** How far each class is pruned, and the checksum of the pruned ranges, in the form that the chain stores. */
   readonly horizons: string

@@ -121,7 +121,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
     const from = progress.through
     hasher.begin(previous)
     let changes = 0
-    /** If retention or a purge changed this link's rows, a later link stores their new digest. This is that digest. */
+    /** The digest that a later link declares for this link's rows, if retention or a purge changed them. */
     let statedDigest: string | null = null
     let lastPrunedMs: number | null = null
     if (kind === 'epoch' || kind === 'named' || kind === 'gap') {

@@ -42,7 +42,8 @@ export const keysPerPage = 2_000
 /** Splits a range into batches of a few thousand keys, and yields to the event loop between them. */
 export async function* keyBatches(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
   for (let start = from; ; await new Promise(setImmediate)) {
-    // Skips `start`, or it could end its own batch. PostgreSQL's index treats long keys that begin alike as equal.
+    // The search for `end` excludes `start`. PostgreSQL's index does not order long keys with the same beginning,
+    // so the search could otherwise return `start` itself, and the loop would not advance.
     const { sql, values } = keysWithin(statements, clusterId, justAfter(start), to)
     const end = statements
       .select(blob('key'))
@@ -54,7 +55,6 @@ export async function* keyBatches(statements: Statements, clusterId: number, fro
   }
 }
 
-/** The keys of a range in order, one page at a time. */
 export function* keyPages(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
   for (let start = from; ; ) {
     const { sql, values } = keysWithin(statements, clusterId, start, to)

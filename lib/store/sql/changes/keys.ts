@@ -109,7 +109,6 @@ export function createKeyWriter(
       row.name = name
       return row.id
     },
-    /** Evicts a deleted key from the cache. */
     forget: (clusterId: number, key: Uint8Array) => cache.delete(cacheKey(clusterId, byteText(key))),
     forgetAll(): void {
       ids.forget()

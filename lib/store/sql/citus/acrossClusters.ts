@@ -26,13 +26,14 @@ export function writeAcrossClusters(
 
   return {
     async ensureCluster(name, source, demo) {
-      // The schema is created first, so no reader sees a cluster without one. Another process can claim the schema.
+      // The schema is created before the cluster's row, so no reader sees a cluster without a schema.
+      // Another process can take the new schema for a different cluster. The loop then tries again.
       while (named.get(name) === undefined) {
         const id = unusedSchema(db) ?? createSchema()
         db.writeTransaction(() => insert.run(id, name, source, demo ? 1 : 0), METADATA_SCOPE)
       }
       const cluster = named.all(name).find((one) => one.name === name)
-      // The coordinator's store rejects the former name of a renamed cluster.
+      // `cluster` is undefined if `name` is the former name of a renamed cluster. `root` then rejects the call.
       return (cluster ? storeOf(cluster) : root).ensureCluster(name, source, demo)
     },
     async eraseDeletedClusters(pause, signal) {
@@ -48,9 +49,10 @@ export function writeAcrossClusters(
       const all = await each((store) => store.maintainSamples(nowMs))
       return { rolledUp: sum(all.map(({ rolledUp }) => rolledUp)), dropped: sum(all.map(({ dropped }) => dropped)) }
     },
-    // Only a copy of an older database has pages without filters.
+    // Adds missing search filters to summary pages. On Citus, only data copied from an older database lacks them.
     maintainSummaries: async () => void (await each((store) => store.maintainSummaries())),
-    // An unavailable worker must not keep the collector from starting. Its clusters are derived while recording.
+    // Skips the clusters of an unavailable worker, so that the collector can still start.
+    // Their workload state is derived later, during recording.
     underived: async () => (await each((store) => store.underived().catch(() => []))).flat(),
     usage: async () => usageOf(db),
   }

@@ -40,12 +40,11 @@ export function createDeferredCounters(root: Database) {
       announceCommit([...pending.values()].map(({ topic }) => topic))
       pending.clear()
     } catch {
-      // The store's own calls report a database failure.
+      // Retries without reporting the error, because the store's other calls report a database failure.
       timer = setTimeout(flush, retryMs).unref()
     }
   }
 
-  /** Returns the database of one cluster, with `bumpAfterCommit`. */
   function ofCluster(clusterId: number): Database {
     const db = root.ofCluster(clusterId)
     let bumps: Bump[] = []

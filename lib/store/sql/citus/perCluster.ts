@@ -19,8 +19,8 @@ export interface ClusterStores<Store> {
 }
 
 /**
- * Creates a store. With a schema per cluster, it creates one for each cluster on the same connection, so that cached
- * IDs never mix. A call goes to the cluster that its first argument names, and otherwise to the coordinator.
+ * Creates a store. With a schema per cluster, each cluster gets its own store on the same connection, so that cached
+ * IDs never mix. A call goes to the store of the cluster in its first argument, or else to the coordinator's store.
  * `acrossClusters` replaces the methods that need the tables of several clusters.
  */
 export function perCluster<Store extends object>(

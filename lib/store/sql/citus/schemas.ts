@@ -30,7 +30,10 @@ export function chooseLayout(db: Database): boolean {
   return hasClusterSchemas(db)
 }
 
-/** A session's settings do not reach the workers, but Citus copies those of a role, also to workers added later. */
+/**
+ * Sets `plannerSettings` on the database role, because session settings do not reach the workers.
+ * Citus copies a role's settings to every worker, including workers that are added later.
+ */
 function configureWorkers(db: Database): void {
   const own = `SELECT unnest(setconfig) FROM pg_db_role_setting JOIN pg_database ON oid = setdatabase
     WHERE datname = current_database() AND pg_get_userbyid(setrole) = current_user`

@@ -18,7 +18,7 @@ const isIn = (place: Place, table: string): boolean =>
 /** Citus does not allow a foreign key from a worker to the coordinator. */
 const referenceToCluster = /,\s*CONSTRAINT "\w+" FOREIGN KEY \("\w+"\) REFERENCES "cluster"[^,)]*\("id"\)[^,)]*/g
 
-/** The statements of a migration for one place. `all` must contain the migrations before it. */
+/** The statements of `migration` for the coordinator or a cluster's schema. `all` must include earlier migrations. */
 export function statementsFor(place: Place, migration: Migration, all: readonly Migration[]): string[] {
   const statements = (migration.sql.replace(/^\s*--.*$/gm, '').match(/(?:\$\$[\s\S]*?\$\$|'[^']*'|[^;])+/g) ?? [])
     .map((statement) => statement.trim())

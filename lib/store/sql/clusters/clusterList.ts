@@ -45,6 +45,7 @@ export function applyClusterList(
 function earlierLists(own: readonly Stored[], list: ClusterList, previousId: string | null): Set<string | null> {
   if (previousId !== null) return new Set([previousId])
   const lists = new Set(own.map(({ listId }) => listId))
-  // The configuration is the same as before the restart, so any other list belongs to another instance.
+  // If a cluster already has this list's ID, the restart did not change the configuration, so no list is replaced.
+  // Any other list ID then belongs to another instance.
   return lists.has(list.id) ? new Set() : lists
 }

@@ -28,8 +28,8 @@ export function createEpochReader(statements: Statements) {
     .select(int64('revision'))
     .from('change WHERE epoch_id = ? AND revision > ? AND revision <= ? ORDER BY revision LIMIT 1')
   /**
-   * Runs a binary search in one round trip. This works because times never decrease as revisions increase.
-   * A million revisions take about 20 index seeks.
+   * Finds the revision at a time by a binary search in SQL, in one round trip. This works because times never decrease
+   * as revisions increase. A million revisions take about 20 index seeks.
    */
   const bisected = statements
     .select(

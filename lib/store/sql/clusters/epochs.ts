@@ -4,7 +4,7 @@ import type { Cursor } from '../../store'
 import { flag, int, int64, json, mapped, optional, type RowOf, text } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
 
-/** Only `setScope` writes this JSON. */
+/** The cast is safe, because only `setScope` writes this JSON. */
 export const scopeColumn = (column: string) => optional(mapped(json(column), (scope) => scope as RecordingScope))
 
 /** The write position of an epoch. */
@@ -31,7 +31,6 @@ export function createEpochTable(statements: Statements) {
   )
   const setOpen = statements.run('UPDATE epoch SET resync_open = ? WHERE id = ?')
 
-  /** The newest epoch of a cluster. */
   function newest(clusterId: number, [row]: readonly EpochState[] = select.all(clusterId)): EpochState {
     if (row === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} is not in the database.`)
     return row

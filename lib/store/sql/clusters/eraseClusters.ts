@@ -6,7 +6,7 @@ import type { SweepOptions } from '../retention/sweepValues'
 
 /** Erases deleted clusters. Every step can be repeated, so an interrupted run continues after a restart. */
 
-/** A table whose column `by` holds the ID of its owner. The rows in `owns` are erased first. */
+/** A table to erase. Its column `by` refers to the parent row. Its child tables (`owns`) are erased first. */
 export interface OwnedTable {
   readonly table: string
   readonly by: string

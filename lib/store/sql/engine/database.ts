@@ -8,7 +8,7 @@ import type { StoreUsage } from '../../interfaces/retention'
 export type SharedLock = 'words' | 'pulses' | 'metadata'
 
 /**
- * The scope for process heartbeats. A scope is a number that identifies the rows that a transaction may write.
+ * The transaction scope for process heartbeats. A transaction scope is a number for the rows that may be written.
  * PostgreSQL runs transactions of different scopes concurrently. A cluster's history uses the cluster ID as its scope.
  */
 export const HEARTBEAT_SCOPE = 0
@@ -41,7 +41,6 @@ export interface Insert {
   readonly update?: string
 }
 
-/** A statement and a value for each of its placeholders. */
 export type Query = readonly [statement: Statement, ...values: unknown[]]
 
 export interface Database {

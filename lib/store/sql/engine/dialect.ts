@@ -79,7 +79,7 @@ export const postgresDialect: Dialect = {
   // `text_of` is slow, and only needed for bytes that are escaped with a backslash.
   textOf: (bytes) =>
     `(CASE WHEN strpos(${escaped(bytes)}, '\\') = 0 THEN ${escaped(bytes)} ELSE text_of(${bytes}) END) COLLATE "C"`,
-  // This is faster than converting each key to text. The digits of an escaped byte can match by accident.
+  // Searching the escaped bytes is faster than converting each key to text. An escape such as `\303` can match "303".
   mayContain: (bytes) => `${escaped(bytes)} COLLATE "C" ILIKE (SELECT '%' || ${likeLiteral} || '%')`,
   keyEquals: 'key_equals(key, ?)',
   keyAtLeast: 'key_at_least(key, ?)',

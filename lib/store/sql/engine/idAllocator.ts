@@ -1,7 +1,7 @@
 import { int, text } from './columns'
 import type { Statements } from './statements'
 
-/** Allocates row IDs before the insert. A row stores a reference as an offset from its own ID, so it needs that ID. */
+/** Allocates a row's ID before the insert, because the row stores references to other rows as offsets from that ID. */
 export interface IdAllocator {
   /** Call at the start of each transaction. */
   begin(): void

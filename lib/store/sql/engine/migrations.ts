@@ -69,7 +69,6 @@ export function appliedMigrations(db: Database): AppliedMigration[] {
     .all()
 }
 
-/** The migrations that the database still lacks. */
 export function pendingMigrations(applied: readonly AppliedMigration[], known: readonly Migration[]): Migration[] {
   return known.filter((migration) => !applied.some(({ name }) => name === migration.name))
 }
@@ -98,7 +97,7 @@ export function checkCompatible(path: string, applied: readonly AppliedMigration
   }
 }
 
-/** Git may have converted the file to Windows line endings, here or where the database was created. */
+/** The checksums to accept. Git may have converted the file's line endings, here or where the database was created. */
 function checksumsOf({ sql, checksum }: Migration): string[] {
   const unix = sql.replaceAll('\r\n', '\n')
   return [checksum, checksumOf(unix), checksumOf(unix.replaceAll('\n', '\r\n'))]

@@ -66,7 +66,6 @@ export function openForWriting(path: string, fileSystemType?: FileSystemType): D
   })
 }
 
-/** Opens an existing database for reading only. */
 export function openForReading(path: string): Database {
   return withStoreErrors(path, () => {
     if (isPostgres(path)) return openPostgres(path, { readOnly: true, busyTimeoutMs })
@@ -128,7 +127,6 @@ export function probeLock(path: string, busyTimeoutMs = 5_000): string | null {
   }
 }
 
-/** Makes the file names of concurrent probes unique. */
 let probes = 0
 
 /** Runs `work`, and converts database and file system errors into a message that names the path. */

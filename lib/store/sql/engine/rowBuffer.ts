@@ -25,7 +25,6 @@ export function createRowBuffer(maxRows: number, store: (insert: Insert, cells: 
         if (cells.length >= maxRows * row.length) flush()
       },
     flush,
-    /** Discards the buffered rows on rollback. */
     drop: () => buffered.clear(),
   }
 }

@@ -5,7 +5,6 @@ import { type Dialect, postgresDialect, sqliteDialect } from './dialect'
 
 export type { Cell, Insert, Row } from './database'
 
-/** A prepared statement that returns rows of type `T`. */
 export interface Select<T> {
   get(...values: unknown[]): T | undefined
   all(...values: unknown[]): T[]

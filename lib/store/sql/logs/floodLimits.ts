@@ -2,8 +2,8 @@ import { logLevels } from '../../../contract/clusters/logKinds'
 import type { LogEntry } from '../../interfaces/logs'
 
 /**
- * Bounds how many lines are stored. Each member, kind and tier has its own limit per window, so a flood of one message
- * never displaces another message.
+ * Limits the lines stored per time window. Each combination of member, message kind and tier (see `tierOf`) has its own
+ * limit, so a flood of one message never displaces another message.
  */
 
 export const windowMs = 10_000
@@ -14,7 +14,7 @@ export const limitOf = ({ kind }: LogEntry): number => (kind === 'other' ? 100 :
 
 const sizeTiers = [100_000, 1_000_000, 10_000_000]
 
-/** Each log level or request size has its own limit, so many small requests cannot crowd out a large one. */
+/** The tier is the log level for kind `other`, and else a size class, so small requests cannot crowd out large ones. */
 export function tierOf({ kind, level, fields }: LogEntry): number {
   if (kind === 'other') return logLevels.indexOf(level)
   const bytes = Math.max(fields.responseBytes ?? 0, fields.requestBytes ?? 0)

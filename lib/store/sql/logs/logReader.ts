@@ -7,7 +7,7 @@ import { windowMs, windowOf } from './floodLimits'
 
 const kind = columnType((cell) => logKinds.find((known) => known === cell) ?? 'other')
 const type = columnType((cell) => logSourceTypes.find((known) => known === cell) ?? 'import')
-// logWriter.ts wrote this JSON.
+// The cast is safe, because logWriter.ts wrote this JSON.
 const fields = columnType((cell) => JSON.parse(textOf(cell)) as LogFields)
 const entryColumns = {
   id: int,

@@ -4,7 +4,7 @@ import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
 import { type LinkRun, positionAt } from './linkRuns'
 
-/** A change that can be pruned. This file only reads, so the deleting transaction checks again where necessary. */
+/** A change that can be pruned. It is chosen before the deleting transaction, which checks again where necessary. */
 export interface PrunableChange {
   readonly revision: bigint
   readonly ordinal: number
@@ -52,7 +52,10 @@ export function choosePrunable(
   return keys.flatMap(([keyId, own], at) => removable(keyId, own, around[at] ?? [], horizonOf))
 }
 
-/** A key's retained revisions just before and after the run, with one row per range pruned since the run's start. */
+/**
+ * `previous` and `next` are the key's stored revisions just outside the run. The other two fields describe a range of
+ * the key's changes that is already pruned. There is one row for each such range after its first change in the run.
+ */
 type Around = Record<'next' | 'previous' | 'beforeRevision' | 'firstRevision', bigint | null>
 
 function removable(

@@ -105,7 +105,7 @@ async function countChanges({ statements, epoch, limits, tallies, signal }: Scan
       const { changes = 0, freed = 0 } = row?.[code] ?? {}
       if (tally === undefined || changes === 0) continue
       tally.changes += changes
-      // Several significances can share a class, so the oldest change of each is compared.
+      // Several significances can share a class, so the class takes the oldest time among them.
       const oldestMs = found.has(code) ? undefined : oldest.get(epoch.id, from, code)
       if (oldestMs !== undefined) tally.oldestMs = Math.min(oldestMs, tally.oldestMs ?? oldestMs)
       found.add(code)
@@ -167,7 +167,7 @@ async function subtractCurrent({ statements, cluster, epoch, events, limits, tal
       signal?.throwIfAborted()
       const rows = select.all(events, cluster.id, lastKey, epoch.id, epoch.id, bound)
       for (const row of rows) {
-        // A final delete is pruned together with its key.
+        // A delete is not subtracted, because retention prunes a key's final delete together with the key.
         if (row.significance === null || row.isDelete) continue
         const at = classCodeOf(row.significance, row.isEvent)
         const tally = tallies[at]

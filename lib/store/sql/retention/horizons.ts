@@ -3,7 +3,10 @@ import { CLASS_EVENTS, classCodes, classOfSignificance, codeOf, eventsResource }
 import { int, int64, mapped } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/** The revision up to which one class of changes is pruned. The `…Seq` fields track which chain links to scan. */
+/**
+ * The revision up to which one class of changes is pruned.
+ * Retention scans the hash chain links after `revisitSeq`, up to `visitedSeq`, for changes of this class.
+ */
 export interface Horizon {
   readonly class: RetentionClass
   readonly revision: bigint

@@ -58,7 +58,7 @@ export function createLinkRuns(statements: Statements) {
     .select({ seq: int, epochId: int, throughRevision: int64 })
     .from(`chain_link WHERE cluster_id = ? AND seq >= ? AND kind IN (${coveringCodes}) ORDER BY seq LIMIT 1`)
 
-  /** The epoch's next run after link `seq`, up to the link that contains revision `limit`. Null if there is none. */
+  /** The epoch's next run after link number `after`, up to the link that contains revision `limit`. Null if none. */
   function next(clusterId: number, epochId: number, after: number, limit: bigint): LinkRun | null {
     for (let from = after; ; ) {
       const rows = page.all(clusterId, from)
@@ -103,7 +103,7 @@ export function createLinkRuns(statements: Statements) {
     return nextDescription(link.seq) <= first.seq ? null : link
   }
 
-  /** The number of the first link after `seq` at which a key's description changed. */
+  /** The number of the first link after `seq` at which a key's resource, namespace or name changed. */
   function nextDescription(seq: number): number {
     return descriptionChange.get(seq) ?? Number.POSITIVE_INFINITY
   }

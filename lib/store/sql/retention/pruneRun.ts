@@ -14,7 +14,6 @@ import { RunMismatch, type RunRemainder } from './verifyRun'
 export interface PruneParts {
   readonly statements: Statements
   readonly chain: ChainWriter
-  /** Evicts a deleted key from the writer's cache. */
   readonly forgetKey: (clusterId: number, key: Uint8Array) => void
 }
 

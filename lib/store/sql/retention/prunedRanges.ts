@@ -96,7 +96,6 @@ export function sumText(sum: bigint): string {
   return sum.toString(16)
 }
 
-/** Parses the output of `sumText`. Returns null for anything else. */
 export function sumOf(text: unknown): bigint | null {
   return typeof text === 'string' && /^[0-9a-f]{1,128}$/.test(text) ? BigInt(`0x${text}`) : null
 }

@@ -39,7 +39,10 @@ export function createPrunedState(statements: Statements) {
     return row !== undefined && row.first <= revision ? row : null
   }
 
-  /** For a key with no change up to `revision`, returns the revision up to which its changes may have been pruned. */
+  /**
+   * For a key with no retained change up to `revision`, returns the horizon of the class of the key's next change.
+   * Without a next change, it returns the epoch's horizon. The key may have had pruned changes up to that revision.
+   */
   function lostBelow(keyId: number, resourceId: number | null, epoch: EpochHorizon, revision: bigint): bigint {
     const { epochId, horizon } = epoch
     const significance = following.get(keyId, epochId, revision)

@@ -92,7 +92,8 @@ function declareHorizons(
     chain.recordAction(cluster.id, epoch, 'horizon', horizonBody(now))
     counters.bump(cluster.id, 'state')
   })
-  // Rescan the links of the previous run. A change that was kept as its key's newest may have been replaced since.
+  // Returns the old `revisitSeq`, so that the links from the previous retention pass are scanned again.
+  // That pass kept each key's newest change, which a later change may have made prunable since.
   return now.map((each) => ({ ...each, revisitSeq: known.get(each.class)?.revisitSeq ?? 0 }))
 }
 

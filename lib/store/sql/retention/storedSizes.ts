@@ -6,7 +6,6 @@ import type { Statements } from '../engine/statements'
 
 /** Estimates the stored size of changes from a sample. */
 
-/** The number of revisions that are sampled in a range. */
 const sampleCount = 2_000n
 const samplesPerBatch = 500
 /** The size of a change row with its index entries. It and `valueHeaderBytes` were measured on Kubernetes histories. */
@@ -47,7 +46,6 @@ export async function* sampledSizes(
   }
 }
 
-/** The average stored size of a change of each resource. */
 export async function storedSizes(
   statements: Statements,
   cluster: ClusterRef,

@@ -7,10 +7,12 @@ import { type Bitset, createBitset } from './bitset'
 import { createSweepLease, SweepEnded } from './sweepLease'
 
 /**
- * Deletes values that no change refers to, by mark and sweep. Values are stored as deltas against older values, so a
- * value is re-encoded before its source is deleted. Writing continues during a sweep. This process marks the values
- * that it uses, other processes avoid values from before the sweep, and newer values are never deleted. The newest
- * value is always kept, so that its ID is not reused.
+ * Deletes values that no change refers to, by mark and sweep. A value can be a delta against older values (its
+ * sources), so it is re-encoded before a source is deleted. The newest value is kept, so that its ID is not reused.
+ * Writing can safely continue during a sweep:
+ * - This process marks each value that it uses.
+ * - Other processes do not refer to values from before the sweep.
+ * - Values stored after the sweep began are not deleted.
  */
 
 const changesPerPage = 4_000
@@ -42,7 +44,7 @@ interface Sweep extends SweepParts, SweepOptions {
   readonly used: Bitset
 }
 
-/** First waits for a sweep in another process to end. Otherwise, the size limit check would see no freed space. */
+/** Waits for any sweep in another process, then sweeps. Without the wait, the size check would see no freed space. */
 export async function sweepValues(
   parts: SweepParts,
   options: SweepOptions,
@@ -189,8 +191,8 @@ function basesOf(statements: Statements, ids: readonly number[]): Map<number, nu
 }
 
 /**
- * Re-encodes a value against the nearest base in its chain that is not being deleted. The oldest value with a given
- * unused base becomes the substitute for that base, and later values are encoded against the substitute.
+ * Re-encodes a value against the nearest base in its delta chain that is not being deleted. The value then substitutes
+ * for the bases that it skipped. If B and C are deltas of an unused A, B is encoded against A's base, and C against B.
  */
 function reencode(
   sweep: Sweep,

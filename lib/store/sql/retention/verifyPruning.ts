@@ -10,7 +10,6 @@ import { type RetentionEntry, readPrunedLink, readRetentionEntry } from './reten
  * link replaces pruned links, and is verified through the `retention` link that describes it.
  */
 export interface PruningProgress {
-  /** The `retention` links seen so far, in order. */
   readonly retentionLinks: { readonly seq: number; readonly links: readonly [number, number] }[]
   /** The `thinned` links seen so far, in order. `by` is the `retention` link that declares each. */
   readonly prunedLinks: { readonly from: number; readonly seq: number; readonly by: number; readonly through: bigint }[]

@@ -53,8 +53,8 @@ export function aggregated(bucket: Bucket, kind: Kind, agg: Agg, bounds: readonl
 }
 
 /**
- * Adds the buckets of one series to `total`, the sum of other series from the same scrapes. Each bucket keeps the
- * longest time span, because a series that first appears within a step was 0 until then.
+ * Adds the buckets of one series to `total`, the sum of other series from the same scrapes. `spanMs` is the longest of
+ * their spans. A series with a shorter span first appeared within the bucket, and counts as 0 before that.
  */
 export function addSeries(total: Map<number, Bucket>, buckets: ReadonlyMap<number, Bucket>): void {
   for (const [tMs, bucket] of buckets) {

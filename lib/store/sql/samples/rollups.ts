@@ -32,7 +32,6 @@ const rollupRows: Insert = {
 
 export type SampleMaintenance = ReturnType<typeof createSampleMaintenance>
 
-/** The name of the `upkeep` row that `keepRaw` writes. */
 export const keptRawMark = (clusterId: number) => `kept-raw:${clusterId}`
 
 export function createSampleMaintenance(statements: Statements, write: <T>(work: () => T) => T) {

@@ -156,7 +156,6 @@ export function createSamplePages(statements: Statements) {
   }
 }
 
-/** If both lists have a row for the same time, the newer row wins. */
 function merged(older: readonly SampleRow[], newer: readonly SampleRow[]): SampleRow[] {
   const [last, first] = [older.at(-1), newer[0]]
   if (last === undefined || first === undefined || last.tMs < first.tMs) return [...older, ...newer]

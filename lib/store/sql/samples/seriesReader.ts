@@ -41,7 +41,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
     .select(seriesColumns)
     .from(`series WHERE cluster_id = ? AND metric ${statements.dialect.inTexts} ORDER BY id`)
 
-  /** The time range [from, to) that each level holds. Each starts at a bucket boundary of the next coarser level. */
+  /** The time range [from, to) that each level holds. A range starts at a bucket boundary of the next coarser level. */
   function rangesByLevel(marks: ReadonlyMap<string, number>): { fromMs: number; toMs: number }[] {
     return sampleLevels.map(({ level }, at) => {
       const dropped = marks.get(`dropped:${level}`)

@@ -6,8 +6,8 @@ import type { Statements } from '../engine/statements'
 import { pageStart, unpackSummaryPage } from './summaryReader'
 
 /**
- * Each summary page gets a Bloom filter for text search when it is written. Pages that older releases wrote get theirs
- * later, in batches of this size.
+ * Each summary page gets a Bloom filter for text search when it is written. Older releases wrote pages without one,
+ * so `addFilters` adds those filters later, in batches.
  */
 
 const pagesPerBatch = 32
@@ -15,7 +15,6 @@ const pagesPerBatch = 32
 const addedMark = 'summary-filters'
 const specOrMetadata = [codeOf(significanceCodes, 'spec'), codeOf(significanceCodes, 'metadata')]
 
-/** The fields of a change that a filter is built from. */
 export const filteredColumns = { keyId: int, summaryId: int.orNull, significance: int }
 export type FilteredChange = RowOf<typeof filteredColumns>
 

@@ -142,7 +142,10 @@ export function createSummaryWriter(statements: Statements) {
       const epoch = stateOf(epochId)
       epoch.buffered = appended >= changesPerSummaryPage && epoch.sealed === cursor ? [] : null
     },
-    /** Returns the summary ID. A page that already covers the revision is marked `late`. `key` is from `byteText`. */
+    /**
+     * Stores the change's summary and returns its ID. `key` is the output of `byteText`.
+     * If a sealed page already covers the revision, that page is marked `late`, which tells searches it is incomplete.
+     */
     add(epochId: number, { revision, summary, significance }: ChangeInput, keyId: number, key: string): number | null {
       const { ids, keys, buffered } = stateOf(epochId)
       // Bounds the cache during a resync, which seals nothing until it ends. An evicted summary is just stored twice.

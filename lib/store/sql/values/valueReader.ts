@@ -3,7 +3,6 @@ import { decodeValue, hashOf } from '../../value/encoding'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Select, Statements } from '../engine/statements'
 
-/** A decoded value. */
 export interface StoredValue {
   readonly id: number
   readonly raw: Uint8Array
@@ -14,7 +13,6 @@ export interface StoredValue {
 
 export type ValueReader = ReturnType<typeof createValueReader>
 
-/** The maximum number of prefetched rows. */
 const fetchLimit = 10_000
 /** Larger rows are not prefetched, because thousands would exhaust memory and a round trip matters less for them. */
 const fetchedBytes = 8 * 1024

@@ -16,7 +16,6 @@ export interface ValueWriter {
   begin(): void
   /** Prefetches stored copies of these values, and the given previous values, before a series of `put` calls. */
   fetch(values: readonly Uint8Array[], previousIds: readonly number[]): void
-  /** Whether the key's previous value is cached. */
   isCached(keyId: number): boolean
   /** Stores the value or finds an equal one, and returns its ID and hash. */
   put(value: Uint8Array, context: ValueContext): Pick<StoredValue, 'id' | 'hash'>

@@ -186,8 +186,8 @@ export function createDerivationReader(parts: {
   }
 
   /**
-   * Returns the lowest revision at which a resync inserted a change or a gap into the past, since chain link `seq`. The
-   * last change before a gap counts even if the filter excludes it, because its time is the start of the gap.
+   * Returns the lowest revision at which a resync inserted a change or a gap into the past, since chain link `seq`.
+   * The last change before a gap counts even if the filter excludes it, because the gap starts at that change's time.
    */
   function lateFrom(
     cluster: ClusterRef,
@@ -337,7 +337,8 @@ export function createDerivationReader(parts: {
       let reached = through
       const last = rows.at(-1)
       if (rows.length === limit && last !== undefined) {
-        // The limit may have split the last revision. If it is the only one, read all of it. Otherwise, leave it out.
+        // The limit may have cut off part of the last revision. Leave that revision for the next call, or read it
+        // in full if it is the only revision in the page.
         const cut = last.revision
         const complete = rows.filter(({ revision }) => revision < cut)
         reached = complete.length > 0 ? cut - 1n : cut

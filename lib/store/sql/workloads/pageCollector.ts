@@ -31,7 +31,7 @@ interface Ranked {
   readonly urgency: number
 }
 
-/** Counts all objects of a list, but keeps only those that can still be on the requested page or before it. */
+/** Counts all objects of a list, but keeps only the candidates for the first `offset + limit` positions. */
 export class PageCollector {
   readonly counts: Omit<TrackedPage, 'rows'> = {
     counts: { total: 0, Current: 0, InProgress: 0, Failed: 0, Terminating: 0, Unknown: 0 },
@@ -80,7 +80,6 @@ export class PageCollector {
     this.#last = this.#kept.at(-1)
   }
 
-  /** The objects of the page, in order. */
   keyIds(): number[] {
     const { offset, limit } = this.query
     return this.#kept

@@ -22,7 +22,7 @@ const inRange = `s.key_id = w.key_id AND s.epoch_id = w.epoch_id AND s.revision 
   (SELECT revision FROM workload_step WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= span.first
    ORDER BY revision DESC LIMIT 1), 0)`
 
-/** Other kinds either run to completion, or own one of these kinds and would be counted twice. */
+/** The kinds in the replica totals. Others run to completion, or own one of these kinds and would be counted twice. */
 const replicatedKinds = ['Deployment', 'StatefulSet', 'DaemonSet']
 
 export function createRangeReader(

@@ -19,7 +19,8 @@ export function rewindDerivedInTransaction(
   owners.check(cluster.id, ownership)
   const epochId = epochIdOf(statements, cluster.id, epoch)
   for (const table of ['workload_step', 'workload_insight', 'pod_step']) {
-    // Listing keys lets the delete use the primary key. After a gap, all Pods are listed, as it adds a row to each.
+    // The `key_id IN` list lets the delete use the primary key. If a gap ends after `through`, the list includes all
+    // Pods, because a gap adds a `pod_step` row even to Pods that did not change.
     statements
       .run(
         `DELETE FROM ${table} WHERE epoch_id = @epochId AND revision > @through AND key_id IN (

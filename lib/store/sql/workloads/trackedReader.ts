@@ -80,7 +80,7 @@ export function createTrackedReader(
       ['AND w.kind_id', kinds && labels.idsOf(kinds)],
       ['AND w.key_id', keys ? statements.each(keys, (one) => [idOfKey, cluster.id, one]).flat() : keyIds],
     ].filter(([, ids]) => ids !== undefined)
-    // The table that can reject a row is joined first.
+    // With a namespace filter, `key` is joined first, so that rows are rejected before their transition is looked up.
     const select = statements
       .select({ after: int('w.key_id'), row: columns })
       .from(`(SELECT CAST(? AS BIGINT) AS revision) AS point CROSS JOIN workload AS w

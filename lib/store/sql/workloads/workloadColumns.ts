@@ -18,7 +18,6 @@ import { type Column, code, int, int64, mapped, ofTable, text } from '../engine/
 
 const none: readonly StoredInsight[] = []
 
-/** The columns of a key `k`, decoded as a KeyName. */
 export const keyNameColumns = (labels: LabelReader) =>
   mapped(
     { keyId: int('k.id'), ...keyColumns },
@@ -84,7 +83,7 @@ export function textOfInsights(insights: readonly StoredInsight[]): string | nul
 
 function insightsOfText(text: string | null): readonly StoredInsight[] {
   if (text === null) return none
-  // Only textOfInsights writes this JSON.
+  // The cast is safe, because only textOfInsights writes this JSON.
   const stored = JSON.parse(text) as [number, number, number, number, string, ...number[]][]
   return stored.map(([code, fromMs, untilMs, count, detail, ...keyIds]) => ({
     kind: fromCode(insightCodes, code),
@@ -134,7 +133,7 @@ export function textOfFailures(failures: readonly RolloutFailure[]): string | nu
 
 function failuresOfText(text: string | null): RolloutFailure[] {
   if (text === null) return []
-  // Only textOfFailures writes this JSON.
+  // The cast is safe, because only textOfFailures writes this JSON.
   const stored = JSON.parse(text) as [string, number, number, string, string | null][]
   return stored.map(([revision, atMs, keyId, reason, message]) => ({
     revision: BigInt(revision),

@@ -23,7 +23,7 @@ export type ActivityReader = Pick<StoreReader, 'activity' | 'ledger'>
 /** How many rollup buckets, or revisions of changes, one statement reads. */
 const bucketsPerBatch = 500
 const revisionsPerBatch = 5_000n
-/** For longer ranges, the top writers are summed from the coarse buckets. */
+/** For ranges longer than this, the top writers are summed from the 10-minute buckets. */
 const maxFineRangeMs = 6 * 60 * 60 * 1000
 
 type Tallies = AsyncIterable<Record<'label' | 'startMs' | 'changes' | 'bytes' | 'meaningless', number>>

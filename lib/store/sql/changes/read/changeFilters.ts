@@ -31,8 +31,8 @@ const indexedSignificances: readonly string[] = ['spec', 'metadata']
 const isOfApplication = `(SELECT text FROM label WHERE id = k.resource_id) LIKE '_%/%'`
 
 /**
- * Builds the condition for a resource filter that contains key paths, such as `/apisix`, which selects all keys below
- * it. Returns null if no such path has keys. The caller then uses a simpler condition that has an index.
+ * Builds the condition for a resource filter with key paths. `/apisix`, for example, selects the application keys below
+ * `/apisix/`. Returns null if none of the paths has keys. The caller then uses a simpler condition that has an index.
  */
 function withPaths(
   statements: Statements,

@@ -28,7 +28,6 @@ interface Side {
 const candidateColumns = { keyId: int('k.id'), key: blob('k.key') }
 type Candidate = RowOf<typeof candidateColumns>
 
-/** The state of a key at one of the two revisions. */
 interface KeyState {
   readonly change: ChangeRow | null
   readonly valueId: number | null
@@ -189,7 +188,7 @@ export function createCompareReader(
 
 const yieldToEventLoop = () => new Promise(setImmediate)
 
-/** Only this many bytes of a fingerprint are compared. They cover the entire value, and older rows store no more. */
+/** Only this prefix of a fingerprint is compared. It is the HMAC of the value, and older rows store no more. */
 const wholeFingerprintBytes = 16
 const valueFingerprintOf = (change: ChangeRow | null): Uint8Array =>
   change?.fingerprint?.subarray(0, wholeFingerprintBytes) ?? new Uint8Array(0)

@@ -134,8 +134,8 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       const at = liveAt && boundsOf(cluster, liveAt.epoch, liveAt.revision)
       if (at === null) return []
       const named = 'cluster_id = ? AND resource_id = ? AND (name_tail IS NOT NULL OR name IS NOT NULL)'
-      // Check only the newest keys, because applications add a key each time they acquire a lock. Keys with a namespace
-      // are Kubernetes objects and are skipped.
+      // Checks only the newest keys, because there can be very many: applications create a key each time they acquire a
+      // lock. Keys with a namespace are Kubernetes objects and are skipped.
       const live = `(SELECT id, key, resource_id FROM key WHERE ${named} AND namespace_id IS NULL
         ORDER BY id DESC LIMIT 20000) AS newest WHERE ${sizeSql} IS NOT NULL`
       const select = statements
@@ -191,7 +191,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
         const leafRows = liveRows(at, ranges, 1, namespaceSql)
         for (const { isLeaf, ...group } of groups) {
           const branch = isLeaf ? null : group
-          // A branch can continue in the next batch.
+          // The keys of one branch (a folder of the key tree) can span batches, so the parts are added up.
           if (open !== null && branch !== null && Buffer.compare(open.prefix, branch.prefix) === 0) {
             open.count += branch.count
             open.valueBytes += branch.valueBytes

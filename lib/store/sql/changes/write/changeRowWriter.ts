@@ -160,7 +160,7 @@ function folderOf(key: string): string {
   return `/${key.slice(0, Math.max(0, key.lastIndexOf('/')))}`
 }
 
-/** Strips the "-suffix" or ".suffix" of a generated name, which leaves the part that related objects share. */
+/** Strips the last "-suffix" or ".suffix" of a generated name. Sibling Pods such as `web-5d8f-x2k` give `web-5d8f`. */
 function familyOf(key: string): string {
   let end = key.length - 1
   while (end > 0 && key[end] !== '-' && key[end] !== '.' && key[end] !== '/') end--

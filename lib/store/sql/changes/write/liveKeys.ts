@@ -8,7 +8,7 @@ import type { ValueWriter } from '../../values/valueWriter'
 import { justAfter, keysPerPage, keysWithin } from '../keyRange'
 import type { Keyed, KeyWriter } from '../keys'
 
-/** The collector's reads of the newest state of keys. All except `lastChanged` include a resync's staged rows. */
+/** The collector's reads of the newest state of keys. Only `lastChanged` ignores the rows of an unfinished resync. */
 
 type LiveKey = Awaited<ReturnType<StoreWriter['liveKeys']>>[number]
 
@@ -42,7 +42,6 @@ export async function liveKeys(
   }
 }
 
-/** How many of the newest changes `lastChanged` scans. */
 const maxScannedChanges = 500
 
 export function lastChanged(

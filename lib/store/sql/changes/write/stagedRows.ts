@@ -12,7 +12,6 @@ export interface StagedRows {
   /** Null if no rows are staged. */
   readonly first: { readonly revision: bigint; readonly ms: number } | null
   readonly lastMs: number | null
-  /** The time of the staged row at this index. */
   timeOf(index: number): number
   /** Stores the times, in the caller's transaction. */
   storeTimes(): void
@@ -60,7 +59,7 @@ export async function readStagedRows(
     )
   }
   const times = timesInOrder(claims, state.lastMs)
-  // If neither the epoch nor any object has a time, the gap's end is used, because the objects existed then.
+  // If no object and no earlier change has a time, the gap's end is used, because the objects existed by then.
   const timeOf = (index: number) => times?.[index] ?? state.lastMs ?? end.gap?.atMs ?? 0
 
   return {

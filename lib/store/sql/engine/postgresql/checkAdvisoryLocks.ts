@@ -2,7 +2,6 @@ import { displayDatabaseUrl } from '@/lib/config/server/databaseUrl'
 import { ScopeError } from '@/lib/core/errors'
 import type { Database } from '../database'
 
-/** An advisory lock ID that only this check uses. */
 const probeLockId = 7_310_579_629
 
 /**

@@ -12,7 +12,7 @@ export function insertOfArrays(
   isOnWorker: boolean,
 ): PipelinedStatement {
   const { table, columns, update } = insert
-  // With a cast from text, Citus 13 sends invalid SQL to the worker.
+  // Omits the cast from text for a worker's table, because it makes Citus 13 send invalid SQL to the worker.
   const cast = isOnWorker ? '' : '::text'
   const arrays = columns.map((name, at) => `$${at + 1}${cast}::${shape.types[shape.columns.indexOf(name)]}[]`)
   const conflict = update === undefined ? '' : ` ON CONFLICT (${shape.primaryKey.join()}) DO UPDATE SET ${update}`
@@ -51,7 +51,6 @@ function itemOf(cell: Cell | undefined): string {
 
 export interface TableShape {
   readonly columns: readonly string[]
-  /** The type of each column. */
   readonly types: readonly string[]
   readonly primaryKey: readonly string[]
 }

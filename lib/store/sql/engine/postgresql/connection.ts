@@ -74,7 +74,8 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
  */
 export function serveConnection(options: Settings): void {
   const { url, schema, readOnly, lockTimeoutMs, completed, responses } = options
-  // With `read-write`, the driver would accept a standby and reject read-only sessions, so `primary` is used instead.
+  // Replaces `target_session_attrs=read-write` with `primary`.
+  // With `read-write`, the driver would accept a standby and reject read-only sessions.
   const wantsPrimary = `${url} ${process.env.PGTARGETSESSIONATTRS}`.includes('read-write')
 
   const quotedSchema = schema === null ? null : `"${schema.replaceAll('"', '""')}"`
@@ -142,13 +143,16 @@ export function serveConnection(options: Settings): void {
   let sessionPath: SearchPath | null = { clusterId: null, isSet: null }
   let localPath: SearchPath | null = null
 
-  /** Sets the search path. Use a result only if the promise resolves, or it could be from another cluster's tables. */
+  /**
+   * Points the search path at the cluster's schema. Await the returned promise before using the next query's result.
+   * If setting the path failed, that query may have read another cluster's tables.
+   */
   function selectSchema(on: ReservedSql, clusterId: number | null, isLocal: boolean): SearchPath['isSet'] {
     const current = localPath ?? sessionPath
     if (current?.clusterId === clusterId) return current.isSet
     const schemas = clusterId === null ? 'public' : `${schemaOf(clusterId)}, public`
     const set = isLocal ? 'SET LOCAL' : 'SET'
-    // A Citus coordinator cannot make a generic plan. The workers still do.
+    // Forces custom plans, because a Citus coordinator cannot make generic ones. Workers still use generic plans.
     const text = `${set} search_path = ${schemas}; ${set} plan_cache_mode = force_custom_plan`
     const path = { clusterId, isSet: on.unsafe(text).simple().execute() }
     if (isLocal) localPath = path

@@ -48,7 +48,7 @@ function sendToDriver(message: Settings | MessagePort, transferred: MessagePort)
   driver.postMessage(message, [transferred])
 }
 
-/** Returns a port to this thread's driver. A thread that gets it as `postgresDriver` starts no driver of its own. */
+/** Returns a port to the driver thread. A worker that gets it as `workerData.postgresDriver` shares that driver. */
 export function sharePostgresDriver(): MessagePort {
   const { port1, port2 } = new MessageChannel()
   sendToDriver(port1, port1)
@@ -151,7 +151,6 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     return shape
   }
 
-  /** Maps each statement of this connection to the function that builds its request. */
   const requestBuilders = new WeakMap<Statement, (values: unknown[]) => RowsRequest>()
 
   function prepare(sourceSql: string, bigIntegers = false): Statement {
@@ -281,7 +280,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),
     syncSequences() {
       for (const [table, column, sequence] of rows(identitiesSql)) {
-        // Never lower a sequence, because a process may hold reserved IDs. Values share the sequence of keys.
+        // Never lower a sequence, because a process may hold reserved IDs. The `value` table uses the `key` sequence.
         // The highest ID is read separately, because on Citus the table is on a worker and the sequence is not.
         const nextIdOf = (of: string) => rows(`SELECT coalesce(max("${column}"), 0) + 1 FROM "${of}"`)[0]?.[0]
         const next = [

@@ -22,8 +22,8 @@ export class WorkerError extends ScopeError {
 }
 
 /**
- * Clusters share connections, so a wait for one worker also delays the clusters of other workers. After one timeout,
- * the returned function fails at once for all clusters of that worker, for a while.
+ * A circuit breaker for Citus workers. After one timeout, calls for that worker's clusters fail at once for `avoidMs`.
+ * Clusters share connections, so waiting for a failed worker would also delay the clusters of healthy workers.
  */
 export function avoidFailedWorkers(
   rows: (sql: string, values: unknown[]) => readonly Row[],
