@@ -14,7 +14,6 @@ const ROWS_SHOWN = 500
 
 interface ChartMenuProps {
   readonly label: string
-  /** Builds the table on demand. */
   readonly table: () => ChartTable
   readonly legend: ImageLegend
   readonly plot: RefObject<HTMLElement | null>

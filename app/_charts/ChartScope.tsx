@@ -77,7 +77,10 @@ export function ChartScope({ cluster, span: given, marks = noMarks, gaps, childr
   return <ScopeContext value={scope}>{children}</ScopeContext>
 }
 
-/** Returns the revisions at round times, which define the revision axis. A live span ends with the latest revision. */
+/**
+ * Returns the anchors of the revision axis: round times, such as 14:00 and 14:10, each with its revision. If the span
+ * reaches the present, the last anchor is the current time with `storedRevision`.
+ */
 function useAnchors(cluster: string | null, span: Span, storedRevision: string | null): readonly Anchor[] {
   const { nowMs } = useRange()
   const { stepMs, times: moments } = roundTimes(span, ANCHORS)

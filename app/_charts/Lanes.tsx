@@ -76,13 +76,13 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
         onPick={onPick}
         onEnlarge={props.onEnlarge}
         tooltip={(ms) =>
-          lanes.map(({ id, name, appearance: look }) => {
+          lanes.map(({ id, name, appearance }) => {
             const interval = states.findLast(
               (one) => one.memberId === id && Date.parse(one.from) <= ms && ms <= Date.parse(one.to),
             )
             return (
               <p key={id}>
-                <Swatch {...look} />
+                <Swatch {...appearance} />
                 <span>{name}</span>
                 <b>{interval === undefined ? 'no data' : (interval.holder ?? laneStateLabel(interval.state))}</b>
               </p>

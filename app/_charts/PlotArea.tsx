@@ -18,7 +18,6 @@ const ChartMenu = dynamic(async () => (await import('./ChartMenu')).ChartMenu, {
 
 export interface PlotAreaProps {
   readonly label: string
-  /** Returns the chart's data as a table. */
   readonly table?: (() => ChartTable) | undefined
   /** The legend for the exported image, if the chart does not render its own. */
   readonly legend?: ImageLegend | undefined

@@ -3,7 +3,6 @@ import { toCsv } from '../_ui/table'
 import type { ChartSeries } from './prepareSeries'
 
 /** A chart's data as rows, for the clipboard and the table dialog. */
-
 export interface ChartTable {
   readonly heads: readonly string[]
   /** A cell is null if nothing was measured. */

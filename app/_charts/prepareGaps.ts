@@ -21,7 +21,10 @@ export function historyGaps(cluster: Cluster | undefined, span: Span): readonly 
   return allGaps.sort((a, b) => a.fromMs - b.fromMs)
 }
 
-/** Returns a gap since the archive ended or recording was interrupted. An interruption may still be backfilled. */
+/**
+ * If the cluster is archived, stopped or reconnecting, returns a gap from the start of that state to the end of the
+ * span. Unless the cluster is archived, the gap may still be backfilled.
+ */
 function openGap(cluster: Cluster, span: Span): readonly ChartGap[] {
   const fromMs = Math.max(span.fromMs, Date.parse(cluster.since))
   if (fromMs >= span.toMs) return []

@@ -1,8 +1,6 @@
 import type { ChartGap } from './prepareSeries'
 import type { XScale } from './xScale'
 
-/** One row of a heat map. */
-
 export interface HeatRow {
   readonly id: string
   readonly label: string

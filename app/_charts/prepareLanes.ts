@@ -5,7 +5,10 @@ import type { XScale } from './xScale'
 
 /** Converts member state intervals to lanes. A member has the same colour and line style on every screen. */
 
-/** An observed member state, or the interval within which the cluster lost and regained its leader. */
+/**
+ * One interval of a lane, usually an observed member state. Lanes add two states: `leaderless-bound` is an interval
+ * within which the cluster lost and regained its leader, and `free` is an application's lock without a holder.
+ */
 export interface LaneState extends Omit<MemberState, 'state'> {
   readonly state: MemberState['state'] | 'leaderless-bound' | 'free'
   /** Who held an application's leadership in this interval. It is absent in the lane of an etcd member. */
@@ -73,7 +76,7 @@ export function prepareLanes(
   })
 }
 
-/** Merges adjacent intervals with the same state. A new term or holder splits only a leader's bar. */
+/** Merges adjacent intervals with the same state. Two `leader` intervals must also have the same term and holder. */
 function mergeAdjacent(states: readonly LaneState[]): readonly LaneState[] {
   const result: LaneState[] = []
   for (const state of states) {

@@ -86,7 +86,7 @@ function pointsOf(series: readonly ChartSeries[], options: LineOptions): (readon
       prepareRows([one], scale, { gaps }).map((row) => ({ x: row.position, y: row.values[0] ?? null })),
     )
   }
-  // Bars ignore gaps, because a bar that overlaps a gap still has to show the changes outside it.
+  // Do not cut bars at gaps. A bar that is partly in a gap must still show the changes in the rest of its interval.
   const rows = prepareRows(series, scale, { stacked: true, gaps: kind === 'bars' ? [] : gaps })
   return series.map((_, index) =>
     rows.map(({ ms, position: place, values }) => ({

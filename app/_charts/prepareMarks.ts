@@ -5,7 +5,6 @@ import { leaderChangeLabels, leaderlessText, termText } from './leaderChangeLabe
 import type { XScale } from './xScale'
 
 /** The kinds of markers on a time axis. Each is drawn as a letter and can open a side panel. */
-
 export type MarkKind =
   | 'leader'
   | 'planned'
@@ -88,7 +87,10 @@ const operationMarkKinds: Readonly<Record<Operation['kind'], MarkKind>> = {
   'lease-expiry': 'expiry',
 }
 
-/** Above this count, compactions get no markers. Kubernetes compacts every five minutes, which crowds long ranges. */
+/**
+ * If a range has more compactions than this, none gets a marker. Kubernetes compacts every five minutes, so the markers
+ * would crowd a long range.
+ */
 const MAX_COMPACTION_MARKS = 24
 
 export function operationMarks(operations: readonly Operation[]): readonly ChartMark[] {

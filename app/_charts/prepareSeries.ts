@@ -122,8 +122,8 @@ export function valueAt(series: ChartSeries, ms: number, reachMs: number): numbe
 }
 
 /**
- * Returns the gaps in which samples must be hidden. The time before recording began is not such a gap. The first sample
- * is dated at the start of its bucket, which can be before recording began, and it must stay visible.
+ * Returns the gaps in which samples must be hidden, which is all except `before` gaps. A sample is dated at the start
+ * of its bucket, so the first sample can fall before recording began. That sample must stay visible.
  */
 export const gapsOfSamples = (gaps: readonly ChartGap[]) => gaps.filter(({ kind }) => kind !== 'before')
 
@@ -145,7 +145,7 @@ export function readingOf(series: ChartSeries, ms: number | null, gaps: readonly
   if (ms === null) return series.holds === true ? (series.points.at(-1)?.[1] ?? null) : currentValue(series)
   if (inGap(ms, series.holds === true ? gaps : gapsOfSamples(gaps))) return null
   if (series.holds === true) return valueAt(series, ms, Number.POSITIVE_INFINITY)
-  // Missing values inside a series are null points, so the age limit is needed only after the last point.
+  // Apply `REACH_STEPS` only after the last point. Before it, null points already mark the missing values.
   const [beforeMs = 0, lastMs = beforeMs] = series.points.slice(-2).map(([at]) => at)
   if (ms >= lastMs) return valueAt(series, ms, (lastMs - beforeMs) * REACH_STEPS)
   const next = series.points.findIndex(([at]) => at > ms)

@@ -2,7 +2,6 @@ import type { Span } from '../_client/urlState'
 import type { ChartGap } from './prepareSeries'
 
 /** The SVG paths of a sparkline. They break where nothing was measured. */
-
 export interface SparkPaths {
   readonly line: string
   readonly area: string
