@@ -24,7 +24,10 @@ type ClientParam<SchemaInput, SchemaOutput> = unknown extends SchemaInput
   : [NonNullable<SchemaOutput>] extends [readonly (infer Item)[]]
     ? readonly Item[] | undefined
     : SchemaInput
-/** Replaces zod's type for an empty schema with `unknown`. zod's type forbids all fields, which would break `Input`. */
+/**
+ * Replaces zod's type for an empty object schema with `unknown`. zod's type forbids all fields, so the intersection in
+ * `Input` would also reject the fields of its other parts.
+ */
 type Fields<T> = string extends keyof T ? unknown : T
 type ClientParams<SchemaInput, SchemaOutput> = Fields<{
   readonly [K in keyof SchemaInput]: ClientParam<
@@ -35,7 +38,6 @@ type ClientParams<SchemaInput, SchemaOutput> = Fields<{
 
 type BodyOf<E> = E extends { readonly body: infer B extends z.ZodType } ? { readonly body: z.input<B> } : unknown
 
-/** The query parameters of an endpoint. */
 export type Query<N extends EndpointName> = ClientParams<
   z.input<Endpoints[N]['query']>,
   z.output<Endpoints[N]['query']>
@@ -78,7 +80,7 @@ export async function request<N extends EndpointName>(
   })
   if (!response.ok) {
     const problem = await problemOf(response)
-    // UNREACHABLE can concern a single cluster. It means a lost connection only if listing the clusters fails.
+    // UNREACHABLE can concern a single cluster, so it counts as a lost connection only for the `clusters` endpoint.
     if (problem.status === NO_RESPONSE || (problem.code === 'UNREACHABLE' && name === 'clusters'))
       connectivity.markLost()
     else if (problem.code !== 'UNREACHABLE') connectivity.markConnected()

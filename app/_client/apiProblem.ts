@@ -50,7 +50,6 @@ export function unreachable(): ApiProblem {
   return new ApiProblem({ status: NO_RESPONSE, code: 'UNREACHABLE', detail: 'etcdscope is not responding' })
 }
 
-/** Returns the message to show for a query error. */
 export function problemMessage(error: unknown): string {
   if (error instanceof ApiProblem) return error.detail
   return error instanceof Error ? error.message : String(error)

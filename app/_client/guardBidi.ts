@@ -30,15 +30,16 @@ function escapeNode(node: Node): boolean {
   const text = holder?.nodeValue
   if (!holder || !text) return false
   const escaped = escapeBidi(text)
-  // These elements hold data, which must stay exact. A text area also confines the effect of a control character.
+  // Skip <textarea> and <script>, because their text is data that must stay exact. A control character in a text area
+  // cannot affect the text around that element.
   if (escaped === text || holder.parentElement?.matches('textarea, script')) return false
   holder.nodeValue = escaped
   return true
 }
 
 /**
- * If a line was measured before it was escaped, Chromium keeps the reversed direction of the line's other text nodes.
- * Hiding the enclosing block for one layout discards that direction.
+ * Forces a fresh layout of the block around each escaped node, by hiding the block and showing it again. If Chromium
+ * laid out a line while it still had a control character, the line's other text nodes would otherwise stay reversed.
  */
 function layOutAgain(nodes: readonly Node[]): void {
   const displays = new Map<HTMLElement, string>()

@@ -6,8 +6,11 @@ import { keepAcrossRanges } from './keepAcrossRanges'
 import { useClustersSelector } from './queries'
 import { useDenialReason } from './session'
 
-/** Refetch on these topics as well as on `metrics`, because incidents also change while no member can be scraped. */
-const followMembers = { topics: ['members', 'state', 'leader'], everyMs: 10_000 } as const
+/**
+ * The stream topics that refetch incidents, in addition to `metrics` in the query key. `metrics` is not enough, because
+ * incidents also change while no member can be scraped.
+ */
+const refetchOptions = { topics: ['members', 'state', 'leader'], everyMs: 10_000 } as const
 
 /** True if the user may read incidents, and the cluster has member metrics from etcd or Prometheus. */
 export function useHasIncidents(cluster: string | null): boolean {
@@ -24,7 +27,7 @@ export const useIncidents = (cluster: string, range: RangeParams, enabled = true
     keepAcrossRanges({
       queryKey: ['metrics', cluster, 'incidents', range],
       queryFn: ({ signal }) => request('incidents', { cluster, ...range }, signal),
-      meta: followMembers,
+      meta: refetchOptions,
       enabled,
     }),
   )
@@ -33,7 +36,7 @@ export const useIncident = (cluster: string, id: string) =>
   useQuery({
     queryKey: ['metrics', cluster, 'incident', id],
     queryFn: ({ signal }) => request('incident', { cluster, id }, signal),
-    meta: followMembers,
+    meta: refetchOptions,
   })
 
 export const useOperations = (cluster: string, range: RangeParams, enabled: boolean) =>

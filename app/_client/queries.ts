@@ -67,7 +67,8 @@ export const useSteadyCluster = (name: string) =>
 
 /**
  * Returns one cluster from the shared list, without a separate request. `data` is undefined while loading or if the
- * cluster is unknown. Only two fields of the query result are read, because each tracked field causes re-renders.
+ * cluster is unknown. The hook reads only `data` and `isPending` from the list query, because TanStack Query re-renders
+ * the caller whenever a field that was read changes.
  */
 export const useCluster = (name: string) => {
   const list = useClusters()
@@ -191,7 +192,7 @@ export const useTopWriters = (cluster: string, params: Query<'ledger'>) =>
     }),
   )
 
-/** The growth query reads every key twice. */
+/** The minimum refetch interval of the growth query. It is long, because that query reads every key twice. */
 const GROWTH_MS = 30_000
 export const useGrowth = (cluster: string, params: Query<'growth'>) =>
   useQuery(
@@ -216,7 +217,10 @@ export const allChangesQuery = (params: Query<'allChanges'>) =>
     queryFn: ({ signal }: { signal: AbortSignal }) => request('allChanges', params, signal),
   })
 
-/** Data at a fixed revision never changes. It uses the topic `recorded`, which no frame refetches. */
+/**
+ * Returns the topic for a query key. If all points are revisions, the data never changes. The topic is then `recorded`,
+ * which the stream never sends, so it triggers no refetch.
+ */
 const topicOf = (...points: readonly (string | undefined)[]) =>
   points.every((point) => point !== undefined && /^\d{1,19}$/.test(point)) ? 'recorded' : 'changes'
 

@@ -88,7 +88,7 @@ const absolute = (span: Span): RangeParams => ({
 
 type Fits = Parameters<typeof defaultRange>[2]
 
-/** Returns a cluster's default range. If `cluster` is null, it uses the cluster with the oldest history. */
+/** Returns a cluster's default range. If `cluster` is null, it uses the unarchived cluster with the oldest history. */
 function useDefaultRange(cluster: string | null, fits: Fits): { readonly usual: Range; readonly isKnown: boolean } {
   const { data, isPending } = useClusters()
   const known = data?.filter(({ name, state }) => (cluster === null ? state !== 'archived' : name === cluster)) ?? []

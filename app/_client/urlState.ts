@@ -191,7 +191,8 @@ export function defaultRange(
     return { kind: 'absolute', fromMs: firstMs - marginMs, toMs: toMs + marginMs }
   }
   const connected = cluster?.epochs?.[0]?.startedAt
-  // With an API server as the source, `firstTime` is only the date of the oldest listed object, not recorded history.
+  // The history of an API server source starts at the first connection. Its `firstTime` is only the date of the oldest
+  // listed object.
   const startsAtConnection = fits === 'members' || firstMs === null || cluster?.source === 'apiserver'
   const startMs = connected !== undefined && startsAtConnection ? Date.parse(connected) : firstMs
   const ageMs = startMs === null ? DEFAULT_RANGE_MS : nowMs - startMs

@@ -4,10 +4,10 @@ import { useQuery } from '@tanstack/react-query'
 import { request } from './api'
 import { useDenialReason, useSession } from './session'
 
-/** A failed reload writes nothing to the database, so no live update announces it. */
+/** The query polls, because a failed reload writes nothing to the database and so causes no live update. */
 const pollMs = 15_000
 
-/** The result of the last reload. Undefined for users who are not admins. */
+/** Returns the result of the last reload of the configuration file. Undefined for users who are not admins. */
 export function useConfiguration() {
   const hasSession = useSession().data !== undefined
   const isAllowed = useDenialReason('configuration') === null

@@ -7,9 +7,9 @@ import { type Query, request } from './api'
 import { keepAcrossRanges } from './keepAcrossRanges'
 
 const PODS_PER_PAGE = 500
-/** This many pages load without being asked for. */
+/** This many pages load automatically. */
 const AUTO_PAGES = 10
-/** A refetch reads all loaded pages again, so its interval grows with them. */
+/** A refetch reads all loaded pages again, so the refetch interval grows with the number of pages. */
 const REFETCH_MS_PER_PAGE = 10_000
 
 type Page = ResponseOf<'podConfig'>
@@ -22,7 +22,7 @@ const merge = ({ pages }: { pages: Page[] }): Page =>
     unknownPods: all.unknownPods + page.unknownPods,
   }))
 
-/** Examines Pods page by page. With `readsAll`, it continues to the last Pod. */
+/** Loads the ConfigMap and Secret versions that Pods started with. `readsAll` lifts the limit of `AUTO_PAGES`. */
 export function usePodConfig(cluster: string, params: Query<'podConfig'>, readsAll = false) {
   const pages = useRef(1)
   const query = useInfiniteQuery({

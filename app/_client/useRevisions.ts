@@ -4,7 +4,7 @@ import { useQueries, useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
 import { request } from './api'
 
-/** History lags slightly behind etcd, so the revision at a time can still change until the time is this old. */
+/** The revision at a time counts as final once that time is this far in the past, as recording lags behind etcd. */
 const SETTLED_MS = 5000
 
 /** Queries the latest recorded revision at or before a time. The result is null if history begins later. */

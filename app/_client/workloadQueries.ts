@@ -16,7 +16,6 @@ const SLOW_REFETCH_MS = 10_000
 /** A list with more workloads than this uses the slow interval. */
 const LARGE_LIST_SIZE = 1000
 
-/** Reads one page of the workloads that match the filters. */
 export const useWorkloads = (cluster: string, params: Query<'workloads'>, enabled = true) => {
   const lastCount = useRef(0)
   const query = useQuery(

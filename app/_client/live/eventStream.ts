@@ -2,8 +2,8 @@ import type { ChangedFrame } from '@/lib/contract'
 import { withBasePath } from '@/lib/core/basePath'
 
 /**
- * The callbacks of the change stream. The stream reconnects after it ends, fails or goes silent. It resumes after the
- * last received frame, so a short interruption causes no refetch.
+ * The callbacks of the change stream, whose messages are called frames. The stream reconnects after it ends, fails or
+ * goes silent. It resumes after the last received frame, so a short interruption causes no refetch.
  */
 export interface StreamEvents {
   readonly onFrame: (frame: ChangedFrame) => void

@@ -16,7 +16,10 @@ declare module '@tanstack/react-query' {
 /** A query that is still fetching is checked again after this delay. Cancelling it would starve slow queries. */
 const RECHECK_MS = 30
 
-/** A frame with its sequence number among received frames and started requests. */
+/**
+ * A frame is the stream's message that a topic changed. Received frames and started requests are numbered by one
+ * counter, so `order` shows whether a request started before or after this frame arrived.
+ */
 export interface ReceivedFrame extends ChangedFrame {
   readonly order: number
 }

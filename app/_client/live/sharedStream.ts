@@ -28,7 +28,7 @@ export interface SharedStreamOptions {
   readonly open?: (events: StreamEvents, position: string) => OpenStream
 }
 
-/** How long a tab waits for an owner's reply before it becomes one. `followOwner` handles a late reply. */
+/** How long a tab waits for a reply to `who` before it opens its own stream. `followOwner` handles a late reply. */
 const REPLY_TIMEOUT_MS = 120
 const HEARTBEAT_MS = 5_000
 const SILENCE_MS = 12_000
@@ -110,7 +110,7 @@ export function shareStream(events: StreamEvents, options: SharedStreamOptions):
       if (ownStream !== null) return data.kind === 'who' ? announceOwner() : undefined
       if (data.kind === 'frame') events.onFrame(data.frame)
       if (data.kind === 'resync') events.onResync()
-      // A random delay lets one tab become the owner before the others search.
+      // The owner has left. Wait for a random time, so that one tab takes over before the other tabs send `who`.
       if (data.kind === 'gone') wait(Math.random() * REPLY_TIMEOUT_MS, findOwner)
     }
     findOwner()
