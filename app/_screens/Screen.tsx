@@ -59,7 +59,7 @@ async function load(path: ScreenId): Promise<void> {
   if (!screens.has(path)) screens.set(path, await loaders[path]())
 }
 
-/** Starts loading a screen, so that the download overlaps with the request for its time range. */
+/** Starts downloading a screen's code early, while the data that determines its time range is still loading. */
 export const loadScreen = (path: ScreenPath): void => void load(path).catch(() => undefined)
 
 // Start loading the first screen while the layout is still hydrating.

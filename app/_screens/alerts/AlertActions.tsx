@@ -43,7 +43,6 @@ export function AlertActions({ alerts, children }: { alerts: readonly Alert[]; c
   )
 }
 
-/** The links from an alert to its cause, rule and runbook. */
 export function AlertLinks({ alert }: { alert: Alert }) {
   const { cluster } = alert
   const cause = causeHref(cluster, alert)

@@ -14,7 +14,6 @@ interface AlertRowsProps {
   readonly noteOf: (alert: Alert) => string
 }
 
-/** A compact list of alerts with their duration and start time. */
 export function AlertRows({ alerts, toneOf, noteOf }: AlertRowsProps) {
   const { nowMs } = useRange()
   return (

@@ -16,7 +16,6 @@ export interface MatcherFieldsProps {
   readonly invalidField: string | null
 }
 
-/** Edits a list of label matchers, one per row. */
 export function MatcherFields({ matchers, onChange, invalidField }: MatcherFieldsProps) {
   const set = (index: number, part: Partial<LabelMatcher>) =>
     onChange(matchers.map((one, at) => (at === index ? { ...one, ...part } : one)))

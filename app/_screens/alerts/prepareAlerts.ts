@@ -3,8 +3,6 @@ import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert, Channel, Silence } from '@/lib/contract'
 import { highestSeverity, severitiesDescending, severityRank, severityTone, unsuppressed } from '@/lib/format/severity'
 
-/** Sorting and text for the alert screens. */
-
 /** Sorts by severity, then newest first. Alerts that are silenced or superseded by a more severe one come last. */
 export function sortAlerts(alerts: readonly Alert[]): readonly Alert[] {
   const suppressedRank = (one: Alert) => (one.silencedBy === null && one.supersededBy === null ? 0 : 1)
@@ -82,7 +80,7 @@ export function alertDurationText(alert: Pick<Alert, 'startsAt' | 'endsAt'>, now
 export function alertSummaryText({ summary, cluster, labels }: Pick<Alert, 'summary' | 'cluster' | 'labels'>): string {
   const text = summary.startsWith(`${cluster}: `) ? summary.slice(cluster.length + 2) : summary
   if (text === '') return alertLabelsText(labels)
-  // Names such as m1 or kube-scheduler keep their case.
+  // Capitalize the first word, unless it is a name such as m1 or kube-scheduler.
   const [firstWord = ''] = text.split(/[ :]/)
   const isName = /[^a-z]/.test(firstWord) || firstWord === 'etcd' || Object.values(labels).includes(firstWord)
   return isName ? text : text.charAt(0).toUpperCase() + text.slice(1)

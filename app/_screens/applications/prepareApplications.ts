@@ -51,7 +51,10 @@ export function takeoversOf(items: readonly Application[]): Takeover[] {
     )
 }
 
-/** Formats the time without a leader. `leaderlessMs` is a lower bound, because a leader's key outlives its failure. */
+/**
+ * Formats the time without a working leader. `leaderlessMs` is how long nobody held the leader key. That is only a
+ * lower bound, because the key remains for a while after the leader has failed.
+ */
 export function formatLeaderlessTime({ leaderlessMs, unavailableAtMostMs }: HolderChange): string {
   if (unavailableAtMostMs !== null)
     return `${formatDuration(leaderlessMs ?? 0)} to ${formatDuration(unavailableAtMostMs)}`

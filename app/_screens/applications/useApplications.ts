@@ -3,7 +3,6 @@ import { request } from '@/app/_client/api'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 
-/** The applications of a cluster in the page's range. */
 export function useApplications(cluster: string, enabled = true) {
   const { params } = useRange()
   const isPermitted = useDenialReason('applications') === null

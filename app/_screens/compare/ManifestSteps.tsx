@@ -11,7 +11,10 @@ import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
 import { Steps } from './Steps'
 
-/** Shows a Kubernetes rollback. The download is the previewed file, or an export if the response omits its text. */
+/**
+ * Shows the steps of a Kubernetes rollback. The response normally contains the file to download. If the file is too
+ * large for that, it is downloaded from the export endpoint.
+ */
 export function ManifestSteps({ cluster, what }: { cluster: string; what: Query<'rollback'> }) {
   const query = useQuery({
     queryKey: ['moment', cluster, 'rollback', what],

@@ -76,7 +76,10 @@ interface TransactionProps {
   readonly children: ReactNode
 }
 
-/** Shows an `etcdctl txn` rollback. It loads the file first, to list omitted keys and to choose the command. */
+/**
+ * Shows the steps of an `etcdctl txn` rollback. It fetches the rollback file first, to list the keys that the file
+ * omits. If the rollback does not fit in one transaction, the file is a shell script and the command is `sh`.
+ */
 function TransactionSteps({ cluster, what, at, epoch, file, children }: TransactionProps) {
   const query = useQuery({
     queryKey: ['moment', cluster, 'rollback', what, at, epoch],

@@ -2,8 +2,6 @@ import { formatCount } from '@/app/_client/format'
 import type { CompareItem } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 
-/** Pure functions that build the text and the row links of the compare screen. */
-
 const defaultOpLabels = { create: 'created', update: 'changed', delete: 'deleted' } as const
 
 /** Labels for the three kinds of difference when two clusters are compared. */

@@ -16,7 +16,10 @@ export function useExplanation(cluster: string, key: string, point: ExplainedPoi
   })
 }
 
-/** Refetches are throttled, because the server explains every object that had a problem after the change. */
+/**
+ * Fetches the objects that a change broke. Refetches are throttled, because for each request the server looks for the
+ * cause of every object's problem after the change.
+ */
 export function useEffects(cluster: string, change: { readonly revision: string; readonly epoch: number } | null) {
   return useQuery({
     queryKey: ['changes', cluster, 'effects', change?.epoch, change?.revision],

@@ -22,7 +22,6 @@ import './history.css'
 /** Loaded when a change is first selected. */
 const ChangePanel = dynamic(async () => (await import('./change/ChangePanel')).ChangePanel, { ssr: false })
 
-/** Shows the change log of one cluster, with the selected change in a side panel. */
 export function HistoryScreen({ cluster }: { cluster: string }) {
   const range = useRange()
   const clusterInfo = useCluster(cluster).data
@@ -74,10 +73,13 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
   )
 }
 
-/** The default range is computed this far ahead, so that the oldest changes stay inside it until the next tick. */
+/**
+ * Added to the current time when the default range is sized. Without it, the oldest changes could fall out of the range
+ * before the page's clock next advances.
+ */
 const AGE_MARGIN_MS = 10_000
 
-/** Widens the default time range. A search covers all history. Otherwise, the range includes the latest match. */
+/** Returns a default range that covers all history during a search, and otherwise the newest matching change. */
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()
   const clusterInfo = useCluster(cluster).data

@@ -74,7 +74,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
 const isLoggedRequests = ({ kind, evidence }: IncidentCause) =>
   (kind === 'expensive-reads' || kind === 'large-values') && evidence.some(({ source }) => source === 'log')
 
-/** Shows the time around the incident, unless the URL has a range. The charts of an open incident follow the clock. */
+/** Sets the default range to the period around the incident. For an open incident, the range follows the clock. */
 function useRangeAround(incident: IncidentDetail) {
   const [openedMs] = useState(Date.now)
   const span = incidentChartSpan(incident, Math.max(openedMs, incident.to === null ? 0 : Date.parse(incident.to)))

@@ -12,7 +12,6 @@ import { severityTone } from '@/lib/format/severity'
 import { IncidentRows } from './IncidentRows'
 import { ReportMenu } from './ReportMenu'
 
-/** Lists the incidents in the page's time range. */
 export function IncidentsScreen({ cluster }: ScreenProps) {
   const { params, nowMs } = useRange()
   const query = useIncidents(cluster, params)

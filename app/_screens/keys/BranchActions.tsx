@@ -16,7 +16,7 @@ interface BranchActionsProps {
   readonly onPrefix: (prefix: string) => void
 }
 
-/** Shows the full path and the actions of the focused row. They are outside the tree to keep it a single tab stop. */
+/** Shows the focused row's full path and actions. They are outside the tree, so that the tree stays one tab stop. */
 export function BranchActions({ cluster, row, prefix, at, onPrefix }: BranchActionsProps) {
   if (row === null || !('node' in row)) {
     return (

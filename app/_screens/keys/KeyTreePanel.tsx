@@ -26,7 +26,6 @@ export interface KeyTreePanelProps {
   readonly onSelect: (name: KeyName) => void
 }
 
-/** Shows the key tree with its prefix filter, and the actions for the focused row. */
 export function KeyTreePanel(props: KeyTreePanelProps) {
   const { cluster, shown, tree, prefix, onPrefix } = props
   const [active, setActive] = useState<TreeRow | null>(null)

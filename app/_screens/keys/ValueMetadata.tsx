@@ -9,7 +9,6 @@ import { changeBefore } from './keysQueries'
 
 const opLabels = { create: 'created', update: 'updated', delete: 'deleted' } as const
 
-/** Shows the metadata of a version: its revisions, lease, size and author. */
 export function ValueMetadata({
   cluster,
   name,

@@ -25,7 +25,6 @@ interface ValuePanelProps {
   readonly onClose: () => void
 }
 
-/** Shows the value and metadata of one key at the selected point in time. */
 export function ValuePanel({ cluster, name, shown, onClose }: ValuePanelProps) {
   const full = showKey(name)
   const branch = branchOf(name.key ?? '')

@@ -4,7 +4,6 @@ import type { QueryClient } from '@tanstack/react-query'
 import { request } from '@/app/_client/api'
 import type { Change, KeyItem, KeyName } from '@/lib/contract'
 
-/** Queries of the keys screen. Queries for `now` are refetched on writes. Those for a past time stay cached. */
 export const PAGE_KEYS = 1000
 const HISTORICAL_STALE_MS = 30_000
 const MIN_REFRESH_MS = 1000
@@ -46,6 +45,7 @@ export interface LevelRequest {
   readonly count: number
 }
 
+/** The query for one branch's children. Writes refetch it only if `at` is `now`. */
 export function levelQuery(client: QueryClient, levelRequest: LevelRequest) {
   const keyOf = (pages: number) =>
     [

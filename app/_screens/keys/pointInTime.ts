@@ -44,7 +44,10 @@ export function parseTypedPointInTime(typed: string, nowMs: number): PointInTime
   return 'value' in time ? { kind: 'time', ms: time.value } : null
 }
 
-/** Returns the end of `nearest` that is closest to `point`, or null. The server suggests that recorded range. */
+/**
+ * Returns a substitute for a `point` that is not recorded. `nearest` is the recorded range that the server suggests,
+ * and the substitute is the closer end of that range. Returns null if there is no substitute.
+ */
 export function nearestRecordedPoint(
   point: PointInTime,
   nearest: Problem['nearest'],

@@ -29,7 +29,6 @@ const LeaderChangePanel = dynamic(async () => (await import('./leaderChanges/Lea
 
 const noChanges: readonly LeaderChange[] = []
 
-/** Shows the members, their roles over time, and leader changes with their likely causes. */
 export function MembersScreen({ cluster: name }: { cluster: string }) {
   const range = useRange()
   const cluster = useSteadyCluster(name)

@@ -1,4 +1,3 @@
-/** The etcd metrics that the members screen shows. */
 export const memberMetrics = {
   fsync: 'etcd_disk_wal_fsync_duration_seconds',
   commit: 'etcd_disk_backend_commit_duration_seconds',

@@ -4,7 +4,6 @@ import { memberName, type NamedMember } from './memberNames'
 import { maxPoints } from './prepareMemberSeries'
 
 /** A cell of the peer round trip matrix, measured from the row's member to the column's member. */
-
 export interface MatrixCell {
   readonly toId: string
   /** The highest p99 in the window, or null if it was not measured. */

@@ -92,7 +92,8 @@ export function maxSeries(response: SeriesResponse | undefined, id: string, name
 export function ratePerSecond(response: SeriesResponse | undefined, fetchedAtMs: number): readonly Point[] {
   if (response === undefined) return []
   return sumPoints(response.series.map(({ points }) => points)).flatMap(([ms, value]): Point[] => {
-    // While another range loads, the query keeps its previous data, but `fetchedAtMs` is 0.
+    // `fetchedAtMs` is 0 while the query shows its previous data and loads another range. All buckets then count as
+    // complete.
     const elapsedMs = Math.min(response.stepMs, (fetchedAtMs || Number.POSITIVE_INFINITY) - ms)
     if (elapsedMs < response.stepMs / 2) return []
     return [[ms, value === null ? null : (value * 1000) / elapsedMs]]

@@ -12,7 +12,6 @@ import { memberName, sortMembers } from './memberNames'
 import { memberSeries } from './prepareMemberSeries'
 
 /** A row of the members table, which combines a member's current status with its metrics. */
-
 export interface MemberRow {
   readonly member: Member
   /** `unknown` while no collector is running, because the last status may be out of date. */

@@ -7,7 +7,6 @@ import { clusterHealth, clusterProblems, formatHealth } from '@/lib/format/clust
 import { memberName } from './memberNames'
 
 /** The headline of the members screen. `sentence` states the most severe problem, and `notes` has the rest. */
-
 export interface MembersSummary {
   readonly tone: StatusTone
   readonly sentence: string

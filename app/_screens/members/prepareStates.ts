@@ -5,10 +5,13 @@ import type { LeaderChange, MemberState, SeriesResponse } from '@/lib/contract'
 
 /** A timeline lane shows each member's recorded states. This file adds the unobserved and leaderless intervals. */
 
-/** A shorter interval without states is the normal time between polls, not a gap. */
+/** An interval without states must be longer than this to be a gap. A shorter one is the time between two polls. */
 const MIN_GAP_MS = 15_000
 
-/** The minimum gap length if the collector stalled. After a pause longer than this, it starts a new member state. */
+/**
+ * Replaces `MIN_GAP_MS` if the collector stalled. After a pause longer than this, the collector records a new member
+ * state instead of extending the previous one.
+ */
 const MIN_STALL_GAP_MS = 5_000
 /**
  * A stall explains a gap if it lasted at least this fraction of the gap. The fraction is small, because a process that
@@ -70,9 +73,9 @@ export function stallsOf(response: SeriesResponse | undefined): readonly Stall[]
 }
 
 /**
- * Adds a leaderless interval before each unplanned leader change. Its length is an upper bound. Members whose states
- * already show the outage are skipped. Outages longer than `MIN_GAP_MS` are skipped too, because polls observe them
- * directly.
+ * Adds a leaderless interval to each member's lane before each unplanned leader change. The real outage may have been
+ * shorter than that interval. Members whose states already show the outage are skipped. Outages longer than
+ * `MIN_GAP_MS` are skipped too, because polls observe them directly.
  */
 export function withLeaderless(states: readonly MemberState[], changes: readonly LeaderChange[]): readonly LaneState[] {
   const members = new Map(states.map((state) => [state.memberId, state.name]))

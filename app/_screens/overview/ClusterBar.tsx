@@ -19,7 +19,6 @@ interface ClusterBarProps {
   readonly attentionCount: number
 }
 
-/** The filter and grouping controls of the overview. */
 export function ClusterBar({ clusters, attentionCount }: ClusterBarProps) {
   const [labelFilters, setLabelFilters] = useUrlList('label')
   const [group, setGroup] = useUrlParam('group')

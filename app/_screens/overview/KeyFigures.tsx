@@ -25,7 +25,7 @@ export function KeyFigures({
   const search = useSharedSearch()
   const mayReadMembers = useDenialReason('members') === null
   const pending = unsuppressed(useAlerts({ state: 'pending', cluster: cluster.name }).data?.items ?? [])
-  // `facts` has the leader changes of the last day, but the figure counts those in the page's range.
+  // Fetch the leader changes in the page's range, because those in `facts` always cover the last day.
   const enabled = useDenialReason('leaderChanges') === null && isSettled && cluster.source !== 'apiserver'
   const leaderChanges = useLeaderChanges(cluster.name, params, { enabled }).data
   const nodes = useNodes(cluster.name, 1, cluster.source === 'apiserver').data

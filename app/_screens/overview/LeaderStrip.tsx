@@ -32,7 +32,8 @@ export const leaderChangeMarks = (changes: readonly LeaderChangeSummary[]) =>
 
 /** Shows 24 hours of leader changes, one row per cluster. Unplanned changes are solid and planned ones dashed. */
 export function LeaderStrip({ clusters, changesOf, nowMs }: LeaderStripProps) {
-  // "None" differs from unknown: an API server does not show leader changes, and a cluster may never have responded.
+  // Do not report "none" if the leader changes are unknown. That is the case for an API server source without
+  // Prometheus, and for a cluster that has never responded.
   const labelOf = ({ name, source, clusterId, prometheus }: Cluster) => {
     if (source === 'apiserver' && prometheus === undefined) return 'not visible'
     return clusterId === null ? 'not known' : leaderChangeCountsLabel(changesOf(name))

@@ -20,7 +20,6 @@ import { RecentChangesPanel } from './RecentChangesPanel'
 import { type OverviewFacts, useClusterFacts } from './useClusterFacts'
 import './overview.css'
 
-/** Shows all clusters with their health, firing alerts, recent changes and database growth. */
 export function OverviewScreen() {
   const query = useClusters()
   const { nowMs } = useRange()

@@ -21,7 +21,7 @@ import { groupAlerts } from '../alerts/groupAlerts'
 
 const MAX_PROBLEMS = 5
 const MAX_LINKS = 4
-/** Ended incidents are added until the list has this many incidents. Open incidents are always shown. */
+/** All open incidents are shown. If there are fewer than this, ended incidents fill the remaining rows. */
 const MAX_INCIDENTS = 2
 const REFETCH_MS = 15_000
 const CONTINUE_MS = 1_000

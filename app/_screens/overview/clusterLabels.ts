@@ -1,8 +1,6 @@
 import type { Cluster } from '@/lib/contract'
 import { hasLabels, labelText } from '@/lib/core/cluster/clusterLabels'
 
-/** Filters and groups the clusters of the overview by their labels. */
-
 export interface LabelValues {
   readonly name: string
   readonly values: readonly { readonly value: string; readonly count: number }[]

@@ -28,7 +28,7 @@ export function prepareKeyFigures(
   nodes?: WorkloadsResponse,
 ) {
   const { tone, label: words, detail } = clusterHealth(cluster, nowMs)
-  // Without its history, nothing else is known about the cluster, and its rules are not evaluated.
+  // If the history is unavailable, show only that. The other figures are unknown, and no rules are evaluated.
   if (cluster.historyUnavailable) return [{ title: 'Recording', screen: 'members', tone, value: words, detail }]
   if (cluster.source === 'apiserver') {
     const nodesFigure = nodes === undefined ? loading : nodesStatus(nodes, cluster.state === 'live')

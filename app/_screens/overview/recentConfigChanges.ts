@@ -2,7 +2,6 @@ import type { Change } from '@/lib/contract'
 import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
 
 /** A key whose configuration a user changed. Derived objects and application data do not count as configuration. */
-
 export interface RecentChange {
   readonly cluster: string
   /** The newest change of its key. */
@@ -98,7 +97,8 @@ function oncePerRelease(changes: readonly Change[]): readonly Change[] {
     if (release === null) return true
     const id = `${change.namespace}/${release.name}`
     const known = latest.get(id)
-    // A release revision that was deleted earlier is from a previous installation, so its number is ignored.
+    // Ignore a release revision that was deleted before the `known` change. Even if its number is higher, it belongs to
+    // a previous installation of the release.
     if (known !== undefined && change.op === 'delete') deleted.add(keyOf(change))
     if (known === undefined || (release.version > known.version && !deleted.has(keyOf(change))))
       latest.set(id, { change, version: release.version })

@@ -79,7 +79,6 @@ export function epochLines({ epochs, coverage }: Pick<Cluster, 'epochs' | 'cover
 const minRevision = (a: string, b: string): string => (BigInt(a) <= BigInt(b) ? a : b)
 const maxRevision = (a: string, b: string): string => (BigInt(a) >= BigInt(b) ? a : b)
 
-/** Whether the text has the format of a chain head hash. */
 export function isHeadHash(text: string): boolean {
   return /^[0-9a-f]{64}$/.test(text)
 }

@@ -18,7 +18,6 @@ import { hotLoops, revisionsSummary } from './revisionsSummary'
 import { WritersPanel } from './WritersPanel'
 import './revisions.css'
 
-/** Shows the write volume, the top writers, the database growth and redundant writes. */
 export function RevisionsScreen({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
   const clusterQuery = useCluster(cluster)
@@ -53,7 +52,7 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   )
 }
 
-/** Returns the length of the recorded part of the range. Rates use it, because the full range would understate them. */
+/** Returns the length of the recorded part of the range. Rates would be too low if divided by the full length. */
 function recordedSpan(spanMs: number, toMs: number, firstTime: string | null): number {
   if (firstTime === null) return spanMs
   return Math.max(10_000, Math.min(spanMs, toMs - Date.parse(firstTime)))

@@ -2,14 +2,13 @@ import { type ChartSeries, seriesColors } from '@/app/_charts/prepareSeries'
 import type { SeriesResponse } from '@/lib/contract'
 
 /** A series of the stacked activity chart. The largest series is at the bottom of the stack. */
-
 export interface ActivitySeries extends ChartSeries {
   /** Sum over the range, in the API's unit. */
   readonly total: number
   readonly isOther: boolean
 }
 
-/** Display names for changes that have no value for the label. */
+/** For each grouping, the name of the series of changes that have no value for it, such as no namespace. */
 const unnamed: Readonly<Record<string, string>> = {
   resource: 'no resource',
   namespace: 'no namespace',

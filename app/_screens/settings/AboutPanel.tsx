@@ -9,7 +9,6 @@ import { FailedState, LoadingState } from '@/app/_ui/States'
 
 const engines = { sqlite: 'SQLite', postgresql: 'PostgreSQL' } as const
 
-/** Shows the version, the database and the clusters of this etcdscope instance. */
 export function AboutPanel() {
   const about = useAbout()
   const configuration = useConfiguration()

@@ -5,7 +5,6 @@ import { Panel } from '@/app/_ui/Panel'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { RetentionResponse } from '@/lib/contract'
 
-/** Shows the result of the last retention run, if there was one. */
 export function LastRunPanel({ retention }: { retention: RetentionResponse }) {
   const run = retention.lastRun
   if (run === null) return null

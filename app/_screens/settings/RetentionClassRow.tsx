@@ -24,7 +24,6 @@ export interface RetentionClassRowProps {
   readonly onChange: ((keptMs: number | null) => void) | null
 }
 
-/** Shows one retention class with its retention period and size. */
 export function RetentionClassRow({ info, retention, totalBytes, keptMs, freed, onChange }: RetentionClassRowProps) {
   const cost = retention.classes.find((each) => each.class === info.class)
   const since = completeSince(retention.horizons, info.class)

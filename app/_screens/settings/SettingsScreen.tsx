@@ -12,7 +12,6 @@ import { RedactionPanel } from './RedactionPanel'
 import { RetentionPanel } from './RetentionPanel'
 import './settings.css'
 
-/** Shows retention, storage growth and redaction. */
 export function SettingsScreen({ cluster: name }: { cluster: string }) {
   const { unknown } = useCluster(name)
   const retention = useRetention(name)

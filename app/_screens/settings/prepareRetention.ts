@@ -8,8 +8,6 @@ import type {
   RetentionResponse,
 } from '@/lib/contract'
 
-/** Labels and options for the retention panel. */
-
 type AgeField = Exclude<keyof RetentionPolicy, 'maxDatabaseBytes'>
 
 export interface RetentionClassInfo {
@@ -132,7 +130,10 @@ export function describeRetentionPreview(preview: RetentionPreview): string {
   return `${changes}, about ${formatBytes(preview.bytes)}, would be removed.`
 }
 
-/** Returns the time up to which retention has pruned a class in the newest pruned epoch, or null if it never has. */
+/**
+ * Returns the time up to which retention has pruned a class of changes, or null if the class was never pruned. If
+ * several epochs were pruned, the time is from the newest of them.
+ */
 export function completeSince(horizons: readonly RetentionHorizon[], name: RetentionClass): string | null {
   return horizons.findLast((horizon) => horizon.class === name)?.at ?? null
 }

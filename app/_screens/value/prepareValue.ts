@@ -25,7 +25,6 @@ export function tabOf(encoding: ResponseOf<'value'>['encoding'], requested: stri
   return tabs.find((tab) => tab === requested) ?? tabs.find((tab) => tab === legacyTab) ?? tabs[0] ?? 'hex'
 }
 
-/** The stored bytes need a separate request only if the response does not already contain them. */
 export function needsRaw(value: ResponseOf<'value'>, tab: ValueTab): boolean {
   return (tab === 'raw' || tab === 'hex') && value.text === undefined && value.base64 === undefined
 }
@@ -52,7 +51,10 @@ export function decodedLines(value: ResponseOf<'value'>, tab: ValueTab, managers
   return splitLongLines(tab === 'json' ? printJson(stringifyExactJson(object)) : yamlLines(object))
 }
 
-/** Returns the decoded value as text. The final line break preserves the value of a trailing YAML block scalar. */
+/**
+ * Returns the decoded value as text. A line break is appended, because a YAML block scalar at the end of the text would
+ * otherwise lose its final newline.
+ */
 export const decodedText = (value: ResponseOf<'value'>, tab: ValueTab, managers: boolean): string =>
   `${codeText(decodedLines(value, tab, managers))}\n`
 

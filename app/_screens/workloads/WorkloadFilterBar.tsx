@@ -19,7 +19,6 @@ interface FilterBarProps {
   readonly list: WorkloadsResponse | undefined
 }
 
-/** The view switch, the search field and the filter chips of the workload list. */
 export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
   const { filters, setList, setQuery, setView, clear } = actions
   const active = activeFilters(filters)

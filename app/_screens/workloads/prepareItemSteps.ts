@@ -2,7 +2,6 @@ import type { StepPoint } from '@/app/_charts/prepareSeries'
 import type { WorkloadHealth, WorkloadItem } from '@/lib/contract'
 
 /** A shaded chart interval in which a workload was not healthy. */
-
 export interface UnhealthyInterval {
   readonly fromMs: number
   readonly toMs: number

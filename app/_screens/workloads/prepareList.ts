@@ -14,8 +14,6 @@ import {
   worstTone,
 } from './workloadLabels'
 
-/** Builds the grouped rows and the headline of the workload list. */
-
 export const groupTitles: Readonly<Record<WorkloadSection, string>> = {
   notConverged: 'Not converged',
   other: 'Suspended or unknown',
@@ -91,7 +89,7 @@ export function summarizeWorkloadList({ list, endMs, when, filtered }: ListSumma
     return { tone: 'ok', sentence: `${all} converged${then}`, reasons }
   }
   const worst = list.items.filter(isUnhealthy).sort((a, b) => byWorst(a, b, endMs))
-  // The worst workloads are known only if all unconverged ones are on this page. Otherwise they are counted.
+  // Name the worst workloads only if this page has every unconverged workload. Otherwise, give a count per health.
   const isComplete = worst.length > 0 && worst.length === list.sectionCounts.notConverged
   const named = isComplete
     ? worst.slice(0, MAX_NAMED).map((item) => describeHealth(item, endMs))

@@ -4,7 +4,10 @@ import { insightLabels } from './workloadLabels'
 /** Matches reasons such as `LessReplicas`, which kstatus generates. They only repeat the counts in the message. */
 export const isCountReason = (reason: string): boolean => /^(Less[A-Z]\w+|ExtraPods)$/.test(reason)
 
-/** Returns the reason to show before the message. A kstatus count or insight reason is omitted if a message exists. */
+/**
+ * Returns the reason to show before the health message. If there is a message, two kinds of reason are omitted: those
+ * that match `isCountReason`, and those that name one of the workload's findings (`insights`).
+ */
 export function shownReason({ healthReason: reason, healthMessage, insights }: WorkloadItem): string | null {
   if (reason === null) return null
   const kind = insights.find((one) => one.kind === reason)?.kind

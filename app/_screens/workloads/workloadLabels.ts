@@ -3,8 +3,6 @@ import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Change, InsightKind, RolloutOutcome, WorkloadItem } from '@/lib/contract'
 import { needsAttention } from '@/lib/core/cluster/healthRule'
 
-/** Labels and tones for the state of a workload. */
-
 /** A rollout is overdue once it exceeds both this multiple of its usual duration and 10 seconds. */
 const OVERDUE_RATIO = 2
 /** A rollout with no earlier one to compare with is overdue after Kubernetes' default progress deadline. */

@@ -36,7 +36,6 @@ function reveal(form: HTMLFormElement | null) {
   form?.closest('aside')?.scrollIntoView({ block: 'nearest' })
 }
 
-/** Edits a channel's destination, alert filters and timing. */
 export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
   const client = useQueryClient()
   const { nowMs } = useRange()

@@ -19,7 +19,6 @@ import '../alerts.css'
 
 const none: readonly Channel[] = []
 
-/** Lists the notification channels and their delivery status. */
 export function ChannelsScreen() {
   const { nowMs } = useRange()
   const query = useChannels()

@@ -3,11 +3,10 @@ import type { Channel, ChannelInput, ChannelKind, LabelMatcher, Severity } from 
 import { channelKinds, fieldsOf } from '@/lib/contract/plain'
 import { readDuration } from '@/lib/core/parse/quantity'
 
-/** The state of the channel form. Fields keep the typed text until they are converted to a request body. */
-
 export type Kind = ChannelKind
 export type QuietHours = ChannelInput['quietHours'][number]
 
+/** The state of the channel form. Fields keep the typed text until they are converted to a request body. */
 export interface ChannelDraft {
   readonly name: string
   readonly enabled: boolean
@@ -127,7 +126,6 @@ export function parseIntervalMs(text: string): number | null {
   return 'value' in read ? Math.round(read.value) : null
 }
 
-/** Returns a short description of the channel's destination. */
 export function destinationText({ target }: Pick<Channel, 'target'>): string {
   const { destinationField: place } = channelKinds[target.kind]
   const value = place === null ? undefined : target[place]

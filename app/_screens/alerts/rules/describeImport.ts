@@ -2,7 +2,6 @@ import type { ResponseOf } from '@/lib/contract'
 
 export type RuleImportResult = ResponseOf<'importAlertRules'>
 
-/** Describes in one sentence what importing a rule file would change. */
 export function describeImport(name: string, { created, changed, unchanged }: RuleImportResult): string {
   const listNames = (names: readonly string[]) => {
     const shown = names.slice(0, 3).join(', ')

@@ -13,7 +13,7 @@ export const newRule: AlertRuleInput = {
   runbookUrl: null,
 }
 
-/** Builds a new rule from the URL: from a chart's query if `metric` or `expr` is set, or else from the template in `for`. */
+/** Builds a new rule from the URL parameters: a chart's query in `metric` or `expr`, or else the template in `for`. */
 export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInput {
   const expr = search.get('expr')
   if (expr) return { ...newRule, ...promqlCondition(expr), comparison: '>' }

@@ -2,7 +2,6 @@ import { useId } from 'react'
 import type { AlertRuleInput } from '@/lib/contract'
 
 /** The props that all sections of the rule form share. */
-
 export interface FieldProps {
   readonly draft: AlertRuleInput
   readonly change: (part: Partial<AlertRuleInput>) => void

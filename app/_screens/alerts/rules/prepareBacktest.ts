@@ -9,7 +9,10 @@ import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } fr
 
 const MAX_LINES = 8
 const DEFAULT_INTERVAL_MS = 60_000
-/** Backtest intervals for ranges up to `spanMs`. They are closer to live evaluation than the default of 1 minute. */
+/**
+ * The evaluation interval for a backtest whose range is at most `spanMs`. These intervals are closer to live evaluation
+ * than the default of 1 minute, which longer ranges use.
+ */
 const fineIntervals: readonly (readonly [spanMs: number, intervalMs: number])[] = [
   [2 * 3_600_000, 15_000],
   [12 * 3_600_000, 30_000],
@@ -70,7 +73,7 @@ export function backtestSummary(result: BacktestResponse, lookback: Lookback): {
   }
 }
 
-/** Names the metrics of a PromQL expression that have no samples, because an empty result would hide that. */
+/** Returns a note that lists the PromQL metrics without samples. An empty backtest would not reveal that cause. */
 export function missingMetricsNote(result: BacktestResponse | undefined): string {
   const names = (result?.metricsWithoutData ?? []).map((name) => name.replace(/^(.*):total$/, 'the total of $1'))
   if (names.length === 0) return ''
@@ -134,7 +137,7 @@ export interface FiringRow {
   readonly leaderChange: LeaderChange | null
 }
 
-/** A firing's row shows one leader change, which can be from up to this long before the alert became active. */
+/** Each firing is shown with a related leader change. The search starts this long before the alert became active. */
 const BEFORE_MS = 120_000
 
 /** Returns the firings newest first, numbered in chronological order. */

@@ -18,7 +18,10 @@ interface StateDefaults {
   readonly windowMs?: number
 }
 
-/** The default condition for each state. A state is a value that etcdscope computes. The fallback is "above 0". */
+/**
+ * The default condition for each state. A state is a value that etcdscope computes, such as `leader-changes`. States
+ * that are not listed default to "above 0".
+ */
 const stateDefaults: Readonly<Partial<Record<AlertStateName, StateDefaults>>> = {
   'leader-changes': { value: 3, windowMs: HOUR_MS },
   'unplanned-leader-changes': { value: 3, windowMs: HOUR_MS },

@@ -6,8 +6,6 @@ import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { authorOf, certaintyText, writerOf } from '@/lib/format/author'
 import { objectNameParts } from '../objectNames'
 
-/** Labels and icons that are shared by every list of changes. */
-
 const opMarks = {
   create: { sign: '+', word: 'created' },
   update: { sign: '~', word: 'updated' },

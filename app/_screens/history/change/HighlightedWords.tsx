@@ -3,7 +3,6 @@ import type { WordPart } from './wordDiff'
 
 const showLines = (text: string) => text.split('\n').map(showLine).join('\n')
 
-/** Renders text with its changed words highlighted. */
 export function HighlightedWords({ parts }: { parts: readonly WordPart[] }) {
   return parts.map(({ changed, text }, index) =>
     changed ? <mark key={index}>{showLines(text)}</mark> : showLines(text),

@@ -12,7 +12,7 @@ export interface WordDiff {
   readonly after: readonly WordPart[]
 }
 
-/** Longer texts are compared only by common prefix and suffix, which takes linear time. */
+/** Above this combined length, two texts are compared only by common prefix and suffix, which takes linear time. */
 const MAX_CHARS = 4000
 const MAX_EDITS = 200
 /** Texts that share less than this fraction are treated as entirely different. */
@@ -54,7 +54,8 @@ export function wordDiff(before: string, after: string): WordDiff {
   if (steps === undefined) return prefixSuffixDiff(before, after)
   const common = steps.reduce((sum, step) => (step.added || step.removed ? sum : sum + contentLength(step.value)), 0)
   if (common < MIN_COMMON_SHARE * Math.max(contentLength([before]), contentLength([after]))) {
-    // For one long token, such as base64, compare the common prefix and suffix instead.
+    // The texts share few words. They may still be one long token with a small edit, such as base64, so check whether
+    // they share a long prefix or suffix.
     const longest = Math.max(before.length, after.length)
     const ends = commonPrefixLength(before, after) + commonSuffixLength(before, after)
     return longest > LONG_WORD && ends > longest / 2

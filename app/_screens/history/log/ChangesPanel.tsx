@@ -116,7 +116,7 @@ function useLogRows(cluster: string, { query }: Log): readonly LogRow[] {
   const isLastOutOfRange = last !== undefined && Date.parse(last.at) < span.fromMs
   const fromMs = isLastOutOfRange ? span.fromMs : 0
   const more = query.data !== undefined && query.data.nextCursor !== null
-  // Clipping creates new gap objects on every clock tick, so the memo depends on their JSON instead.
+  // The memo depends on the gaps' JSON, because clipping them to the range creates new objects on every clock tick.
   const gapsJson = JSON.stringify(gaps)
   return useMemo(() => {
     const clippedGaps: readonly ChartGap[] = JSON.parse(gapsJson)

@@ -15,7 +15,10 @@ interface WriteSharesProps {
   readonly actions: FilterActions
 }
 
-/** Shows the top sources of writes in percent. Counts would be inexact, as totals are stored per 10 seconds. */
+/**
+ * Shows the top sources of writes in percent. It shows no counts, because they are stored in 10-second buckets and
+ * would not match the time range exactly.
+ */
 export function WriteShares({ cluster, by, actions }: WriteSharesProps) {
   const rows = useTopWriters(cluster, { by, limit: 1000, ...useRange().params }).data ?? []
   const total = rows.reduce((sum, { changes }) => sum + changes, 0)

@@ -14,7 +14,6 @@ interface VersionValueProps {
   readonly version: Change | null
 }
 
-/** Shows the stored value of one version, in each format that applies to it. */
 export function VersionValue({ cluster, named, version }: VersionValueProps) {
   const isDeleted = version === null || version.op === 'delete'
   const at = version?.revision ?? 'now'

@@ -1,7 +1,7 @@
 import type { BlameResponse } from '@/lib/contract'
 import { serverManagedSections } from './prepareFolds'
 
-/** Builds the rows of the blame view: groups lines by version, ranks their age and folds server-managed fields. */
+/** A row of the blame view: one line of the value, or a fold that hides server-managed fields. */
 export type BlameItem =
   | {
       readonly kind: 'line'

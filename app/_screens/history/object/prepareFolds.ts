@@ -1,7 +1,7 @@
 import type { DiffResponse } from '@/lib/contract'
 import { type LineRow, sectionsOfSides } from './prepareLines'
 
-/** Decides which lines of a diff are folded: runs of equal lines, and server-managed fields. */
+/** An item of a displayed diff: one row, or a fold that hides a run of equal lines or server-managed fields. */
 export type DiffItem =
   | { readonly kind: 'row'; readonly id: string; readonly row: LineRow }
   | { readonly kind: 'fold'; readonly id: string; readonly fold: Fold }
@@ -117,7 +117,8 @@ export function serverManagedSections(rows: readonly LineRow[]): readonly (strin
   const [left, right] = sectionsOfSides(rows)
   return rows.map((row, index) => {
     const [a, b] = [left[index] ?? null, right[index] ?? null]
-    // A row that is server-managed on only one side gets null, so that it is not folded.
+    // If a row has two lines, both must be in the same server-managed field. Otherwise the row gets null, so that it is
+    // not folded.
     return row.left === null ? b : row.right === null || a === b ? a : null
   })
 }

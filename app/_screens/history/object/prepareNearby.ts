@@ -3,7 +3,6 @@ import type { Change } from '@/lib/contract'
 import { rowIdOf } from '../changeId'
 
 /** A key that changed at about the same time as the selected version. `change` is its closest change in time. */
-
 export interface NearbyRow {
   readonly change: Change
   /** The formatted time offset, such as "−8 s". */

@@ -2,8 +2,6 @@ import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { Change, RemovedChanges } from '@/lib/contract'
 import { matchesChangeId, parseChangeId, rowIdOf } from '../changeId'
 
-/** Pure functions that select, step through and list the versions of one key. */
-
 export type Shape = 'spec' | 'metadata' | 'status' | 'delete'
 
 export function shapeOf({ op, significance }: Pick<Change, 'op' | 'significance'>): Shape {
@@ -28,7 +26,10 @@ export interface VersionPair {
   readonly missing: boolean
 }
 
-/** Finds the URL's From and To in `versions` (newest first). The default pair is the newest configuration change. */
+/**
+ * Finds the URL's From and To in `versions` (newest first). By default, To is the newest configuration change and From
+ * is the version before To.
+ */
 export function selectVersionPair(
   versions: readonly Change[],
   fromText: string | null,

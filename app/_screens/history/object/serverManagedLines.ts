@@ -2,7 +2,10 @@
 const lastApplied = /^ {4}"?kubectl\.kubernetes\.io\/last-applied-configuration"?:/
 const metadataField = /^ {2}(managedFields|resourceVersion|selfLink):( |$)/
 
-/** Returns each line's server-managed field, or null if it has none. Assumes Kubernetes YAML with two-space indents. */
+/**
+ * Returns the server-managed field that each line belongs to, such as `status` or `managedFields`, or null for any
+ * other line. Assumes Kubernetes YAML with two-space indents.
+ */
 export function serverManagedLines(lines: readonly (string | null)[]): readonly (string | null)[] {
   let inMetadata = false
   let section: { readonly name: string; readonly indent: number } | null = null

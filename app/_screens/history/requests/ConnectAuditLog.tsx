@@ -9,7 +9,6 @@ import { auditWebhookFile } from '@/lib/format/auditWebhookFile'
 
 export type Webhook = ResponseOf<'clients'>['webhook']
 
-/** Instructions for connecting the API server's audit webhook. */
 export function ConnectAuditLog({ cluster, webhook }: { cluster: string; webhook: Webhook }) {
   const origin = webhook.externalUrl ?? `${window.location.origin}${basePath}`
   const isHttps = origin.startsWith('https:')

@@ -15,7 +15,10 @@ export const requestLabel = ({
   everywhere,
 }: Pick<Client, 'verb' | 'resource' | 'everywhere'>): string => `${verb} ${resource}${everywhere ? ' everywhere' : ''}`
 
-/** Returns a client's program name. Controllers share a program, so kube-system service accounts use their own name. */
+/**
+ * Returns a client's program name. A kube-system service account is shown by its account name instead, because many
+ * controllers run in the same program.
+ */
 const shortClient = ({ user, tool }: Pick<Client, 'user' | 'tool'>) =>
   user.startsWith('system:serviceaccount:kube-system:') || tool === ''
     ? shortUser(user).replace('kube-system/', '')

@@ -6,7 +6,7 @@ import { maxPoints, sumPoints } from '../prepareMemberSeries'
 
 const AROUND_MS = 60_000
 const BASELINE_MS = 30 * 60_000
-/** The margin between the baseline and the window around the change, in case the problem began before that window. */
+/** The baseline ends this long before the `around` window starts, in case the problem began before that window. */
 const BASELINE_MARGIN_MS = 30_000
 
 export interface ComparisonWindows {

@@ -2,7 +2,6 @@ import { formatClock, formatDuration } from '@/app/_client/format'
 import type { Change, MemberState, SeriesResponse } from '@/lib/contract'
 
 /** An event around a leader change: a configuration change, a member outage or a defragmentation. */
-
 export type NearbyEvent =
   | { readonly kind: 'change'; readonly id: string; readonly atMs: number; readonly change: Change }
   | {

@@ -14,7 +14,7 @@ export interface SelectedChange {
   readonly error: unknown
 }
 
-/** Leader changes are rare, so all history is queried if a link points outside the current time range. */
+/** The range to search if the selected change is outside the page's range. This is cheap: leader changes are rare. */
 const ALL_HISTORY = { from: '-3650d', to: 'now' } as const
 
 /** Finds the leader change with this `leaderChangeId` anywhere in history. */

@@ -1,7 +1,6 @@
 import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
 
 /** Summarizes a connection test. `works` is true if at least one endpoint passed. */
-
 export function summarizeConnectionTest({ endpoints, prometheus }: ConnectionResponse): {
   readonly works: boolean
   readonly sentence: string

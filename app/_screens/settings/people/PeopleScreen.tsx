@@ -22,7 +22,6 @@ import './people.css'
 const noUsers: readonly User[] = []
 const noTokens: readonly ApiToken[] = []
 
-/** Manages users and API tokens. */
 export function PeopleScreen() {
   const { nowMs } = useRange()
   const signIn = useSession().data?.signIn

@@ -7,7 +7,6 @@ const ranks = { admin: 0, editor: 1, viewer: 2, sender: 3 } as const
 const formatOptionalTime = (time: string | null, nowMs: number, otherwise: string) =>
   time === null ? otherwise : formatTimestamp(Date.parse(time), nowMs)
 
-/** The columns that users and tokens share. */
 function permissionColumns<T extends User | ApiToken>(): readonly Column<T>[] {
   return [
     {

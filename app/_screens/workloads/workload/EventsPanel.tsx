@@ -21,7 +21,7 @@ interface EventsPanelProps {
   readonly cluster: string | null
   readonly events: WorkloadResponse['events']
   readonly endMs: number
-  /** The API server returns all Events, including those that it keeps in a separate etcd. */
+  /** True if the source is the API server, which returns all Events, even those that it keeps in a separate etcd. */
   readonly isFromApiServer: boolean
 }
 

@@ -21,7 +21,6 @@ interface RolloutCardProps {
   readonly onClose: () => void
 }
 
-/** Shows one rollout: what changed, how long it took and which failures occurred. */
 export function RolloutCard({ cluster, workload, rollout, endMs, onClose }: RolloutCardProps) {
   const shared = useSharedSearch()
   const compared = compareWithUsual(rollout)

@@ -10,7 +10,6 @@ type Autoscaler = NonNullable<WorkloadResponse['autoscaler']>
 
 const count = (value: number | null) => value ?? 'not set'
 
-/** Shows the workload's autoscaler with its limits and state. */
 export function AutoscalerPanel({ cluster, autoscaler }: { cluster: string; autoscaler: Autoscaler }) {
   const shared = useSharedSearch()
   const { atLimit, blind, message } = autoscaler

@@ -1,7 +1,6 @@
 import type { OwnedObject, WorkloadResponse } from '@/lib/contract'
 
 /** A row of the ownership tree. Owners are above the workload, and owned and related objects are below it. */
-
 export interface TreeRow {
   readonly id: string
   readonly depth: number

@@ -4,7 +4,6 @@ import type { Rollout, WorkloadResponse } from '@/lib/contract'
 import { isOverdue, outcomeLabels } from '../workloadLabels'
 
 /** A bar that compares the duration of a rollout with that of earlier ones. */
-
 export interface RolloutBar {
   /** The filled fraction of the bar, from 0 to 1. */
   readonly share: number

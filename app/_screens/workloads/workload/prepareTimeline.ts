@@ -6,8 +6,6 @@ import type { Rollout, WorkloadResponse, WorkloadService } from '@/lib/contract'
 import { unhealthyIntervals } from '../prepareItemSteps'
 import { outcomeLabels } from '../workloadLabels'
 
-/** Builds the series, unhealthy bands and rollout marks for the charts of one workload. */
-
 const replicaCounts = [
   { id: 'desired', color: 'var(--text)', style: 'dashed' },
   { id: 'updated', color: 'var(--chart-3)', style: 'dotted' },
@@ -15,7 +13,10 @@ const replicaCounts = [
   { id: 'available', color: 'var(--chart-1)', style: 'solid' },
 ] as const
 
-/** Highlights the count that best shows the actual state. It is the last of `replicaCounts` that the kind reports. */
+/**
+ * The style of the count that best shows the actual state. That count is `available` if the workload reports it, or
+ * else `ready`, or else `updated`.
+ */
 const actualStyle = { color: 'var(--chart-1)', style: 'solid' } as const
 
 /** A Job counts completions, so its series have different names. */

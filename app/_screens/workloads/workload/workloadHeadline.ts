@@ -5,7 +5,6 @@ import { shownMessage, shownReason } from '../shownReason'
 import { formatReplicaProgress, healthForMs, healthTone } from '../workloadLabels'
 
 /** The headline of one workload: its health, for how long, and its usual time to converge. */
-
 export interface WorkloadHeadline {
   readonly tone: StatusTone
   readonly sentence: string
