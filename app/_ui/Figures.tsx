@@ -13,7 +13,7 @@ import {
 } from '../_client/format'
 import { useTimeZone } from '../_client/useTimeZone'
 
-/** The placeholder for null. Sizes, durations and times below use readable units, with the exact value on hover. */
+/** Components for sizes, durations and times. They use readable units, and show the exact value on hover. */
 
 const Unknown = () => <span className="dim">unknown</span>
 

@@ -3,12 +3,10 @@ import type { ReactNode } from 'react'
 export interface FormFieldProps {
   readonly label: string
   readonly hint?: string | undefined
-  /** The validation error, or null. */
   readonly error?: string | null | undefined
   readonly children: ReactNode
 }
 
-/** A control with its label above, and its hint or error below. */
 export function FormField({ label, hint, error = null, children }: FormFieldProps) {
   return (
     // biome-ignore lint/a11y/noLabelWithoutControl: the control is the child

@@ -20,7 +20,7 @@ export function Pager({ id, total }: { id: string; total: number }) {
   const { offset } = usePage(id)
   const page = offset / PAGE_SIZE + 1
   const last = Math.max(1, Math.ceil(total / PAGE_SIZE))
-  // The list can shrink while it is open, or after its link was saved.
+  // Go to the last page if the URL's page no longer exists. A list can shrink while open, or after a link was saved.
   useEffect(() => {
     if (page > last) setParam(last === 1 ? null : String(last), 'replace')
   }, [page, last, setParam])

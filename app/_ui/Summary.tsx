@@ -2,7 +2,8 @@ import { summaryParts } from '@/lib/format/summaryParts'
 
 /** A one-line change summary. If it must be truncated, the new value is truncated last, because it matters most. */
 export function Summary({ text }: { text: string }) {
-  // Split only a single change. Truncating the middle of a list would pair an old value with the wrong new value.
+  // Split at the arrow, so that the old value is truncated first. Do not split a list of changes, because truncating
+  // its middle would pair an old value with the wrong new value.
   const at = text.includes(', ') ? -1 : text.lastIndexOf(' → ')
   const halves = at === -1 ? [text] : [text.slice(0, at), text.slice(at)]
   return (

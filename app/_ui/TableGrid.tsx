@@ -6,7 +6,6 @@ import { HEAD_ROW, joinHandlers, useGridKeys } from './useGridKeys'
 import type { useDeferredRows } from './useStableRows'
 import { OVERSCAN, useVirtualRows } from './useVirtualRows'
 
-/** The rows, columns and row actions of a table. */
 export interface ListProps<T> {
   readonly label: string
   readonly rows: readonly T[]

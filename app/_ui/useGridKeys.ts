@@ -16,8 +16,8 @@ interface GridKeysOptions {
 }
 
 /**
- * Makes a grid a single tab stop with one active row. Up, Down, Page Up, Page Down, Home and End move the active row,
- * and Enter opens it. Right moves into the row's links and buttons, and Escape returns.
+ * Makes a grid a single tab stop with one active row. Up, Down, Page Up, Page Down, Home and End change the active row,
+ * and Enter opens it. Right moves the focus to the row's links and buttons, and Escape moves it back to the grid.
  */
 export function useGridKeys({ scroller, count, scrollTo, onOpen }: GridKeysOptions) {
   const [active, setActive] = useState<number | null>(null)

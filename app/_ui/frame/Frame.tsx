@@ -31,7 +31,7 @@ import { DemoStarting, Tour } from './Tour'
 const ShortcutsDialog = dynamic(async () => (await import('./ShortcutsDialog')).ShortcutsDialog, { ssr: false })
 
 /** These sections chart member metrics, so their default range starts when etcdscope began to poll the members. */
-const measuredSections = ['overview', 'members', 'metrics']
+const memberMetricSections = ['overview', 'members', 'metrics']
 
 /** Screens with many charts advance their clock less often. */
 const minTickMs: Readonly<Record<string, number>> = { overview: 5_000, members: 5_000, metrics: 10_000 }
@@ -77,7 +77,7 @@ export function Frame() {
   return (
     <RangeProvider
       cluster={cluster}
-      fits={measuredSections.includes(section?.id ?? '') ? 'members' : 'history'}
+      fits={memberMetricSections.includes(section?.id ?? '') ? 'members' : 'history'}
       minTickMs={minTickMs[found.path] ?? 2_000}
     >
       <CursorProvider>
@@ -146,7 +146,10 @@ function Title({ cluster, section }: { cluster: string | null; section: NavSecti
   return <title>{parts.join(' · ')}</title>
 }
 
-/** Detecting maintenance operations reads many metrics, so only the screens that chart members mark them. */
+/**
+ * The screens that mark maintenance operations, such as compactions. Only screens that chart members do, because
+ * detecting the operations reads many metrics.
+ */
 const screensWithOperations = /^(overview|incidents\/\*|members|members\/incidents\/\*|metrics)?$/
 
 /** Marks the leader changes and operations on every chart of the page. */

@@ -15,7 +15,7 @@ export function ProgressNote({ cluster }: { readonly cluster: string }) {
   const workloads = useQuery({
     ...workloadCountsQuery(cluster),
     enabled: data?.contents.kubernetes === true && data.coverage.length > 0,
-    // This polls, because no live update arrives if the cluster turns out to have no workloads.
+    // Poll while workload states are being computed. If the cluster has no workloads, no live update signals the end.
     refetchInterval: ({ state }) => (state.data && derivationNote(state.data) !== null ? DERIVING_POLL_MS : false),
   }).data
   const progress = data === undefined ? null : keyspaceProgress(data, workloads)

@@ -20,7 +20,6 @@ export function rangeLabel(state: RangeState, nowMs: number): string {
 
 const HOUR_MS = 3_600_000
 
-/** The menu that selects the page's time range and time zone. */
 export function RangePicker({ zone }: { zone: TimeZone }) {
   const [, update] = useUrlState()
   const range = useRange()

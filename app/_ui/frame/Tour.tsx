@@ -24,7 +24,6 @@ export function DemoStarting() {
   )
 }
 
-/** The banner that identifies a demo cluster. */
 export function DemoBanner({ cluster }: { cluster: string }) {
   return (
     <aside className="demo-banner" aria-label="Demo">

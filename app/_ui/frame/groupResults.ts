@@ -6,8 +6,6 @@ import type { SearchResponse, WorkloadItem } from '@/lib/contract'
 import { leaderChangeHref, leaderChangeId, objectHref, workloadHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
 
-/** A search result in the command palette. */
-
 export interface PaletteItem {
   readonly id: string
   readonly icon: IconName
@@ -23,7 +21,6 @@ export interface PaletteGroup {
   readonly items: readonly PaletteItem[]
 }
 
-/** The search results of one cluster. */
 export interface ClusterResults {
   readonly cluster: string
   readonly search: SearchResponse | undefined

@@ -4,7 +4,7 @@ import { backfillProgress, derivationNote } from '@/lib/format/clusterStatus'
 /** The minimum number of keys for a banner. Fewer keys are read within seconds, so the banner would only flash. */
 const shownFromKeys = 5_000
 
-/** Describes a read of the whole keyspace, or a backlog of workload states. Null at other times. */
+/** Returns the banner text while the whole keyspace is being read or workload states lag behind. Otherwise null. */
 export function keyspaceProgress(
   cluster: Cluster,
   workloads: Pick<WorkloadsResponse, 'derivedThrough' | 'revision'> | undefined,

@@ -4,7 +4,6 @@ import type { IconName } from '../Icon'
 import { needsKubernetes, sectionPath, visibleSections } from './navSections'
 
 /** A screen, or a part of one, that the command palette finds by its title or keywords. */
-
 export interface FoundPage {
   readonly title: string
   readonly note: string
@@ -18,7 +17,6 @@ interface IndexEntry {
   /** The path relative to the cluster's URL. */
   readonly screen: string
   readonly params?: Readonly<Record<string, string>>
-  /** Additional search terms. */
   readonly keywords: string
   readonly endpoint: RouteName
 }
