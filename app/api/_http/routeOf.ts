@@ -31,7 +31,6 @@ type Methods = Record<Method, Handler>
 
 const readDeadlineMs = 60_000
 
-/** An endpoint of the contract and its handler. */
 interface EndpointHandler {
   readonly name: EndpointName
   readonly handler: Handler
