@@ -1,8 +1,6 @@
 import { withBasePath } from '@/lib/core/basePath'
 import { ownPath } from '@/lib/core/ownPath'
 
-/** The parameters in the URL of the sign-in page. */
-
 export interface SignInParams {
   /** The page to open after sign-in. It is always a local path, even if the link is crafted. */
   readonly to: string
