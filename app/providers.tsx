@@ -25,9 +25,9 @@ function makeClient(): QueryClient {
     defaultOptions: {
       queries: {
         staleTime: 30_000,
-        // The stream reports what changed while the tab was hidden.
+        // A refetch on focus is not needed, because the stream reports what changed while the tab was hidden.
         refetchOnWindowFocus: false,
-        // The server may be on this machine, so the browser's offline state is irrelevant.
+        // Send requests even if the browser is offline, because the server may be on this machine.
         networkMode: 'always',
         retry: (failures, error) => failures < MAX_RETRIES && isRetryable(error),
         retryDelay: (attempt) => Math.min(8000, 500 * 2 ** attempt),
