@@ -28,7 +28,7 @@ export const leaderRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdHighNumberOfLeaderChanges',
-    // etcd's own counter also counts planned handovers and restarts, so it would fire during a rolling upgrade.
+    // Count only unplanned changes. etcd's counter includes handovers and restarts, so a rolling upgrade would fire.
     stateMeasure('recent-leader-changes'),
     '>=',
     [['warning', 4, 5 * minute]],

@@ -34,7 +34,6 @@ export function alertIdOf(
   return `${fingerprint}-${state.activeMs.toString(36)}`
 }
 
-/** Builds the row of a pending or firing alert. */
 export function openAlert(
   subject: AlertSubject,
   state: AlertState,
@@ -52,7 +51,7 @@ export function openAlert(
     severity: state.severity,
     rule: rule.name,
   })
-  // `problem` merges the notifications of related alerts. Custom rules omit it to keep their author's grouping.
+  // Alerts with the same `problem` share a notification. Custom rules omit it, to keep their author's grouping.
   const problem = subject.effective.source === 'builtin' ? state.details.problem : undefined
   if (problem !== undefined) annotations.problem = problem
   return {

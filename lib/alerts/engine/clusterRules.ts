@@ -36,9 +36,8 @@ interface RuleEntry {
   firstCycleMs: number | null
 }
 
-/** A long evaluation cycle yields to the event loop this often. */
 const yieldEveryMs = 8
-/** How long a new rule may wait for its first samples. This equals the default evaluation interval of Prometheus. */
+/** A new rule is skipped for up to this long while `lacksSamples` is true. It is Prometheus' default rule interval. */
 const firstSamplesMs = 60_000
 
 export class ClusterRules {

@@ -12,8 +12,8 @@ interface Options {
 }
 
 /**
- * Returns a function that waits until a commit of one of the topics, or of a rule, has been announced since its
- * previous call. The wait also ends at `untilMs` and on abort.
+ * Returns a function that waits for a commit to one of `topics`, a rule change, `untilMs` or an abort. The function
+ * returns at once if such a commit or rule change was announced after its previous call.
  */
 export function watchCommits({ reader, clock, topics, signal }: Options): (untilMs: number) => Promise<void> {
   const waker = new Waker(clock, signal)
@@ -24,7 +24,7 @@ export function watchCommits({ reader, clock, topics, signal }: Options): (until
   return (untilMs) => waker.sleep(untilMs - clock.nowMs())
 }
 
-/** Reads the change counters by cluster name. Announcements are not enough: they name no cluster and can repeat. */
+/** Reads the change counters by cluster name. `onCommit` is not enough: its events name no cluster and can repeat. */
 export async function readChangeCounters(reader: Pick<StoreReader, 'pulses'>): Promise<Map<string, ChangeCounters>> {
   const counters = new Map<string, ChangeCounters>()
   for (const { cluster, topic, seq } of await reader.pulses()) {

@@ -5,7 +5,6 @@ import type { AlertStore, ClusterRef, Ownership, StoreReader } from '../../store
 import type { ClusterView } from '../evaluation/view'
 
 export interface EngineSettings {
-  /** The names of the configured clusters. */
   readonly clusters: readonly string[]
   readonly rules: readonly AlertRuleInput[]
   readonly intervalMs: number

@@ -20,7 +20,6 @@ export class RuleCache {
     this.#builtins = builtins
   }
 
-  /** Loads the rules again if one has changed. */
   async refresh(): Promise<void> {
     const { rulesRevision } = await this.#reader.alertEngine()
     if (rulesRevision !== this.#revision) {

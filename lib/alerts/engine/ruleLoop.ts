@@ -35,9 +35,9 @@ const idleIntervals = 1.2
 const earlyMs = 5
 /** The loop pauses after each cycle, so that it normally uses at most 1/`cpuShareDivisor` of a core. */
 const cpuShareDivisor = 4
-/** With many clusters, a cycle is long. A proportional pause would then delay every alert by more than a minute. */
+/** Caps the pause after a cycle. With many clusters, an uncapped pause would delay every alert by over a minute. */
 const maxPauseMs = 10_000
-/** A longer evaluation of one cluster suggests that the process was paused, which must not count as observed time. */
+/** Caps `tookMs`. A longer time suggests a paused process, and a pause must not count toward a pending period. */
 const maxEvaluationMs = 2_000
 
 interface ClusterEntry {
@@ -86,7 +86,8 @@ async function evaluateDue(options: LoopOptions, entries: WeakMap<LeasedCluster,
   const startedMs = clock.nowMs()
   const allCounters = await readChangeCounters(options.reader)
   await ruleCache.refresh()
-  // Count the wait for the other clusters as observed time. Otherwise, pending alerts of a large fleet never fire.
+  // The time between two evaluations counts toward an alert's pending period only if it is at most `maxStepMs`. Raise
+  // that limit by the time spent on all clusters. Otherwise, the pending alerts of a large fleet would never fire.
   const cycleMs = options.leased().reduce((sum, leased) => sum + (entries.get(leased)?.tookMs ?? 0), 0)
   const maxStepMs = maxStepOf(options.settings().intervalMs) + 2 * cycleMs
   const failures: unknown[] = []

@@ -37,7 +37,6 @@ const prefetchEvaluations = 360
 const maxPrefetchMs = 12 * 3_600_000
 /** Caps the warm-up, because a pending period of a month would double the work of a one-month backtest. */
 const maxWarmUpMs = 86_400_000
-/** The backtest yields to the event loop this often. */
 const yieldEveryMs = 15
 
 /** Rejects with BAD_REQUEST when there are too many evaluations, or the rule cannot be evaluated. */
@@ -70,7 +69,8 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
     for (const metric of withoutData) if (now.series(metric).length > 0) withoutData.delete(metric)
     const stepOptions = stepOptionsAt(prepared, now, { maxStepMs: maxStepOf(intervalMs) })
     for (const run of runs) run.advance(measured, nowMs, stepOptions)
-    // Before recording began, a 0 means "not observed" and is left out of the chart, unless imported samples exist.
+    // Before recording began, a 0 only means that there is no data, so the chart omits it. If imported samples exist by
+    // that time, the 0 is a real value and is kept.
     const isObserved =
       nowMs >= startMs || sampled.some((metric) => now.series(metric).some((one) => one.firstAfter(nowMs) > 0))
     if (nowMs >= firstMs) points?.record(isObserved ? measured : measured.filter(({ value }) => value !== 0), nowMs)

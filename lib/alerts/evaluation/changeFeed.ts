@@ -8,7 +8,7 @@ import type { ChangesRead } from './states/state'
  */
 
 const pageLimit = 1_000
-/** Limits each live read after the first. A large backfill is then spread over several evaluations, and blocks none. */
+/** Limits each live read except the first, so that a large backfill is spread over several short evaluations. */
 const maxPagesPerRead = 50
 
 export interface FedTally {

@@ -9,8 +9,8 @@ import { widensAccess } from './rbacWidening'
 type Reader = Pick<StoreReader, 'valueAt'>
 
 /**
- * Tests whether a change affects `path`, in the notation of the diff. `spec.template` also matches every field below
- * it, and a change that replaces one of its parents.
+ * Tests whether a change affects `path`, which uses the notation of `structuralDiff`. For example, `spec.template`
+ * matches a change to `spec.template.spec`, and also a change that replaces all of `spec`.
  */
 export function changedPath(
   reader: Reader,

@@ -26,9 +26,9 @@ export interface FeedOptions {
 
 /** In live mode, the database rows behind a `RecordedState` are read again after this time. */
 const liveStateMs = 1_000
-/** A cluster is quiet if only its metrics and alerts have changed for this long. By then, all state caches expire. */
+/** A cluster is quiet after this long with changes only to metrics and alerts. Most state caches expire by then. */
 const quietAfterMs = 60_000
-/** On a quiet cluster, a state that found nothing is read again after this time. */
+/** Replaces `liveStateMs` on a quiet cluster, for a `RecordedState` whose last result was empty or all zeros. */
 const quietStateMs = 30_000
 
 interface StateReader {

@@ -9,7 +9,6 @@ interface OpenFiring {
   readonly firedMs: number
 }
 
-/** The maximum number of firings that `firings` returns. */
 const maxFirings = 5_000
 
 type Firing = BacktestResponse['firings'][number]

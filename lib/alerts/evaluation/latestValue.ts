@@ -10,7 +10,7 @@ export function latestOf(series: SampleSeries, view: View): number | null {
   if (series.kind !== 'gauge') return null
   const newest = series.rows[series.firstAfter(view.nowMs) - 1]
   if (newest === undefined || newest.atMs <= view.nowMs - lookbackMs) return null
-  // Drop a removed member's values unless they are from the latest poll. Its alarms, for example, are still polled.
+  // For a removed member, keep only values that the latest poll still wrote, such as the member's alarms.
   if (membershipOf(view, series.labels.member_id) === 'removed' && newest.atMs < (latestPollMs(view) ?? 0)) return null
   return lastSeenDownMs(view, series.labels.member_id) > newest.atMs ? null : newest.value
 }

@@ -159,7 +159,7 @@ function seriesInputs(
   return [...inputs.values()]
 }
 
-/** Whether an absent series still counts as missing. With `missingData: 'fire'`, it does until it leaves `known`. */
+/** Whether a series without data is still evaluated. With `missingData: 'fire'`, that ends when it leaves `known`. */
 function stillMissing(
   rule: RuleCondition,
   labels: Labels,

@@ -106,9 +106,9 @@ function spanStartMs(row: StoredSample | undefined): number {
 }
 
 /**
- * Computes Prometheus' extrapolation factor. The sampled span is extended to each window edge that is within 1.1 sample
- * intervals, and otherwise by half an interval. A counter is not extended to before it was zero, which was
- * `sinceZeroMs` before the first sample. Returns 0 if the samples cover no time.
+ * Computes Prometheus' extrapolation factor, or 0 if the samples cover no time. Each end of the sampled span is
+ * extended to the window's edge if that is less than 1.1 sample intervals away, and otherwise by half an interval.
+ * `sinceZeroMs` is how long before the first sample a counter was zero. The start is extended by no more than that.
  */
 export function extrapolation(
   firstMs: number,

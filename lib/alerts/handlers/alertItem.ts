@@ -3,8 +3,6 @@ import { timeOf, timeOrNull } from '../../query/common/instant'
 import type { AcknowledgeableAlert, AlertTransitionRow } from '../../store'
 import type { AlertContext } from './alertContext'
 
-/** Converts stored alerts and their transitions to API items. */
-
 export function alertItem(row: AcknowledgeableAlert, context: AlertContext): Alert {
   const { acknowledged } = row
   return {

@@ -29,7 +29,6 @@ export async function backtestAlertRule(
   })
 }
 
-/** Exports the effective rules as a Prometheus rule file. */
 export async function alertRuleFile(scope: Scope): Promise<string> {
   const rules = (await loadEffectiveRules(scope)).filter(({ unused }) => unused === null).map(({ rule }) => rule)
   const clusters = await scope.reader.clusters()

@@ -2,7 +2,6 @@ import type { AcknowledgeableAlert, AlertReader } from '../../store'
 
 const pageRows = 500
 
-/** Reads all firing alerts, page by page. */
 export async function firingAlerts(reader: Pick<AlertReader, 'alerts'>): Promise<AcknowledgeableAlert[]> {
   const found: AcknowledgeableAlert[] = []
   for (let more = true; more; ) {

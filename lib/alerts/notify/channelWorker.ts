@@ -64,7 +64,6 @@ export class ChannelWorker {
   #channel: DecryptedChannel
   readonly #waker: Waker
   #lastSentMs = Number.NEGATIVE_INFINITY
-  /** The failed messages by ID. */
   readonly #failed = new Map<number, MessageFailure>()
   readonly #running: Promise<void>
 
@@ -143,8 +142,8 @@ export class ChannelWorker {
     const outcome = await this.#attempt(row, failures)
     if (outcome.ok || outcome.refused || outcome.retryAfterMs !== null || !messageSpecificStatuses.has(outcome.status))
       return
-    // Try the next message immediately. If it succeeds, the failed message is dropped as outdated. After a delay, a
-    // success might only mean that an outage has ended, and the failed message would be dropped wrongly.
+    // Try the group's next message. If that succeeds, the failed message is dropped as outdated. Do not wait first: an
+    // outage could end during the wait, and a deliverable message would then be dropped.
     if (next !== undefined && row.attempts + 1 >= maxAttemptsInOrder) await this.#attempt(next, failures)
   }
 

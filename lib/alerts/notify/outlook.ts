@@ -10,9 +10,9 @@ import { documentOf, routesOf } from './routes'
 type Unsent = NonNullable<Alert['unsent']>
 
 /**
- * Returns a function that predicts the delivery of a firing alert. For each channel that has not received the alert, it
- * reports when it will be sent or why it will not. It applies the planner's rules to the planner's stored groups. Do
- * not call it for an alert that is muted by a silence or by a more severe alert.
+ * Returns a function that predicts when each channel will receive a firing alert, or why the channel will not. Channels
+ * that already received the alert are omitted. The prediction uses the rules and stored groups of planner.ts. Do not
+ * call the function for an alert that is muted by a silence or by a more severe alert.
  */
 export function deliveryOutlook(reader: StoreReader, channels: readonly DecryptedChannel[], nowMs: number) {
   const routes = routesOf(channels)

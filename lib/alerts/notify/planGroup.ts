@@ -80,7 +80,8 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
     if (mute !== null) muted.set(one, mute)
     if (one.alert.firing) return true
     if (one.told) return rules.sendResolved
-    // Send an alert that ended before it was sent, unless it is silenced or inhibited. Quiet hours only delay it.
+    // This alert ended before the channel was notified of it. Send it anyway, unless it is silenced or inhibited. Quiet
+    // hours only delay it.
     return mute === null || mute.by === 'quiet hours'
   })
   const unmuted = members.filter((one) => !muted.has(one))
@@ -103,8 +104,8 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
 }
 
 /**
- * Tests whether an unsent alert is a further symptom of a problem that the channel was already notified of. It causes
- * no message of its own, but is included in the next one.
+ * Tests whether an unsent alert has the same `problem` annotation as a firing alert that was already sent and is at
+ * least as severe. The unsent alert then triggers no message, but is included in the group's next message.
  */
 export function isKnownProblem({ alert, told }: GroupMember, members: readonly GroupMember[]): boolean {
   const { problem } = alert.annotations
@@ -132,8 +133,8 @@ export function flushTime(group: GroupDocument, unsent: readonly GroupMember[], 
 }
 
 /**
- * Tests whether a new alert is more severe than all alerts that the channel still considers firing. If the channel has
- * none, the severity of the last message is used. A flapping alert therefore does not count as an escalation.
+ * Tests whether a new alert is more severe than every alert that the channel still considers firing. If there is no
+ * such alert, it compares with the last message's severity, so that a flapping alert does not count as an escalation.
  */
 function isEscalation(unsent: readonly GroupMember[], { members, lastSeverity = 'info' }: GroupDocument): boolean {
   const rankOf = ({ alert }: GroupMember) => severityRank[alert.severity]

@@ -39,7 +39,7 @@ function rulesOf(channel: DecryptedChannel): GroupRules {
 
 export const emptyGroup: GroupDocument = { members: [], newsSinceMs: null, lastMs: null }
 
-/** Discards an unreadable group from another etcdscope release. A duplicate notification is better than a lost one. */
+/** Treats an unreadable group from another release as empty. A duplicate notification is better than a lost one. */
 export function documentOf(row: NotifyGroupRow): GroupDocument {
   return groupDocument.safeParse(row.document).data ?? emptyGroup
 }

@@ -12,7 +12,7 @@ export function expressionOf(measure: AlertMeasure): Expression {
   return expression
 }
 
-/** Converts the editor's three simple forms to a JSON expression. */
+/** Converts a metric, changes or state measure to a JSON expression. An expression measure is only unwrapped. */
 export function jsonExpressionOf(measure: Exclude<AlertMeasure, { kind: 'promql' }>): AlertExpression {
   if (measure.kind === 'expression') return measure.expression
   if (measure.kind === 'changes') {

@@ -35,7 +35,7 @@ function toInstanceMatcher(matcher: LabelMatcher, members: readonly KnownMember[
   const matches = compileMatchers([matcher])
   const labelsOf = ({ id, name }: KnownMember) =>
     isPeer ? { [matcher.name]: name === '' ? id : name } : { member: name, member_id: id }
-  // A negative matcher lists the excluded members, so that a member that joins later is included.
+  // For `!=` and `!~`, list the members to exclude. The exported rule then also covers members that join later.
   const selected = members.filter((one) => matches(labelsOf(one)) !== isNegative)
   const patterns = isPeer ? selected.map(({ id }) => id) : instancePatterns(selected, members)
   if (patterns.length === 0) {

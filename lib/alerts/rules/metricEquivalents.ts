@@ -7,8 +7,8 @@ const sendFailures = aggregated('sum', rate('etcd_network_peer_sent_failures_tot
 const majority = divided({ op: 'arithmetic', fn: 'add', left: members, right: number(1) }, number(2))
 
 /**
- * Approximates the rule inputs that etcdscope computes, using only etcd's metrics, as etcd's monitoring mixin does.
- * Exported Prometheus rules and backtests over imported or older data use these, because they have no member list.
+ * Expressions that approximate etcdscope's computed rule inputs from etcd's metrics, as etcd's monitoring mixin does.
+ * They are used where no member list exists: in exported Prometheus rules, and in backtests of imported or older data.
  */
 export const metricEquivalents: Readonly<Partial<Record<AlertStateName, AlertExpression>>> = {
   'recent-leader-changes': aggregated('max', {

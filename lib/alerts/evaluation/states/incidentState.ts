@@ -12,15 +12,15 @@ const freshForMs = 5_000
 
 const latest = new WeakMap<ClusterRef, { atMs: number; incidents: readonly Incident[] }>()
 
-/** The time of the last live analysis, or 0 if it found an open incident. It lets the overview skip its own. */
+/** When live analysis last ran, or 0 if it found an open incident. The overview uses this to skip its own analysis. */
 export function incidentFreeMs(cluster: ClusterRef): number {
   const known = latest.get(cluster)
   return known?.incidents.every(({ to }) => to !== null) ? Math.round(known.atMs) : 0
 }
 
 /**
- * The severity of each open incident. Only the incident's ID identifies the series, so a revised cause sends no second
- * notification. For the same reason, an ended incident stays in the result while it could reopen.
+ * The severity of each open incident. Each incident should notify only once. Its ID is therefore the only label, so
+ * that a revised cause starts no new alert. An ended incident also stays in the result for as long as it could reopen.
  */
 export const incidentSeverity: RecordedState = {
   kind: 'record',

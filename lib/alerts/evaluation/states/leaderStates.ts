@@ -18,7 +18,7 @@ const clockSlackMs = 2_000
 const stopLagMs = 15_000
 /** How long to wait for a new scrape of the old leader before a leader change counts as unplanned. */
 const unknownForMs = 30_000
-/** The longest usual scrape interval. It is the assumed time without a leader for a change inferred from samples. */
+/** The longest usual scrape interval. A leader change that is inferred from samples uses it as `leaderlessMs`. */
 const maxScrapeIntervalMs = 60_000
 /** A rolling restart restarts each process once, or twice with a retry. More restarts in this time are a crash loop. */
 const crashLoopMs = 3_600_000

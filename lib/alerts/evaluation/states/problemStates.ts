@@ -86,7 +86,8 @@ export async function sharedProblems(reader: StoreReader, cluster: Pick<ClusterR
   const found = row && (await liveProblems(reader, row, range.fromMs).catch(() => null))
   const idOf = ({ kind, namespace, name }: Pick<ProblemSymptom, 'kind' | 'namespace' | 'name'>) =>
     `${kind} ${namespace} ${name}`
-  // Keep a problem with one non-workload symptom, such as runaway ReplicaSets. Its workload may have an alert too.
+  // Keep the problems that can raise several alerts. A single symptom can do so if its type is not `workload`: runaway
+  // ReplicaSets raise one alert, and their workload may raise another.
   const shared = (found?.items ?? []).filter(({ symptoms }) => symptoms.length > 1 || symptoms[0]?.type !== 'workload')
   const details = new Map(shared.flatMap(({ id, symptoms }) => symptoms.map((one) => [idOf(one), { problem: id }])))
   return (workload: Parameters<typeof idOf>[0]) => details.get(idOf(workload))

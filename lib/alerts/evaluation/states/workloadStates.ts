@@ -84,10 +84,10 @@ export const nodeNotReady: RecordedState = {
   },
 }
 
-/** Holds the last read of each cluster view. The key works because a view always passes the same cluster object. */
+/** The last result of `readWorkloads` for each `ClusterView`. A view always passes the same `ClusterRef` object. */
 const lastReads = new WeakMap<ClusterRef, { reader: StoreReader; range: string; epochs: EpochStatus[] }>()
 
-/** The rules about workloads share one read per evaluation, because it scans all workloads. */
+/** All workload rules share one read per evaluation, because the read scans every workload. */
 async function readWorkloads(reader: StoreReader, cluster: ClusterRef, wanted: StateRange): Promise<EpochStatus[]> {
   const range = `${wanted.fromMs} ${wanted.toMs} ${wanted.isNow}`
   const last = lastReads.get(cluster)

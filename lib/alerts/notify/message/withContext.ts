@@ -16,7 +16,7 @@ import { workloadContext } from './workloadContext'
 
 export type WithContext = (alert: NotifiedAlert) => Promise<NotifiedAlert>
 
-/** The parts of an alert that its cause provides. */
+/** The fields of an alert that are set or replaced once its likely cause is known. */
 type Explanation = Partial<Pick<NotifiedAlert, 'surroundings' | 'summary' | 'annotations'>>
 
 const problemsLimit = 3

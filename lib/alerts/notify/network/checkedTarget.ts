@@ -37,7 +37,7 @@ export async function checkedAddresses(
   return addresses
 }
 
-/** Known public services need no lookup. Networks with a proxy often cannot resolve external names. */
+/** These public services skip the DNS check behind a proxy, where external names often cannot be resolved. */
 const isHostedService = compilePolicy({
   allowPrivate: false,
   allow: [

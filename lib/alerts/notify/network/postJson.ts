@@ -7,7 +7,6 @@ import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, se
 import type { AddressCheck } from './addressRules'
 import { BlockedTargetError, checkedAddresses, checkProxiedTarget, pinnedLookup, type Resolve } from './checkedTarget'
 
-/** The network dependencies of a sender. */
 export interface Network {
   readonly check: AddressCheck
   readonly resolve: Resolve

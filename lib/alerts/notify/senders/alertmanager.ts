@@ -3,7 +3,6 @@ import { postJson } from '../network/postJson'
 import { annotationsOf, isoOf, type NotifiedAlert } from '../notification'
 import { type SendOutcome, sent } from '../sendOutcome'
 
-/** A firing alert is resent this often. */
 export const resendMs = 60_000
 /** A sent alert expires after this time unless it is resent, as in Prometheus. This tolerates two lost resends. */
 const validForMs = 4 * resendMs

@@ -3,8 +3,8 @@ import type { Severity } from '@/lib/contract'
 import type { Notification } from '../notification'
 
 /**
- * A request to an incident service. A group's firing alerts form one incident with their highest severity. An
- * acknowledged incident does not page again, so an escalation opens a new incident and resolves the previous one.
+ * A request to PagerDuty or Opsgenie. There, a group's firing alerts form one incident with their highest severity. If
+ * the severity rises, a new incident replaces the old one, because an acknowledged incident would not page again.
  */
 export interface IncidentStep {
   readonly action: 'trigger' | 'acknowledge' | 'resolve'
