@@ -13,7 +13,7 @@ interface Count {
   wasBusy: boolean
 }
 
-/** The change that reaches the limit is `starts` and is still listed. Later ones are `busy` and count as heartbeats. */
+/** `starts` is the change that reaches `allowed`, and is still listed. Later changes are `busy` (heartbeats). */
 export type Activity = 'calm' | 'starts' | 'busy'
 
 /** Detects locks and other leased keys that change so often that listing each change would hide everything else. */

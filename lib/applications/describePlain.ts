@@ -35,7 +35,7 @@ export class PlainDescriber {
     this.#profiles = profiles
   }
 
-  /** `redacted` is the ready-made description of a redacted value, which must not be read. Otherwise it is null. */
+  /** If the value is redacted, `redacted` is its description, and the value must not be read. */
   describe(change: ChangeToDescribe, key: string, redacted: Described | null): Described {
     const op = opOf(change)
     const leaseId = op === 'delete' ? (change.previousLeaseId ?? 0n) : change.leaseId
@@ -77,7 +77,8 @@ export class PlainDescriber {
   }): Classification {
     const { change, op, key, found, holder, redacted } = event
     const role = found?.rule.role
-    // A watch reports a lease expiry as an ordinary deletion. Only the incident engine can tell, from etcd's counters.
+    // A watch reports a lease expiry as an ordinary deletion, so the summary names both possibilities. Only the
+    // incident engine can distinguish them, by etcd's counters.
     const removal = event.isLeased ? 'deleted, or its lease ended' : 'deleted'
     const summary =
       role !== undefined
@@ -101,7 +102,7 @@ export class PlainDescriber {
   /** Records which holder released a leader key, and names both holders when the key is acquired again. */
   #handover({ op, position }: ChangeToDescribe, key: string, holder: string): string | null {
     if (position === undefined) {
-      // After a gap, the last known holder need not be the previous one.
+      // The change is not from a watch, as after a gap. Other holders may have been missed, so forget the known ones.
       this.#releases.delete(key)
       return null
     }

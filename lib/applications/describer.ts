@@ -16,7 +16,7 @@ import { createRedactor, type DescriberOptions } from './redactor'
 
 export interface Describer {
   describe(change: ChangeToDescribe): Described
-  /** Checks whether a key lacks the Kubernetes layout. Describing its deletion requires its previous value. */
+  /** Whether a key lacks the Kubernetes layout. `describe` needs the previous value for the deletion of such a key. */
   isPlain(key: Uint8Array): boolean
 }
 
@@ -49,7 +49,10 @@ export function createDescriber(options: DescriberOptions): Describer {
     return { ...described, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
   }
 
-  /** Redacts the previous value too, as it may predate the rule. This keeps it comparable and out of the summary. */
+  /**
+   * Redacts the previous value, which may have been stored before the redaction rule existed. Otherwise, it would not
+   * be comparable with the redacted new value, and the summary could quote the secret.
+   */
   function redactedPrevious(
     subject: KeySubject,
     { previous }: ChangeToDescribe,

@@ -1,5 +1,5 @@
 export interface PatternMatch {
-  /** The part of the key before the match. If the pattern starts with a slash, this is its first fixed segment. */
+  /** The part of the key before the match. For a pattern with a leading slash, such as `/app/{id}`, it is `/app/`. */
   readonly root: string
   readonly parts: readonly string[]
 }

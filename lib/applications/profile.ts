@@ -4,16 +4,16 @@ import type { DefaultRule } from '../kubernetes/redact/defaultRules'
 /** Recognizes and describes one kind of key of an application. Only built-in profiles can set the fields below. */
 
 export interface KeyRule extends KeyRuleInput {
-  /** Patterns for the value and for the key's root. If either is set, the rule applies only if one of them matches. */
+  /** Patterns for the value and for the key's root (see `PatternMatch`). If any are set, at least one must match. */
   readonly value?: RegExp
   readonly root?: RegExp
-  /** Status fields whose changes count as events. */
+  /** Fields of a status key whose changes have the type `event` instead of `status`. */
   readonly notable?: readonly string[]
   /** If set, the holder is named after its lease, because the value does not name it. */
   readonly isNamedByLease?: true
   /** Replaces the title of the profile. */
   readonly title?: string
-  /** Names the object. The default is the captured parts, or else the name of the application. */
+  /** Names the object. By default, the name is the text that the key's placeholders match, or the application name. */
   readonly nameOf?: (found: { root: string; application: string; parts: readonly string[] }) => string
   /** Summarises a write. If it returns null, the general summary is used. */
   readonly summaryOf?: (json: unknown) => string | null

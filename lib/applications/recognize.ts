@@ -35,7 +35,7 @@ interface Candidate {
   readonly pattern: KeyPattern
 }
 
-/** Speeds up matching. A key that contains no pattern's fixed text is tested only against the `general` rules. */
+/** Speeds up matching. If `anyLiteral` rejects a key, only the rules without literal text (`general`) are tried. */
 interface RuleIndex {
   readonly anyLiteral: RegExp
   readonly all: readonly Candidate[]

@@ -96,8 +96,9 @@ export async function findRepromotions(
 }
 
 /**
- * In failsafe mode, a primary that loses etcd keeps running as long as it reaches all replicas. Its keys expire, and the
- * replicas hold no election. Promoting one of them would then leave two primaries.
+ * Describes a missing primary, with a warning in failsafe mode. In that mode, a primary that loses etcd keeps running
+ * while it can reach all replicas. Its keys expire, but the replicas hold no election. Promoting a replica by hand
+ * would then leave two primaries.
  */
 async function missingPrimaryText(
   keys: ApplicationKeys,

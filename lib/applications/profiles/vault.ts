@@ -25,7 +25,7 @@ const entries = (area: string): KeyRule => ({
   nameOf: ({ parts }) => [area, ...parts].join('/'),
 })
 
-/** Vault with the etcd backend. Its values are redacted, because their ciphertext would preserve destroyed secrets. */
+/** Vault with the etcd backend. Values are redacted, or history would keep the ciphertext of destroyed secrets. */
 export const vault: Profile = {
   name: 'vault',
   title: 'Vault',
