@@ -1,8 +1,8 @@
 import type { ChangeRow, GapRow } from '../store'
 
 /**
- * Marks a change that was found by a re-list, which the API server source stores as an ordinary change within a gap.
- * Such a change can combine several writes. If it is a deletion, it has the revision of the list, not its own.
+ * Sets `origin: 'resync'` on a change within a gap. The API server source finds such a change by a re-list, but stores
+ * it as an ordinary change. It can combine several writes. A re-listed deletion has the revision of the list.
  */
 export function markRelisted(gaps: readonly GapRow[], change: ChangeRow): ChangeRow {
   const { epoch, revision, key } = change

@@ -1,12 +1,13 @@
-/** `slotsOf[item]` lists the item's slots in the best alignments, or none if one of them leaves the item unpaired. */
+/** `slotsOf[item]` lists every slot that a best alignment gives the item. It is empty if any of them skips the item. */
 export interface Alignment {
   readonly score: number
   readonly slotsOf: readonly (readonly number[])[]
 }
 
 /**
- * Aligns two sequences without crossing, like a diff, for the highest total weight. `weights[item][slot]` is 0 if the two
- * cannot be paired. All best alignments are considered, so that a tie is reported instead of being broken by chance.
+ * Pairs a sequence of items (object versions) with a sequence of slots (writes). Like a diff, it keeps both in order. A
+ * best alignment has the highest total weight. `weights[item][slot]` is 0 if the two cannot be paired. All best
+ * alignments are considered, so that a tie is reported instead of being broken by chance.
  */
 export function align(weights: readonly (readonly number[])[], slots: number): Alignment {
   const items = weights.length

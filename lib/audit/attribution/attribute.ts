@@ -96,7 +96,8 @@ async function decide(
       if (allowingDelay.score === possible.score) prompt = allowingDelay
     }
   }
-  // Recorded times only break ties, and only if no change of this object contradicts them.
+  // `prompt` assumes that changes were recorded right after they were written, and `possible` allows for any delay. Use
+  // the narrower `prompt` result only if it explains this object's changes equally well.
   const remaining = prompt.score === possible.score ? prompt.remaining : withDisputedWrites(possible, prompt)
   return steps.map(({ version }, index) => {
     const { revision, origin } = version.change
@@ -118,8 +119,8 @@ async function decide(
 }
 
 /**
- * Flags the changes that were recorded late, which match a request only when a recording delay is allowed for. Changes
- * within `backlogMs` of a late change are flagged too.
+ * Flags the changes that were recorded late. Such a change has a candidate in `possible`, which allows for a recording
+ * delay, but none in `prompt`. Changes within `backlogMs` of a late change are flagged too.
  */
 function lateSteps(steps: readonly Step[], prompt: Candidates, possible: Candidates): boolean[] {
   const lateMs = steps.flatMap(({ version }, index) =>
@@ -139,21 +140,21 @@ function missedWrites(step: Step | undefined, writes: readonly Write[], explaine
   )
 }
 
-function isUnambiguous({ version }: Step, fitting: readonly Write[] = [], remaining: readonly Write[] = []): boolean {
-  if (fitting.length === 0) return true
+function isUnambiguous({ version }: Step, matches: readonly Write[] = [], remaining: readonly Write[] = []): boolean {
+  if (matches.length === 0) return true
   const needsFinalizers = version.change.op === 'delete' && remaining.some(({ effect }) => effect === 'update')
   return version.change.atSource === 'observed' && !needsFinalizers && new Set(remaining.map(userOf)).size === 1
 }
 
 /**
- * Guards against a request that is missing from the log, which can shift every author by one version. A write is
- * disputed if it and a version match only each other by time, but the alignment does not pair them. The write is then
- * added to that version's candidates, if there are any. Other versions that were aligned with the write lose their
- * candidates.
+ * Guards against a request that is missing from the log, which can shift every author by one version. Suppose that
+ * write W and version V match only each other by recorded time (`prompt`), but the alignment in `possible` does not
+ * pair them. W is then disputed. W is added to V's candidates, unless V has none. Another version that has W as a
+ * candidate loses all its candidates, unless it has such an exclusive match of its own.
  */
 function withDisputedWrites(possible: Candidates, prompt: Candidates): (readonly Write[])[] {
-  const pinned = prompt.matching.map((fitting, index) => {
-    const only = onlyOf(fitting)
+  const pinned = prompt.matching.map((matches, index) => {
+    const only = onlyOf(matches)
     return only !== undefined && matchesOnly(only, index, prompt) ? only : undefined
   })
   const disputed = new Set(pinned.filter((write, index) => write && !possible.remaining[index]?.includes(write)))
@@ -164,7 +165,10 @@ function withDisputedWrites(possible: Candidates, prompt: Candidates): (readonly
   })
 }
 
-/** Checks that the write certainly produced this version. A no-op update also returns the version in its response. */
+/**
+ * Checks that the write certainly produced this version. A response that contains the version is proof only if no other
+ * write matches, because a later no-op update returns the same version.
+ */
 function isCertain(write: Write, index: number, revision: bigint, possible: Candidates): boolean {
   const competing = (possible.matching[index] ?? []).filter((other) => other !== write)
   if (write.claim?.kind === 'made' && write.claim.revision === revision) return competing.length === 0
@@ -177,8 +181,8 @@ function certainlyWrote(write: Write): boolean {
   return effect === 'create' || (effect === 'remove' && claim?.kind === 'removed')
 }
 
-const matchesOnly = (write: Write, index: number, { matching: fitting }: Candidates) =>
-  fitting.every((writes, other) => other === index || !writes.includes(write))
+const matchesOnly = (write: Write, index: number, { matching }: Candidates) =>
+  matching.every((writes, other) => other === index || !writes.includes(write))
 
 const onlyOf = (writes: readonly Write[] = []) => (writes.length === 1 ? writes[0] : undefined)
 

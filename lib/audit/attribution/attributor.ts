@@ -8,8 +8,9 @@ import { maxPauseMs, toleranceMs, versionsOf } from './versions'
 import { writesOf } from './writes'
 
 /**
- * Keeps the stored authors of one cluster up to date. For each new page of requests, every change that they could have
- * caused is evaluated again against all stored requests. The order in which requests arrive therefore does not matter.
+ * Keeps the stored authors of one cluster's changes up to date. Audit requests are stored in groups called pages. A
+ * page is open until its evaluation is final. Each change that an open page's requests could have caused is evaluated
+ * again against all stored requests, so the order in which requests arrive does not matter.
  */
 
 export interface AttributorOptions {
@@ -78,8 +79,8 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
       const row = open.length === 0 ? null : await reader.cluster(cluster.name)
       const recordedMs = row === null ? null : recordedThrough(row)
       if (row === null || recordedMs === null) return true
-      // The newest pages of requests are never finished, so they fill the first batch of every run. The time budget
-      // applies only after two batches, so that older pages are evaluated too.
+      // The newest pages are always still open, so they fill the first batch of every run. The time budget applies only
+      // after two batches, so that older pages are evaluated too.
       for (let batches = 0; open.length > 0 && !signal.aborted; ) {
         if (batches >= 2 && performance.now() - startedMs > budgetMs) return false
         const batch = leadingBatch(open)
@@ -91,7 +92,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
             if (overlaps(widen(history, maxPauseMs), span)) await evaluate(epoch, span, row.gaps)
           }
         }
-        // A page is finished only once the history is recorded past its last request. Until then it stays open.
+        // Close a page only once the history is recorded past the page's last request.
         await store.closePages(
           cluster,
           due.filter(({ lastMs }) => lastMs + toleranceMs <= recordedMs),

@@ -32,7 +32,8 @@ export function candidatesOf(
     return weights
   })
   const useful = new Set(weighted.flatMap((weights) => [...weights.keys()]))
-  // Each write adds one slot to the alignment. Concurrent writes can commit in any order, so they share their slots.
+  // A slot is a position in the commit order. Concurrent writes can commit in any order, so a group of three gets three
+  // slots, and any of the three writes can fill each slot.
   const slots = concurrentGroups(writes.filter((write) => useful.has(write))).flatMap((group) => group.map(() => group))
   const bestIn = (group: readonly Write[], weights: ReadonlyMap<Write, number>) =>
     group.reduce((best, write) => Math.max(best, weights.get(write) ?? 0), 0)
@@ -69,7 +70,7 @@ function tightenWindows(steps: readonly Step[], writes: readonly Write[], window
   return bounds
 }
 
-/** The writes that did not remove the object, because a later request still found it. */
+/** Returns the writes after which another request still found the object. They cannot have removed it. */
 function outlivedWrites(writes: readonly Write[]): ReadonlySet<Write> {
   const outlived = new Set<Write>()
   let [existedMs, createdMs] = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]

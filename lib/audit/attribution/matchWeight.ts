@@ -22,7 +22,7 @@ const confirmationBonus = 3
 export function weightOf(step: Step, write: Write): number {
   if (!matchesEffect(step, write) || !matchesClaim(step, write)) return 0
   if (write.effect === 'remove' && write.claim?.kind === 'removed') return matchWeight + confirmationBonus
-  // A delete request only sometimes updates the object, so it scores lower than an update request here.
+  // This version is an ordinary update. A delete request only sometimes causes one, so it gets a lower weight.
   if (write.effect !== 'update' && step.version.change.op === 'update' && !step.version.startsDeletion)
     return matchWeight - confirmationBonus
   const agrees = managersAgree(step.version, write)

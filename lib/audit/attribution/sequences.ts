@@ -13,8 +13,8 @@ export interface Sequence {
 const maxSteps = 100
 
 /**
- * Builds one sequence per object. A `generateName` request has no object name in the log, so creations without a named
- * request form an additional sequence per resource and namespace.
+ * Builds one sequence per object. The log has no object name for a `generateName` request. If no create request names
+ * an object, its creation therefore goes into an extra sequence, of which there is one per resource and namespace.
  */
 export function sequencesOf(versions: readonly Version[], writes: readonly Write[]): Sequence[] {
   const sorted = writes.toSorted(

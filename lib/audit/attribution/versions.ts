@@ -40,8 +40,8 @@ const promptMs = { before: 500, after: 100 }
 const inferredMs = 1_000
 
 /**
- * `changes` must be consecutive, in ascending order, and include all resources. Any period without changes is treated
- * as a pause in recording.
+ * `changes` must be consecutive, in ascending order, and include all resources. A period without changes is treated as
+ * a pause in recording: the changes that follow it may have been written during that period.
  */
 export function versionsOf<Change extends RecordedChange>(changes: readonly Change[]): Version<Change>[] {
   const versions: Version<Change>[] = []
