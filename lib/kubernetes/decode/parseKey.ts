@@ -76,7 +76,7 @@ function parsePath(segments: readonly string[], known: ReadonlyMap<string, Built
   return toParsedKey(first, '', null, segments.slice(1))
 }
 
-/** If `namespaced` is null, the number of remaining segments determines the scope. */
+/** If `namespaced` is null (unknown), two segments in `rest` are a namespace and a name, and one is only a name. */
 function toParsedKey(
   resource: string,
   group: string,

@@ -1,7 +1,7 @@
 /**
  * Matches a resource name that a user typed against a recorded resource (`deployments`, `tokens.example.io`) or an
- * object's apiVersion and kind. A name without a group matches in every group. Plurals follow the regular naming rules,
- * so a kind with an irregular plural matches only through the object's kind.
+ * object's apiVersion and kind. A name without a group matches in every group. Only regular plurals are derived:
+ * `mouse` matches an object of kind `Mouse`, but not the resource `mice`.
  */
 import { parseResource, type ResourceSelector } from '../../core/parse/selectors'
 import type { ObjectType } from './objectType'

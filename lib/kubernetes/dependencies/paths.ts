@@ -20,7 +20,6 @@ export const numberIn = (parent: unknown, path: string): number | null =>
 
 export const isSame = (a: unknown, b: unknown): boolean => differences(a, b, [], 1).length === 0
 
-/** Returns the condition with this type and status, if the object has one. */
 export const conditionIn = (object: unknown, type: string, status: string): JsonObject | undefined =>
   objectsIn(object, 'status.conditions').find((one) => one.type === type && one.status === status)
 

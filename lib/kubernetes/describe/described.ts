@@ -1,4 +1,3 @@
-/** The input and output types for describing a change. */
 import type { ChangeOp, Significance } from '../../contract/history/change'
 import type { WriteTime } from './writeTime'
 

@@ -15,9 +15,9 @@ export interface WriteTiming {
 
 /**
  * Returns the evidence that an update bypassed the API server, or null if there is none. The API server increments the
- * generation on every spec change, and updates a manager's timestamp whenever it sets a field. A direct write to etcd
- * does neither. Both versions must have the same UID and managedFields, and the change must not be one that the API
- * server makes itself.
+ * generation on every spec change, and updates a manager's timestamp whenever that manager sets a field. A direct write
+ * to etcd does neither. The check needs two versions that have the same UID, and that each have managedFields entries.
+ * It ignores changes that the API server makes itself.
  */
 export function evidenceOfOutsideWrite(
   before: JsonObject,
@@ -68,8 +68,8 @@ function specChangedWithoutGeneration(old: JsonObject, now: JsonObject, change: 
 export const minQuietPeriodMs = 60_000
 
 function changedWithoutManager(old: JsonObject, now: JsonObject, change: ObjectChange, timing: WriteTiming): boolean {
-  const { observedMs, previousWriteMs: recentlyMs } = timing
-  if (observedMs === null || recentlyMs !== null) return false
+  const { observedMs, previousWriteMs } = timing
+  if (observedMs === null || previousWriteMs !== null) return false
   if (stringifyExactJson(old.managedFields) !== stringifyExactJson(now.managedFields)) return false
   const newestMs = Date.parse(newestManagerTime(now))
   if (Number.isNaN(newestMs) || observedMs - newestMs < minQuietPeriodMs) return false

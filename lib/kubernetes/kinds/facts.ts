@@ -131,7 +131,7 @@ function desiredOf(
   }
 }
 
-/** Whether a custom resource has a health rule, a phase, or a known health with a reason other than Terminating. */
+/** Whether a custom resource has a health rule, a phase or a known health. Being Terminating is not enough. */
 function isRecognized({ health, reason }: HealthAssessment, status: JsonObject, rules: readonly HealthRule[]): boolean {
   return rules.length > 0 || hasPhase(status) || (health !== 'Unknown' && reason !== 'Terminating')
 }

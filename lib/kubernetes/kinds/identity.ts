@@ -20,7 +20,6 @@ export function metadataOf(object: JsonObject): JsonObject {
   return objectAt(object, 'metadata')
 }
 
-/** Returns the controlling owner, or null if there is none. */
 export function controllerOf(object: JsonObject): OwnerReference | null {
   const reference = objectsAt(metadataOf(object), 'ownerReferences').find((one) => one.controller === true)
   if (reference === undefined) return null

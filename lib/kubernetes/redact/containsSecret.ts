@@ -13,7 +13,7 @@ export function containsSecret(value: Uint8Array, type: ObjectType | null): bool
   if (!bytes.includes('Secret')) return false
   if (isKubernetesProtobuf(bytes)) {
     if (bytes.includes('k8s\0', 4) && bytes.includes('\x12\x06Secret')) return true
-    // Decoding is expensive, and most kinds only mention Secrets in the names of their fields.
+    // Decoding is expensive, so skip values that only have "Secret" in a field name. ConfigMaps are always decoded.
     const mayContain = type?.kind === 'ConfigMap' || /kind\W{1,8}Secret/.test(bytes.toString('latin1'))
     if (!mayContain) return false
     const { object } = decodeValue(bytes)

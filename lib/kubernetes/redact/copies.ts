@@ -12,8 +12,8 @@ const podTemplates: Readonly<Record<string, PathSegments>> = {
 }
 
 /**
- * Returns the resources and paths that a pod template field is copied to. They match regardless of the copy's owner.
- * Returns an empty list if `path` is not inside a pod template.
+ * Returns the resources and paths that a pod template field is copied to, or an empty list for any other `path`. Owners
+ * are not checked, so a rule for a field of Deployments also covers that field in the Pods of a Job.
  */
 export function podTemplateCopies(path: PathSegments): { resource: string; path: PathSegments }[] {
   const at = path.findLastIndex((segment, i) => segment === 'template' && /^(spec|metadata)$/.test(path[i + 1] ?? ''))

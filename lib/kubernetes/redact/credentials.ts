@@ -48,7 +48,7 @@ export function isProbableCredential(name: string, value: string): boolean {
   return !/^(|true|false|\d{1,3}|[/$].*|.*\n.*)$/is.test(value)
 }
 
-/** In Kubernetes, a field such as `tlsSecret` or `secretKey` usually names a Secret or one of its entries. */
+/** Whether a field's name suggests a credential. A name such as `tlsSecret` does not, as it refers to a Secret. */
 export function isCredentialName(name: string): boolean {
   const isReference = /^(secrets?|(?!client|app|shared).*Secrets?|.*Namespace|.*Ur[il])$|\/|(^|_)(URL|ID)$/.test(name)
   return credentialName.test(name) && !harmlessName.test(name) && !isReference

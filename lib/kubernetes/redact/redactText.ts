@@ -68,8 +68,8 @@ const maxPadding = 2
 
 /**
  * Replaces each run of base64 that contains a private key. The `base64Run` pattern is slow, so it is applied only to
- * long spans of the characters that it can match. To find a span, the scan starts at its earliest possible end and
- * moves backward, which skips most other text.
+ * long spans of `isRunCharacter` characters. To find a span, the scan jumps ahead by the minimum length and reads
+ * backward. At the first other character it jumps again, so most ordinary text is never read.
  */
 function replaceEncodedKeys(text: string, depth: number, replace: (run: string) => string): string {
   let replaced = ''
@@ -85,7 +85,7 @@ function replaceEncodedKeys(text: string, depth: number, replace: (run: string) 
     while (end < text.length && isRunCharacter[text.charCodeAt(end)] === 1) end++
     for (let padding = 0; padding < maxPadding && text[end] === '='; padding++) end++
     const span = text.slice(start, end)
-    // Skip a span that has no escapes and no key, because none of the base64 runs in it can contain a key.
+    // Test the whole span first, and search its runs only if it encodes a key. A span with escapes is always searched.
     if (span.includes('\\') || encodesPem(span, depth)) {
       replaced += text.slice(copiedTo, start)
       replaced += span.replace(base64Run, (run) =>
@@ -102,7 +102,7 @@ function replaceEncodedKeys(text: string, depth: number, replace: (run: string) 
 const encodedMarker = /UFJJVkFURSBLRV|BSSVZBVEUgS0VZ|QUklWQVRFIEtFW/
 /** The characters with which a 4-character base64 group starts if its first byte is ASCII. */
 const startsAscii = tableOf(/[A-Za-f]/)
-/** Nested base64 of the minimum length is spread over at least this many groups of the outer encoding. */
+/** If the shortest base64 key is encoded in base64 again, it takes at least this many 4-character groups. */
 const groupsPerRun = (minBase64 - maxPadding) / 3
 
 /** A quick test for whether base64 text may decode to a long run of ASCII. On random data, it reads few characters. */
@@ -122,7 +122,8 @@ function mayEncodeRun(compact: string): boolean {
 /** Checks whether base64 text hides a private key, directly or in up to `depth` further layers of base64. */
 function encodesPem(encoded: string, depth: number): boolean {
   const compact = (encoded.includes('\\') ? unescaped(encoded) : encoded).replace(/\s/g, '')
-  // Skip the quick tests for text with escapes. Leftover characters could defeat them, whereas decoding ignores those.
+  // Return early if the quick tests find no sign of a key. Text with escapes is always decoded: unescaping can leave
+  // stray characters, which could hide a key from the quick tests but which the base64 decoder ignores.
   if (!encoded.includes('\\') && !encodedMarker.test(compact) && !(depth > 0 && mayEncodeRun(compact))) return false
   // Try all four alignments, because unrelated characters may precede the base64 text.
   return [0, 1, 2, 3].some((offset) => {

@@ -1,6 +1,6 @@
 /**
  * Compiles the configured redaction rules. Matches by resource and kind are cached, so each change costs only a few
- * comparisons. An ambiguous rule covers both interpretations.
+ * comparisons. An ambiguous rule covers every meaning: the prefix `app/` matches both `app/x` and `/app/x`.
  */
 import type { RedactionDefault, RedactionRule } from '../../core/cluster/redactionRule'
 import { decodeValue } from '../decode/decodedObjectCache'

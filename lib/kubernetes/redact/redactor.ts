@@ -73,7 +73,7 @@ export function redactorOf(
     redact(subject, value) {
       const plan = rules.planFor(subject, bufferOf(value))
       if (plan === 'whole') return 'whole'
-      // A Secret's data is never stored, so a path rule can only be meant for its metadata. Drop that too.
+      // A Secret's data is never stored, so a path rule must be meant for its metadata. `whole` drops the metadata too.
       if (subject.isSecret) return plan.paths.length === 0 ? 'secret' : 'whole'
       return containsSecret(value, subject.type) ? 'whole' : redactParts(plan, bufferOf(value), fingerprintKey)
     },

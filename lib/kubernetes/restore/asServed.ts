@@ -23,7 +23,7 @@ export interface Served {
 
 interface Successor {
   readonly version: string
-  /** The first release of Kubernetes that serves it. */
+  /** The first release of Kubernetes that serves `version`. */
   readonly since: string
   /** Absent if both versions have the same schema. */
   readonly convert?: (object: JsonObject) => JsonObject
@@ -142,7 +142,7 @@ const unconverted: ReadonlyMap<string, string> = new Map([
   ),
 ])
 
-/** `live` is the current object, or null if it was deleted. The API server is stricter on create than on update. */
+/** `live` is the current object. If it is null (deleted), the API server's stricter rules for a create apply. */
 export function asServed(stored: JsonObject, live: JsonObject | null = null): Served {
   const id = `${stored.apiVersion} ${stored.kind}`
   const successor = successors.get(id)

@@ -134,7 +134,7 @@ function openProperties(properties: JsonObject, isResource: boolean): JsonObject
 
 const intOrStringForms = [{ type: 'integer' }, { type: 'string' }]
 
-/** Matches the pattern that preceded `x-kubernetes-int-or-string`. v1 allows no other types under `anyOf`. */
+/** Matches `anyOf` integer or string, the old form of `x-kubernetes-int-or-string`. v1 allows no other types there. */
 function isIntOrString(anyOf: unknown): boolean {
   if (!Array.isArray(anyOf) || anyOf.length !== 2) return false
   return intOrStringForms.every(({ type }) =>

@@ -7,7 +7,6 @@ type Path = readonly string[]
 const selector: Path = ['spec', 'selector']
 const roleRef: Path = ['roleRef']
 
-/** The immutable paths of each kind. */
 const immutablePaths: Readonly<Record<string, readonly Path[]>> = {
   ClusterRoleBinding: [roleRef],
   DaemonSet: [selector],

@@ -88,7 +88,7 @@ function userMetadata(metadata: JsonObject): JsonObject {
   return kept
 }
 
-/** Objects that only these managers write, such as a CA bundle, are not restored. Every cluster creates its own. */
+/** An object that only these managers wrote is not restored. Every cluster creates its own, such as its CA bundle. */
 const controlPlane = new Set(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'])
 const kindsOfControlPlane = new Set(['ControllerRevision', 'Event', 'Lease'])
 

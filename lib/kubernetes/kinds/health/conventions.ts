@@ -189,7 +189,7 @@ export function conventionalHealth(
     return assessment('Progressing', ['NoConditions'], 'The controller has not reported any condition yet.')
   // If the phase is not recognized, ready replicas are not enough to report healthy.
   if (hasPhase(status) && stated.length === 0 && !isReady) return null
-  // An unfamiliar condition may be a warning if its status is True and its reason names a failure.
+  // Do not report healthy if an unfamiliar condition is True and its reason names a failure. It may be a warning.
   if (
     conditions.some(
       (one) => one.status === 'True' && conditionHealth(one) === null && healthFromKeywords(one.reason) === 'Degraded',

@@ -78,7 +78,7 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
   return assessment(expectsStatus ? 'Progressing' : 'Unknown', [noStatus], 'No controller has reported a status.')
 }
 
-/** Prefers a health script's result to `own`, unless the object is being deleted or a user's check matches. */
+/** Prefers the script's result to etcdscope's (`own`), unless the object is terminating or a user's check matches. */
 export function withScriptResult(
   own: HealthAssessment,
   scripted: HealthAssessment | null,
