@@ -15,11 +15,11 @@ export interface LogTarget {
 
 export interface LogIngest {
   readonly totals: Readonly<Record<'lines' | 'unrecognized' | 'stored' | 'duplicates' | 'dropped', number>>
-  /** Stores the next lines. Unless they were written just now (`isLive`), those before `sinceMs` are skipped. */
+  /** Stores the next lines. Lines older than `sinceMs` are skipped, unless `isLive` marks them as just written. */
   add(lines: readonly string[], at: { nowMs: number; isLive?: boolean; sinceMs?: number }): Promise<void>
   /** Counts a line that was too long to be read. */
   readonly skip: () => void
-  /** Saves the counts of the source and its error. */
+  /** Saves the log source's line counts and its current error. */
   report(error: string | null): Promise<void>
 }
 

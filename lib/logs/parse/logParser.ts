@@ -26,7 +26,7 @@ export interface LogParser {
 /** A transaction's line has about 100 bytes per operation, so this is far more than etcd writes. */
 export const maxLogLineLength = 1024 * 1024
 const maxStackFrames = 8
-/** etcd's default threshold for `request stats`. At debug level, it logs every call. */
+/** By default, etcd logs `request stats` only for calls slower than this. At debug level, it logs every call. */
 const slowCallMs = 300
 
 const panicStart =
@@ -65,7 +65,7 @@ export function createLogParser(options: { member: string; timeZone?: string | u
     if (knownMs === undefined) parsed.fields.isTimeEstimated = true
     const stamp = record.stamp ?? String(line.atMs ?? previous?.stamp)
     if (knownMs !== undefined) previous = { atMs: knownMs, stamp }
-    // The digest omits the key, user and client host, which may be hidden, so that they cannot be guessed from it.
+    // The key, user and client host may be hidden from a reader. Omit them, or the digest could confirm a guess.
     const { key, prefix, user, remote, ...stored } = parsed.fields
     const identity = JSON.stringify([member, stamp, parsed.message, stored, remote?.split(':').at(-1)])
     const digest = hash('sha256', identity, 'buffer').readUIntBE(0, 6)
