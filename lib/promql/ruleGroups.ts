@@ -97,8 +97,8 @@ function convertRule(
 }
 
 /**
- * Gives each rule a unique name. Alerts of one name that differ only in their severity, threshold and periods become
- * one rule with several thresholds, if those are consistent. Otherwise the later one gets a suffix.
+ * Gives each rule a unique name. Two rules of one name are merged if they differ only in `thresholds`, and the combined
+ * thresholds are valid. Otherwise, the later rule gets its severity as a suffix, as in `HighLatency (critical)`.
  */
 export function withUniqueNames<T extends { readonly rule: AlertRuleInput }>(converted: readonly T[]): T[] {
   const byName = new Map<string, T>()

@@ -73,13 +73,13 @@ const argumentCounts: Readonly<Record<string, readonly [number, number]>> = {
   ...{ predict_linear: [2, 2], quantile_over_time: [2, 2], quantile: [2, 2], topk: [2, 2], bottomk: [2, 2] },
 }
 
-/** Some Prometheus setups identify members by these labels. Series here lack them, so grouping would merge members. */
+/** Member labels of some Prometheus setups. etcdscope's series lack them, so `by (pod)` would merge all members. */
 const otherMemberLabels = /^(pod|pod_name|kubernetes_pod_name|node|nodename|host|hostname|member|member_id)$/
 
 const maxDurationMs = 31 * 86_400_000
 /** Prometheus' default evaluation interval, which is the default step of a subquery. */
 const defaultStepMs = 60_000
-/** Bounds the cost of one evaluation. It allows two selectors for a day at one-minute steps. */
+/** Limits the selector reads per evaluation. It is enough for two selectors in a `[1d:1m]` subquery. */
 const maxReads = 3_000
 
 const number = (value: number): Expression => ({ op: 'number', value })
