@@ -1,5 +1,5 @@
 import { withBasePath } from '@/lib/core/basePath'
-import { ownPath } from '@/lib/core/ownPath'
+import { safeRedirectPath } from '@/lib/core/safeRedirectPath'
 
 export interface SignInParams {
   /** The page to open after sign-in. It is always a local path, even if the link is crafted. */
@@ -17,7 +17,7 @@ export function readSignInParams(search: string, hash: string): SignInParams {
   const secret = new URLSearchParams(hash.replace(/^#/, ''))
   const params = new URLSearchParams(search)
   return {
-    to: ownPath(params.get('to')),
+    to: safeRedirectPath(params.get('to')),
     failed: failures.find((one) => one === params.get('failed')) ?? null,
     link: secret.get('link'),
     name: secret.get('name'),

@@ -1,5 +1,5 @@
 import { endpointDenialReason, type RequiredPermissions } from '../contract'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { Caller } from './caller'
 
 /**
@@ -10,8 +10,8 @@ export function checkPermissions(endpoint: RequiredPermissions & { readonly path
   if (endpoint.needs === 'anyone') return
   if (caller.via === 'nobody') {
     const signInHint = 'Sign in, or send an API token as "Authorization: Bearer TOKEN".'
-    throw new ScopeError('UNAUTHENTICATED', caller.authError ?? signInHint)
+    throw new AppError('UNAUTHENTICATED', caller.authError ?? signInHint)
   }
   const reason = endpointDenialReason(endpoint, caller)
-  if (reason !== null) throw new ScopeError('PERMISSION_DENIED', reason)
+  if (reason !== null) throw new AppError('PERMISSION_DENIED', reason)
 }

@@ -1,5 +1,5 @@
 import { type Grant, needsAllClustersMessage } from '../contract'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { OperatorWriter, SilenceRow, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
 
@@ -110,6 +110,6 @@ export function isSilenceShown({ clusters, namespaces }: Grant, { matchers }: Pi
   })
 }
 
-function permissionDenied(message: string): ScopeError {
-  return new ScopeError('PERMISSION_DENIED', message)
+function permissionDenied(message: string): AppError {
+  return new AppError('PERMISSION_DENIED', message)
 }

@@ -1,5 +1,5 @@
 import { type Grant, needsAllClustersMessage, needsAllNamespacesMessage } from '../contract'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { AlertRow, ClusterRef, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
 import { isSilenceShown } from './limitedOperator'
@@ -36,13 +36,13 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     async (cluster, ...rest) => {
       // Queries should only ever get accessible clusters. This check prevents a data leak if a bug breaks that rule.
       if (!isAllowed(cluster))
-        throw new ScopeError('INTERNAL', 'A query tried to read a cluster that the caller cannot access.')
+        throw new AppError('INTERNAL', 'A query tried to read a cluster that the caller cannot access.')
       return read(cluster, ...rest)
     }
   const requireAllNamespaces = <A extends readonly unknown[], T>(read: Read<A, T>): Read<A, T> =>
     namespaces === null
       ? requireCluster(read)
-      : () => Promise.reject(new ScopeError('PERMISSION_DENIED', needsAllNamespacesMessage))
+      : () => Promise.reject(new AppError('PERMISSION_DENIED', needsAllNamespacesMessage))
   const within = { ...(clusters === null ? {} : { clusters }), ...(namespaces === null ? {} : { namespaces }) }
 
   const inNamespaces = namespaces === null ? {} : { namespaces }
@@ -195,7 +195,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     },
     alertHistory: (filter, page) => reader.alertHistory({ ...filter, within }, page),
     alertTransitionsAfter: () =>
-      Promise.reject(new ScopeError('INTERNAL', 'Only the notifier may read all alert state transitions.')),
+      Promise.reject(new AppError('INTERNAL', 'Only the notifier may read all alert state transitions.')),
     async alertCounts() {
       if (namespaces !== null)
         return countsOf(await reader.alerts({ within, phases: ['pending', 'firing'] }, countedAlertsPage))
@@ -216,8 +216,8 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       const allowed = await allowedClusterIds()
       return new Map([...(await reader.incidentFreeAt())].filter(([id]) => allowed.has(id)))
     },
-    operatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', needsAllClustersMessage)),
-    verifyOperatorLog: () => Promise.reject(new ScopeError('PERMISSION_DENIED', needsAllClustersMessage)),
+    operatorLog: () => Promise.reject(new AppError('PERMISSION_DENIED', needsAllClustersMessage)),
+    verifyOperatorLog: () => Promise.reject(new AppError('PERMISSION_DENIED', needsAllClustersMessage)),
 
     // Silences and channels are not filtered here, because an alert shows its silence and its notified channels. The
     // silence list filters its own results, and the channel list is only available to unrestricted callers.

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { LinkInput, SignInInput } from '../contract'
 import type { Clock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { AccessStore, OperatorWriter, UserRow } from '../store'
 import { hashPassword, verifyPassword } from './passwordHash'
 import { hashOfSecret } from './secret'
@@ -37,7 +37,7 @@ export function createPasswords(options: {
     }
     await throttle.take(attempt)
     if (checks >= maxConcurrentChecks) {
-      throw new ScopeError('TOO_MANY_REQUESTS', 'Too many sign-ins are in progress. Try again shortly.', {
+      throw new AppError('TOO_MANY_REQUESTS', 'Too many sign-ins are in progress. Try again shortly.', {
         detail: { retryAfterS: 1 },
       })
     }
@@ -55,7 +55,7 @@ export function createPasswords(options: {
     async signIn(input, request) {
       const user = await store.userNamed(input.name)
       if (!(await check(user, input, request)) || user === null) {
-        throw new ScopeError('UNAUTHENTICATED', 'Incorrect name or password.', { subject: 'password' })
+        throw new AppError('UNAUTHENTICATED', 'Incorrect name or password.', { subject: 'password' })
       }
       return sessions.start(user, request)
     },
@@ -73,11 +73,11 @@ export function createPasswords(options: {
     async change({ current, password }, request) {
       const found = await sessions.find(request)
       if (found === null || found.user.password === null) {
-        throw new ScopeError('PERMISSION_DENIED', 'You can only change your password if you signed in with a password.')
+        throw new AppError('PERMISSION_DENIED', 'You can only change your password if you signed in with a password.')
       }
       const { user } = found
       if (!(await check(user, { name: user.name, password: current }, request))) {
-        throw new ScopeError('BAD_REQUEST', 'The current password is incorrect.', { subject: 'current' })
+        throw new AppError('BAD_REQUEST', 'The current password is incorrect.', { subject: 'current' })
       }
       const changed = { ...user, password: await hashPassword(password) }
       await operator.as(user.name).saveUser(changed)
@@ -86,8 +86,8 @@ export function createPasswords(options: {
   }
 }
 
-function linkExpired(): ScopeError {
-  return new ScopeError('NOT_FOUND', 'This link has expired or has already been used. Ask an admin for a new link.', {
+function linkExpired(): AppError {
+  return new AppError('NOT_FOUND', 'This link has expired or has already been used. Ask an admin for a new link.', {
     subject: 'link',
   })
 }

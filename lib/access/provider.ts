@@ -4,7 +4,7 @@ import * as oidc from 'openid-client'
 import { z } from 'zod'
 import type { GroupGrant, OidcSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { AccessStore, OperatorWriter, UserRow } from '../store'
 import { clientAuthentication } from './clientAuthentication'
 import { type Claims, identityOfClaims } from './identity'
@@ -76,7 +76,7 @@ export function createProvider(options: {
   async function fail(step: string, error: unknown): Promise<never> {
     log(`${step} failed: ${await providerReason(error)}`)
     const message = `Sign-in with ${settings.name} failed. Try again, or ask an admin to check the etcdscope log.`
-    throw new ScopeError('UNREACHABLE', message, { cause: error })
+    throw new AppError('UNREACHABLE', message, { cause: error })
   }
 
   async function userOf(sub: string, sources: readonly Claims[]): Promise<UserRow> {
@@ -85,7 +85,7 @@ export function createProvider(options: {
     const match = matchGrant(options.groups, identity)
     if (match.grant === null) {
       log(`denied access to ${name}: ${denialReason(match.lacks, identity, sources, settings.groupsClaim)}`)
-      throw new ScopeError('PERMISSION_DENIED', 'You do not have access to etcdscope. Ask an admin for access.')
+      throw new AppError('PERMISSION_DENIED', 'You do not have access to etcdscope. Ask an admin for access.')
     }
     if (identity.groups === null && usesGroups) {
       log(
@@ -126,10 +126,7 @@ export function createProvider(options: {
     async finish(search, request) {
       const started = attemptSchema.safeParse(jsonOf(parseCookie(request.get('cookie') ?? '')[cookieName])).data
       if (started === undefined) {
-        throw new ScopeError(
-          'BAD_REQUEST',
-          'This sign-in has expired or was started in another browser. Sign in again.',
-        )
+        throw new AppError('BAD_REQUEST', 'This sign-in has expired or was started in another browser. Sign in again.')
       }
       const error = search.get('error')
       if (error !== null) {
@@ -137,7 +134,7 @@ export function createProvider(options: {
           `${settings.name} rejected the authorization request: ${oauthError(error, search.get('error_description'))}`,
         )
         const code = error === 'access_denied' ? 'PERMISSION_DENIED' : 'UNREACHABLE'
-        throw new ScopeError(code, `${settings.name} rejected the sign-in.`)
+        throw new AppError(code, `${settings.name} rejected the sign-in.`)
       }
       const { sub, sources } = await readClaims(search, started, request)
       const headers = await sessions.start(await userOf(sub, sources), request, sessionMaxMs)

@@ -1,5 +1,5 @@
 import { RateLimiterMemory } from 'rate-limiter-flexible'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 
 /**
  * A password attempt. The main limit counts attempts per IP address and username together, so that an attacker
@@ -53,7 +53,7 @@ async function count(counter: RateLimiterMemory, key: string, limit: number): Pr
   if (consumedPoints <= limit) return
   const seconds = Math.max(1, Math.ceil(msBeforeNext / 1000))
   const delay = seconds < 90 ? `${seconds} s` : `${Math.ceil(seconds / 60)} minutes`
-  throw new ScopeError('TOO_MANY_REQUESTS', `Too many sign-in attempts. Try again in ${delay}.`, {
+  throw new AppError('TOO_MANY_REQUESTS', `Too many sign-in attempts. Try again in ${delay}.`, {
     detail: { retryAfterS: seconds },
   })
 }

@@ -4,7 +4,7 @@ import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import type { KubernetesSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { proxyFor } from '../core/outbound/proxyFor'
 import { sendRequest } from '../core/outbound/sendRequest'
 import { statusFailure, transportFailure } from './callFailure'
@@ -29,7 +29,7 @@ export interface ApiClient {
 export type Query = Readonly<Record<string, string>>
 
 /** A rejected request that may be retried after `afterMs`. */
-export class RetryLater extends ScopeError {
+export class RetryLater extends AppError {
   readonly afterMs: number
 
   constructor(afterMs: number) {
@@ -88,9 +88,9 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
       return cached
     } catch (error) {
       login = null
-      if (error instanceof ScopeError) throw error
+      if (error instanceof AppError) throw error
       const code = error instanceof Error && 'code' in error ? ` (${String(error.code)})` : ''
-      throw new ScopeError('UNAUTHENTICATED', `The kubeconfig cannot be used${code}.`, { cause: error })
+      throw new AppError('UNAUTHENTICATED', `The kubeconfig cannot be used${code}.`, { cause: error })
     }
   }
 
@@ -102,7 +102,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
 
   async function credentialTimeout(signal: AbortSignal): Promise<never> {
     await clock.sleep(limits.credentialMs, signal)
-    throw new ScopeError(
+    throw new AppError(
       'UNAUTHENTICATED',
       `Timed out after ${limits.credentialMs / 1000} s waiting for the kubeconfig credentials.`,
     )

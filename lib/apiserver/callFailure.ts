@@ -1,4 +1,4 @@
-import { errorMessage, ScopeError } from '../core/errors'
+import { AppError, errorMessage } from '../core/errors'
 
 /** Converts request failures to errors with a short, actionable message. */
 
@@ -14,39 +14,39 @@ const tlsReasons: Readonly<Record<string, string>> = {
   ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate does not match the host name',
 }
 
-export function transportFailure(server: string, error: unknown): ScopeError {
-  if (error instanceof ScopeError) return error
+export function transportFailure(server: string, error: unknown): AppError {
+  if (error instanceof AppError) return error
   const code = error instanceof Error && 'code' in error ? String(error.code) : ''
   if (tlsCodes.test(code)) {
     const reason = tlsReasons[code] ?? `the TLS handshake failed (${code})`
-    return new ScopeError('TLS', `The apiserver ${server} is not trusted: ${reason}.`, { cause: error })
+    return new AppError('TLS', `The apiserver ${server} is not trusted: ${reason}.`, { cause: error })
   }
   const reason = code === '' ? errorMessage(error) : code
-  return new ScopeError('UNREACHABLE', `The apiserver ${server} cannot be reached: ${reason}.`, { cause: error })
+  return new AppError('UNREACHABLE', `The apiserver ${server} cannot be reached: ${reason}.`, { cause: error })
 }
 
 /** The response body is not included, because it may quote the requested data. */
-export function statusFailure(path: string, status: number): ScopeError {
+export function statusFailure(path: string, status: number): AppError {
   if (status === 401) {
-    return new ScopeError(
+    return new AppError(
       'UNAUTHENTICATED',
       'The apiserver rejected the kubeconfig credentials (401). Check that they are valid and have not expired.',
     )
   }
   if (status === 403)
-    return new ScopeError(
+    return new AppError(
       'PERMISSION_DENIED',
       `Permission denied for ${path} (403). Grant the list and watch permissions.`,
     )
-  if (status === 404) return new ScopeError('NOT_FOUND', `The apiserver does not serve ${path} (404).`)
+  if (status === 404) return new AppError('NOT_FOUND', `The apiserver does not serve ${path} (404).`)
   if (status === 410)
-    return new ScopeError('NOT_COVERED', `The apiserver no longer has the requested revision of ${path} (410).`)
-  if (status === 429) return new ScopeError('UNREACHABLE', 'The apiserver is rate limiting requests (429).')
-  return new ScopeError('UNREACHABLE', `The apiserver returned status ${status} for ${path}.`)
+    return new AppError('NOT_COVERED', `The apiserver no longer has the requested revision of ${path} (410).`)
+  if (status === 429) return new AppError('UNREACHABLE', 'The apiserver is rate limiting requests (429).')
+  return new AppError('UNREACHABLE', `The apiserver returned status ${status} for ${path}.`)
 }
 
 /** The error for a head revision below an already delivered revision. That happens only if the cluster was restored. */
-export function rolledBackError(head: bigint, delivered: bigint): ScopeError {
+export function rolledBackError(head: bigint, delivered: bigint): AppError {
   const message = `The apiserver's latest revision is ${head}, but revision ${delivered} was already received. The cluster was rolled back.`
-  return new ScopeError('NOT_COVERED', message)
+  return new AppError('NOT_COVERED', message)
 }

@@ -1,4 +1,4 @@
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { ApiClient } from './apiClient'
 import type { ApiResource } from './apiEvent'
 import { isJson, type Json } from './parseObject'
@@ -65,7 +65,7 @@ async function readPlain(
         const listed = await client.json(path, {}, signal)
         for (const entry of list(listed.resources)) add(entry, group, version, seen, resources)
       } catch (error) {
-        if (signal.aborted || (error instanceof ScopeError && error.code === 'UNAUTHENTICATED')) throw error
+        if (signal.aborted || (error instanceof AppError && error.code === 'UNAUTHENTICATED')) throw error
         unknownGroups.add(group)
       }
     }

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { isJson, type Json } from './parseObject'
 
 /** The result of a kubeconfig credential plugin, as used by cloud providers and single sign-on. */
@@ -25,7 +25,7 @@ const maxOutputBytes = 1024 * 1024
 /** Runs the plugin as kubectl does. Rejects with UNAUTHENTICATED and the plugin's last error line or install hint. */
 export async function runPlugin(exec: Json): Promise<PluginCredential> {
   const command = String(exec.command ?? '')
-  const failed = (detail: string) => new ScopeError('UNAUTHENTICATED', `The credential plugin ${command} ${detail}`)
+  const failed = (detail: string) => new AppError('UNAUTHENTICATED', `The credential plugin ${command} ${detail}`)
   const { code, stdout, stderr } = await runProcess(exec, command).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'ENOENT') throw failed(`failed (${error.code ?? error.message}).`)
     const hint = typeof exec.installHint === 'string' ? exec.installHint.trim() : hints[command.split('/').at(-1) ?? '']

@@ -1,4 +1,4 @@
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { memberOf, withoutMember } from './rawJson'
 
 /** Parses objects and watch events from the API server's JSON. Errors never quote the input. */
@@ -20,8 +20,8 @@ export function isJson(value: unknown): value is Json {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-export function parseError(what: string): ScopeError {
-  return new ScopeError('UNREACHABLE', `Cannot parse the apiserver response: ${what}.`)
+export function parseError(what: string): AppError {
+  return new AppError('UNREACHABLE', `Cannot parse the apiserver response: ${what}.`)
 }
 
 /** Hides the JSON.parse error, because it quotes the input, which may be a Secret. */

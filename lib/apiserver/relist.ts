@@ -1,5 +1,5 @@
 import type { Clock } from '../core/clock'
-import { errorMessage, ScopeError } from '../core/errors'
+import { AppError, errorMessage } from '../core/errors'
 import { minBigInt } from '../core/int64'
 import type { Backoff } from '../core/time/backoff'
 import type { ApiClient } from './apiClient'
@@ -39,7 +39,7 @@ export interface RelistContext<W extends RelistTarget> {
   readonly readHead: () => Promise<bigint>
   readonly onGap: (gap: Extract<SourceItem, { kind: 'gap' }>) => void
   readonly push: (target: W, event: ObjectEvent) => Promise<void>
-  readonly onError: (target: W, error: ScopeError) => void
+  readonly onError: (target: W, error: AppError) => void
   /** Called when the stream is complete up to the listed revision. */
   readonly onListed: (target: W) => void
 }
@@ -54,7 +54,7 @@ export async function relist<W extends RelistTarget>(targets: readonly W[], cont
   const { signal, clock, backoff, deliveredThrough } = context
   let waiting = [...targets]
   while (waiting.length > 0 && !signal.aborted) {
-    let first: ScopeError | null = null
+    let first: AppError | null = null
     try {
       // Read this before the head. Other watches keep delivering, so if it were read afterwards, it could exceed the
       // head and look like a rollback.
@@ -89,8 +89,8 @@ export async function relist<W extends RelistTarget>(targets: readonly W[], cont
       }
     } catch (error) {
       if (signal.aborted) return
-      if (error instanceof ScopeError && error.code === 'NOT_COVERED') throw error
-      first = toScopeError(error)
+      if (error instanceof AppError && error.code === 'NOT_COVERED') throw error
+      first = toAppError(error)
     }
     const failure = first
     if (failure === null) continue
@@ -114,15 +114,15 @@ async function relistOne<W extends RelistTarget>(target: W, pinned: bigint, cont
     }
   } catch (error) {
     // The caller retries at a newer revision. By then, discovery may have found a new version or removed the resource.
-    return toScopeError(error)
+    return toAppError(error)
   }
   for (const event of stream.deleteUnlisted(alive, pinned)) await context.push(target, event)
   stream.bookmark(pinned)
   return null
 }
 
-function toScopeError(error: unknown): ScopeError {
-  return error instanceof ScopeError ? error : new ScopeError('UNREACHABLE', errorMessage(error))
+function toAppError(error: unknown): AppError {
+  return error instanceof AppError ? error : new AppError('UNREACHABLE', errorMessage(error))
 }
 
 /** A resource's history may be incomplete from `fromRevision` up to the revision of the re-list. */

@@ -1,4 +1,4 @@
-import type { ScopeError } from '../core/errors'
+import type { AppError } from '../core/errors'
 import type { ObjectEvent } from './apiEvent'
 
 /** The items of a cluster's merged streams, in order. */
@@ -27,4 +27,4 @@ export type SourceItem =
     }
   /** The revision up to which each resource is complete. It can be saved once all earlier items are stored. */
   | { readonly kind: 'frontiers'; readonly frontiers: ReadonlyMap<string, bigint> }
-  | { readonly kind: 'connection'; readonly state: 'open' | 'lost'; readonly error: ScopeError | null }
+  | { readonly kind: 'connection'; readonly state: 'open' | 'lost'; readonly error: AppError | null }

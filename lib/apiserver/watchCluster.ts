@@ -1,5 +1,5 @@
 import type { Clock } from '../core/clock'
-import { errorMessage, ScopeError } from '../core/errors'
+import { AppError, errorMessage } from '../core/errors'
 import { minBigInt } from '../core/int64'
 import { createBackoff } from '../core/time/backoff'
 import type { ApiClient } from './apiClient'
@@ -51,7 +51,7 @@ interface Watch {
   needsRelist: boolean
   /** Its path returned 404. Discovery determines whether it was removed or has a new version. */
   isNotFound: boolean
-  failure: { readonly sinceMs: number; readonly error: ScopeError } | null
+  failure: { readonly sinceMs: number; readonly error: AppError } | null
 }
 
 /** A change to one of these resources can add or remove other resources. */
@@ -212,7 +212,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     if (merger.isFull) await new Promise<void>((resolve) => blockedProducers.push(resolve))
   }
 
-  function setOpen(watch: Watch, isOpen: boolean, error: ScopeError | null): void {
+  function setOpen(watch: Watch, isOpen: boolean, error: AppError | null): void {
     const now = clock.nowMs()
     watch.isOpen = isOpen
     merger.setOpen(watch.name, isOpen, now)
@@ -266,7 +266,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
         }
       }
     } catch (error) {
-      if (error instanceof ScopeError && error.code === 'NOT_COVERED') fatalErrors.push(error)
+      if (error instanceof AppError && error.code === 'NOT_COVERED') fatalErrors.push(error)
       // Existing watches continue, and discovery is retried.
       else if (!signal.aborted) {
         options.log(`discovery failed: ${errorMessage(error)}`)

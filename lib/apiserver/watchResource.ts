@@ -1,5 +1,5 @@
 import type { Clock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { Backoff } from '../core/time/backoff'
 import { type ApiClient, RetryLater } from './apiClient'
 import { type ObjectEvent, pathOf } from './apiEvent'
@@ -20,7 +20,7 @@ export interface WatchSink {
   advanced(): void
   opened(): void
   /** `error` is null if the server ended the watch normally. */
-  ended(error: ScopeError | null): void
+  ended(error: AppError | null): void
 }
 
 export interface WatchContext {
@@ -50,7 +50,7 @@ export async function watchResource(stream: ObjectStream, sink: WatchSink, conte
       else await clock.sleep(backoff.next(), signal)
     } catch (error) {
       if (signal.aborted) return 'stopped'
-      const failure = error instanceof ScopeError ? error : transportFailure(pathOf(stream.resource), error)
+      const failure = error instanceof AppError ? error : transportFailure(pathOf(stream.resource), error)
       if (failure.code === 'NOT_COVERED') return 'expired'
       sink.ended(failure)
       if (failure.code === 'NOT_FOUND') return 'gone'
@@ -77,7 +77,7 @@ async function watchOnce(
   let sawBookmark = false
   response.setTimeout(limits.silenceMs, () => {
     features.hasBookmarks = sawBookmark
-    response.destroy(new ScopeError('UNREACHABLE', `The watch of ${path} timed out waiting for data.`))
+    response.destroy(new AppError('UNREACHABLE', `The watch of ${path} timed out waiting for data.`))
   })
   sink.opened()
   try {
@@ -106,8 +106,8 @@ async function handleLine(line: string, stream: ObjectStream, sink: WatchSink): 
 }
 
 /** Converts an error that arrives inside the stream, after the HTTP status was sent. */
-function errorOf({ code, reason, retryAfterMs }: Extract<WatchLine, { type: 'ERROR' }>, path: string): ScopeError {
+function errorOf({ code, reason, retryAfterMs }: Extract<WatchLine, { type: 'ERROR' }>, path: string): AppError {
   if (code === 410 || reason === 'Expired' || reason === 'Gone') return statusFailure(path, 410)
   if (retryAfterMs !== null) return new RetryLater(Math.min(60_000, retryAfterMs))
-  return new ScopeError('UNREACHABLE', `The watch of ${path} ended with ${reason} (${code}).`)
+  return new AppError('UNREACHABLE', `The watch of ${path} ended with ${reason} (${code}).`)
 }

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { extract } from 'tar-stream'
 import { openPromise } from 'yauzl'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { headBytes } from './snapshotFormats'
 
 /** A file in a tar or zip archive. Its name is only shown, and never used as a path. */
@@ -23,7 +23,7 @@ export async function archiveEntries(path: string, form: ArchiveFormat, signal: 
     for await (const { name, read } of readers[form](path, signal)) {
       const index = entries.length
       if (index === maxEntries) {
-        throw new ScopeError('UNSUPPORTED', `contains more than ${maxEntries} files. Unpack it first`)
+        throw new AppError('UNSUPPORTED', `contains more than ${maxEntries} files. Unpack it first`)
       }
       // tar-stream reaches the next file only after this one has been read to its end.
       const head = await headOf(await read(), { drain: form === 'tar' })
@@ -63,8 +63,8 @@ async function headOf(content: AsyncIterable<Buffer>, { drain }: { readonly drai
 
 /** Replaces the tar and zip libraries' errors, which are too technical for users. File system errors are kept. */
 function toUnpackError(error: unknown): unknown {
-  if (error instanceof ScopeError || (error instanceof Error && 'syscall' in error)) return error
-  return new ScopeError('UNSUPPORTED', 'cannot be unpacked: it is truncated or corrupt', { cause: error })
+  if (error instanceof AppError || (error instanceof Error && 'syscall' in error)) return error
+  return new AppError('UNSUPPORTED', 'cannot be unpacked: it is truncated or corrupt', { cause: error })
 }
 
 /** A file within an archive that is being read. It is valid only until the next file is requested. */
@@ -101,7 +101,7 @@ async function* zipFiles(path: string, signal: AbortSignal): AsyncIterable<OpenF
     if (name.endsWith('/')) continue
     if (!entry.canDecodeFileData()) {
       const reason = entry.isEncrypted() ? 'is protected by a password' : 'uses an unsupported compression method'
-      throw new ScopeError('UNSUPPORTED', `contains ${name}, which ${reason}. Unpack it first`)
+      throw new AppError('UNSUPPORTED', `contains ${name}, which ${reason}. Unpack it first`)
     }
     yield { name, read: () => archive.openReadStreamPromise(entry) }
   }

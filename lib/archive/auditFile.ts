@@ -1,7 +1,7 @@
 import { JSONParser, TokenType } from '@streamparser/json'
 import { type Json, maxEventLength, maxValues, parsedOrNull } from '../audit/json'
 import { eventLists, eventsIn } from '../audit/unwrap'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { badFile } from './badFile'
 import { textChunks, textLines } from './textLines'
 
@@ -96,7 +96,7 @@ async function* batchesFromDocuments(file: string, signal: AbortSignal): AsyncGe
     try {
       parser.write(chunk)
     } catch (error) {
-      if (error instanceof ScopeError) throw error
+      if (error instanceof AppError) throw error
       // The parser's message is not used, because it quotes the input, which may contain a secret.
       throw invalid('stops being valid JSON')
     }

@@ -1,3 +1,3 @@
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 
-export const badFile = (message: string) => new ScopeError('BAD_SETTING', message, { subject: 'FILE' })
+export const badFile = (message: string) => new AppError('BAD_SETTING', message, { subject: 'FILE' })

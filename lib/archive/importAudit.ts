@@ -2,7 +2,7 @@ import { createAttributor } from '../audit/attribution/attributor'
 import { recordedThrough } from '../audit/recordedThrough'
 import { requestOf } from '../audit/requestOf'
 import { sourceClusterOf } from '../audit/unwrap'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { Log } from '../core/log'
 import type { AuditRequest, AuditStore, StoreReader } from '../store'
 import { readAuditBatches } from './auditFile'
@@ -36,7 +36,7 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
   const { file, store, reader, log, signal } = options
   const row = await reader.cluster(options.cluster)
   if (row === null) {
-    throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(options.cluster)} was not found in the database.`, {
+    throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(options.cluster)} was not found in the database.`, {
       subject: 'cluster',
     })
   }
@@ -91,5 +91,5 @@ async function chooseSource({ file, sourceCluster, signal }: AuditImportOptions)
     names.length === 0
       ? `${file} does not name any clusters. Remove --source-cluster.`
       : `${file} contains events from these clusters: ${names.join(', ')}. Choose one with --source-cluster.`
-  throw new ScopeError('BAD_SETTING', `${message} Nothing was imported.`, { subject: 'source-cluster' })
+  throw new AppError('BAD_SETTING', `${message} Nothing was imported.`, { subject: 'source-cluster' })
 }

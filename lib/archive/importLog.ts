@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { maxLogLines } from '../contract/clusters/logKinds'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { knownMembers } from '../logs/knownMembers'
 import { createLogIngest, type LogIngest, type LogTarget } from '../logs/logIngest'
 import { createLogParser, maxLogLineLength } from '../logs/parse/logParser'
@@ -57,5 +57,5 @@ async function findMember(options: LogImportOptions): Promise<string> {
     only === undefined
       ? `${options.file} does not show which member wrote it. Name the member with --member.`
       : `${options.file} contains lines of ${[...names].join(', ')}. Import one file per member.`
-  throw new ScopeError('BAD_SETTING', `${message} Nothing was imported.`, { subject: 'member' })
+  throw new AppError('BAD_SETTING', `${message} Nothing was imported.`, { subject: 'member' })
 }

@@ -10,7 +10,7 @@ import {
 import type { ClusterSettings } from '../config/settings'
 import { clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { FailureLog } from '../core/failureLog'
 import { ownerName } from '../core/system/ownerName'
 import { every } from '../core/time/scheduler'
@@ -78,14 +78,14 @@ async function checkNotWatched(name: string, reader: StoreReader): Promise<void>
   if (row === null || (row.snapshot === null && row.epochs.every((epoch) => epoch.storedRevision === 0n))) return
   const document = clusterSnapshot.safeParse(row.snapshot?.document)
   if (document.success && document.data.state === 'archived') return
-  throw new ScopeError(
+  throw new AppError(
     'BAD_SETTING',
     `--cluster: ${name} is a watched cluster. Choose a different name for the archive.`,
     { subject: 'cluster' },
   )
 }
 
-function outOfOrder({ file, settings }: ImportOptions, last: bigint, known: bigint): ScopeError {
+function outOfOrder({ file, settings }: ImportOptions, last: bigint, known: bigint): AppError {
   return badFile(
     `${file} ends at revision ${last}, but ${settings.name} is already recorded up to revision ${known}. Import a cluster's snapshots oldest first.`,
   )
@@ -102,7 +102,7 @@ async function checkSameHistory(settings: ClusterSettings, known: bigint, option
     const header = await linearizableRead(connection)
     const reason = await findDivergence(connection, header, { epoch, through: known }, { cluster, writer })
     if (reason === null) return
-    throw new ScopeError(
+    throw new AppError(
       'BAD_SETTING',
       `The snapshot does not belong to the cluster recorded as ${settings.name}: ${reason}.`,
       { subject: 'cluster' },
@@ -156,7 +156,7 @@ async function record(
   })
   if (result !== null) return
   const message = `Another process is writing to ${settings.name}. Try again when it has finished.`
-  throw new ScopeError('NOT_OWNER', message, { subject: 'cluster' })
+  throw new AppError('NOT_OWNER', message, { subject: 'cluster' })
 }
 
 /** Marks the cluster as archived since its last revision, which is where its charts end. */

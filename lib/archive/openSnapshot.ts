@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { Transform } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { createUnzip } from 'node:zlib'
-import { errorMessage, ScopeError } from '../core/errors'
+import { AppError, errorMessage } from '../core/errors'
 import { findProgram } from '../core/system/findProgram'
 import { type ArchiveEntry, archiveEntries } from './archiveEntries'
 import { badFile } from './badFile'
@@ -63,8 +63,8 @@ export async function openSnapshot(inputPath: string, options: Options): Promise
   return { file, hasChecksum, notAfterMs }
 }
 
-function unsupportedFile(inputPath: string, why: string): ScopeError {
-  return new ScopeError('UNSUPPORTED', `${inputPath} ${why}.`, { subject: 'FILE' })
+function unsupportedFile(inputPath: string, why: string): AppError {
+  return new AppError('UNSUPPORTED', `${inputPath} ${why}.`, { subject: 'FILE' })
 }
 
 /** Returns null if the path does not exist. */
@@ -78,7 +78,7 @@ async function statOf(path: string): Promise<Stats | null> {
   }
 }
 
-function unreadable(path: string, error: unknown): ScopeError {
+function unreadable(path: string, error: unknown): AppError {
   return badFile(`${path} cannot be read: ${errorMessage(error)}`)
 }
 
@@ -155,7 +155,7 @@ async function requireDiskSpace(bytes: number, inputPath: string, options: Optio
   if (bytes > (await maxUnpackedBytes(options))) throw tooLarge(inputPath, options)
 }
 
-function tooLarge(inputPath: string, { folder }: Options): ScopeError {
+function tooLarge(inputPath: string, { folder }: Options): AppError {
   return unsupportedFile(
     inputPath,
     `needs more space than is available in ${join(folder, '..')}: set TMPDIR to a directory with free space of three times its unpacked size`,
@@ -175,10 +175,10 @@ async function unpack(format: Packed, from: string, to: string, inputPath: strin
     await pipeline(packed, decoder, checked, createWriteStream(to), { signal })
   } catch (error) {
     signal.throwIfAborted()
-    if (error instanceof ScopeError && error.subject === 'FILE') throw error
+    if (error instanceof AppError && error.subject === 'FILE') throw error
     throw unsupportedFile(
       inputPath,
-      error instanceof ScopeError ? error.message : `cannot be unpacked: ${errorMessage(error)}`,
+      error instanceof AppError ? error.message : `cannot be unpacked: ${errorMessage(error)}`,
     )
   }
 }
@@ -191,7 +191,7 @@ function decoderOf(program: Unpacker, env: Options['env']): Transform | Decoder 
   if (program === 'gzip') return createUnzip()
   const path = findProgram(program, env.PATH)
   if (path === null) {
-    throw new ScopeError(
+    throw new AppError(
       'UNSUPPORTED',
       `is compressed with ${program}, which is not installed. Install it, or unpack the file first`,
     )
@@ -207,7 +207,7 @@ function decoderOf(program: Unpacker, env: Options['env']): Transform | Decoder 
     try {
       yield* child.stdout
       await fed
-      if ((await ended) !== 0) throw new ScopeError('UNSUPPORTED', `is corrupt: ${program} failed to decompress it`)
+      if ((await ended) !== 0) throw new AppError('UNSUPPORTED', `is corrupt: ${program} failed to decompress it`)
     } finally {
       child.kill()
     }
@@ -215,14 +215,14 @@ function decoderOf(program: Unpacker, env: Options['env']): Transform | Decoder 
 }
 
 /** Fails the stream if it exceeds the size limit, or if it begins like neither a snapshot nor an archive. */
-function validateUnpacked(roomBytes: number, tooMuch: () => ScopeError): Transform {
+function validateUnpacked(roomBytes: number, tooMuch: () => AppError): Transform {
   let head: Buffer | null = Buffer.alloc(0)
   let bytes = 0
   const check = (enough: boolean) => {
     if (head === null || (!enough && head.length < headBytes)) return null
     const known = formatOf(head) !== null
     head = null
-    return known ? null : new ScopeError('UNSUPPORTED', 'contains no etcd snapshot')
+    return known ? null : new AppError('UNSUPPORTED', 'contains no etcd snapshot')
   }
   return new Transform({
     transform(chunk: Buffer, _, done) {
@@ -248,7 +248,7 @@ function selectSnapshot(entries: readonly ArchiveEntry[]): ArchiveEntry {
   if (found.length > 1) {
     const names = found.slice(0, 3).map(({ entry }) => entry.name)
     const rest = found.length > 3 ? ` and ${found.length - 3} more` : ''
-    throw new ScopeError(
+    throw new AppError(
       'UNSUPPORTED',
       `contains several snapshots (${names.join(', ')}${rest}). Unpack it and import them oldest first`,
     )
@@ -256,6 +256,6 @@ function selectSnapshot(entries: readonly ArchiveEntry[]): ArchiveEntry {
   const [only] = found
   if (only !== undefined) return only.entry
   const refusal = known.find(({ format }) => format.kind === 'refused')
-  if (refusal?.format.kind !== 'refused') throw new ScopeError('UNSUPPORTED', 'contains no etcd snapshot')
-  throw new ScopeError('UNSUPPORTED', `contains ${refusal.entry.name}, which ${refusal.format.why}`)
+  if (refusal?.format.kind !== 'refused') throw new AppError('UNSUPPORTED', 'contains no etcd snapshot')
+  throw new AppError('UNSUPPORTED', `contains ${refusal.entry.name}, which ${refusal.format.why}`)
 }

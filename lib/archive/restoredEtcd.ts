@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { errorMessage, ScopeError } from '../core/errors'
+import { AppError, errorMessage } from '../core/errors'
 import { findProgram, isExecutable } from '../core/system/findProgram'
 import { freePorts } from '../core/system/freePorts'
 import { withoutEtcdVariables } from '../core/system/withoutEtcdVariables'
@@ -78,13 +78,13 @@ export async function startRestored(options: Options): Promise<RestoredEtcd> {
 function findEtcdServer(env: Options['env']): string {
   const chosen = env.ETCD_BIN?.trim() ?? ''
   if (chosen !== '' && !isExecutable(chosen)) {
-    throw new ScopeError('BAD_SETTING', `ETCD_BIN is set to ${chosen}, which is not an executable file.`, {
+    throw new AppError('BAD_SETTING', `ETCD_BIN is set to ${chosen}, which is not an executable file.`, {
       subject: 'ETCD_BIN',
     })
   }
   const found = chosen === '' ? findProgram('etcd', env.PATH) : chosen
   if (found !== null) return found
-  throw new ScopeError(
+  throw new AppError(
     'UNSUPPORTED',
     'Importing a snapshot requires etcd, which was not found. Install it (Debian: apt install etcd-server etcd-client; macOS: brew install etcd), or set ETCD_BIN to its path.',
   )
@@ -101,7 +101,7 @@ function findSnapshotTool(env: Options['env'], etcd: string): string {
   }
   const found = findProgram('etcdutl', env.PATH) ?? findProgram('etcdctl', env.PATH)
   if (found !== null) return found
-  throw new ScopeError(
+  throw new AppError(
     'UNSUPPORTED',
     'Importing a snapshot requires etcdutl or etcdctl, and neither was found. Install one (Debian: apt install etcd-client).',
   )
@@ -110,7 +110,7 @@ function findSnapshotTool(env: Options['env'], etcd: string): string {
 function newestRevision(status: string, file: string): bigint {
   const revision = /"revision":\s*(\d{1,19})/.exec(status)?.[1]
   if (revision === undefined) {
-    throw new ScopeError('UNSUPPORTED', `${file} is not an etcd snapshot: its newest revision cannot be read.`)
+    throw new AppError('UNSUPPORTED', `${file} is not an etcd snapshot: its newest revision cannot be read.`)
   }
   return BigInt(revision)
 }
@@ -177,7 +177,7 @@ async function waitUntilServing(
         ({ header }) => (header.clusterId === '0' ? 'it has no cluster id yet' : null),
         (error: unknown) => {
           // Waiting does not fix wrong credentials.
-          if (error instanceof ScopeError && /^(UNAUTHENTICATED|PERMISSION_DENIED)$/.test(error.code)) throw error
+          if (error instanceof AppError && /^(UNAUTHENTICATED|PERMISSION_DENIED)$/.test(error.code)) throw error
           return errorMessage(error)
         },
       )
@@ -187,7 +187,7 @@ async function waitUntilServing(
         const what = ended()
           ? 'it exited during startup. Try setting ETCD_BIN to the etcd version that wrote the snapshot'
           : failure
-        throw new ScopeError('UNSUPPORTED', `The temporary etcd failed to serve the snapshot ${file}: ${what}.`)
+        throw new AppError('UNSUPPORTED', `The temporary etcd failed to serve the snapshot ${file}: ${what}.`)
       }
       await clock.sleep(100, signal)
     }

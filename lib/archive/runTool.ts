@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { basename } from 'node:path'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { withoutEtcdVariables } from '../core/system/withoutEtcdVariables'
 
 const keptOutputBytes = 64 * 1024
@@ -44,9 +44,9 @@ function extractError(text: string): string {
   return (error?.slice('Error: '.length) ?? lines.at(-1) ?? 'no output').slice(0, 300)
 }
 
-function failed(program: string, args: readonly string[], why: string, { file }: ToolContext): ScopeError {
+function failed(program: string, args: readonly string[], why: string, { file }: ToolContext): AppError {
   const what = args.slice(0, 2).join(' ')
-  return new ScopeError(
+  return new AppError(
     'UNSUPPORTED',
     `${file} cannot be read: ${basename(program)} ${what} failed: ${why.replace(/\.?$/, '.')}`,
   )

@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { createGunzip } from 'node:zlib'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { badFile } from './badFile'
 
 /** Handles a last line without a line break. It returns an empty list to skip the line. */
@@ -66,7 +66,7 @@ export async function* textChunks(file: string, signal: AbortSignal): AsyncGener
   } catch (error) {
     const damaged = gzipped && error instanceof Error && 'code' in error && String(error.code).startsWith('Z_')
     if (!damaged) throw error
-    throw new ScopeError('BAD_SETTING', `${file} is a corrupt gzip file: ${error.message}.`, {
+    throw new AppError('BAD_SETTING', `${file} is a corrupt gzip file: ${error.message}.`, {
       subject: 'FILE',
       cause: error,
     })

@@ -13,7 +13,7 @@ import { open } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { projectDir } from '../config/installation'
 import { systemClock } from '../core/clock'
-import { isTransient, ScopeError } from '../core/errors'
+import { AppError, isTransient } from '../core/errors'
 import { formatBytes, formatShare } from '../format/units'
 import { openReader, upgradeDatabase } from '../store'
 import type { Terminal } from './terminal/terminal'
@@ -88,7 +88,7 @@ export async function copyInChildProcess(
     await systemClock.sleep(progressIntervalMs, ended.signal)
   }
   if ((await code) !== 0) {
-    throw new ScopeError('STORE_UNWRITABLE', stderr.trim().replace(/^etcdscope: /, '') || 'The copy was interrupted.')
+    throw new AppError('STORE_UNWRITABLE', stderr.trim().replace(/^etcdscope: /, '') || 'The copy was interrupted.')
   }
   if (to.startsWith('file:')) await fsyncPath(to.slice('file:'.length))
 }
@@ -152,7 +152,7 @@ export function copyKeys(files: readonly string[], folder: string): void {
     const to = join(folder, basename(file))
     if (!existsSync(to)) copyFileSync(file, to)
     else if (!readFileSync(to).equals(readFileSync(file))) {
-      throw new ScopeError('STORE_UNWRITABLE', `${to} is the key of a different database. Choose another directory.`)
+      throw new AppError('STORE_UNWRITABLE', `${to} is the key of a different database. Choose another directory.`)
     }
   }
 }

@@ -1,6 +1,6 @@
 import { nearestName } from '../config/file/nearestName'
 import type { Cluster } from '../contract'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { CommandSpec } from './command'
 import type { Source } from './source/source'
 
@@ -13,10 +13,10 @@ export async function chosenCluster(source: Source, named: string | undefined): 
   const clusters = (await source.request('clusters', {})).items
   const names = clusters.map(({ name }) => name)
   const [only, another] = clusters
-  if (only === undefined) throw new ScopeError('NOT_FOUND', 'No cluster has been recorded yet.')
+  if (only === undefined) throw new AppError('NOT_FOUND', 'No cluster has been recorded yet.')
   if (named === undefined) {
     if (another === undefined) return only
-    throw new ScopeError('BAD_REQUEST', `There are several clusters. Add --cluster with one of ${names.join(', ')}.`, {
+    throw new AppError('BAD_REQUEST', `There are several clusters. Add --cluster with one of ${names.join(', ')}.`, {
       subject: '--cluster',
     })
   }
@@ -24,7 +24,7 @@ export async function chosenCluster(source: Source, named: string | undefined): 
   if (chosen !== undefined) return chosen
   const suggestion = nearestName(named, names)
   const hint = suggestion === null ? `Known clusters: ${names.join(', ')}.` : `Did you mean "${suggestion}"?`
-  throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(named.slice(0, 80))} was not found. ${hint}`, {
+  throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(named.slice(0, 80))} was not found. ${hint}`, {
     subject: '--cluster',
   })
 }

@@ -1,4 +1,4 @@
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 
 /** The default exit codes. A command documents other meanings in the `exitCodes` of its spec. */
 export const exitCodes = { done: 0, failure: 1, usageError: 2, notFound: 3 } as const
@@ -11,7 +11,7 @@ export const exitCodeDescriptions: Readonly<Record<number, string>> = {
 }
 
 export function exitCodeOf(error: unknown, failureCode: number): number {
-  if (!(error instanceof ScopeError)) return failureCode
+  if (!(error instanceof AppError)) return failureCode
   if (error.code === 'BAD_REQUEST') return exitCodes.usageError
   return error.code === 'NOT_FOUND' || error.code === 'NOT_COVERED' ? exitCodes.notFound : failureCode
 }

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path'
 import { displayDatabaseUrl, resolveDatabaseUrl } from '../config/server/databaseUrl'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { openReader, type StoreReader } from '../store'
 import { copyInChildProcess, keyFilesIn } from './backup'
 import type { Terminal } from './terminal/terminal'
@@ -25,12 +25,12 @@ export async function migrateDatabase(options: {
   const { settings } = readSettings(env)
   const directories = { cwd: process.cwd(), dataDir: settings.dataDir }
   if (options.to === undefined)
-    throw new ScopeError('BAD_REQUEST', '--to is required. Set it to the target database.', { subject: 'to' })
+    throw new AppError('BAD_REQUEST', '--to is required. Set it to the target database.', { subject: 'to' })
   const from = options.from === undefined ? settings : resolveDatabaseUrl('--from', options.from, directories)
   const to = resolveDatabaseUrl('--to', options.to, directories)
   requireExistingDatabase(from.databaseUrl)
   if (from.databaseUrl === to.databaseUrl) {
-    throw new ScopeError(
+    throw new AppError(
       'BAD_REQUEST',
       `${displayDatabaseUrl(to.databaseUrl)} is both the source and the target database.`,
       { subject: 'to' },
@@ -57,7 +57,7 @@ async function compareDatabases(from: string, to: string, signal: AbortSignal): 
       // The source may have grown since the copy, so its chain only has to contain the copy's head.
       const sourceResult = await verifyCluster(source, name, signal, chain.head)
       if (sourceResult.firstBad === null && (firstBad !== null || sourceResult.chain.holdsKnownHead !== true)) {
-        throw new ScopeError(
+        throw new AppError(
           'INTERNAL',
           `${name} is not the same in both databases: ${firstBad?.reason ?? 'the hash chains differ'}.`,
         )
@@ -73,6 +73,6 @@ async function compareDatabases(from: string, to: string, signal: AbortSignal): 
 
 async function verifyCluster(reader: StoreReader, name: string, signal: AbortSignal, head?: string) {
   const cluster = await reader.cluster(name)
-  if (cluster === null) throw new ScopeError('NOT_FOUND', `${name} exists in only one of the databases.`)
+  if (cluster === null) throw new AppError('NOT_FOUND', `${name} exists in only one of the databases.`)
   return reader.verify(cluster, signal, head)
 }

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util'
 import { listOf } from '../config/environment'
 import { nearestName } from '../config/file/nearestName'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { Command, CommandSpec, OptionSpec } from './command'
 
 export type ParsedCommandLine =
@@ -108,7 +108,7 @@ export function usageOf(spec: CommandSpec): string {
   return ['etcdscope', spec.name, ...names, ...needed, ...others].join(' ')
 }
 
-function unknownArgument(word: string, commands: readonly Command[], spec?: CommandSpec): ScopeError {
+function unknownArgument(word: string, commands: readonly Command[], spec?: CommandSpec): AppError {
   const known = commands.filter((command) => command.spec.hidden !== true).map((command) => command.spec.name)
   if (spec !== undefined && spec.name !== 'serve') {
     return usageError(`Unexpected argument ${quoted(word)}. Usage: ${usageOf(spec)}`, word)
@@ -116,7 +116,7 @@ function unknownArgument(word: string, commands: readonly Command[], spec?: Comm
   return usageError(`Unknown command ${quoted(word)}. ${hintOf(word, known, 'etcdscope --help')}`, word)
 }
 
-function unknownOption(rawName: string, spec: CommandSpec): ScopeError {
+function unknownOption(rawName: string, spec: CommandSpec): AppError {
   const known = Object.keys(spec.options ?? {}).map((name) => `--${name}`)
   const list = spec.name === 'serve' ? 'etcdscope --help' : `etcdscope ${spec.name} --help`
   return usageError(`Unknown option ${quoted(rawName)}. ${hintOf(rawName, known, list)}`, rawName)
@@ -131,8 +131,8 @@ function quoted(word: string): string {
   return JSON.stringify(word.slice(0, 80))
 }
 
-function usageError(message: string, subject: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', message, { subject })
+function usageError(message: string, subject: string): AppError {
+  return new AppError('BAD_REQUEST', message, { subject })
 }
 
 function toParseArgsOptions(options: Readonly<Record<string, OptionSpec>>) {

@@ -1,4 +1,4 @@
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { CommandContext } from './command'
 import { commands } from './commands'
 import { exitCodeOf, exitCodes } from './exitCodes'
@@ -24,7 +24,7 @@ export async function runCommandLine(args: readonly string[], context: CommandCo
     // The command was aborted, for example because its output was closed. The resulting error is not a failure.
     if (abort.signal.aborted) return exitCodes.done
     terminal.progress(null)
-    if (error instanceof ScopeError) terminal.note(`etcdscope: ${error.message}`)
+    if (error instanceof AppError) terminal.note(`etcdscope: ${error.message}`)
     else console.error(error)
     return exitCodeOf(error, failureCode)
   }

@@ -1,4 +1,4 @@
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { readRevision, readTime } from '../core/parse/readTime'
 
 /**
@@ -10,7 +10,7 @@ export function parseTimeOption(text: string | undefined, option: 'at' | 'from' 
   const context = { nowMs: Date.now(), isEnd: option === 'to' }
   const local = readTime(text, { ...context, zone: 'local' })
   const utc = readTime(text, { ...context, zone: 'utc' })
-  if ('fault' in local) throw new ScopeError('BAD_REQUEST', `--${option} ${local.fault}.`, { subject: `--${option}` })
+  if ('fault' in local) throw new AppError('BAD_REQUEST', `--${option} ${local.fault}.`, { subject: `--${option}` })
   return 'value' in utc && utc.value === local.value ? text : new Date(local.value).toISOString()
 }
 

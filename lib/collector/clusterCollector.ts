@@ -2,7 +2,7 @@ import { clusterDefaults } from '../config/clusters/clusterDefaults'
 import { type ClusterSettings, type KubernetesSettings, sourceOf } from '../config/settings'
 import { type ClusterSnapshot, clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
-import { errorMessage, ScopeError } from '../core/errors'
+import { AppError, errorMessage } from '../core/errors'
 import type { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
 import { scopeFilter } from '../kubernetes'
@@ -219,7 +219,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       { ...recording, scope, commitIntervalMs: settings.commitIntervalMs ?? clusterDefaults.commitIntervalMs },
     )
   } catch (error) {
-    if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) throw error
+    if (!(error instanceof AppError && error.code === 'NOT_OWNER')) throw error
     log(`${settings.name}: ${errorMessage(error)}`, 'warn')
   } finally {
     ownedAbort.abort()
@@ -234,7 +234,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
 function kubernetesOf({ name, kubernetes }: ClusterSettings): KubernetesSettings {
   if (kubernetes) return kubernetes
   const message = `Cluster ${name} has neither etcd endpoints nor an apiserver. Configure one of them.`
-  throw new ScopeError('BAD_SETTING', message)
+  throw new AppError('BAD_SETTING', message)
 }
 
 /** Numbers and timestamps change with every poll, so they are ignored when snapshots are compared. */

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { constants, createGunzip } from 'node:zlib'
 import type { Clock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { LineBuffer } from '../core/text/lineBuffer'
 import { nextTick } from '../core/time/scheduler'
 
@@ -89,7 +89,7 @@ async function isReplaced(file: string, own: Stats): Promise<boolean> {
 async function currentPath(file: string): Promise<string> {
   if (!file.includes('*')) return file
   const newest = (await oldestFirst(await matchesOf(file), 0)).at(-1)
-  if (newest === undefined) throw new ScopeError('NOT_FOUND', `No file matches ${file}.`)
+  if (newest === undefined) throw new AppError('NOT_FOUND', `No file matches ${file}.`)
   return newest
 }
 

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { fleetFactor } from '../config/clusters/clusterDefaults'
 import type { ClusterSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { errorMessage, ScopeError } from '../core/errors'
+import { AppError, errorMessage } from '../core/errors'
 import { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
 import { ownerName } from '../core/system/ownerName'
@@ -102,7 +102,7 @@ export function startCollector(options: CollectorOptions): Collector {
       try {
         await collectCluster({ ...shared, settings, fingerprintKey, shares, overload, failureLog, signal: stop.signal })
       } catch (error) {
-        const code = error instanceof ScopeError ? error.code : null
+        const code = error instanceof AppError ? error.code : null
         if (code !== 'NOT_OWNER') failureLog.failed(recordingFailed, error)
         // The cluster was renamed. Stop until the configuration is reloaded, to avoid a new history under the old name.
         if (code === 'NOT_FOUND' && running.get(settings) === stop) {

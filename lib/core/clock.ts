@@ -3,7 +3,7 @@ export interface Clock {
   /** Epoch milliseconds. */
   nowMs(): number
   /** True while this clock is ignoring a jump of the system clock (see time/steadyClock.ts). Other clocks omit it. */
-  isDoubted?(): boolean
+  hasPendingJump?(): boolean
   /** Resolves after `ms`, or as soon as the signal aborts. It never rejects, so the caller must check the signal. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>
 }

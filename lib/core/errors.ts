@@ -21,7 +21,7 @@ export const errorCodes = [
 
 export type ErrorCode = (typeof errorCodes)[number]
 
-export class ScopeError extends Error {
+export class AppError extends Error {
   readonly code: ErrorCode
   /** The request parameter or setting that caused the error, if any. */
   readonly subject: string | undefined
@@ -34,8 +34,8 @@ export class ScopeError extends Error {
    */
   static override [Symbol.hasInstance](error: unknown): boolean {
     // biome-ignore lint/complexity/noThisInStatic: A subclass inherits this method, and must match only its own instances.
-    if (this !== ScopeError) return Function.prototype[Symbol.hasInstance].call(this, error)
-    return error instanceof Error && error.name === 'ScopeError' && 'code' in error
+    if (this !== AppError) return Function.prototype[Symbol.hasInstance].call(this, error)
+    return error instanceof Error && error.name === 'AppError' && 'code' in error
   }
 
   /** `message` is a short text that the user can act on. It must not contain credentials. */
@@ -45,7 +45,7 @@ export class ScopeError extends Error {
     options: { subject?: string; detail?: Record<string, unknown>; cause?: unknown } = {},
   ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause })
-    this.name = 'ScopeError'
+    this.name = 'AppError'
     this.code = code
     this.subject = options.subject
     this.detail = options.detail
@@ -54,7 +54,7 @@ export class ScopeError extends Error {
 
 /** Whether a retry can succeed without user action. */
 export function isTransient(error: unknown): boolean {
-  return error instanceof ScopeError && error.code === 'UNREACHABLE'
+  return error instanceof AppError && error.code === 'UNREACHABLE'
 }
 
 /** Returns the message for a log line or a status field, without the stack. */

@@ -1,4 +1,4 @@
-import { errorMessage, ScopeError } from './errors'
+import { AppError, errorMessage } from './errors'
 import type { Log } from './log'
 
 /**
@@ -14,9 +14,9 @@ export class FailureLog {
     this.#log = log
   }
 
-  /** Reports a failure. The message is prefixed with `operation`, except for a self-explanatory ScopeError. */
+  /** Reports a failure. The message is prefixed with `operation`, except for a self-explanatory AppError. */
   failed(operation: string, error: unknown): void {
-    const isExpected = error instanceof ScopeError
+    const isExpected = error instanceof AppError
     const message = isExpected ? error.message : `${operation}: ${errorMessage(error)}`
     const isLogged = this.#isOpen(message)
     this.#open.set(operation, message)

@@ -1,5 +1,5 @@
 import { format, stripVTControlCharacters } from 'node:util'
-import { ScopeError } from './errors'
+import { AppError } from './errors'
 
 export type LogLevel = 'info' | 'warn' | 'error'
 /** Logs a message. The default level is `info`. */
@@ -60,7 +60,7 @@ function formatConsoleArguments(parts: readonly unknown[]): string {
 
 /** Only these errors are logged with their message. Other messages may quote input, which may contain a secret. */
 const errorsWithSafeMessages: readonly string[] = [
-  'ScopeError',
+  'AppError',
   'TypeError',
   'RangeError',
   'ReferenceError',
@@ -70,7 +70,7 @@ const errorsWithSafeMessages: readonly string[] = [
 /** Formats the type and stack of an error for the log. It never includes stored or transmitted data. */
 function formatError(error: unknown): string {
   if (!(error instanceof Error)) return `A non-Error value was thrown: ${typeof error}`
-  if (error instanceof ScopeError) return error.message
+  if (error instanceof AppError) return error.message
   const code = 'code' in error && typeof error.code === 'string' ? ` ${error.code}` : ''
   const message = errorsWithSafeMessages.includes(error.name) ? `: ${error.message}` : ''
   const frames = (error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line))

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { demoMessage } from '../config/clusters/demoCluster'
 import { logFormat } from '../config/server/logFormat'
 import { systemClock } from '../core/clock'
-import { errorMessage, ScopeError } from '../core/errors'
+import { AppError, errorMessage } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
 import { reduceV8BackgroundWork } from '../core/system/v8Flags'
 import { runningDemo, startDemo } from './startDemo'
@@ -29,7 +29,7 @@ const report = (message: object) => {
 async function main(): Promise<void> {
   const folder = process.env.ETCDSCOPE_DEMO_DIR
   if (folder === undefined)
-    throw new ScopeError('BAD_SETTING', 'ETCDSCOPE_DEMO_DIR is not set. Set it to the demo data directory.')
+    throw new AppError('BAD_SETTING', 'ETCDSCOPE_DEMO_DIR is not set. Set it to the demo data directory.')
   const [message] = process.connected ? await once(process, 'message', { signal: abort.signal }) : [{}]
   const hasTakenOver = await waitForOtherDemo(folder)
   if (abort.signal.aborted) return
@@ -68,11 +68,11 @@ main().then(
   () => process.exit(0),
   (error: unknown) => {
     if (!abort.signal.aborted) report({ type: 'failed', message: errorMessage(error), permanent: isPermanent(error) })
-    if (!(error instanceof ScopeError) && !abort.signal.aborted) console.error(error)
+    if (!(error instanceof AppError) && !abort.signal.aborted) console.error(error)
     setImmediate(() => process.exit(1))
   },
 )
 
 function isPermanent(error: unknown): boolean {
-  return error instanceof ScopeError && (error.code === 'UNSUPPORTED' || error.code === 'BAD_SETTING')
+  return error instanceof AppError && (error.code === 'UNSUPPORTED' || error.code === 'BAD_SETTING')
 }

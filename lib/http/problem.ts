@@ -1,5 +1,5 @@
 import type { Problem } from '../contract'
-import { type ErrorCode, ScopeError } from '../core/errors'
+import { AppError, type ErrorCode } from '../core/errors'
 import { limits } from './limits'
 
 const responses: Readonly<Record<ErrorCode, { status: number; title: string }>> = {
@@ -21,7 +21,7 @@ const responses: Readonly<Record<ErrorCode, { status: number; title: string }>> 
 
 /** Converts an error to RFC 9457 problem details. Unknown and internal errors reveal no details. */
 export function problemOf(error: unknown): Problem {
-  if (!(error instanceof ScopeError)) return internalProblem()
+  if (!(error instanceof AppError)) return internalProblem()
   if (error.code === 'INTERNAL') return internalProblem()
   const { status, title } = responses[error.code]
   const nearest = error.detail?.nearest
@@ -37,7 +37,7 @@ export function problemOf(error: unknown): Problem {
 }
 
 export function retryAfterOf(error: unknown): number | null {
-  const seconds = error instanceof ScopeError ? error.detail?.retryAfterS : undefined
+  const seconds = error instanceof AppError ? error.detail?.retryAfterS : undefined
   return typeof seconds === 'number' ? seconds : null
 }
 

@@ -1,9 +1,9 @@
 import type { RateLimiterMemory } from 'rate-limiter-flexible'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 
 /** Builds a TOO_MANY_REQUESTS error. Its response has a `Retry-After` header. */
-export function tooManyRequests(reason: string, retryAfterS: number): ScopeError {
-  return new ScopeError('TOO_MANY_REQUESTS', `${reason}. Try again in ${retryAfterS} s.`, { detail: { retryAfterS } })
+export function tooManyRequests(reason: string, retryAfterS: number): AppError {
+  return new AppError('TOO_MANY_REQUESTS', `${reason}. Try again in ${retryAfterS} s.`, { detail: { retryAfterS } })
 }
 
 /** Counts one request. Rejects with TOO_MANY_REQUESTS once the caller has exceeded the limit of the current window. */

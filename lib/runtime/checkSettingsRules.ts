@@ -1,6 +1,6 @@
 import { checkRule } from '../alerts/rules/checkRule'
 import type { Settings } from '../config/settings'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 
 type RuleSettings = Pick<Settings, 'clusters' | 'demo'> & { alerts: Pick<Settings['alerts'], 'rules'> }
 
@@ -14,12 +14,12 @@ export function checkSettingsRules({ alerts, clusters, demo }: RuleSettings): vo
     try {
       checkRule(rule, new Set(), demo ? [] : clusters)
     } catch (error) {
-      if (!(error instanceof ScopeError)) throw error
+      if (!(error instanceof AppError)) throw error
       throw badRule(at, `${at}.${error.message}`)
     }
   }
 }
 
-function badRule(at: string, message: string): ScopeError {
-  return new ScopeError('BAD_SETTING', message, { subject: at })
+function badRule(at: string, message: string): AppError {
+  return new AppError('BAD_SETTING', message, { subject: at })
 }

@@ -1,6 +1,6 @@
 import { on } from 'node:events'
 import { parentPort } from 'node:worker_threads'
-import { errorMessage, isTransient, ScopeError } from '../core/errors'
+import { AppError, errorMessage, isTransient } from '../core/errors'
 import type { ChildReport } from './messages'
 
 export interface ChildContext {
@@ -39,9 +39,9 @@ export function runChild(main: (context: ChildContext) => Promise<void>): void {
     (error: unknown) => {
       // An unavailable or full database is not a permanent failure, because restarting this child can recover from it.
       const permanent =
-        error instanceof ScopeError && !isTransient(error) && !['INTERNAL', 'STORE_UNWRITABLE'].includes(error.code)
+        error instanceof AppError && !isTransient(error) && !['INTERNAL', 'STORE_UNWRITABLE'].includes(error.code)
       report({ type: 'failed', message: errorMessage(error), permanent })
-      if (!(error instanceof ScopeError)) console.error(error)
+      if (!(error instanceof AppError)) console.error(error)
       // Wait for the report to be sent before the channel closes.
       setImmediate(() => process.exit(1))
     },

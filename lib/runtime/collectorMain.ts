@@ -5,7 +5,7 @@ import { startCollector } from '../collector'
 import { ingestMethods } from '../collector/ingest/ingestMethods'
 import { demoCluster } from '../config/clusters/demoCluster'
 import { logFormat } from '../config/server/logFormat'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
 import { createSteadyClock } from '../core/time/steadyClock'
 import { onCommit, openCollectorStores, type StoreWriter } from '../store'
@@ -59,7 +59,7 @@ runChild(async (child) => {
 async function checkFingerprintKey(writer: StoreWriter, key: Buffer): Promise<void> {
   const check = createHash('sha256').update('check').update(key).digest().readUIntBE(0, 6)
   if (await writer.matchesFingerprintKey(check)) return
-  throw new ScopeError(
+  throw new AppError(
     'BAD_SETTING',
     'The Secret fingerprints in this database were created with a different key. Give every collector the ' +
       'same ETCDSCOPE_FINGERPRINT_KEY, or copy fingerprint.key from the first collector.',

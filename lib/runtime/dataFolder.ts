@@ -3,7 +3,7 @@ import { linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path'
 import type { SecretKeys } from '../alerts/notify/channels/sealedSecrets'
 import type { Settings } from '../config/settings'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 
 /**
  * Creates the data directory if necessary and checks that it is writable. Its contents are as confidential as the
@@ -46,7 +46,7 @@ export function existingFingerprintKey(
   } catch (error) {
     if (!isRequired) return randomBytes(keyBytes)
     const advice = "Use the collector's data directory, or set ETCDSCOPE_FINGERPRINT_KEY to its key."
-    throw new ScopeError('BAD_SETTING', `The fingerprint key ${path} cannot be read. ${advice}`, { cause: error })
+    throw new AppError('BAD_SETTING', `The fingerprint key ${path} cannot be read. ${advice}`, { cause: error })
   }
 }
 
@@ -91,15 +91,15 @@ function readIfExists(path: string, dataDir: string): Buffer | null {
 
 function checkKeyLength(key: Buffer, path: string): Buffer {
   if (key.length === keyBytes) return key
-  throw new ScopeError(
+  throw new AppError(
     'STORE_UNWRITABLE',
     `${path} contains ${key.length} bytes, but a key must have ${keyBytes}. Restore the original file, or ` +
       'delete it to generate a new key.',
   )
 }
 
-function unwritable(dataDir: string, error: unknown): ScopeError {
-  return new ScopeError(
+function unwritable(dataDir: string, error: unknown): AppError {
+  return new AppError(
     'STORE_UNWRITABLE',
     `The data directory ${dataDir} is not writable (${codeOf(error)}). Make it writable or set DATABASE_URL to another location.`,
     { subject: 'DATABASE_URL', cause: error },

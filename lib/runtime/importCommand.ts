@@ -10,7 +10,7 @@ import { combinedRedaction } from '../config/clusters/redactSettings'
 import type { Settings } from '../config/settings'
 import { logMemberName, logTimeZone } from '../contract'
 import { type Clock, systemClock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { logLine as log } from '../core/log'
 import { reduceV8BackgroundWork } from '../core/system/v8Flags'
 import { parseInstant } from '../query/common/instant'
@@ -118,7 +118,7 @@ export async function importLogFile(
 function checked(flag: string, schema: ZodType<string>, value: string | undefined): string | undefined {
   const { data, error } = schema.optional().safeParse(value)
   if (error === undefined) return data
-  throw new ScopeError('BAD_SETTING', `--${flag} must be ${error.issues[0]?.message}.`, { subject: flag })
+  throw new AppError('BAD_SETTING', `--${flag} must be ${error.issues[0]?.message}.`, { subject: flag })
 }
 
 const samplesText = (count: number) => `${count} ${count === 1 ? 'sample' : 'samples'}`
@@ -134,7 +134,7 @@ function parseMetricsFlags({ match = '', instance, time }: MetricsFlags): Metric
   const labels = pairs.map((pair) => {
     const [name = '', ...rest] = pair.split('=')
     if (rest.length === 0) {
-      throw new ScopeError('BAD_SETTING', `--match: ${pair} must have the form NAME=VALUE.`, { subject: 'match' })
+      throw new AppError('BAD_SETTING', `--match: ${pair} must have the form NAME=VALUE.`, { subject: 'match' })
     }
     const value = rest.join('=').trim()
     return [name.trim(), value.replace(/^"(.*)"$/, '$1')]
@@ -154,7 +154,7 @@ interface ImportContext extends ReturnType<typeof readSettings> {
 async function runImport(cluster: string, work: (context: ImportContext) => Promise<void>) {
   const { settings, env } = readSettings(process.env, logEnvFile)
   if (!clusterNamePattern.test(cluster)) {
-    throw new ScopeError('BAD_SETTING', `--cluster: the name must consist of ${clusterNameRule}.`, {
+    throw new AppError('BAD_SETTING', `--cluster: the name must consist of ${clusterNameRule}.`, {
       subject: 'cluster',
     })
   }

@@ -1,5 +1,5 @@
 import type { Server } from 'node:http'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 
 /** The number of consecutive ports to try if the default port is taken. */
 const portsToTry = 20
@@ -40,7 +40,7 @@ function listenOn(server: Server, host: string, port: number): Promise<number> {
   })
 }
 
-function listenError(address: { host: string; port: number }, attempts: number, code: string): ScopeError {
+function listenError(address: { host: string; port: number }, attempts: number, code: string): AppError {
   const { host, port } = address
   const messages: Readonly<Record<string, string>> = {
     EADDRINUSE:
@@ -51,7 +51,7 @@ function listenError(address: { host: string; port: number }, attempts: number, 
     EADDRNOTAVAIL: `HOST ${host} is not an address of this machine.`,
     ENOTFOUND: `HOST ${host} cannot be resolved.`,
   }
-  return new ScopeError('BAD_SETTING', messages[code] ?? `Cannot listen on HOST ${host} and PORT ${port} (${code}).`, {
+  return new AppError('BAD_SETTING', messages[code] ?? `Cannot listen on HOST ${host} and PORT ${port} (${code}).`, {
     subject: 'PORT',
   })
 }

@@ -4,7 +4,7 @@ import { etcdctlCluster } from '../config/clusters/etcdctlCluster'
 import type { ClusterSettings } from '../config/settings'
 import type { ConnectionInput, EtcdLeasesResponse, EtcdUsersResponse } from '../contract'
 import type { Clock } from '../core/clock'
-import { type ErrorCode, errorMessage, ScopeError } from '../core/errors'
+import { AppError, type ErrorCode, errorMessage } from '../core/errors'
 import {
   checkEndpoints,
   connectMember,
@@ -60,7 +60,7 @@ export function createLiveEtcd(
         if (clusterId !== null) await verifyClusterId(connection, clusterId)
         return { found: await work(connection), problem: null }
       } catch (error) {
-        const code = error instanceof ScopeError ? error.code : 'INTERNAL'
+        const code = error instanceof AppError ? error.code : 'INTERNAL'
         // UNSUPPORTED means a learner or an old etcd. It does not replace another member's more informative error.
         if (problem === '' || code !== 'UNSUPPORTED') problem = errorMessage(error).replace(/\.$/, '')
         if (authErrorCodes.has(code)) break
@@ -97,7 +97,7 @@ export function createLiveEtcd(
       const settings = input.cluster === undefined ? clusterFromInput(input) : settingsOf(input.cluster)
       if (settings === undefined || (settings.endpoints.length === 0 && !settings.kubernetes && !settings.prometheus)) {
         const message = `This instance has no endpoints configured for ${JSON.stringify(input.cluster)}.`
-        throw new ScopeError('BAD_REQUEST', message, { subject: 'cluster' })
+        throw new AppError('BAD_REQUEST', message, { subject: 'cluster' })
       }
       const endpoints = await checkEndpoints(settings, clock)
       const working = endpoints.filter(({ steps }) => steps.every(({ outcome }) => outcome !== 'failed'))
@@ -160,15 +160,15 @@ const variables = {
 function clusterFromInput(input: ConnectionInput): ClusterSettings | undefined {
   // Without an endpoint, `etcdctlCluster` would default to localhost.
   if (!input.endpoints?.trim()) {
-    throw new ScopeError('BAD_REQUEST', 'Enter an endpoint as host:port or a URL.', { subject: 'endpoints' })
+    throw new AppError('BAD_REQUEST', 'Enter an endpoint as host:port or a URL.', { subject: 'endpoints' })
   }
   const fields = Object.entries(variables) as [keyof typeof variables, string][]
   const env = Object.fromEntries(fields.map(([field, variable]) => [variable, input[field]]))
   try {
     return etcdctlCluster(env, 'new', process.cwd()) ?? undefined
   } catch (error) {
-    if (!(error instanceof ScopeError)) throw error
+    if (!(error instanceof AppError)) throw error
     const subject = fields.find(([, variable]) => variable === error.subject)?.[0]
-    throw new ScopeError('BAD_REQUEST', error.message, subject === undefined ? {} : { subject })
+    throw new AppError('BAD_REQUEST', error.message, subject === undefined ? {} : { subject })
   }
 }

@@ -3,7 +3,7 @@ import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-ho
 import { ExportResultCode, W3CTraceContextPropagator } from '@opentelemetry/core'
 import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
 import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace-base'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { FailureLog } from '../core/failureLog'
 import { type LoggingProcess, logLine } from '../core/log'
 import { type SpanOptions, setTracer } from '../core/tracing'
@@ -64,7 +64,7 @@ function withFailureLogging(exporter: SpanExporter): SpanExporter {
       exporter.export(spans, (result) => {
         const reason = result.error?.message ?? 'no response'
         if (result.code === ExportResultCode.SUCCESS) failures.succeeded(operation)
-        else failures.failed(operation, new ScopeError('UNREACHABLE', `${operation}: ${reason}`))
+        else failures.failed(operation, new AppError('UNREACHABLE', `${operation}: ${reason}`))
         done(result)
       }),
     shutdown: () => exporter.shutdown(),
@@ -75,7 +75,7 @@ function withFailureLogging(exporter: SpanExporter): SpanExporter {
 function runAndEndSpan<T>(span: Span, work: () => T): T {
   const fail = (error: unknown) => {
     // Record only the error's type, because its message may quote stored or transmitted data.
-    const type = error instanceof ScopeError ? error.code : error instanceof Error ? error.name : typeof error
+    const type = error instanceof AppError ? error.code : error instanceof Error ? error.name : typeof error
     span.setAttribute('error.type', type).setStatus({ code: SpanStatusCode.ERROR }).end()
   }
   try {

@@ -1,7 +1,7 @@
 import { userInfo } from 'node:os'
 import type { Settings } from '../config/settings'
 import { systemClock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { byteText } from '../core/text/byteText'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { outdatedQuotes } from '../query/redaction/outdatedQuotes'
@@ -42,7 +42,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
   try {
     const clusters = (await reader.clusters()).filter(({ name }) => (request.cluster ?? name) === name)
     if (request.cluster !== undefined && clusters.length === 0) {
-      throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(request.cluster)} was not found.`)
+      throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(request.cluster)} was not found.`)
     }
     const resources: PurgedResource[] = []
     for (const cluster of clusters) {

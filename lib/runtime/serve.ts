@@ -6,7 +6,7 @@ import { type DemoMessage, demoCluster, demoClusterName } from '../config/cluste
 import { displayDatabaseUrl } from '../config/server/databaseUrl'
 import type { ClusterSettings, Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import type { Log } from '../core/log'
 import { isLoopback } from '../core/system/loopback'
 import { ownerName } from '../core/system/ownerName'
@@ -109,7 +109,7 @@ const newClusters = (next: Settings, before: Settings) => next.clusters.filter((
 function handleReport(name: string, report: ChildReport, { log, onFatal }: ServeOptions): void {
   if (report.type === 'commit') announceCommit(report.topics)
   if (report.type !== 'failed') return
-  if (report.permanent) onFatal(new ScopeError('INTERNAL', report.message))
+  if (report.permanent) onFatal(new AppError('INTERNAL', report.message))
   else log(`${name}: ${report.message}`, 'error')
 }
 

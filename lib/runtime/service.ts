@@ -1,6 +1,6 @@
 import { readEnvFile } from '../config/envFile'
 import { logFormat } from '../config/server/logFormat'
-import { ScopeError } from '../core/errors'
+import { AppError } from '../core/errors'
 import { logFailure, logLine, openLog } from '../core/log'
 import { steadyClock } from '../core/time/steadyClock'
 import { openConfiguration } from './configuration'
@@ -80,7 +80,7 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceOption
 
 /** Prints an expected error's message, or a bug's stack. Exiting also stops anything that has already started. */
 function exitWithError(error: unknown): never {
-  if (error instanceof ScopeError) logFailure(error.message)
+  if (error instanceof AppError) logFailure(error.message)
   else console.error(error)
   process.exit(1)
 }

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { decodeText } from '@/lib/core/text/decodeText'
 
 /** A rule, channel or policy is a few kilobytes. A much larger body is a mistake or an attack. */
@@ -61,6 +61,6 @@ function depthOf(text: string): number {
   return deepest
 }
 
-function badBody(message: string, field = 'body'): ScopeError {
-  return new ScopeError('BAD_REQUEST', message, { subject: field.slice(0, 100) })
+function badBody(message: string, field = 'body'): AppError {
+  return new AppError('BAD_REQUEST', message, { subject: field.slice(0, 100) })
 }

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 
 /** Throws a BAD_REQUEST that names the first invalid parameter. Only a catch-all schema accepts unknown parameters. */
 export function parseQuery<Q extends z.ZodObject>(schema: Q, search: URLSearchParams): z.output<Q> {
@@ -25,11 +25,11 @@ export function parsePath<P extends z.ZodObject>(schema: P, params: Record<strin
   const parsed = schema.safeParse(params)
   if (parsed.success) return parsed.data
   const name = String(parsed.error.issues[0]?.path[0] ?? 'path')
-  throw new ScopeError('NOT_FOUND', `There is no such ${name}.`, { subject: name })
+  throw new AppError('NOT_FOUND', `There is no such ${name}.`, { subject: name })
 }
 
-function badParameter(name: string, message: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', message, { subject: name.slice(0, 100) })
+function badParameter(name: string, message: string): AppError {
+  return new AppError('BAD_REQUEST', message, { subject: name.slice(0, 100) })
 }
 
 function listOf(known: readonly string[]): string {

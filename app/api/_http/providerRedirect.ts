@@ -1,5 +1,5 @@
 import { withBasePath } from '@/lib/core/basePath'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 
 /** Runs one step of single sign-on. Redirects to the step's location, or to the sign-in page if the step fails. */
 export async function providerRedirect(step: () => Promise<Headers>): Promise<Response> {
@@ -17,6 +17,6 @@ function kindOf(code: unknown): string {
   return code === 'BAD_REQUEST' ? 'late' : 'provider'
 }
 
-export function noProvider(): ScopeError {
-  return new ScopeError('NOT_FOUND', 'Single sign-on is not available because no identity provider is configured.')
+export function noProvider(): AppError {
+  return new AppError('NOT_FOUND', 'Single sign-on is not available because no identity provider is configured.')
 }

@@ -1,5 +1,5 @@
 import type { Problem } from '@/lib/contract'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { stringifyExactJson } from '@/lib/core/json/exactJson'
 import { problemOf, retryAfterOf } from '@/lib/http/problem'
 
@@ -40,9 +40,9 @@ function isClientAbort(error: unknown): boolean {
   return error instanceof Error && ['AbortError', 'ResponseAborted'].includes(error.name)
 }
 
-/** Logs the stack frames. Only a ScopeError's message is logged, because other messages can quote the input. */
+/** Logs the stack frames. Only a AppError's message is logged, because other messages can quote the input. */
 function logInternalError(error: unknown, endpoint: string): void {
-  const detail = error instanceof ScopeError ? `: ${error.message}` : ''
+  const detail = error instanceof AppError ? `: ${error.message}` : ''
   const name = error instanceof Error ? error.name : typeof error
   const frames = error instanceof Error ? (error.stack ?? '').split('\n').filter((line) => /^\s+at /.test(line)) : []
   console.error([`${endpoint} failed with ${name}${detail}`, ...frames.slice(0, 12)].join('\n'))

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import type { HostPolicy } from '@/lib/http/hostPolicy'
 
 const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
@@ -19,12 +19,12 @@ export function checkWrite(method: string, headers: Headers, names: HostPolicy):
   if (origin !== null && !names.isOwnOrigin(origin, headers.get('host'))) throw crossOriginError()
   const type = headers.get('content-type')
   if (type !== null && !/^application\/json(\s*;|$)/i.test(type)) {
-    throw new ScopeError('BAD_REQUEST', 'The request body must be JSON. Send Content-Type: application/json.', {
+    throw new AppError('BAD_REQUEST', 'The request body must be JSON. Send Content-Type: application/json.', {
       subject: 'content-type',
     })
   }
 }
 
-function crossOriginError(): ScopeError {
-  return new ScopeError('PERMISSION_DENIED', 'Write requests from another origin are not allowed.')
+function crossOriginError(): AppError {
+  return new AppError('PERMISSION_DENIED', 'Write requests from another origin are not allowed.')
 }

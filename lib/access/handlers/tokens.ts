@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { ApiToken, InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { readAge } from '../../core/parse/quantity'
 import { readTime } from '../../core/parse/readTime'
 import type { TokenRow } from '../../store'
@@ -40,7 +40,7 @@ export async function deleteToken(
   { id }: InputOf<'deleteToken'>,
 ): Promise<ResponseOf<'deleteToken'>> {
   if (await operator.deleteToken(id)) return { deleted: true }
-  throw new ScopeError('NOT_FOUND', 'There is no such token.', { subject: 'id' })
+  throw new AppError('NOT_FOUND', 'There is no such token.', { subject: 'id' })
 }
 
 function parseExpiry(text: string | null, nowMs: number): number | null {
@@ -63,6 +63,6 @@ function itemOf({ hash: _hash, createdMs, endsMs, usedMs, ...rest }: TokenRow): 
   return { ...rest, createdAt, expiresAt: timeOrNull(endsMs), usedAt: timeOrNull(usedMs) }
 }
 
-function badRequest(field: string, message: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', message, { subject: field })
+function badRequest(field: string, message: string): AppError {
+  return new AppError('BAD_REQUEST', message, { subject: field })
 }

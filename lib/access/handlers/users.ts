@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { InputOf, ResponseOf, User } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { SessionRow, UserRow } from '../../store'
 import { createSignInLink } from '../signInLink'
 import type { AccessScope } from './accessScope'
@@ -33,7 +33,7 @@ export async function changeUser(scope: AccessScope, { id, body }: InputOf<'chan
   rejectSelf(scope, row, 'You cannot change your own permissions. Ask another admin.')
   if (row.subject !== null) {
     const message = "This user's permissions come from identity provider groups. Change the user's groups there."
-    throw new ScopeError('PERMISSION_DENIED', message, { subject: 'id' })
+    throw new AppError('PERMISSION_DENIED', message, { subject: 'id' })
   }
   const changed = { ...row, ...body }
   await scope.operator.saveUser(changed)
@@ -55,7 +55,7 @@ export async function createUserLink(
   const row = await rowOf(scope, id)
   if (row.subject === null) return linkFor(scope, row)
   const message = 'This user signs in through an identity provider and has no etcdscope password.'
-  throw new ScopeError('PERMISSION_DENIED', message, { subject: 'id' })
+  throw new AppError('PERMISSION_DENIED', message, { subject: 'id' })
 }
 
 export async function endUserSessions(
@@ -73,12 +73,12 @@ async function linkFor({ operator, nowMs }: AccessScope, row: UserRow) {
 
 async function rowOf({ access }: AccessScope, id: string): Promise<UserRow> {
   const row = await access.store.user(id)
-  if (row === null) throw new ScopeError('NOT_FOUND', 'There is no such user.', { subject: 'id' })
+  if (row === null) throw new AppError('NOT_FOUND', 'There is no such user.', { subject: 'id' })
   return row
 }
 
 function rejectSelf({ caller }: AccessScope, row: UserRow, message: string): void {
-  if (caller.userId === row.id) throw new ScopeError('PERMISSION_DENIED', message, { subject: 'id' })
+  if (caller.userId === row.id) throw new AppError('PERMISSION_DENIED', message, { subject: 'id' })
 }
 
 function itemOf(row: UserRow, sessions: readonly SessionRow[]): User {
@@ -102,6 +102,6 @@ function itemOf(row: UserRow, sessions: readonly SessionRow[]): User {
   }
 }
 
-function badRequest(field: string, message: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', message, { subject: field })
+function badRequest(field: string, message: string): AppError {
+  return new AppError('BAD_REQUEST', message, { subject: field })
 }

@@ -1,4 +1,4 @@
-import { errorMessage, ScopeError } from '../../core/errors'
+import { AppError, errorMessage } from '../../core/errors'
 import type { FailureLog } from '../../core/failureLog'
 import { every, nextTick } from '../../core/time/scheduler'
 import { leaseRenewMs, leaseTtlMs, withLease } from '../../core/time/withLease'
@@ -54,7 +54,7 @@ export async function runCoordinator(options: CoordinatorOptions): Promise<void>
       wasStandby = result === null
       if (wasStandby) options.onRules()
     } catch (error) {
-      if (error instanceof ScopeError && error.code === 'NOT_OWNER') log(errorMessage(error))
+      if (error instanceof AppError && error.code === 'NOT_OWNER') log(errorMessage(error))
       else failureLog.failed(evaluationFailure, error)
     }
   }

@@ -1,5 +1,5 @@
 import type { StreamTopic } from '../../contract'
-import { errorMessage, ScopeError } from '../../core/errors'
+import { AppError, errorMessage } from '../../core/errors'
 import type { FailureLog } from '../../core/failureLog'
 import { maxStepOf } from '../evaluation/stateMachine'
 import type { EffectiveRule } from '../rules/effectiveRules'
@@ -115,7 +115,7 @@ async function evaluateDue(options: LoopOptions, entries: WeakMap<LeasedCluster,
       entry.evaluated = current
     } catch (error) {
       // NOT_OWNER is not a failure. It means that another process has taken over the cluster.
-      if (!(error instanceof ScopeError && error.code === 'NOT_OWNER')) failures.push(error)
+      if (!(error instanceof AppError && error.code === 'NOT_OWNER')) failures.push(error)
     }
     if (options.signal.aborted) return dueMs
   }

@@ -1,6 +1,6 @@
 import type { ChangeSelector } from '../../contract'
 import { isApplicationResource } from '../../core/cluster/resourceLabel'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ChangeRow } from '../../store'
 import { type Labels, labelsKey, type Measured } from './measured'
 
@@ -53,7 +53,7 @@ export class ChangeTally {
   at(nowMs: number): readonly Measured[] {
     this.#advance(nowMs)
     if (this.#entries.length > tallyLimit) {
-      throw new ScopeError(
+      throw new AppError(
         'BAD_REQUEST',
         `More than ${tallyLimit} changes match within the window. Add a filter or shorten the window.`,
         { subject: 'measure' },

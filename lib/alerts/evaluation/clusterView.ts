@@ -1,5 +1,5 @@
 import type { AlertStateName, ChangeSelector } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ClusterRef, StoreReader } from '../../store'
 import { ChangeFeed, type FedTally } from './changeFeed'
 import { changedPath } from './changeInspection'
@@ -129,8 +129,8 @@ export function openClusterView(
   }
 }
 
-function notCovered(what: string): ScopeError {
-  return new ScopeError('INTERNAL', `A rule reads ${what}, which was not loaded for this evaluation.`)
+function notCovered(what: string): AppError {
+  return new AppError('INTERNAL', `A rule reads ${what}, which was not loaded for this evaluation.`)
 }
 
 const changesId = (where: ChangeSelector, by: readonly string[], windowMs: number) =>

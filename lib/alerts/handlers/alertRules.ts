@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { AlertRule, AlertRuleInput, InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../query/common/instant'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
@@ -86,13 +86,13 @@ export async function labelledClusters({ reader, nowMs }: Scope): Promise<Labell
 export async function ruleOf(scope: Scope, idOrName: string, subject = 'id'): Promise<EffectiveRule> {
   const rules = await loadEffectiveRules(scope)
   const found = rules.find(({ id }) => id === idOrName) ?? rules.find(({ rule }) => rule.name === idOrName)
-  if (found === undefined) throw new ScopeError('NOT_FOUND', 'Rule not found.', { subject })
+  if (found === undefined) throw new AppError('NOT_FOUND', 'Rule not found.', { subject })
   return found
 }
 
 function rejectIfConfigured({ source }: EffectiveRule): void {
   if (source !== 'settings') return
-  throw new ScopeError('PERMISSION_DENIED', 'This rule is defined in the configuration file. Change it there.', {
+  throw new AppError('PERMISSION_DENIED', 'This rule is defined in the configuration file. Change it there.', {
     subject: 'id',
   })
 }
@@ -111,13 +111,13 @@ async function validateRule(scope: Scope, rule: AlertRuleInput): Promise<void> {
   checkRule(rule, await recordedMetrics(scope), await labelledClusters(scope))
 }
 
-function badRule(message: string, field: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', message, { subject: field })
+function badRule(message: string, field: string): AppError {
+  return new AppError('BAD_REQUEST', message, { subject: field })
 }
 
 async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {
   const [item] = await itemsOf(scope, [rule], null)
-  if (item === undefined) throw new ScopeError('INTERNAL', 'Could not build the response for the rule.')
+  if (item === undefined) throw new AppError('INTERNAL', 'Could not build the response for the rule.')
   return item
 }
 

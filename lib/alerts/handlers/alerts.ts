@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { pageFrom, readCursor, writeCursor } from '../../query/common/pageCursor'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
 import { type AlertContext, type AlertWithContext, alertContext } from './alertContext'
@@ -73,8 +73,8 @@ export async function acknowledgeAlert(
 
 export async function oneAlert(scope: Scope, { id }: Pick<InputOf<'alert'>, 'id'>): Promise<ResponseOf<'alert'>> {
   const row = await scope.reader.alert(id)
-  if (row === null) throw new ScopeError('NOT_FOUND', 'Alert not found.', { subject: 'id' })
+  if (row === null) throw new AppError('NOT_FOUND', 'Alert not found.', { subject: 'id' })
   const [item] = await (await alertContext(scope))([row])
-  if (item === undefined) throw new ScopeError('INTERNAL', 'Could not build the response for the alert.')
+  if (item === undefined) throw new AppError('INTERNAL', 'Could not build the response for the alert.')
   return alertItem(row, item.context)
 }

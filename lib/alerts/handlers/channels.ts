@@ -7,7 +7,7 @@ import {
   missingField,
   type ResponseOf,
 } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../query/common/instant'
 import type { WriteScope } from '../../query/common/scope'
 import type { ChannelHealthRow } from '../../store'
@@ -61,7 +61,7 @@ export async function deleteChannel(scope: WriteScope, { id }: InputOf<'deleteCh
 export async function channelOf(scope: WriteScope, idOrName: string): Promise<DecryptedChannel> {
   const existing = await allChannels(scope)
   const found = existing.find(({ id }) => id === idOrName) ?? existing.find(({ name }) => name === idOrName)
-  if (found === undefined) throw new ScopeError('NOT_FOUND', 'Channel not found.', { subject: 'id' })
+  if (found === undefined) throw new AppError('NOT_FOUND', 'Channel not found.', { subject: 'id' })
   return found
 }
 
@@ -73,7 +73,7 @@ async function editableChannel(scope: WriteScope, id: string): Promise<Decrypted
   const found = await channelOf(scope, id)
   const row = await scope.reader.channel(found.id)
   if (row === null || row.id !== id) {
-    throw new ScopeError('PERMISSION_DENIED', 'This channel is defined in the configuration file. Change it there.', {
+    throw new AppError('PERMISSION_DENIED', 'This channel is defined in the configuration file. Change it there.', {
       subject: 'id',
     })
   }
@@ -128,7 +128,7 @@ function validateChannel({ target, template }: ChannelInput): void {
 
 async function itemOf(scope: WriteScope, one: DecryptedChannel): Promise<Channel> {
   const [item] = await itemsOf(scope, [one])
-  if (item === undefined) throw new ScopeError('INTERNAL', 'Could not build the response for the channel.')
+  if (item === undefined) throw new AppError('INTERNAL', 'Could not build the response for the channel.')
   return item
 }
 
@@ -179,6 +179,6 @@ function healthOf(
   }
 }
 
-function badRequest(field: string, message: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', message, { subject: field })
+function badRequest(field: string, message: string): AppError {
+  return new AppError('BAD_REQUEST', message, { subject: field })
 }

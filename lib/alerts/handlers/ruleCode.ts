@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { problemsText, type ReadRules, rulesOfFile } from '../../config/alerts/prometheusRules'
 import { parseYaml } from '../../config/file/configFile'
 import { type AlertRuleInput, alertRuleInput, type InputOf, type ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { printYaml } from '../../core/text/printYaml'
 import { withUniqueNames } from '../../promql/ruleGroups'
 import type { Scope, WriteScope } from '../../query/common/scope'
@@ -117,7 +117,7 @@ function checkedPrometheusRules(
     try {
       checkRule(rule, new Set(), clusters)
     } catch (error) {
-      if (!(error instanceof ScopeError)) throw error
+      if (!(error instanceof AppError)) throw error
       problems.push(`${at}.${error.message.replace(/^measure\./, '')}`)
     }
   }
@@ -142,4 +142,4 @@ function checkImportable(
   if (unknown !== undefined) throw badRequest(`${rule.name} refers to the unknown cluster ${unknown}.`)
 }
 
-const badRequest = (message: string) => new ScopeError('BAD_REQUEST', message, { subject: 'yaml' })
+const badRequest = (message: string) => new AppError('BAD_REQUEST', message, { subject: 'yaml' })

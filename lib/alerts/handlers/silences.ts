@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { isSilenceShown } from '../../access'
 import type { InputOf, ResponseOf, Silence, SilenceInput } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { readDuration } from '../../core/parse/quantity'
 import { parseInstant, timeOf } from '../../query/common/instant'
 import type { Scope, WriteScope } from '../../query/common/scope'
@@ -96,13 +96,13 @@ function parseEnd(text: string, fromMs: number, nowMs: number): number {
 
 async function rowOf(scope: Scope, id: string): Promise<SilenceRow> {
   const row = await scope.reader.silence(id)
-  if (row === null) throw new ScopeError('NOT_FOUND', 'Silence not found.', { subject: 'id' })
+  if (row === null) throw new AppError('NOT_FOUND', 'Silence not found.', { subject: 'id' })
   return row
 }
 
 async function itemOf(scope: Scope, row: SilenceRow): Promise<Silence> {
   const [item] = await itemsOf(scope, [row])
-  if (item === undefined) throw new ScopeError('INTERNAL', 'Could not build the response for the silence.')
+  if (item === undefined) throw new AppError('INTERNAL', 'Could not build the response for the silence.')
   return item
 }
 
@@ -124,6 +124,6 @@ async function itemsOf(scope: Scope, rows: readonly SilenceRow[]): Promise<Silen
   }))
 }
 
-function badRequest(field: string, message: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', message, { subject: field })
+function badRequest(field: string, message: string): AppError {
+  return new AppError('BAD_REQUEST', message, { subject: field })
 }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { Waker } from '../../core/time/scheduler'
@@ -100,7 +100,7 @@ export function startNotifier(options: NotifierOptions): Notifier {
         waitMs = await runCycle()
         failureLog.succeeded(failureMessage)
       } catch (error) {
-        const expected = error instanceof ScopeError && error.code === 'NOT_OWNER'
+        const expected = error instanceof AppError && error.code === 'NOT_OWNER'
         if (!expected) failureLog.failed(failureMessage, error)
         waitMs = retryAfterMs
       }

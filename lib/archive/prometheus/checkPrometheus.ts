@@ -2,7 +2,7 @@ import { maxSpanMs } from '../../collector/members/metrics/counterRates'
 import type { ClusterSettings } from '../../config/settings'
 import type { ConnectionResponse } from '../../contract'
 import { type Clock, systemClock } from '../../core/clock'
-import { errorMessage, ScopeError } from '../../core/errors'
+import { AppError, errorMessage } from '../../core/errors'
 import { listMembers } from '../../etcd'
 import { queryClient } from './client'
 import { findHost } from './hostMetrics'
@@ -30,7 +30,7 @@ export async function checkPrometheus(cluster: ClusterSettings, clock: Clock = s
       { fromMs: nowMs - maxSpanMs, toMs: nowMs },
     ]
     const targets = await findTargets(query, identity, period)
-    if (targets.length === 0) throw new ScopeError('NOT_FOUND', noTargetsMessage(identity))
+    if (targets.length === 0) throw new AppError('NOT_FOUND', noTargetsMessage(identity))
     const missing = members?.filter(({ id }) => !targets.some((target) => target.id === id)) ?? []
     const scraped = targets.map(({ name, instance }) => (name === instance ? name : `${name} at ${instance}`))
     const rest =

@@ -3,7 +3,7 @@ import { pipeline, type Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { z } from 'zod'
 import type { PrometheusSettings } from '../../config/settings'
-import { errorMessage, ScopeError } from '../../core/errors'
+import { AppError, errorMessage } from '../../core/errors'
 import { ProxyFailure, proxyFor } from '../../core/outbound/proxyFor'
 import { sendRequest } from '../../core/outbound/sendRequest'
 
@@ -17,7 +17,7 @@ export interface RemoteSeries {
   readonly samples: readonly (readonly [atMs: number, value: number])[]
 }
 
-/** Rejects with a ScopeError whose message contains no credentials. */
+/** Rejects with an AppError whose message contains no credentials. */
 export type Query = (promql: string, atMs: number) => Promise<RemoteSeries[]>
 
 const timeoutMs = 30_000
@@ -44,7 +44,7 @@ const statusAdvice: Readonly<Record<number, string>> = {
 
 export function queryClient(settings: PrometheusSettings, signal: AbortSignal): Query {
   const url = new URL(`${settings.url}/api/v1/query`)
-  const failed = (what: string) => new ScopeError('UNREACHABLE', `Prometheus at ${settings.url} ${what}.`)
+  const failed = (what: string) => new AppError('UNREACHABLE', `Prometheus at ${settings.url} ${what}.`)
   return async (query, atMs) => {
     const { authorization, tls } = settings
     const deadline = AbortSignal.timeout(timeoutMs)

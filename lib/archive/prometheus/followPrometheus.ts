@@ -1,6 +1,6 @@
 import type { PrometheusContext, PrometheusSource } from '../../collector'
 import { noMetricsMessage, type PrometheusCursor, type PrometheusStatus, prometheusCursor } from '../../contract'
-import { errorMessage, ScopeError } from '../../core/errors'
+import { AppError, errorMessage } from '../../core/errors'
 import { nextTick } from '../../core/time/scheduler'
 import type { AsyncReader } from '../../store'
 import { type Period, queryClient } from './client'
@@ -137,7 +137,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
       if (period.fromMs <= goalMs) log(`the backfill from Prometheus is complete, and found ${found}`)
     }
     if (cursor.fromMs > goalMs || dueMs - cursor.toMs >= pollMs) return true
-    if (targets.length === 0) throw new ScopeError('NOT_FOUND', noTargetsMessage(identity))
+    if (targets.length === 0) throw new AppError('NOT_FOUND', noTargetsMessage(identity))
     return false
   }
 

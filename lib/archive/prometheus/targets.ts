@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { median } from '../../core/median'
 import { ClusterDetector } from '../metrics/clusterDetector'
 import { defaultReadOptions, importedSeries, serverIdMetric } from '../metrics/importedSeries'
@@ -72,7 +72,7 @@ export async function findTargets(
   if (several !== null || reported.length > maxTargets) {
     const found = several === null ? `${reported.length} matching targets` : `several matching clusters: ${several.by}`
     const advice = `Select one cluster with the match setting${several === null ? '' : `, such as ${several.match}`}`
-    throw new ScopeError('BAD_SETTING', `Prometheus has ${found}. ${advice}.`)
+    throw new AppError('BAD_SETTING', `Prometheus has ${found}. ${advice}.`)
   }
 
   return withoutDuplicates(

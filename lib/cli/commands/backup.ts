@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { exactNumber, formatBytes } from '../../format/units'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
@@ -56,13 +56,13 @@ export const backup = command(
 
 function checkTarget(to: string, sourcePath: string, force: boolean): void {
   if (!existsSync(dirname(to)))
-    throw new ScopeError('NOT_FOUND', `The directory ${dirname(to)} does not exist.`, { subject: 'FILE' })
+    throw new AppError('NOT_FOUND', `The directory ${dirname(to)} does not exist.`, { subject: 'FILE' })
   if (!existsSync(to)) return
   if (existsSync(sourcePath) && realpathSync(to) === realpathSync(sourcePath)) {
-    throw new ScopeError('BAD_REQUEST', `${to} is the source database. Choose another file.`, { subject: 'FILE' })
+    throw new AppError('BAD_REQUEST', `${to} is the source database. Choose another file.`, { subject: 'FILE' })
   }
   if (!force)
-    throw new ScopeError('BAD_REQUEST', `${to} already exists. Use --force to overwrite it.`, { subject: 'FILE' })
+    throw new AppError('BAD_REQUEST', `${to} already exists. Use --force to overwrite it.`, { subject: 'FILE' })
 }
 
 /** The internal command that `backup` and `migrate-store` run in a child process. */

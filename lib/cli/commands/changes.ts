@@ -1,5 +1,5 @@
 import type { Change } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
@@ -74,7 +74,7 @@ export const changes = queryCommand(
       terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
 
     if (follow && values.to !== undefined)
-      throw new ScopeError('BAD_REQUEST', '--follow cannot be used with --to.', { subject: '--to' })
+      throw new AppError('BAD_REQUEST', '--follow cannot be used with --to.', { subject: '--to' })
 
     const range = { from: parseTimeOption(values.from, 'from'), to: parseTimeOption(values.to, 'to') }
     if (isAllClusters) {

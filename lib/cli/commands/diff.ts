@@ -1,5 +1,5 @@
 import type { ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { managedFieldsOption, printedWithoutManagedFields } from '../managedFields'
 import { type KeyName, keyArgument, namespaceOption, resolveKey } from '../objectKey'
@@ -59,7 +59,7 @@ export async function latestChangeRange(source: Source, of: KeyName & { cluster:
   const { items } = await source.request('changes', { ...of, ...bound, limit: 2 })
   const [newest, before] = items
   if (newest === undefined)
-    throw new ScopeError('NOT_FOUND', 'No version of this key was recorded at or before that point.')
+    throw new AppError('NOT_FOUND', 'No version of this key was recorded at or before that point.')
   const { epoch, revision } = newest
   // Prefer the previous version's revision to `revision - 1`, which is unreadable if history is incomplete there.
   const from = before?.epoch === epoch ? before.revision : String(BigInt(revision) - 1n)

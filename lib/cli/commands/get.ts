@@ -1,5 +1,5 @@
 import type { ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { managedFieldsOption, withoutManagedFields } from '../managedFields'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
@@ -32,7 +32,7 @@ export const get = queryCommand(
   async ({ key, at, namespace, cluster, raw, ...more }, { source, terminal, asJson, printJson }) => {
     if (raw && terminal.columns !== null) {
       const message = '--raw output can contain terminal control characters. Redirect it to a file or a pipe.'
-      throw new ScopeError('BAD_REQUEST', message, { subject: '--raw' })
+      throw new AppError('BAD_REQUEST', message, { subject: '--raw' })
     }
     const { name } = await chosenCluster(source, cluster)
     const response = await source.request('value', {
@@ -53,8 +53,8 @@ export const get = queryCommand(
 type Value = ResponseOf<'value'>
 
 function bytesOf({ base64, redacted, truncated }: Value): Uint8Array {
-  if (redacted !== null) throw new ScopeError('NOT_FOUND', 'The value is redacted and was never stored.')
-  if (truncated) throw new ScopeError('UNSUPPORTED', 'The value is larger than 2 MiB. Use etcdscope export instead.')
+  if (redacted !== null) throw new AppError('NOT_FOUND', 'The value is redacted and was never stored.')
+  if (truncated) throw new AppError('UNSUPPORTED', 'The value is larger than 2 MiB. Use etcdscope export instead.')
   return Buffer.from(base64 ?? '', 'base64')
 }
 

@@ -1,6 +1,6 @@
 import { closeSync, existsSync, openSync, readSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { exactNumber } from '../../format/units'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
@@ -19,10 +19,10 @@ export const restore = command(
   ({ file }, { terminal, env, abort }) =>
     runInterruptible(abort, async () => {
       const from = resolve(file)
-      if (!existsSync(from)) throw new ScopeError('NOT_FOUND', `The file ${from} does not exist.`, { subject: 'FILE' })
+      if (!existsSync(from)) throw new AppError('NOT_FOUND', `The file ${from} does not exist.`, { subject: 'FILE' })
       const decompressor = decompressorFor(from)
       if (decompressor !== null)
-        throw new ScopeError('BAD_REQUEST', `${from} is compressed. Decompress it with ${decompressor} first.`, {
+        throw new AppError('BAD_REQUEST', `${from} is compressed. Decompress it with ${decompressor} first.`, {
           subject: 'FILE',
         })
       const { prepareDataFolder } = await import('../../runtime/dataFolder')

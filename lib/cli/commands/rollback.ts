@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyName, keyArgument, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
@@ -63,12 +63,12 @@ export const rollback = queryCommand(
   },
 )
 
-const usage = (message: string, subject: string) => new ScopeError('BAD_REQUEST', message, { subject })
+const usage = (message: string, subject: string) => new AppError('BAD_REQUEST', message, { subject })
 
 async function latestEdit(source: Source, cluster: string, keyName: KeyName) {
   const { items } = await source.request('changes', { cluster, ...keyName, significance: 'spec', limit: 1 })
   const [latest] = items
-  if (latest === undefined) throw new ScopeError('NOT_FOUND', 'No configuration change of this key is recorded.')
+  if (latest === undefined) throw new AppError('NOT_FOUND', 'No configuration change of this key is recorded.')
   return { undo: latest.revision, epoch: latest.epoch }
 }
 
@@ -77,5 +77,5 @@ async function save(name: string, content: string | AsyncIterable<string | Uint8
   const existing = await readFile(name, 'utf8').catch(() => null)
   if (existing === null) await writeFile(name, content, { flag: 'wx' })
   else if (existing !== (typeof content === 'string' ? content : await text(content)))
-    throw new ScopeError('BAD_REQUEST', `${name} already exists with other content. Move or delete it, then try again.`)
+    throw new AppError('BAD_REQUEST', `${name} already exists with other content. Move or delete it, then try again.`)
 }

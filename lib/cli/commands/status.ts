@@ -1,7 +1,7 @@
 import { type Alert, type Cluster, healthOf, type Incident, type Member, roleOf } from '../../contract'
 import { isMissing } from '../../contract/history/gaps'
 import { scopeText } from '../../core/cluster/recordingScope'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { clusterHealth, clusterProblems, formatHealth } from '../../format/clusterHealth'
 import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince } from '../../format/clusterStatus'
 import { etcdctlSetup, maintenanceProcedures, type Procedure } from '../../format/maintenance'
@@ -25,13 +25,13 @@ const maxListedAlerts = 5
 
 /** Treats a denied request as an empty list. Users limited to some namespaces cannot list members or incidents. */
 function emptyIfDenied(error: unknown): { readonly items: readonly never[] } {
-  if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return { items: [] }
+  if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return { items: [] }
   throw error
 }
 
 /** An older server has no route for incidents. */
 function emptyIfUnsupported(error: unknown) {
-  return error instanceof ScopeError && error.code === 'NOT_FOUND' ? { items: [] } : emptyIfDenied(error)
+  return error instanceof AppError && error.code === 'NOT_FOUND' ? { items: [] } : emptyIfDenied(error)
 }
 
 interface ClusterStatus {

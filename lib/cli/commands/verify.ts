@@ -1,7 +1,7 @@
 import type { Cluster, ResponseOf } from '../../contract'
 import { isMissing } from '../../contract/history/gaps'
 import { scopeText } from '../../core/cluster/recordingScope'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { queryCommand } from '../queryCommand'
 import type { EtcdComparison, Source } from '../source/source'
 import { visibleText } from '../terminal/visibleText'
@@ -65,7 +65,7 @@ async function verifyOperatorLog(source: Source, head: string | undefined): Prom
   try {
     return (await source.request('operatorLog', { head, limit: 1 })).proof
   } catch (error) {
-    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return null
+    if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return null
     throw error
   }
 }

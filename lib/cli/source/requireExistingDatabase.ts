@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 
 /** Returns the SQLite path or the PostgreSQL URL. Throws if the file is missing, so that no query creates it. */
 export function requireExistingDatabase(databaseUrl: string): string {
@@ -8,5 +8,5 @@ export function requireExistingDatabase(databaseUrl: string): string {
   const path = databaseUrl.slice('file:'.length)
   if (existsSync(path)) return path
   const message = `No database exists at ${path}. Set DATABASE_URL, or use --server URL to query a running etcdscope.`
-  throw new ScopeError('BAD_SETTING', message, { subject: 'DATABASE_URL' })
+  throw new AppError('BAD_SETTING', message, { subject: 'DATABASE_URL' })
 }

@@ -2,7 +2,7 @@ import { EventSourceParserStream } from 'eventsource-parser/stream'
 import type { z } from 'zod'
 import { changedFrame, endpoints, problem, type ResponseOf } from '../../contract'
 import { systemClock } from '../../core/clock'
-import { type ErrorCode, errorCodes, isTransient, ScopeError } from '../../core/errors'
+import { AppError, type ErrorCode, errorCodes, isTransient } from '../../core/errors'
 import { parseExactJson } from '../../core/json/exactJson'
 import { createBackoff } from '../../core/time/backoff'
 import { checkedInput } from './parameters'
@@ -26,7 +26,7 @@ export function openServerSource(server: Server): Source {
       const parsed = schema.safeParse(await body.catch(() => null))
       // The cast is safe because ResponseOf is inferred from the same schema.
       if (parsed.success) return parsed.data as ResponseOf<N>
-      throw new ScopeError(
+      throw new AppError(
         'UNSUPPORTED',
         `${server.url} returned an unexpected response. Use the same etcdscope version as the server.`,
       )
@@ -63,7 +63,7 @@ async function get({ url, token }: Server, path: string, accept: string, signal:
   for (let times = 1; ; times++) {
     response = await fetch(`${url}${path}`, { headers, signal }).catch((error: unknown) => {
       if (signal.aborted) throw error
-      throw new ScopeError('UNREACHABLE', `Cannot connect to ${url}${reasonOf(error)}.`, { cause: error })
+      throw new AppError('UNREACHABLE', `Cannot connect to ${url}${reasonOf(error)}.`, { cause: error })
     })
     if (response.ok) return response
     const seconds = Number(response.headers.get('retry-after') ?? Number.NaN)
@@ -73,16 +73,16 @@ async function get({ url, token }: Server, path: string, accept: string, signal:
   }
   const parsedProblem = problem.safeParse(await response.json().catch(() => null))
   if (!parsedProblem.success) {
-    throw new ScopeError(
+    throw new AppError(
       'UNREACHABLE',
       `${url} returned HTTP ${response.status}, and the response is not from etcdscope.`,
     )
   }
   const { code, detail, parameter, nearest } = parsedProblem.data
   if (response.status === 401 && token === null) {
-    throw new ScopeError('UNAUTHENTICATED', `${url} requires authentication. Set ETCDSCOPE_TOKEN to an API token.`)
+    throw new AppError('UNAUTHENTICATED', `${url} requires authentication. Set ETCDSCOPE_TOKEN to an API token.`)
   }
-  throw new ScopeError(codeOf(code, response.status), detail, {
+  throw new AppError(codeOf(code, response.status), detail, {
     ...(parameter !== undefined && { subject: parameter }),
     ...(nearest !== undefined && { detail: { nearest } }),
   })
@@ -121,7 +121,7 @@ async function* notificationsOf(
     } catch (error) {
       // Reconnect after transient errors, such as a server restart. Errors such as a denied permission are final.
       if (signal.aborted) return
-      if (error instanceof ScopeError && !isTransient(error)) throw error
+      if (error instanceof AppError && !isTransient(error)) throw error
     }
     await systemClock.sleep(backoff.next(), signal)
   }

@@ -1,5 +1,5 @@
 import { type ApiClient, type ApiLimits, type ApiResource, discover, headOf, resourceName } from '../../apiserver'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 
 /** The resources that an API server serves when a session starts, and which of them can be recorded. */
 export interface ApiInventory {
@@ -76,7 +76,7 @@ async function probeHead(client: ApiClient, resource: ApiResource, signal: Abort
   try {
     return { resource, result: await headOf(client, resource, signal) }
   } catch (error) {
-    if (signal.aborted || !(error instanceof ScopeError) || error.code === 'UNAUTHENTICATED') throw error
+    if (signal.aborted || !(error instanceof AppError) || error.code === 'UNAUTHENTICATED') throw error
     return { resource, result: error.code === 'PERMISSION_DENIED' ? 'not permitted' : 'not responding' }
   }
 }
@@ -102,7 +102,7 @@ async function findReference(
       if (!isDeniedOrMissing(error)) throw error
     }
   }
-  throw new ScopeError(
+  throw new AppError(
     'PERMISSION_DENIED',
     namespaces.length > 0
       ? `These credentials cannot list any core resource in ${namespaces.join(', ')}. Grant them the list and watch permissions there.`
@@ -112,7 +112,7 @@ async function findReference(
 }
 
 function isDeniedOrMissing(error: unknown): boolean {
-  return error instanceof ScopeError && (error.code === 'PERMISSION_DENIED' || error.code === 'NOT_FOUND')
+  return error instanceof AppError && (error.code === 'PERMISSION_DENIED' || error.code === 'NOT_FOUND')
 }
 
 /** Runs `work` on all items, at most `limit` at a time. Rejects with the first failure. */

@@ -6,7 +6,7 @@ import {
   listResource,
   namespacedPrefix,
 } from '../../apiserver'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { KeyspacePage } from '../ingest/storePage'
 
 /** A resource and the prefix of its etcd keys. */
@@ -39,7 +39,7 @@ export async function* apiPages(
       const [first] = kvs
       if (first !== undefined && Buffer.compare(first.key, fromKey) < 0) {
         // This key belongs to an earlier page, which lacked it. Continuing would record the key as deleted.
-        throw new ScopeError('UNREACHABLE', `The apiserver listed ${resource.plural} out of order.`)
+        throw new AppError('UNREACHABLE', `The apiserver listed ${resource.plural} out of order.`)
       }
       const last = kvs.at(-1)?.key
       const nextKey = page.isLast || last === undefined ? end : Buffer.concat([last, Buffer.of(0)])

@@ -3,7 +3,7 @@ import { type ClusterSettings, sourceOf } from '../../config/settings'
 import type { ConnectionResponse } from '../../contract'
 import { apiServerSteps } from '../../contract/api/constants'
 import { type Clock, systemClock } from '../../core/clock'
-import { errorMessage, ScopeError } from '../../core/errors'
+import { AppError, errorMessage } from '../../core/errors'
 import { mapConcurrently, takeInventory, versionOf } from './apiInventory'
 import { inScope, unreadableMessage } from './apiSource'
 import { restrictionOf } from './watchStorage'
@@ -68,7 +68,7 @@ export async function checkApiServer(cluster: ClusterSettings, clock: Clock = sy
 }
 
 function stepOf(error: unknown): Step {
-  const code = error instanceof ScopeError ? error.code : null
+  const code = error instanceof AppError ? error.code : null
   if (code === 'TLS') return 'tls'
   return code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED' ? 'sign-in' : 'tcp'
 }
@@ -83,7 +83,7 @@ async function describePermissions(client: ApiClient, cluster: ClusterSettings, 
       const response = await client.open(pathOf(resource), query, signal)
       response.destroy()
     } catch (error) {
-      const isDenied = error instanceof ScopeError && error.code === 'PERMISSION_DENIED'
+      const isDenied = error instanceof AppError && error.code === 'PERMISSION_DENIED'
       unreadable.set(resourceName(resource), isDenied ? 'watch not permitted' : 'not responding')
     }
   })
@@ -91,7 +91,7 @@ async function describePermissions(client: ApiClient, cluster: ClusterSettings, 
   const rest = unreadableMessage(unreadable)
   if (recorded === 0) {
     const message = `No resource can be recorded. Grant the list and watch permissions. ${rest ?? ''}`
-    throw new ScopeError('PERMISSION_DENIED', message.trim())
+    throw new AppError('PERMISSION_DENIED', message.trim())
   }
   return `${recorded} of ${inventory.served.size} resources can be listed and watched${rest === null ? '' : `. ${rest}`}`
 }

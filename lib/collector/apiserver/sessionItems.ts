@@ -1,5 +1,5 @@
 import type { SourceItem } from '../../apiserver'
-import type { ScopeError } from '../../core/errors'
+import type { AppError } from '../../core/errors'
 import type { SessionItem } from '../recording/recorder'
 import type { ApiView } from './apiView'
 
@@ -8,7 +8,7 @@ export async function* sessionItems(
   on: {
     readonly view: Pick<ApiView, 'reached'>
     readonly server: () => string | null
-    readonly onLost: (error: ScopeError) => void
+    readonly onLost: (error: AppError) => void
     readonly saveFrontiers: (frontiers: ReadonlyMap<string, bigint>) => Promise<void>
   },
 ): AsyncGenerator<SessionItem> {

@@ -2,7 +2,7 @@ import { apiLimits, createApiClient } from '../../apiserver'
 import type { ClusterSettings, KubernetesSettings } from '../../config/settings'
 import { apiServerScrapeMs, type Restriction, storageMetricsMessage } from '../../contract'
 import type { Clock } from '../../core/clock'
-import { errorMessage, ScopeError } from '../../core/errors'
+import { AppError, errorMessage } from '../../core/errors'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import type { ClusterRef, StoreWriter } from '../../store'
@@ -37,7 +37,7 @@ export async function watchStorage(context: StorageContext): Promise<void> {
       if (signal.aborted) return null
       const restriction = restrictionOf(error)
       view.setStorage(null, [restriction])
-      throw new ScopeError('UNREACHABLE', restriction.what, { cause: error })
+      throw new AppError('UNREACHABLE', restriction.what, { cause: error })
     })
     if (text === null) return
     const atMs = clock.nowMs()
@@ -60,7 +60,7 @@ export async function watchStorage(context: StorageContext): Promise<void> {
 }
 
 export function restrictionOf(error: unknown): Restriction {
-  if (!(error instanceof ScopeError && error.code === 'PERMISSION_DENIED')) {
+  if (!(error instanceof AppError && error.code === 'PERMISSION_DENIED')) {
     return { what: `${storageMetricsMessage}. ${errorMessage(error).replace(/\.$/, '')}`, remedy: null }
   }
   return {

@@ -1,7 +1,7 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { earlierScope } from '../../core/cluster/recordingScope'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import {
   connectMember,
   findCompactRevision,
@@ -164,7 +164,7 @@ async function* watch(
 /** Connects to the first endpoint that has a quorum and, if `others` is given, has not diverged from the majority. */
 async function connectToHealthyMember(options: ConnectOptions, others?: Omit<MajorityOptions, 'endpoints'>) {
   const { settings, clock, endpoints, clusterId } = options
-  const failures: ScopeError[] = []
+  const failures: AppError[] = []
   for (const endpoint of endpoints) {
     const connection = pinnedTo(clusterId, connectMember(endpoint, settings, clock))
     try {
@@ -174,7 +174,7 @@ async function connectToHealthyMember(options: ConnectOptions, others?: Omit<Maj
       return { connection, header }
     } catch (error) {
       connection.close()
-      if (!(error instanceof ScopeError)) throw error
+      if (!(error instanceof AppError)) throw error
       failures.push(error)
     }
   }

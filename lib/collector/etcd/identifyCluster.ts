@@ -1,6 +1,6 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { foreignCluster, linearizableRead, type MemberConnection, mostSpecific, withMember } from '../../etcd'
 import type { ClusterRef, StoreWriter } from '../../store'
 import { type Candidate, chooseCluster } from './chooseCluster'
@@ -59,7 +59,7 @@ async function readClusterIds(recordedId: string | null, context: IdentifyContex
   const { settings, clock, membership } = context
   const done = new AbortController()
   const signal = AbortSignal.any([stop, done.signal])
-  const reads = membership.endpoints.map(async (endpoint): Promise<[string, string | ScopeError]> => {
+  const reads = membership.endpoints.map(async (endpoint): Promise<[string, string | AppError]> => {
     try {
       const { clusterId } = await withMember(endpoint, settings, clock, (member) =>
         linearizableRead(member, { signal }),
@@ -67,7 +67,7 @@ async function readClusterIds(recordedId: string | null, context: IdentifyContex
       if (recordedId === null || clusterId === recordedId) void clock.sleep(graceMs, signal).then(() => done.abort())
       return [endpoint, clusterId]
     } catch (error) {
-      if (error instanceof ScopeError) return [endpoint, error]
+      if (error instanceof AppError) return [endpoint, error]
       throw error
     }
   })
@@ -81,7 +81,7 @@ function countVoters({ members }: Pick<Membership, 'members'>): number {
 
 /** Returns 0 (unknown) if the member list is denied or unsupported. A timeout is rethrown, not counted as unknown. */
 function unknownIfDenied(error: unknown): number {
-  if (error instanceof ScopeError && (error.code === 'PERMISSION_DENIED' || error.code === 'UNSUPPORTED')) return 0
+  if (error instanceof AppError && (error.code === 'PERMISSION_DENIED' || error.code === 'UNSUPPORTED')) return 0
   throw error
 }
 

@@ -1,7 +1,7 @@
 import { createDescriber } from '../../applications'
 import type { DescriberOptions } from '../../applications/redactor'
 import type { Clock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { Log } from '../../core/log'
 import type { ClusterRef, StoreWriter } from '../../store'
 import { createDeriver, type DeriverContext } from '../../workloads/deriver'
@@ -27,7 +27,7 @@ export function createIngest(writer: StoreWriter, clock: Clock): Ingest {
 
   function writerOf({ id, name }: ClusterRef): ChangeWriter {
     const found = followed.get(id)
-    if (found === undefined) throw new ScopeError('NOT_OWNER', `The writer of cluster "${name}" has stopped.`)
+    if (found === undefined) throw new AppError('NOT_OWNER', `The writer of cluster "${name}" has stopped.`)
     return found
   }
 

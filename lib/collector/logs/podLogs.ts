@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { ApiClient } from '../../apiserver'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { LineBuffer } from '../../core/text/lineBuffer'
 import { maxLogLineLength } from '../../logs/parse/logParser'
 
@@ -47,7 +47,7 @@ export async function findPods(
   const { items } = podList.parse(await client.json(`/api/v1/namespaces/${namespace}/pods`, query, signal))
   if (items.length === 0 || items.length > maxPods) {
     const count = items.length === 0 ? 'No Pod' : `More than ${maxPods} Pods`
-    throw new ScopeError('NOT_FOUND', `${count} in ${namespace} matched ${pod ?? podSelector}.`)
+    throw new AppError('NOT_FOUND', `${count} in ${namespace} matched ${pod ?? podSelector}.`)
   }
   return items.map(({ metadata: { name }, spec: { nodeName, containers } }) => {
     const etcd = containers.find((one) => one.name === (wanted.container ?? 'etcd')) ?? containers[0]
@@ -87,8 +87,8 @@ export function createPodLogReader(
     } catch (error) {
       // A container that never restarted has no previous log.
       if (mode === 'previous') return []
-      if (!(error instanceof ScopeError) || error.code !== 'PERMISSION_DENIED') throw error
-      throw new ScopeError('PERMISSION_DENIED', `Permission denied (403). Grant get on pods/log in ${namespace}.`)
+      if (!(error instanceof AppError) || error.code !== 'PERMISSION_DENIED') throw error
+      throw new AppError('PERMISSION_DENIED', `Permission denied (403). Grant get on pods/log in ${namespace}.`)
     }
   }
 

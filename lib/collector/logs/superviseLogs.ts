@@ -3,7 +3,7 @@ import { clusterDefaults } from '../../config/clusters/clusterDefaults'
 import type { ClusterSettings, LogSourceSettings } from '../../config/settings'
 import { logSourceHeartbeatMs, maxLogLines } from '../../contract/clusters/logKinds'
 import type { Clock } from '../../core/clock'
-import { errorMessage, ScopeError } from '../../core/errors'
+import { AppError, errorMessage } from '../../core/errors'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { every, nextTick } from '../../core/time/scheduler'
@@ -101,7 +101,7 @@ async function withState(
   done.abort()
   await heartbeat
   if (error === undefined || signal.aborted) return
-  failures.failed(operation, new ScopeError('UNREACHABLE', `${operation}: ${error}`))
+  failures.failed(operation, new AppError('UNREACHABLE', `${operation}: ${error}`))
   await ingest.report(error)
 }
 

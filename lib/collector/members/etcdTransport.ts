@@ -1,6 +1,6 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
-import { type ErrorCode, ScopeError } from '../../core/errors'
+import { AppError, type ErrorCode } from '../../core/errors'
 import {
   connectMember,
   hasFix,
@@ -103,7 +103,7 @@ class EtcdMemberSource implements MemberSource {
     } catch (error) {
       // These calls involve no other member, so any error except an auth error means that the connection failed.
       // Replace the connection: a new one has no backoff, so the next request reaches a member that has recovered.
-      if (error instanceof ScopeError && authErrorCodes.has(error.code)) throw error
+      if (error instanceof AppError && authErrorCodes.has(error.code)) throw error
       if (this.#connection === connection) this.#connection = null
       connection.close()
       throw error

@@ -19,7 +19,7 @@ export interface EventTiming extends Bounds {
   /** True for backfilled events. Their times are estimated, because the writes were not seen live. */
   readonly catchingUp: boolean
   /** The system clock has just jumped, so the current time may be wrong. */
-  readonly isDoubted?: boolean
+  readonly hasPendingJump?: boolean
   /** Overrides `receivedAtMs` for the revisions that it contains. */
   readonly revisionTimes?: ReadonlyMap<bigint, number>
   /** The events right after a backfilled batch. They reveal which timestamps in the batch are implausible. */
@@ -58,7 +58,7 @@ export async function describeEvents(
   return events.map((event, i) => {
     ordinal = event.modRevision === revision ? ordinal + 1 : 0
     revision = event.modRevision
-    const observed = observedTime(receivedAt(event), lastAtMs, timing.isDoubted)
+    const observed = observedTime(receivedAt(event), lastAtMs, timing.hasPendingJump)
     lastAtMs = observed.atMs
     const d = described[i] as Described
     return changeOf(event, d, {

@@ -24,7 +24,7 @@ export interface RecorderContext {
   readonly nowMs: () => number
   /** The shortest time from one live transaction to the next. */
   readonly commitIntervalMs?: number | undefined
-  readonly isTimeDoubted?: () => boolean
+  readonly isTimeUncertain?: () => boolean
   /** For an archive, the latest time at which its contents can have been written. */
   readonly notAfterMs?: number | undefined
   /** The head revision before the keyspace was read in full. It dates the writes that happened during that read. */
@@ -154,9 +154,9 @@ function write(
 ): Promise<TimestampState> {
   const attributes = { 'etcdscope.cluster': target.cluster.name, 'etcdscope.events': events.length }
   return traced('record batch', { attributes }, async () => {
-    const isDoubted = context.isTimeDoubted?.() ?? false
+    const hasPendingJump = context.isTimeUncertain?.() ?? false
     const { notAfterMs, earlierHead } = context
-    const timing = { ...delivery, ...timestamps, notAfterMs, earlierHead, isDoubted }
+    const timing = { ...delivery, ...timestamps, notAfterMs, earlierHead, hasPendingJump }
     const { changes, ...next } = await context.changeWriter.append(target, { events, timing, after, through })
     const receivedMs = delivery.revisionTimes?.values().next().value ?? delivery.receivedAtMs
     const lagMs = changes === 0 ? 0 : context.nowMs() - receivedMs

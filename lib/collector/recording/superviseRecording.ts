@@ -1,6 +1,6 @@
 import type { Clock } from '../../core/clock'
 import { isSameScope, type RecordingScope, scopeText } from '../../core/cluster/recordingScope'
-import { isTransient, ScopeError } from '../../core/errors'
+import { AppError, isTransient } from '../../core/errors'
 import type { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { createBackoff } from '../../core/time/backoff'
@@ -69,8 +69,8 @@ export async function superviseRecording(source: RecordSource, context: Recordin
       if (epoch === before.epoch && revision === before.revision) await clock.sleep(backoff.next(), signal)
     } catch (error) {
       if (signal.aborted) return
-      if (error instanceof ScopeError && error.code === 'NOT_OWNER') throw error
-      wasCompacted ||= error instanceof ScopeError && error.code === 'NOT_COVERED'
+      if (error instanceof AppError && error.code === 'NOT_OWNER') throw error
+      wasCompacted ||= error instanceof AppError && error.code === 'NOT_COVERED'
       status.failed(error)
       failureLog.failed(recordingFailed, error)
       const delayMs = isTransient(error) ? backoff.next() : permanentRetryMs
@@ -81,7 +81,7 @@ export async function superviseRecording(source: RecordSource, context: Recordin
 
 /** Returns the retry delay that the server requested, or 0. */
 function retryAfterMsOf(error: unknown): number {
-  const retryAfterMs = error instanceof ScopeError ? error.detail?.retryAfterMs : undefined
+  const retryAfterMs = error instanceof AppError ? error.detail?.retryAfterMs : undefined
   return typeof retryAfterMs === 'number' ? retryAfterMs : 0
 }
 
@@ -148,7 +148,7 @@ async function session(
     {
       ...context,
       nowMs: () => clock.nowMs(),
-      isTimeDoubted: () => clock.isDoubted?.() ?? false,
+      isTimeUncertain: () => clock.hasPendingJump?.() ?? false,
       async pace({ through, catchingUp }) {
         throttle = catchingUp ? (throttle ?? throttleOf(context)) : null
         await throttle?.wait((context.members?.headRevision() ?? contact.headRevision) - through)

@@ -45,10 +45,10 @@ const toleratedRegressionMs = 1_000
 export function observedTime(
   receivedAtMs: number,
   lastAtMs: number | null,
-  isDoubted = false,
+  hasPendingJump = false,
 ): { readonly atMs: number; readonly atSource: 'observed' | 'bound' } {
   const atMs = Math.max(receivedAtMs, lastAtMs ?? receivedAtMs)
-  return { atMs, atSource: isDoubted || atMs - receivedAtMs > toleratedRegressionMs ? 'bound' : 'observed' }
+  return { atMs, atSource: hasPendingJump || atMs - receivedAtMs > toleratedRegressionMs ? 'bound' : 'observed' }
 }
 
 /** Returns the object's own timestamp. Returns null if it has none, or if it is implausibly far after `latestMs`. */

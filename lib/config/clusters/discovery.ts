@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { badSetting } from '../badSetting'
 import type { ClusterSettings, Settings } from '../settings'
 
@@ -41,7 +41,7 @@ async function discoverCluster(cluster: ClusterSettings, resolveSrv: ResolveSrv)
   const [scheme, records] = secure.length > 0 || discovery.onlySecure ? ['https', secure] : ['http', plain]
   if (records.length === 0) {
     const why = failures.length === 0 ? 'no record' : [...new Set(failures)].join(', ')
-    throw new ScopeError(
+    throw new AppError(
       'UNREACHABLE',
       `${discovery.subject} did not resolve to any endpoint. Looked up ${services.join(' and ')} (${why}).`,
       { subject: discovery.subject },

@@ -1,6 +1,6 @@
 import { type Document, isNode, LineCounter, parseDocument } from 'yaml'
 import { z } from 'zod'
-import type { ScopeError } from '../../core/errors'
+import type { AppError } from '../../core/errors'
 import type { Path } from '../../promql/ruleGroups'
 import { badSetting } from '../badSetting'
 import { type ConfigFile, configFile } from '../schema/configSchema'
@@ -77,7 +77,7 @@ function findPasteArtifact(text: string): { at: string; reason: string } | null 
  * Converts a schema issue to an error with its location, without quoting values. The issue must come from a parse with
  * `{ error: suggestKey }`, which supplies the hint for an unknown key.
  */
-export function errorFromIssue(issue: z.core.$ZodIssue, where: (path: Path) => string): ScopeError {
+export function errorFromIssue(issue: z.core.$ZodIssue, where: (path: Path) => string): AppError {
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part))
   if (issue.code === 'unrecognized_keys') {
     const key = issue.keys[0] ?? ''

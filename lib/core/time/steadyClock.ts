@@ -67,7 +67,7 @@ export function createSteadyClock(
 
   return {
     nowMs,
-    isDoubted() {
+    hasPendingJump() {
       nowMs()
       return pendingJump !== null
     },

@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { findProgram, isExecutable } from '../../core/system/findProgram'
 
 /** Returns the etcd from ETCD_BIN or PATH, or null if there is none. The demo never installs one. */
@@ -6,7 +6,7 @@ export function findEtcd(env: Readonly<Record<string, string | undefined>>): str
   const configured = env.ETCD_BIN?.trim() ?? ''
   if (configured === '') return findProgram('etcd', env.PATH)
   if (isExecutable(configured)) return configured
-  throw new ScopeError('BAD_SETTING', `ETCD_BIN is set to ${configured}, which is not an executable file.`, {
+  throw new AppError('BAD_SETTING', `ETCD_BIN is set to ${configured}, which is not an executable file.`, {
     subject: 'ETCD_BIN',
   })
 }

@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Etcd3 } from 'etcd3'
 import type { Clock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { areFree, freePorts } from '../../core/system/freePorts'
 import { type ClusterFile, clusterFilePath, endpointsOf, readClusterFile, writeClusterFile } from './clusterFile'
 import { type LocalCluster, type LocalClusterOptions, memberNames } from './localCluster'
@@ -46,7 +46,7 @@ export async function startEtcdCluster(options: Options): Promise<LocalCluster> 
   }))
   const cluster = await boot(options, { version: 1, seed: options.seed, simulated: null, owner: null, members })
   if (cluster !== null) return cluster
-  throw new ScopeError('UNREACHABLE', `The demo cluster did not start. See the member logs in ${folder}.`)
+  throw new AppError('UNREACHABLE', `The demo cluster did not start. See the member logs in ${folder}.`)
 }
 
 /** Starts the members in `plan`. If the cluster does not respond in time, stops them and returns null. */

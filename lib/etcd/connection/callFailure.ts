@@ -1,14 +1,14 @@
 import { status as code, type ServiceError } from '@grpc/grpc-js'
 import type { ClusterSettings } from '../../config/settings'
 import { type Clock, systemClock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { probeFailure, socketError } from './failureProbe'
 
 // Converts a failed gRPC call into an error whose message names the endpoint and the cause.
 
 /** etcd has compacted the requested revision. Only the recorded history can still have it. */
-export class RevisionCompactedError extends ScopeError {
+export class RevisionCompactedError extends AppError {
   constructor(endpoint: Endpoint) {
     super('NOT_COVERED', `${endpoint.authority} has compacted the requested revision.`)
     this.name = 'RevisionCompactedError'
@@ -26,19 +26,19 @@ interface Failure {
   readonly clock?: Clock
 }
 
-export function noResponseError({ authority }: Endpoint, deadlineMs: number): ScopeError {
-  return new ScopeError('UNREACHABLE', `No response from ${authority} within ${deadlineMs / 1000} s.`)
+export function noResponseError({ authority }: Endpoint, deadlineMs: number): AppError {
+  return new AppError('UNREACHABLE', `No response from ${authority} within ${deadlineMs / 1000} s.`)
 }
 
-export function foreignCluster(endpointUrl: string, foundId: string, expectedId: string): ScopeError {
+export function foreignCluster(endpointUrl: string, foundId: string, expectedId: string): AppError {
   const { authority } = parseEndpoint(endpointUrl)
   const message = `${authority} belongs to etcd cluster ${foundId}, not to cluster ${expectedId}. Nothing is recorded from it.`
-  return new ScopeError('UNREACHABLE', message, { detail: { foreignClusterId: foundId } })
+  return new AppError('UNREACHABLE', message, { detail: { foreignClusterId: foundId } })
 }
 
 /** Picks the cause to report when several endpoints failed. One dead endpoint must not hide a rejected password. */
-export function mostSpecific(failures: readonly ScopeError[]): ScopeError {
-  const rank = (error: ScopeError): number => {
+export function mostSpecific(failures: readonly AppError[]): AppError {
+  const rank = (error: AppError): number => {
     // UNSUPPORTED ranks last. It comes from a learner or an old etcd, and does not explain why other members failed.
     if (error.code === 'UNSUPPORTED') return 0
     if (error.code !== 'UNREACHABLE') return 4
@@ -46,9 +46,7 @@ export function mostSpecific(failures: readonly ScopeError[]): ScopeError {
     // An error from a running member is more useful than a socket error. Socket errors have a `cause`.
     return error.cause === undefined ? 2 : 1
   }
-  return (
-    failures.toSorted((a, b) => rank(b) - rank(a))[0] ?? new ScopeError('BAD_SETTING', 'No endpoint is configured.')
-  )
+  return failures.toSorted((a, b) => rank(b) - rank(a))[0] ?? new AppError('BAD_SETTING', 'No endpoint is configured.')
 }
 
 /**
@@ -79,7 +77,7 @@ function connectErrorOf(details: string): string | undefined {
 }
 
 /** May probe the endpoint, because gRPC often hides why a connection failed. */
-export async function explainFailure(failure: Failure): Promise<ScopeError> {
+export async function explainFailure(failure: Failure): Promise<AppError> {
   const { endpoint, settings, error } = failure
   const at = endpoint.authority
   const fromServer = explainErrorResponse(failure)
@@ -95,16 +93,16 @@ export async function explainFailure(failure: Failure): Promise<ScopeError> {
   if (cause !== undefined) {
     const hint =
       cause === 'Protocol error' ? ' The server does not speak gRPC. Check that this is the client port of etcd.' : ''
-    return new ScopeError('UNREACHABLE', `Cannot connect to ${at}: ${cause}.${hint}`)
+    return new AppError('UNREACHABLE', `Cannot connect to ${at}: ${cause}.${hint}`)
   }
   if (error.code === code.UNAVAILABLE || error.code === code.CANCELLED || error.code === code.INTERNAL) {
-    return new ScopeError('UNREACHABLE', `The connection to ${at} was lost.`, { detail: { cause: error.details } })
+    return new AppError('UNREACHABLE', `The connection to ${at} was lost.`, { detail: { cause: error.details } })
   }
-  return new ScopeError('UNREACHABLE', `${failure.method} failed on ${at}: ${error.details}.`)
+  return new AppError('UNREACHABLE', `${failure.method} failed on ${at}: ${error.details}.`)
 }
 
 /** Explains an error response or a rejected watch. Returns null if the failure is in the transport. */
-export function explainErrorResponse(failure: Omit<Failure, 'deadlineMs' | 'clock'>): ScopeError | null {
+export function explainErrorResponse(failure: Omit<Failure, 'deadlineMs' | 'clock'>): AppError | null {
   const { endpoint, settings, method, error } = failure
   const at = endpoint.authority
   const user = settings.auth?.user
@@ -112,18 +110,18 @@ export function explainErrorResponse(failure: Omit<Failure, 'deadlineMs' | 'cloc
   const status = /Received HTTP status code (\d+)/.exec(text)?.[1]
   if (status) {
     const message = `A proxy at ${at} returned HTTP status ${status} instead of forwarding ${method} to etcd.`
-    return new ScopeError('UNREACHABLE', message)
+    return new AppError('UNREACHABLE', message)
   }
   if (/authentication failed|user name not found|invalid user ID or password/.test(text)) {
     const message = `Authentication failed for user ${user} at ${at}: invalid user name or password.`
-    return new ScopeError('UNAUTHENTICATED', message, { subject: 'ETCDCTL_PASSWORD' })
+    return new AppError('UNAUTHENTICATED', message, { subject: 'ETCDCTL_PASSWORD' })
   }
   if (isStaleToken(error) && !user) {
     const message = `${at} requires authentication. Set ETCDCTL_USER and ETCDCTL_PASSWORD.`
-    return new ScopeError('UNAUTHENTICATED', message, { subject: 'ETCDCTL_USER' })
+    return new AppError('UNAUTHENTICATED', message, { subject: 'ETCDCTL_USER' })
   }
   if (isStaleToken(error)) {
-    return new ScopeError('UNAUTHENTICATED', `${at} rejected the auth token of user ${user}, even after a new login.`)
+    return new AppError('UNAUTHENTICATED', `${at} rejected the auth token of user ${user}, even after a new login.`)
   }
   if (error.code === code.PERMISSION_DENIED || /permission denied/.test(text)) {
     return permissionDenied(endpoint, settings, method)
@@ -131,25 +129,25 @@ export function explainErrorResponse(failure: Omit<Failure, 'deadlineMs' | 'cloc
   if (/required revision has been compacted/.test(text)) return new RevisionCompactedError(endpoint)
   if (/not supported for learner/.test(text)) {
     const message = `${at} is a learner and cannot serve a watch. Add a voting member to ETCDCTL_ENDPOINTS.`
-    return new ScopeError('UNSUPPORTED', message)
+    return new AppError('UNSUPPORTED', message)
   }
-  if (/no leader/.test(text)) return new ScopeError('UNREACHABLE', `${at} has no leader.`)
+  if (/no leader/.test(text)) return new AppError('UNREACHABLE', `${at} has no leader.`)
   if (/^request timed out|leader changed/.test(text)) {
-    return new ScopeError('UNREACHABLE', `${at} could not reach a quorum: ${text}.`)
+    return new AppError('UNREACHABLE', `${at} could not reach a quorum: ${text}.`)
   }
   if (error.code === code.UNIMPLEMENTED) {
-    return new ScopeError('UNSUPPORTED', `${at} does not support ${method}.`)
+    return new AppError('UNSUPPORTED', `${at} does not support ${method}.`)
   }
   if (error.code === code.RESOURCE_EXHAUSTED && /larger than max/.test(text)) {
-    return new ScopeError('UNSUPPORTED', `The ${method} response from ${at} is too large.`, {
+    return new AppError('UNSUPPORTED', `The ${method} response from ${at} is too large.`, {
       detail: { tooLarge: true },
     })
   }
-  if (text !== error.details) return new ScopeError('UNREACHABLE', `${method} failed on ${at}: ${text}.`)
+  if (text !== error.details) return new AppError('UNREACHABLE', `${method} failed on ${at}: ${text}.`)
   return null
 }
 
-function permissionDenied({ authority }: Endpoint, { auth, scope }: ClusterSettings, method: string): ScopeError {
+function permissionDenied({ authority }: Endpoint, { auth, scope }: ClusterSettings, method: string): AppError {
   const lacks = `${auth ? `User ${auth.user}` : 'This client'} lacks permission to`
   const grant = "To grant it to one of the user's roles, run: etcdctl role grant-permission ROLE read"
   const prefixes = scope?.include ?? []
@@ -158,5 +156,5 @@ function permissionDenied({ authority }: Endpoint, { auth, scope }: ClusterSetti
     : prefixes.length > 0
       ? `${lacks} read all keys under ${prefixes.join(', ')} on ${authority}. ${grant} PREFIX --prefix`
       : `${lacks} read all keys on ${authority}. To record only the permitted prefixes, list them in scope.include or ETCDSCOPE_INCLUDE. ${grant} '' --from-key`
-  return new ScopeError('PERMISSION_DENIED', message)
+  return new AppError('PERMISSION_DENIED', message)
 }

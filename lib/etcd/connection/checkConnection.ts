@@ -3,7 +3,7 @@ import { isIP } from 'node:net'
 import type { ClusterSettings } from '../../config/settings'
 import { connectionSteps } from '../../contract/api/constants'
 import { type Clock, systemClock } from '../../core/clock'
-import { errorMessage, ScopeError } from '../../core/errors'
+import { AppError, errorMessage } from '../../core/errors'
 import { probeDeadlineMs } from '../limits'
 import { linearizableRead } from '../reads/linearizableRead'
 import { type Endpoint, parseEndpoint } from './endpoint'
@@ -148,7 +148,7 @@ async function checkName({ host }: Endpoint, clock: Clock): Promise<Outcome> {
     const found = await Promise.race([lookup(host, { all: true }), slow])
     return { outcome: 'passed', detail: `${host} resolves to ${found.map(({ address }) => address).join(', ')}` }
   } catch (error) {
-    return failed(new ScopeError('UNREACHABLE', `The host name ${host} cannot be resolved.`, { cause: error }))
+    return failed(new AppError('UNREACHABLE', `The host name ${host} cannot be resolved.`, { cause: error }))
   } finally {
     finished.abort()
   }
@@ -184,24 +184,24 @@ async function checkVersion(connection: MemberConnection): Promise<Outcome> {
     return { outcome: 'passed', detail: `etcd ${version}` }
   } catch (error) {
     // Some etcd versions require the root role for Status. Recording works without it.
-    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') {
+    if (error instanceof AppError && error.code === 'PERMISSION_DENIED') {
       return { outcome: 'not-needed', detail: 'Reading the version requires the root role' }
     }
     return failed(error)
   }
 }
 
-async function failureOf(call: Promise<unknown>): Promise<ScopeError | null> {
+async function failureOf(call: Promise<unknown>): Promise<AppError | null> {
   try {
     await call
     return null
   } catch (error) {
-    if (error instanceof ScopeError) return error
+    if (error instanceof AppError) return error
     throw error
   }
 }
 
-const outcomeOf = (failure: ScopeError | null, passed: string): Outcome =>
+const outcomeOf = (failure: AppError | null, passed: string): Outcome =>
   failure === null ? { outcome: 'passed', detail: passed } : failed(failure)
 
 function failed(error: unknown): Outcome {

@@ -1,6 +1,6 @@
 import { ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js'
 import type { TlsSettings } from '../../config/settings'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { grpcCredentials } from '../../core/outbound/grpcCredentials'
 import { flowControlWindowBytes, keepaliveIntervalMs, keepaliveTimeoutMs, receiveLimitBytes } from '../limits'
 import type { Endpoint } from './endpoint'
@@ -12,14 +12,14 @@ export function channelCredentials(endpoint: Endpoint, tls: TlsSettings | null):
   const key = tls?.key ?? null
   if ((cert === null) !== (key === null)) {
     const message = 'A client certificate requires a private key. Set both ETCDCTL_CERT and ETCDCTL_KEY.'
-    throw new ScopeError('BAD_SETTING', message, { subject: cert ? 'ETCDCTL_KEY' : 'ETCDCTL_CERT' })
+    throw new AppError('BAD_SETTING', message, { subject: cert ? 'ETCDCTL_KEY' : 'ETCDCTL_CERT' })
   }
   try {
     const rejectUnauthorized = tls?.insecureSkipVerify !== true
     return grpcCredentials(tls?.serverName ?? endpoint.host, { ca: tls?.ca ?? null, cert, key, rejectUnauthorized })
   } catch (error) {
     const message = 'The client certificate, key or CA is not valid PEM, or the key does not match the certificate.'
-    throw new ScopeError('BAD_SETTING', message, { subject: 'ETCDCTL_CERT', cause: error })
+    throw new AppError('BAD_SETTING', message, { subject: 'ETCDCTL_CERT', cause: error })
   }
 }
 

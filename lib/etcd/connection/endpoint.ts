@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 
 /** A parsed client URL of a member. */
 export interface Endpoint {
@@ -16,7 +16,7 @@ export function parseEndpoint(url: string): Endpoint {
   const parsed = URL.canParse(url) ? new URL(url) : null
   if (!parsed || !/^https?:$/.test(parsed.protocol) || parsed.hostname === '') {
     const message = `The endpoint "${url}" is not valid. Use http://host:port or https://host:port.`
-    throw new ScopeError('BAD_SETTING', message, { subject: 'ETCDCTL_ENDPOINTS' })
+    throw new AppError('BAD_SETTING', message, { subject: 'ETCDCTL_ENDPOINTS' })
   }
   const secure = parsed.protocol === 'https:'
   const port = parsed.port === '' ? (secure ? 443 : 80) : Number(parsed.port)

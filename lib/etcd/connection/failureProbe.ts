@@ -2,7 +2,7 @@ import { connect as connectTcp, type Socket } from 'node:net'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
 import type { TlsSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { tlsIdentity } from '../../core/outbound/tlsIdentity'
 import { probeDeadlineMs } from '../limits'
 import { expiryMs, parseCertificates } from './certificates'
@@ -17,15 +17,15 @@ export async function probeFailure(
   tls: TlsSettings | null,
   clock: Clock,
   setting: 'ETCDCTL_ENDPOINTS' | 'metricsUrls' = 'ETCDCTL_ENDPOINTS',
-): Promise<ScopeError | null> {
+): Promise<AppError | null> {
   return (await connectFailure(endpoint, clock)) ?? (await securityFailure(endpoint, tls, clock, setting))
 }
 
 /** Returns why a TCP connection fails, or null if it succeeds. */
-export async function connectFailure(endpoint: Endpoint, clock: Clock): Promise<ScopeError | null> {
+export async function connectFailure(endpoint: Endpoint, clock: Clock): Promise<AppError | null> {
   const failed = await tcpFailure(endpoint, clock)
   if (failed === null) return null
-  return socketError(endpoint, failed) ?? new ScopeError('UNREACHABLE', `${failed.message}.`, { cause: failed })
+  return socketError(endpoint, failed) ?? new AppError('UNREACHABLE', `${failed.message}.`, { cause: failed })
 }
 
 /** Returns why the TLS settings or the URL's scheme do not match the server, or null if they do. */
@@ -34,22 +34,22 @@ export async function securityFailure(
   tls: TlsSettings | null,
   clock: Clock,
   setting: 'ETCDCTL_ENDPOINTS' | 'metricsUrls' = 'ETCDCTL_ENDPOINTS',
-): Promise<ScopeError | null> {
+): Promise<AppError | null> {
   const error = await tlsFailure(endpoint, endpoint.secure ? tls : null, clock)
   if (endpoint.secure) {
     if (error && /ECONNRESET|EPIPE/.test(codeOf(error)) && (await servesPlainHttp(endpoint, clock))) {
-      return new ScopeError('TLS', plainHttpMessage(endpoint, setting))
+      return new AppError('TLS', plainHttpMessage(endpoint, setting))
     }
     return error && (localValidityError(error, tls, clock.nowMs()) ?? tlsError(endpoint, error, setting))
   }
   // The URL uses http://. That is the wrong scheme if the server responds to a TLS handshake.
   return error === null || isCertificateProblem(codeOf(error))
-    ? new ScopeError('TLS', `${endpoint.authority} requires TLS. Use https:// in ${setting}.`)
+    ? new AppError('TLS', `${endpoint.authority} requires TLS. Use https:// in ${setting}.`)
     : null
 }
 
 /** Explains a DNS or TCP error. Returns null for any other error. */
-export function socketError(endpoint: Endpoint, error: Error): ScopeError | null {
+export function socketError(endpoint: Endpoint, error: Error): AppError | null {
   const at = endpoint.authority
   const text = `${codeOf(error)} ${error.message}`
   const message = /ECONNREFUSED/.test(text)
@@ -63,7 +63,7 @@ export function socketError(endpoint: Endpoint, error: Error): ScopeError | null
           : /ECONNRESET|EPIPE|socket hang up/.test(text)
             ? `The connection to ${at} was reset.`
             : null
-  return message === null ? null : new ScopeError('UNREACHABLE', message, { cause: error })
+  return message === null ? null : new AppError('UNREACHABLE', message, { cause: error })
 }
 
 function tcpFailure(endpoint: Endpoint, clock: Clock): Promise<Error | null> {
@@ -138,12 +138,11 @@ function isCertificateProblem(code: string): boolean {
 }
 
 /** TLS errors do not say which certificate is out of date, so the configured files are checked first. */
-function localValidityError(error: Error, tls: TlsSettings | null, nowMs: number): ScopeError | null {
+function localValidityError(error: Error, tls: TlsSettings | null, nowMs: number): AppError | null {
   const [client] = parseCertificates(tls?.cert)
   const trusted = parseCertificates(tls?.ca)
   const code = codeOf(error)
-  const invalid = (problem: string, atMs: number) =>
-    new ScopeError('TLS', `${problem} ${new Date(atMs).toISOString()}.`)
+  const invalid = (problem: string, atMs: number) => new AppError('TLS', `${problem} ${new Date(atMs).toISOString()}.`)
   if (code === 'CERT_HAS_EXPIRED' && trusted.length > 0) {
     const lastMs = Math.max(...trusted.map(expiryMs))
     return lastMs < nowMs ? invalid('The CA certificate (ETCDCTL_CACERT) expired at', lastMs) : null
@@ -155,7 +154,7 @@ function localValidityError(error: Error, tls: TlsSettings | null, nowMs: number
   return validFromMs > nowMs ? invalid(`${subject} is not valid before`, validFromMs) : null
 }
 
-function tlsError(endpoint: Endpoint, error: Error, setting: string): ScopeError {
+function tlsError(endpoint: Endpoint, error: Error, setting: string): AppError {
   const at = endpoint.authority
   const code = codeOf(error)
   const text = `${code} ${error.message}`
@@ -172,10 +171,10 @@ function tlsError(endpoint: Endpoint, error: Error, setting: string): ScopeError
             : /WRONG_VERSION_NUMBER|packet length too long/i.test(text)
               ? plainHttpMessage(endpoint, setting)
               : null
-  if (message) return new ScopeError('TLS', message, { cause: error })
+  if (message) return new AppError('TLS', message, { cause: error })
   return (
     socketError(endpoint, error) ??
-    new ScopeError('TLS', `The TLS handshake with ${at} failed: ${error.message}.`, { cause: error })
+    new AppError('TLS', `The TLS handshake with ${at} failed: ${error.message}.`, { cause: error })
   )
 }
 

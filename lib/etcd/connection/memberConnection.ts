@@ -2,7 +2,7 @@ import { Client, status as grpcStatus, Metadata, type ServiceError } from '@grpc
 import type { Etcd3 } from 'etcd3'
 import type { ClusterSettings } from '../../config/settings'
 import { type Clock, systemClock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { callDeadlineMs } from '../limits'
 import { type KeyRanges, rangesOf } from '../reads/keyRanges'
 import { openWatchStream, type WatchHandlers, type WatchStream } from '../watch/watchStream'
@@ -26,7 +26,7 @@ import {
 import { loginOf } from './login'
 
 /**
- * A dedicated gRPC channel to one member. Every failure is a ScopeError with a short message. A rejected token is
+ * A dedicated gRPC channel to one member. Every failure is an AppError with a short message. A rejected token is
  * renewed within the call. The connection has only read methods, because etcdscope never writes to a watched cluster.
  */
 export interface MemberConnection {
@@ -104,7 +104,7 @@ export function connectMember(
           metadataWith(token),
           (error, response) => {
             if (response !== undefined) resolve(response)
-            else reject(error ?? new ScopeError('INTERNAL', `${path} returned no response.`))
+            else reject(error ?? new AppError('INTERNAL', `${path} returned no response.`))
           },
         )
         signal.addEventListener('abort', () => call.cancel(), { once: true })
@@ -174,7 +174,7 @@ export function connectMember(
     return explainFailure({ endpoint, settings, method, deadlineMs, error, clock })
   }
 
-  const cancelled = () => new ScopeError('UNREACHABLE', `The request to ${endpoint.authority} was cancelled.`)
+  const cancelled = () => new AppError('UNREACHABLE', `The request to ${endpoint.authority} was cancelled.`)
   const rpc = <Response>(method: string, options: CallOptions | undefined, call: Etcd3Call<Response>) =>
     unary(method, viaEtcd3(call), options)
 

@@ -4,7 +4,7 @@ import { isIP } from 'node:net'
 import { checkServerIdentity, type PeerCertificate, type SecureContextOptions } from 'node:tls'
 import type { TlsSettings } from '../../config/settings'
 import { type Clock, systemClock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { type Endpoint, parseEndpoint } from '../connection/endpoint'
 import { codeOf, probeFailure, socketError } from '../connection/failureProbe'
 import { callDeadlineMs, metricsTextLimitBytes } from '../limits'
@@ -38,11 +38,11 @@ export async function scrapeMetrics(
   try {
     return parseMetricsText(await fetchText(endpoint, '/metrics', tls, stop, onDate), wanted, sparse)
   } catch (error) {
-    if (error instanceof ScopeError && !(error instanceof HttpStatusError)) throw error
-    if (signal?.aborted) throw new ScopeError('UNREACHABLE', `The scrape of ${endpoint.authority} was cancelled.`)
+    if (error instanceof AppError && !(error instanceof HttpStatusError)) throw error
+    if (signal?.aborted) throw new AppError('UNREACHABLE', `The scrape of ${endpoint.authority} was cancelled.`)
     if (late.signal.aborted) {
       const message = `No metrics from ${endpoint.authority} within ${deadlineMs / 1000} s.`
-      throw new ScopeError('UNREACHABLE', message, { cause: error })
+      throw new AppError('UNREACHABLE', message, { cause: error })
     }
     throw await explain(endpoint, tls, error, clock)
   } finally {
@@ -50,7 +50,7 @@ export async function scrapeMetrics(
   }
 }
 
-async function explain(endpoint: Endpoint, tls: TlsSettings | null, error: unknown, clock: Clock): Promise<ScopeError> {
+async function explain(endpoint: Endpoint, tls: TlsSettings | null, error: unknown, clock: Clock): Promise<AppError> {
   const cause = error instanceof Error ? error : new Error(String(error))
   const found = await probeFailure(endpoint, tls, clock, 'metricsUrls')
   if (found) return found
@@ -63,13 +63,13 @@ async function explain(endpoint: Endpoint, tls: TlsSettings | null, error: unkno
       cause instanceof HttpStatusError ? `returned HTTP status ${cause.status} for /metrics` : 'serves only gRPC'
     const urlHost = host.includes(':') ? `[${host}]` : host
     const message = `${at} ${what}. Configure etcd's metrics URL, for example metricsUrls: [http://${urlHost}:2381].`
-    return new ScopeError('UNREACHABLE', message, { subject: 'metricsUrls', cause })
+    return new AppError('UNREACHABLE', message, { subject: 'metricsUrls', cause })
   }
   const message = `The metrics of ${at} could not be read: ${cause.message}.`
-  return socketError(endpoint, cause) ?? new ScopeError('UNREACHABLE', message, { cause })
+  return socketError(endpoint, cause) ?? new AppError('UNREACHABLE', message, { cause })
 }
 
-class HttpStatusError extends ScopeError {
+class HttpStatusError extends AppError {
   readonly status: number | undefined
 
   constructor(authority: string, path: string, status: number | undefined) {
@@ -112,7 +112,7 @@ function fetchText(
         if (bytes <= metricsTextLimitBytes) return
         request.destroy()
         reject(
-          new ScopeError('UNSUPPORTED', `The metrics of ${authority} are larger than ${metricsTextLimitBytes} bytes.`),
+          new AppError('UNSUPPORTED', `The metrics of ${authority} are larger than ${metricsTextLimitBytes} bytes.`),
         )
       })
       response.once('end', () => {

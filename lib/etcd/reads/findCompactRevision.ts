@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { RevisionCompactedError } from '../connection/callFailure'
 import type { CallOptions, MemberConnection } from '../connection/memberConnection'
 import { watchOpenDeadlineMs } from '../limits'
@@ -21,7 +21,7 @@ export async function findCompactRevision(connection: MemberConnection, call: Ca
     const opening = connection.openWatch({
       onResponse: (response) => {
         if (response.canceled && response.compactRevision > 0n) done(() => resolve(response.compactRevision))
-        else if (response.canceled) done(() => reject(new ScopeError('PERMISSION_DENIED', response.cancelReason)))
+        else if (response.canceled) done(() => reject(new AppError('PERMISSION_DENIED', response.cancelReason)))
       },
       onEnd: (error) => done(() => reject(error)),
     })
@@ -33,7 +33,7 @@ export async function findCompactRevision(connection: MemberConnection, call: Ca
     void connection.clock.sleep(call.deadlineMs ?? watchOpenDeadlineMs, signal).then(() => {
       if (finished.signal.aborted) return
       const message = `${connection.endpoint} did not report its compact revision in time.`
-      done(() => reject(new ScopeError('UNREACHABLE', message)))
+      done(() => reject(new AppError('UNREACHABLE', message)))
     })
     opening.then((stream) => {
       stream.send({

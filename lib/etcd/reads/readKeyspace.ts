@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { CallOptions, MemberConnection } from '../connection/memberConnection'
 import { pageBytes as defaultPageBytes } from '../limits'
 import type { KeyEvent } from '../wire/keyValue'
@@ -73,7 +73,7 @@ async function readPage(
       const range = { key, rangeEnd, revision, limit: BigInt(limit) }
       return { response: await connection.range(range, { deadlineMs: 30_000, ...call }), limit }
     } catch (error) {
-      const tooLarge = error instanceof ScopeError && error.detail?.tooLarge === true
+      const tooLarge = error instanceof AppError && error.detail?.tooLarge === true
       if (!tooLarge || limit === 1) throw error
     }
   }

@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { KeyPermission } from '../connection/etcd3Responses'
 import type { CallOptions, MemberConnection } from '../connection/memberConnection'
 
@@ -25,7 +25,7 @@ async function enabled({ access }: MemberConnection, call: CallOptions): Promise
   try {
     return await access.isEnabled(call)
   } catch (error) {
-    if (error instanceof ScopeError && error.code === 'UNSUPPORTED') return null
+    if (error instanceof AppError && error.code === 'UNSUPPORTED') return null
     throw error
   }
 }

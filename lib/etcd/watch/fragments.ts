@@ -1,4 +1,4 @@
-import type { ScopeError } from '../../core/errors'
+import type { AppError } from '../../core/errors'
 import type { WatchResponse } from '../wire/watch'
 
 /**
@@ -36,7 +36,7 @@ export const hasManySmallEvents = ({ events, sizeBytes }: WatchResponse): boolea
  * Returns the plan for the next attempt. An oversized response turns fragments on. A stalled watch turns them off. If
  * an oversized response has already made fragments necessary, a stall extends the timeout instead.
  */
-export function planAfterFailure(plan: FragmentPlan, { detail }: ScopeError): FragmentPlan {
+export function planAfterFailure(plan: FragmentPlan, { detail }: AppError): FragmentPlan {
   if (detail?.tooLarge === true) return { fragment: true, timeoutFactor: 4 }
   if (detail?.standsStill !== true) return plan
   if (plan.fragment !== true) return noFragments

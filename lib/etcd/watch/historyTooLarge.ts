@@ -1,5 +1,5 @@
 import type { ClusterSettings } from '../../config/settings'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { CallOptions, MemberConnection } from '../connection/memberConnection'
 import { historyLimitBytes } from '../limits'
 import { scrapeMetrics } from '../metrics/scrapeMetrics'
@@ -44,7 +44,7 @@ async function sizeFromStatus(connection: MemberConnection, call: CallOptions): 
   try {
     return usedOf(await connection.status(call))
   } catch (error) {
-    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return null
+    if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return null
     throw error
   }
 }

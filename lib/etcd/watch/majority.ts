@@ -1,6 +1,6 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { parseEndpoint } from '../connection/endpoint'
 import { connectMember } from '../connection/memberConnection'
 import { linearizableRead } from '../reads/linearizableRead'
@@ -60,10 +60,10 @@ export async function isUnconfirmed(
   return lacking >= holding
 }
 
-export function unconfirmedError({ revision }: ResponseHeader, endpoint: string): ScopeError {
+export function unconfirmedError({ revision }: ResponseHeader, endpoint: string): AppError {
   const { authority } = parseEndpoint(endpoint)
   const message = `${authority} was skipped because the other members do not confirm its data up to revision ${revision}.`
-  return new ScopeError('UNREACHABLE', message)
+  return new AppError('UNREACHABLE', message)
 }
 
 /** Counts members and not endpoints, because several endpoints may lead to one member. */
@@ -88,7 +88,7 @@ async function countConfirmations(
       const { holding, lacking } = count()
       if (Math.max(holding, lacking) * 2 > endpoints.length + 1) done.abort()
     } catch (error) {
-      if (!(error instanceof ScopeError)) throw error
+      if (!(error instanceof AppError)) throw error
     } finally {
       connection.close()
     }

@@ -1,7 +1,7 @@
 import { status } from '@grpc/grpc-js'
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
 import { explainErrorResponse, foreignCluster, isStaleToken } from '../connection/callFailure'
 import { parseEndpoint } from '../connection/endpoint'
@@ -54,18 +54,18 @@ export interface WatchAttempt extends Pick<RangeOutput, 'progress' | 'late'> {
 /** Why a member's history does not match. `passing` is temporary: the watch tries another member or retries later. */
 export type Contradiction =
   | { readonly kind: 'restored'; readonly header: ResponseHeader; readonly reason: string }
-  | { readonly kind: 'passing'; readonly error: ScopeError }
+  | { readonly kind: 'passing'; readonly error: AppError }
 
 export type AttemptEnd =
   | { readonly kind: 'aborted' }
   /** The member is healthy, but the stream must be reopened without fragments. */
   | { readonly kind: 'crowded' }
   /** If `opened` is true, the watch was already running, so a denial may be caused by an expired token. */
-  | { readonly kind: 'failed'; readonly error: ScopeError; readonly opened: boolean }
+  | { readonly kind: 'failed'; readonly error: AppError; readonly opened: boolean }
   | { readonly kind: 'compacted'; readonly compactRevision: bigint }
   | Extract<Contradiction, { kind: 'restored' }>
   /** These revisions were skipped, although later ones arrived. */
-  | { readonly kind: 'missing'; readonly from: bigint; readonly through: bigint; readonly error: ScopeError }
+  | { readonly kind: 'missing'; readonly from: bigint; readonly through: bigint; readonly error: AppError }
 
 export async function watchAt(attempt: WatchAttempt): Promise<AttemptEnd> {
   const { connection, signal } = attempt
@@ -79,7 +79,7 @@ export async function watchAt(attempt: WatchAttempt): Promise<AttemptEnd> {
     return await runStream(attempt, header, opened)
   } catch (error) {
     if (signal.aborted) return { kind: 'aborted' }
-    if (error instanceof ScopeError) return { kind: 'failed', error, opened: opened.value }
+    if (error instanceof AppError) return { kind: 'failed', error, opened: opened.value }
     throw error
   }
 }
@@ -96,7 +96,7 @@ async function runStream(
     settle = resolve
     fail = reject
   })
-  const failed = (error: ScopeError) => settle({ kind: 'failed', error, opened: opened.value })
+  const failed = (error: AppError) => settle({ kind: 'failed', error, opened: opened.value })
   const silence = { sinceMs: clock.nowMs() }
 
   let stream: WatchStream | null = null
@@ -112,7 +112,7 @@ async function runStream(
     missing: (from, through) => {
       const { authority } = parseEndpoint(connection.endpoint)
       const message = `The watch at ${authority} skipped revisions ${from} to ${through}.`
-      settle({ kind: 'missing', from, through, error: new ScopeError('UNREACHABLE', message) })
+      settle({ kind: 'missing', from, through, error: new AppError('UNREACHABLE', message) })
     },
     reopenUnfragmented: () => settle({ kind: 'crowded' }),
     refused: (reason) => failed(cancelError(attempt, reason)),
@@ -155,7 +155,7 @@ async function runStream(
       failed,
       (error) => {
         if (watchdog.signal.aborted || signal.aborted) return
-        if (error instanceof ScopeError) failed(error)
+        if (error instanceof AppError) failed(error)
         else fail(error)
       },
     )
@@ -194,7 +194,7 @@ interface WatchdogContext {
  * - The member has diverged. The majority is ahead of that read, or behind what the watch has delivered.
  * A single other member that is ahead is no reason to switch. Rejects if the signal aborts or the read fails.
  */
-async function detectStall(parts: WatchdogContext): Promise<ScopeError> {
+async function detectStall(parts: WatchdogContext): Promise<AppError> {
   const { attempt, stream, assembly, silence, signal } = parts
   const { clock, limits, connection, majority } = attempt
   const { authority } = parseEndpoint(connection.endpoint)
@@ -208,7 +208,7 @@ async function detectStall(parts: WatchdogContext): Promise<ScopeError> {
     if (!parts.opened.value) {
       if (silentMs < watchOpenDeadlineMs) continue
       const message = `${authority} did not open the watch within ${watchOpenDeadlineMs / 1000} s.`
-      return new ScopeError('UNREACHABLE', message)
+      return new AppError('UNREACHABLE', message)
     }
     const timeoutFactor = assembly.through < parts.header.revision ? attempt.fragments.timeoutFactor : 1
     const isQuiet = !stream.paused && silentMs >= limits.stallMs * timeoutFactor
@@ -229,26 +229,26 @@ async function detectStall(parts: WatchdogContext): Promise<ScopeError> {
     if (sinceCheckMs < (isSuspicious ? limits.stallMs : limits.idleMs)) continue
     if (applied !== null && applied.revision > assembly.through) {
       const message = `The watch at ${authority} is stalled at revision ${assembly.through} while the cluster is at ${applied.revision}.`
-      return new ScopeError('UNREACHABLE', message, { detail: { standsStill: true } })
+      return new AppError('UNREACHABLE', message, { detail: { standsStill: true } })
     }
     const { revision } = await linearizableRead(connection, { signal })
     if (head !== null && revision < head) {
       // The majority had reached `head` before this linearizable read. A member below it has a different history.
       const message = `${authority} has diverged: it is at revision ${revision}, but most members are at ${head}.`
-      return new ScopeError('UNREACHABLE', message)
+      return new AppError('UNREACHABLE', message)
     }
     applied = { revision, atMs: clock.nowMs() }
   }
 }
 
 /** Converts a watch's cancel reason, which has the same text as the corresponding gRPC error. */
-function cancelError({ connection, settings }: WatchAttempt, reason: string): ScopeError {
+function cancelError({ connection, settings }: WatchAttempt, reason: string): AppError {
   const endpoint = parseEndpoint(connection.endpoint)
   const error = { code: status.UNKNOWN, details: reason }
   if (settings.auth && isStaleToken(error)) {
     // The read before the watch was permitted, so the token has expired since. The next attempt logs in again.
-    return new ScopeError('UNREACHABLE', `${endpoint.authority} cancelled the watch because the auth token expired.`)
+    return new AppError('UNREACHABLE', `${endpoint.authority} cancelled the watch because the auth token expired.`)
   }
   const explained = explainErrorResponse({ endpoint, settings, method: 'Watch', error })
-  return explained ?? new ScopeError('UNREACHABLE', `${endpoint.authority} cancelled the watch: ${reason}.`)
+  return explained ?? new AppError('UNREACHABLE', `${endpoint.authority} cancelled the watch: ${reason}.`)
 }

@@ -1,4 +1,4 @@
-import type { ScopeError } from '../../core/errors'
+import type { AppError } from '../../core/errors'
 import type { KeyEvent } from '../wire/keyValue'
 
 /** The items of a watch session, in order. `missing`, `compacted` and `restored` end the session. */
@@ -33,7 +33,7 @@ export type WatchItem =
       readonly state: 'connecting' | 'open' | 'lost'
       readonly endpoint: string
       /** The cause, if the state is `lost`. */
-      readonly error: ScopeError | null
+      readonly error: AppError | null
       /** The responding cluster, if the state is `open`. */
       readonly etcdClusterId: string | null
     }

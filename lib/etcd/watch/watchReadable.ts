@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { withMember } from '../connection/memberConnection'
 import { rangesOf, wholeKeyspace } from '../reads/keyRanges'
 import { mergeWatches } from './mergeWatches'
@@ -30,7 +30,7 @@ async function mayReadAll({ settings, endpoints, clock, signal }: WatchKeyspaceO
     await withMember(endpoint, settings, clock, (connection) => connection.range(request, { signal }))
     return true
   } catch (error) {
-    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return false
+    if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return false
     throw error
   }
 }

@@ -1,6 +1,6 @@
 import type { ClusterSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { createBackoff } from '../../core/time/backoff'
 import { foreignCluster, mostSpecific } from '../connection/callFailure'
 import { parseEndpoint } from '../connection/endpoint'
@@ -40,7 +40,7 @@ export interface WatchKeyspaceOptions extends Pick<MajorityOptions, 'headRevisio
   /**
    * Called on each connection before the watch opens, with the header of a linearizable read and the last delivered
    * revision. Returns null if the member continues the recorded history. Otherwise returns the reason for a new epoch,
-   * which is then checked against the other endpoints. Rejecting with a ScopeError counts as a lost connection.
+   * which is then checked against the other endpoints. Rejecting with an AppError counts as a lost connection.
    */
   readonly continues?: (
     connection: MemberConnection,
@@ -120,10 +120,10 @@ class WatchSession {
     const backoff = createBackoff({ firstMs: 100, limitMs: 5_000 })
     let failures = 0
     let permanentFailures = 0
-    const causes = new Map<string, ScopeError>()
+    const causes = new Map<string, AppError>()
     for (let endpointIndex = 0; !signal.aborted; endpointIndex++) {
       const endpoint = this.#endpoints[endpointIndex % this.#endpoints.length]
-      if (endpoint === undefined) throw new ScopeError('BAD_SETTING', 'There is no endpoint to watch.')
+      if (endpoint === undefined) throw new AppError('BAD_SETTING', 'There is no endpoint to watch.')
       const end = await this.#attemptAt(endpoint, () => {
         failures = 0
         permanentFailures = 0
@@ -213,14 +213,14 @@ class WatchSession {
     let isHistoryContinuedElsewhere = false
     for (let check = 0; check < this.#limits.restoreChecks; check++) {
       await clock.sleep(1_000, signal)
-      if (signal.aborted) throw new ScopeError('UNREACHABLE', 'The watch was cancelled.')
+      if (signal.aborted) throw new AppError('UNREACHABLE', 'The watch was cancelled.')
       const votes = await Promise.all(this.#endpoints.map((endpoint) => this.#continuesHistoryAt(endpoint)))
       const continuing = votes.filter((one) => one === true).length
       isHistoryContinuedElsewhere = continuing > 0
       if (continuing === 0 || continuing < votes.filter((one) => one === false).length) continue
       const { authority } = parseEndpoint(connection.endpoint)
       const message = `${authority} was skipped because its data conflicts with the recorded history and the other members: ${reason}.`
-      return { kind: 'passing', error: new ScopeError('UNREACHABLE', message) }
+      return { kind: 'passing', error: new AppError('UNREACHABLE', message) }
     }
     if (this.#clusterId !== null && header.clusterId !== this.#clusterId) return { kind: 'restored', header, reason }
     const cause = isHistoryContinuedElsewhere ? 'recorded from a member that has diverged' : 'restored from a backup'
@@ -249,7 +249,7 @@ class WatchSession {
       if (this.#clusterId !== null && header.clusterId !== this.#clusterId) return null
       return (await this.#contradictionReason(connection, header)) === null
     } catch (error) {
-      if (error instanceof ScopeError) return null
+      if (error instanceof AppError) return null
       throw error
     } finally {
       connection.close()
@@ -303,7 +303,7 @@ class WatchSession {
     else this.queue.push({ kind: 'compacted', compactRevision: end.compactRevision }, 0, 1)
   }
 
-  #connection(state: 'connecting' | 'open' | 'lost', endpoint: string, error: ScopeError | null): void {
+  #connection(state: 'connecting' | 'open' | 'lost', endpoint: string, error: AppError | null): void {
     const etcdClusterId = state === 'open' ? this.#clusterId : null
     this.queue.push({ kind: 'connection', state, endpoint, error, etcdClusterId }, 0, 1)
   }

@@ -1,13 +1,13 @@
 import { getDefaultHighWaterMark, setDefaultHighWaterMark } from 'node:stream'
 import type { Client, Metadata, ServiceError } from '@grpc/grpc-js'
 import { connectivityState, status as grpcStatus } from '@grpc/grpc-js'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { decodeWatchResponse, encodeWatchRequest, type WatchRequest, type WatchResponse } from '../wire/watch'
 
 export interface WatchHandlers {
   onResponse(response: WatchResponse): void
   /** Called once when the stream ends for any reason other than `close`. */
-  onEnd(error: ScopeError): void
+  onEnd(error: AppError): void
 }
 
 export interface WatchStream {
@@ -20,7 +20,7 @@ export interface WatchStream {
 }
 
 interface StreamParts extends WatchHandlers {
-  explain(error: Pick<ServiceError, 'code' | 'details'>): Promise<ScopeError>
+  explain(error: Pick<ServiceError, 'code' | 'details'>): Promise<AppError>
 }
 
 /** Makes the stream buffer one message instead of 16, as each can be 64 MiB. grpc-js has no option for this. */
@@ -45,7 +45,7 @@ export function openWatchStream(client: Client, metadata: Metadata, parts: Strea
     if (ended) return
     ended = true
     parts.explain(error).then(parts.onEnd, (cause: unknown) => {
-      parts.onEnd(new ScopeError('INTERNAL', 'The watch stream ended for an unknown reason.', { cause }))
+      parts.onEnd(new AppError('INTERNAL', 'The watch stream ended for an unknown reason.', { cause }))
     })
   }
   // A stopping member sends GOAWAY, then waits up to 7 s for open streams before it hands over leadership. GOAWAY

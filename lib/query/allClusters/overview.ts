@@ -1,5 +1,5 @@
 import type { InputOf, OverviewItem, ResponseOf, SeriesResponse } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import { activityOf } from '../changes/activity'
 import type { Scope } from '../common/scope'
@@ -52,7 +52,7 @@ async function ifKnown<T>(result: Promise<T>): Promise<T | undefined> {
   try {
     return await result
   } catch (error) {
-    if (error instanceof ScopeError && error.code === 'NOT_COVERED') return undefined
+    if (error instanceof AppError && error.code === 'NOT_COVERED') return undefined
     throw error
   }
 }

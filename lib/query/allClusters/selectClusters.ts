@@ -1,5 +1,5 @@
 import { hasLabels } from '../../core/cluster/clusterLabels'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
@@ -18,7 +18,7 @@ export async function selectClusters(
   const all = await scope.reader.clusters()
   const missing = names?.find((name) => all.every((row) => row.name !== name))
   if (missing !== undefined)
-    throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(missing)} was not found.`, { subject: 'cluster' })
+    throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(missing)} was not found.`, { subject: 'cluster' })
   return all
     .filter((row) => names === undefined || names.length === 0 || names.includes(row.name))
     .filter((row) => label.length === 0 || hasLabels(snapshotOf(row, scope.nowMs)?.document.labels ?? {}, label))
@@ -29,8 +29,7 @@ export async function selectClusters(
 export async function selectReadableClusters(scope: Scope, selector: ClusterSelector): Promise<ClusterRow[]> {
   const rows = await selectClusters(scope, selector)
   const lost = rows.find(({ storageError }) => storageError !== undefined)
-  if (lost !== undefined)
-    throw new ScopeError('UNREACHABLE', `${lost.name}: ${lost.storageError} Select other clusters.`)
+  if (lost !== undefined) throw new AppError('UNREACHABLE', `${lost.name}: ${lost.storageError} Select other clusters.`)
   return rows
 }
 
@@ -39,7 +38,7 @@ export async function ifAllowed<T>(result: Promise<T>): Promise<T | null> {
   try {
     return await result
   } catch (error) {
-    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return null
+    if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return null
     throw error
   }
 }

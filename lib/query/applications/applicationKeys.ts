@@ -1,6 +1,6 @@
 import { parseJson } from '../../applications/plainSummary'
 import type { ApplicationKeys, RecordedTime, Version } from '../../applications/profile'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { plainText } from '../../kubernetes/decode/plainText'
 import type { ChangeRow, ClusterRow, StoreReader, ValueRow } from '../../store/store'
 import { bytesOfText, prefixRange, textOfBytes } from '../common/keyBytes'
@@ -29,7 +29,7 @@ export function versionAt(
   revision: bigint,
 ): Promise<ValueRow | null> {
   return reader.valueAt(cluster, epoch, key, revision).catch((error: unknown) => {
-    if (error instanceof ScopeError && error.code === 'NOT_COVERED') return null
+    if (error instanceof AppError && error.code === 'NOT_COVERED') return null
     throw error
   })
 }

@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { AuditRequest, ChangeAuthor, ClusterRef } from '../../store'
 import type { ChangeRow } from '../../store/store'
 import { changeItem } from '../common/changeItem'
@@ -25,7 +25,7 @@ export async function author(scope: Scope, input: InputOf<'author'>): Promise<Au
     { order: 'asc', limit: 1, after: null },
   )
   if (row === undefined) {
-    throw new ScopeError('NOT_FOUND', `No change is recorded at revision ${revision}.`, { subject: 'revision' })
+    throw new AppError('NOT_FOUND', `No change is recorded at revision ${revision}.`, { subject: 'revision' })
   }
   const known = (await scope.reader.auditSpan(cluster)) !== null
   const [found] = known ? await scope.reader.authorsOf(cluster, [row]) : []

@@ -1,5 +1,5 @@
 import type { InputOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import { keyIfGiven, keyRange, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
 import { scopeNotice } from '../common/recordedScope'
@@ -105,12 +105,12 @@ export async function exportSourceOf(scope: Scope, cluster: ClusterRow, input: S
   }
   const { row, epoch, revision } = await versionAt(scope, cluster, key, input.at, { epoch: input.epoch })
   if (!row || row.op === 'delete') {
-    throw new ScopeError('NOT_FOUND', `The key does not exist at revision ${revision}.`, { subject: 'key' })
+    throw new AppError('NOT_FOUND', `The key does not exist at revision ${revision}.`, { subject: 'key' })
   }
   return { cluster, point: { epoch, revision }, selections: [], row, app: null, what: nameOf(key) }
 }
 
-const badRequest = (message: string, subject: string) => new ScopeError('BAD_REQUEST', message, { subject })
+const badRequest = (message: string, subject: string) => new AppError('BAD_REQUEST', message, { subject })
 
 async function* ndjsonPieces(scope: Scope, source: Source): AsyncGenerator<string> {
   if (source.row !== null) yield ndjsonLine(source.row)

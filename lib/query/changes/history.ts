@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ChangeRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'
@@ -19,7 +19,7 @@ export async function history(scope: Scope, input: InputOf<'history'>): Promise<
     after: after && { epoch: after[0], revision: BigInt(after[1]), ordinal: after[2] },
   })
   if (rows.length === 0 && !after) {
-    throw new ScopeError('NOT_FOUND', 'No version of this key is recorded.', { subject: 'key' })
+    throw new AppError('NOT_FOUND', 'No version of this key is recorded.', { subject: 'key' })
   }
   const kinds = await kindNames(scope, cluster)
   const byOf = await authorsOf(scope, cluster, rows)

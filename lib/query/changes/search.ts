@@ -1,6 +1,6 @@
 import type { InputOf, ResponseOf, SearchResponse } from '../../contract'
 import { classificationOf } from '../../contract/clusters/leaderTransition'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { readRevision } from '../../core/parse/readTime'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ClusterRow, FoundKey } from '../../store/store'
@@ -92,7 +92,7 @@ async function incidentsOf(
   const text = q.toLowerCase()
   const changes = await scope.reader.leaderChanges(cluster, 0, scope.nowMs).catch((error) => {
     // A caller who is limited to some namespaces has no access to members.
-    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return []
+    if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return []
     throw error
   })
   return changes

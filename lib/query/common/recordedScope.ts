@@ -1,5 +1,5 @@
 import { mayRecordUnder, scopeText } from '../../core/cluster/recordingScope'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { scopeFilter } from '../../kubernetes'
 import type { ClusterRow } from '../../store/store'
 import { type KeyRange, textOfBytes } from './keyBytes'
@@ -17,7 +17,7 @@ export function recordedIn(scope: Scope, cluster: ClusterRow, epochs: readonly n
 }
 
 /** The error for a key or prefix that is entirely outside the scope of an epoch, or null. */
-export function outOfScope(scope: Scope, cluster: ClusterRow, epoch: number, range: KeyRange): ScopeError | null {
+export function outOfScope(scope: Scope, cluster: ClusterRow, epoch: number, range: KeyRange): AppError | null {
   const recorded = scopeOfEpoch(cluster, epoch)
   const isOneKey = range.to.length === range.from.length + 1
   const isRecorded = isOneKey
@@ -26,7 +26,7 @@ export function outOfScope(scope: Scope, cluster: ClusterRow, epoch: number, ran
   if (isRecorded) return null
   const subject = isOneKey ? 'key' : 'prefix'
   const message = `This ${subject} is outside the recorded scope, which is ${scopeText(recorded)}.`
-  return new ScopeError('NOT_COVERED', message, { subject, detail: { nearest: null } })
+  return new AppError('NOT_COVERED', message, { subject, detail: { nearest: null } })
 }
 
 /** Describes the scope for exported files. Returns null if the epoch records the entire cluster. */

@@ -1,5 +1,5 @@
 import { earlierScope } from '../../core/cluster/recordingScope'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
 import type { ClusterRow, EpochRow } from '../../store/store'
 import { type CoveredStateRange, stateCoverage, withGapsOf } from './coverage'
@@ -14,7 +14,7 @@ export interface ResolvedPoint {
   readonly epoch: number
   readonly revision: bigint
   /** The error to throw if the caller needs all keys but this point is not fully recorded. Otherwise null. */
-  readonly uncovered: ScopeError | null
+  readonly uncovered: AppError | null
 }
 
 export interface PointOptions {
@@ -75,7 +75,7 @@ export async function resolveCoveredPoint(...input: Parameters<typeof resolvePoi
 
 function epochOf(row: ClusterRow, wanted: number | undefined): EpochRow {
   const found = wanted === undefined ? row.epochs.at(-1) : row.epochs.find((e) => e.epoch === wanted)
-  if (!found) throw new ScopeError('BAD_REQUEST', `This cluster has no epoch ${wanted}.`, { subject: 'epoch' })
+  if (!found) throw new AppError('BAD_REQUEST', `This cluster has no epoch ${wanted}.`, { subject: 'epoch' })
   return found
 }
 
@@ -152,8 +152,8 @@ function closest(
   return ranked[0]?.s ?? null
 }
 
-function notCovered(message: string, parameter: string, nearest: CoveredStateRange | null): ScopeError {
-  return new ScopeError('NOT_COVERED', message, {
+function notCovered(message: string, parameter: string, nearest: CoveredStateRange | null): AppError {
+  return new AppError('NOT_COVERED', message, {
     subject: parameter,
     detail: {
       nearest: nearest && {

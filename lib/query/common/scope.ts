@@ -2,7 +2,7 @@ import type { Access, Caller } from '../../access'
 import type { NotifySettings, RedactSettings } from '../../config/settings'
 import type { ConnectionInput, Grant, ResponseOf, RetentionPolicy } from '../../contract'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { RejectedBatches } from '../../http/rejectedBatches'
 import type { OperatorWriter } from '../../store/interfaces/operator'
 import type { ClusterRow, StoreReader } from '../../store/store'
@@ -68,6 +68,6 @@ export interface LiveEtcd {
 /** Rejects with NOT_FOUND if the cluster does not exist. */
 export async function clusterOf(scope: Scope, name: string): Promise<ClusterRow> {
   const row = await scope.reader.cluster(name)
-  if (!row) throw new ScopeError('NOT_FOUND', `Cluster ${JSON.stringify(name)} was not found.`, { subject: 'cluster' })
+  if (!row) throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(name)} was not found.`, { subject: 'cluster' })
   return row
 }

@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import { bytesOfText, prefixRange } from './keyBytes'
 import { clusterOf, type Scope } from './scope'
@@ -25,15 +25,15 @@ export async function withSlashFallback<I extends KeyQuery, A extends object>(
   query: (scope: Scope, input: I) => Promise<A>,
 ): Promise<A & { meant?: string }> {
   const first = await catchKeyNotFound(() => query(scope, input))
-  if (!(first instanceof ScopeError) && !isEmpty(first)) return first
+  if (!(first instanceof AppError) && !isEmpty(first)) return first
   const field = input.key === undefined ? 'prefix' : 'key'
   const other = toggleLeadingSlash(input[field])
   const second = other === null ? null : await catchKeyNotFound(() => query(scope, { ...input, [field]: other }))
-  if (other !== null && second !== null && !(second instanceof ScopeError) && !isEmpty(second)) {
+  if (other !== null && second !== null && !(second instanceof AppError) && !isEmpty(second)) {
     const cluster = await clusterOf(scope, input.cluster)
     if (!(await isRecorded(scope, cluster, input[field] ?? '', field))) return { ...second, meant: other }
   }
-  if (first instanceof ScopeError) throw first
+  if (first instanceof AppError) throw first
   return first
 }
 
@@ -45,11 +45,11 @@ export async function resolvePrefix(scope: Scope, cluster: ClusterRow, prefix: s
 }
 
 /** Returns a NOT_FOUND error about the key instead of throwing it. All other errors are thrown. */
-async function catchKeyNotFound<A>(query: () => Promise<A>): Promise<A | ScopeError> {
+async function catchKeyNotFound<A>(query: () => Promise<A>): Promise<A | AppError> {
   try {
     return await query()
   } catch (error) {
-    if (error instanceof ScopeError && error.code === 'NOT_FOUND' && error.subject === 'key') return error
+    if (error instanceof AppError && error.code === 'NOT_FOUND' && error.subject === 'key') return error
     throw error
   }
 }

@@ -1,5 +1,5 @@
 import type { InputOf, ReleaseRevision, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { objectAt, textAt } from '../../kubernetes/kinds/fields'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
@@ -29,7 +29,7 @@ export async function release(scope: Scope, input: InputOf<'release'>): Promise<
   const found = items[at]
   if (found === undefined) {
     const name = `${input.namespace}/${input.name}${input.version === undefined ? '' : ` revision ${input.version}`}`
-    throw new ScopeError('NOT_FOUND', `Helm release ${JSON.stringify(name)} was not found.`, { subject: 'name' })
+    throw new AppError('NOT_FOUND', `Helm release ${JSON.stringify(name)} was not found.`, { subject: 'name' })
   }
   if (!found.complete) return { ...found, changes: [], truncated: false, workloads: [], convergedMs: null }
 

@@ -1,5 +1,5 @@
 import type { DiffResponse } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { withoutField } from '../../kubernetes/restore/boundFields'
@@ -24,7 +24,7 @@ export async function changedFields(
   const { epoch, key, revision, op, origin } = change
   const read = (at: bigint) =>
     reader.valueAt(cluster, epoch, key, at).catch((error: unknown) => {
-      if (error instanceof ScopeError && error.code === 'NOT_COVERED') return null
+      if (error instanceof AppError && error.code === 'NOT_COVERED') return null
       throw error
     })
   const [previous, current] = await Promise.all([

@@ -1,6 +1,6 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { needsAttention } from '../../core/cluster/healthRule'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
 import { isCordoned } from '../../kubernetes/dependencies/nodeFit'
 import type { StatusLane } from '../../store/interfaces/workloads'
@@ -51,7 +51,7 @@ export async function effectsOf(
 ): Promise<Effects> {
   const [row] = await historyFor(scope, cluster, end, '').changes({ fromRevision: revision, toRevision: revision }, 1)
   if (row === undefined)
-    throw new ScopeError('NOT_FOUND', `No change is recorded at revision ${revision}.`, { subject: 'revision' })
+    throw new AppError('NOT_FOUND', `No change is recorded at revision ${revision}.`, { subject: 'revision' })
   if (row.name === null || row.significance === 'heartbeat' || row.significance === 'none')
     return { items: [], truncated: false }
   const history = historyFor(scope, cluster, end, keyTextOf(row))

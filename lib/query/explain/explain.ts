@@ -1,5 +1,5 @@
 import type { Change, Explanation, ExplanationStep, InputOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
 import { textIn } from '../../kubernetes/dependencies/paths'
@@ -51,7 +51,7 @@ export async function explainAt(
   const history = historyFor(scope, cluster, point, key)
   const row = await history.rowAt(key, point.revision)
   if (row === null)
-    throw new ScopeError('NOT_FOUND', 'No version of this key is recorded at that time.', { subject: 'key' })
+    throw new AppError('NOT_FOUND', 'No version of this key is recorded at that time.', { subject: 'key' })
   const subject = await subjectOf(history, key, point.revision)
   const finding = await diagnose(history, key)
   const chain = finding === null ? noCause : await unrevertedChainTo(history, finding)

@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { builtInResources } from '../../kubernetes/decode/builtInResources'
 import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
@@ -89,7 +89,7 @@ export class ObjectHistory {
     const read = (at: bigint) => this.scope.reader.valueAt(this.cluster, this.now.epoch, bytesOfText(key), at)
     return this.cached(`row ${revision} ${key}`, () =>
       read(revision).catch(async (error: unknown) => {
-        if (!(error instanceof ScopeError) || error.code !== 'NOT_COVERED') throw error
+        if (!(error instanceof AppError) || error.code !== 'NOT_COVERED') throw error
         this.isIncomplete = true
         const [kept] = await this.changes({ key: bytesOfText(key), toRevision: revision }, 1)
         return kept === undefined ? null : read(kept.revision)

@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { parseRange, timeOrNull } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { limited } from './analysisCache'
@@ -36,7 +36,7 @@ export async function incident(
   const distanceOf = (one: (typeof near)[number]) => (one.id === input.id ? -1 : Math.abs(spanOf(one).fromMs - atMs))
   const [found] = near.sort((a, b) => distanceOf(a) - distanceOf(b))
   if (found === undefined) {
-    throw new ScopeError(
+    throw new AppError(
       'NOT_FOUND',
       `Incident ${JSON.stringify(input.id)} was not found. Its metrics may have expired.`,
       { subject: 'id' },

@@ -1,7 +1,7 @@
 import { hasTooManyValues, maxValues } from '../../audit/json'
 import type { InputOf, ResponseOf } from '../../contract'
 import { logMemberName } from '../../contract/clusters/etcdLog'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { createLogIngest } from '../../logs/logIngest'
 import { isJsonObject, jsonObjectOf } from '../../logs/parse/wrappers'
 import type { LogWriter } from '../../store'
@@ -10,7 +10,7 @@ import { logTargetOf } from './logTarget'
 
 const maxMembers = 15
 const maxRecords = 200_000
-const badBody = (message: string) => new ScopeError('BAD_REQUEST', message, { subject: 'body' })
+const badBody = (message: string) => new AppError('BAD_REQUEST', message, { subject: 'body' })
 
 /** Stores one batch from a log shipper. `body` is a JSON array of records, or one record or raw line per line. */
 export async function sendLogs(
@@ -20,7 +20,7 @@ export async function sendLogs(
   body: string,
 ): Promise<ResponseOf<'sendLogs'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  if (store === undefined) throw new ScopeError('UNSUPPORTED', 'This server does not accept log lines.')
+  if (store === undefined) throw new AppError('UNSUPPORTED', 'This server does not accept log lines.')
   const target = logTargetOf(scope, cluster, store)
   const result = { stored: 0, duplicates: 0, dropped: 0, unrecognized: 0 }
   for (const [member, lines] of linesByMember(recordsOf(body), input.member)) {

@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { textOfBytes } from '../common/keyBytes'
 import { prefixOfKey } from '../common/prefixOfKey'
@@ -28,7 +28,7 @@ export async function growingPrefix(reader: StoreReader, row: ClusterRow, period
     return at === -1 ? prefixOfKey(newest.key) : key.slice(0, at + resource.length + 1)
   } catch (error) {
     // A caller who is limited to some namespaces may not read totals of the whole cluster.
-    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return null
+    if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return null
     throw error
   }
 }

@@ -1,11 +1,11 @@
 import type { EtcdLeasesResponse, InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { leaseHolderFinder } from '../applications/holderOfLease'
 import { clusterOf, type LiveEtcd, type WriteScope } from '../common/scope'
 
 function etcdOf({ etcd }: WriteScope): LiveEtcd {
   if (etcd !== undefined) return etcd
-  throw new ScopeError(
+  throw new AppError(
     'UNREACHABLE',
     'This process has no connection to etcd. Send the request to the server that records this cluster.',
   )

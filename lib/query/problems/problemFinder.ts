@@ -1,5 +1,5 @@
 import type { KubernetesProblem, ProblemSymptom } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { listedBy } from '../explain/objectHistory'
@@ -107,6 +107,6 @@ export class ProblemFinder {
 
 /** One object whose history was pruned must not hide the problems of the others. */
 function nullIfNotRecorded(error: unknown): null {
-  if (error instanceof ScopeError && (error.code === 'NOT_FOUND' || error.code === 'NOT_COVERED')) return null
+  if (error instanceof AppError && (error.code === 'NOT_FOUND' || error.code === 'NOT_COVERED')) return null
   throw error
 }

@@ -7,7 +7,7 @@ import {
   retentionPolicy,
   retentionRun,
 } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { type ClassCost, type Cutoffs, cutoffsOf, isReplacedByFile } from '../../store/interfaces/retention'
 import type { ClusterRow } from '../../store/store'
 import { timeOf, timeOrNull } from '../common/instant'
@@ -28,7 +28,7 @@ export async function setRetention(
 ): Promise<ResponseOf<'setRetention'>> {
   const cluster = await clusterOf(scope, input.cluster)
   if (scope.filePolicies?.[cluster.name] !== undefined) {
-    throw new ScopeError(
+    throw new AppError(
       'PERMISSION_DENIED',
       `Retention for ${cluster.name} is set in the configuration file. Change it there.`,
     )

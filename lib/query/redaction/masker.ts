@@ -1,6 +1,6 @@
 import { createDescriber, createRedactor } from '../../applications'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
 import type { ClusterRef, Replacement, StoredChange, StoreReader } from '../../store'
 
@@ -30,7 +30,7 @@ export function createMasker(
   async function previousOf({ epoch, key, revision, op }: StoredChange) {
     if (op !== 'update') return null
     const row = await reader.valueAt(cluster, epoch, key, revision - 1n).catch((error: unknown) => {
-      if (error instanceof ScopeError && error.code === 'NOT_COVERED') return null
+      if (error instanceof AppError && error.code === 'NOT_COVERED') return null
       throw error
     })
     return row?.op === 'delete' ? null : row

@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
@@ -55,10 +55,7 @@ export async function readRow(
   if (unknown) return null
   const row = await scope.reader.valueAt(cluster, point.epoch, key, modRevision)
   if (row === null)
-    throw new ScopeError(
-      'INTERNAL',
-      `A key modified at revision ${modRevision} has no stored version at that revision.`,
-    )
+    throw new AppError('INTERNAL', `A key modified at revision ${modRevision} has no stored version at that revision.`)
   return row
 }
 
@@ -98,7 +95,7 @@ export async function namespaceSelections(
   const parsed = first === undefined ? null : parseKey(first.key, [])
   const prefix = first === undefined || parsed === null ? null : prefixOf({ ...parsed, key: first.key })
   if (prefix === null) {
-    throw new ScopeError(
+    throw new AppError(
       'NOT_FOUND',
       `No objects are recorded in namespace ${namespace} at revision ${point.revision}.`,
       { subject: 'namespace' },

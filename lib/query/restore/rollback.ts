@@ -1,5 +1,5 @@
 import type { InputOf, RollbackResponse } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { printYaml } from '../../core/text/printYaml'
 import { shellQuote } from '../../format/shellQuote'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
@@ -37,13 +37,13 @@ export async function rollback(scope: Scope, input: Input): Promise<RollbackResp
 
 async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: bigint): Promise<RollbackResponse> {
   const key = keyIfGiven(input)
-  if (key === null) throw new ScopeError('BAD_REQUEST', 'key is required when undo is specified.', { subject: 'key' })
+  if (key === null) throw new AppError('BAD_REQUEST', 'key is required when undo is specified.', { subject: 'key' })
   const epoch = input.epoch ?? cluster.epochs.at(-1)?.epoch ?? 1
   const latestUpTo = async (toRevision: bigint) =>
     (await scope.reader.changes(cluster, { key, epoch, toRevision }, { order: 'desc', limit: 1, after: null }))[0]
   const change = await latestUpTo(revision)
   if (change?.revision !== revision)
-    throw new ScopeError('NOT_FOUND', `Revision ${revision} did not change this key.`, { subject: 'undo' })
+    throw new AppError('NOT_FOUND', `Revision ${revision} did not change this key.`, { subject: 'undo' })
   const helmRollback = helmRollbackOf(change)
   if (helmRollback !== null) return helmRollback
 
@@ -52,7 +52,7 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
   const previous = await latestUpTo(first.revision - 1n)
   if (previous === undefined || previous.op === 'delete') {
     if (first.op === 'create' && first.origin === 'watch') return undoCreation(scope, cluster, first)
-    throw new ScopeError('NOT_FOUND', 'The version before this change is not recorded.', { subject: 'undo' })
+    throw new AppError('NOT_FOUND', 'The version before this change is not recorded.', { subject: 'undo' })
   }
   const base = { cluster: input.cluster, epoch }
   const contents = (await latestStateOf(scope, { cluster }, change)).isThere
@@ -140,7 +140,7 @@ async function restore(
   const target = isExtended ? { ...source, selections: [keyRange(alsoKey), ...source.selections] } : source
   if (target.row?.value != null && target.row.name === null && recordedObject(target.row) === null) {
     const message = 'This key is not a Kubernetes object. Export it in the txn format instead.'
-    throw new ScopeError('BAD_REQUEST', message, { subject: 'key' })
+    throw new AppError('BAD_REQUEST', message, { subject: 'key' })
   }
   const { text, changed, unchanged, notes, toFillIn, definitions } = await readFile(scope, target)
   const listed = changed.slice(0, maxObjects)

@@ -1,12 +1,12 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ClusterRow } from '../../store'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type WriteScope } from '../common/scope'
 
 /** Renames, archives and deletes a cluster (ADR 0029). */
 
-const badRequest = (message: string, subject: string) => new ScopeError('BAD_REQUEST', message, { subject })
+const badRequest = (message: string, subject: string) => new AppError('BAD_REQUEST', message, { subject })
 const isConfigured = ({ configured }: WriteScope, name: string) => configured?.clusters.includes(name) ?? false
 const isArchived = ({ nowMs }: WriteScope, row: ClusterRow) => snapshotOf(row, nowMs)?.document.state === 'archived'
 

@@ -1,7 +1,7 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
 import { type Access, actorOf, type Caller, limitedOperator, limitedReader } from '../../access'
 import type { ConfigurationStatus, Grant, RetentionPolicy } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { steadyClock } from '../../core/time/steadyClock'
 import { Admission } from '../../http/admission'
 import type { HostPolicy } from '../../http/hostPolicy'
@@ -107,7 +107,7 @@ export function serverContextIfProvided(): ServerContext | null {
 export function serverContext(): ServerContext {
   const context = shared[globalKey]
   if (!context) {
-    throw new ScopeError(
+    throw new AppError(
       'UNREACHABLE',
       'The database is not open in this process. Start etcdscope with npm start or npm run dev.',
     )

@@ -1,5 +1,5 @@
 import type { Change, InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { ClusterRow, ValueRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { timeOf } from '../common/instant'
@@ -29,7 +29,7 @@ export async function blame(scope: Scope, input: InputOf<'blame'>): Promise<Blam
   const { row, revision } = await versionAt(scope, cluster, keyOf(input), input.at, { epoch: input.epoch })
   if (!row || row.op === 'delete') {
     const why = row ? `was deleted at revision ${row.revision}` : `does not exist at revision ${revision}`
-    throw new ScopeError('NOT_FOUND', `The key ${why}.`, { subject: 'key' })
+    throw new AppError('NOT_FOUND', `The key ${why}.`, { subject: 'key' })
   }
   const newest = blamedVersion(row)
   const root = blameTree<Origin>(newest.value)
@@ -118,8 +118,8 @@ function noteOf(oldest: ValueRow, versions: number): string {
   return `Only the latest ${versions.toLocaleString('en-US')} versions were checked, back to revision ${oldest.revision} at ${timeOf(oldest.atMs)}. Lines without a revision are older.`
 }
 
-function unreadableVersion(revision: bigint): ScopeError {
-  return new ScopeError('INTERNAL', `The version at revision ${revision} is listed but cannot be read.`)
+function unreadableVersion(revision: bigint): AppError {
+  return new AppError('INTERNAL', `The version at revision ${revision} is listed but cannot be read.`)
 }
 
 function originFields(

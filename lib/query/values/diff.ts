@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { presentValue, printValue } from '../../kubernetes/decode/presentValue'
 import type { ValueRow } from '../../store/store'
 import { noiseOf, withoutNoise, withoutNoiseText } from '../applications/withoutNoise'
@@ -34,7 +34,7 @@ export async function diff(scope: Scope, input: InputOf<'diff'>): Promise<DiffRe
     }),
   ])
   if (!old.row && !now.row) {
-    throw new ScopeError('NOT_FOUND', 'The key does not exist at either revision.', { subject: 'key' })
+    throw new AppError('NOT_FOUND', 'The key does not exist at either revision.', { subject: 'key' })
   }
   const noise = noiseOf(cluster, [now.row, old.row])
   const before = sideOf(old.row, other !== null, noise)

@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { alwaysReady } from '../../kubernetes/kinds/objectStatus'
@@ -19,9 +19,9 @@ export async function value(scope: Scope, input: InputOf<'value'>): Promise<Resp
   const cluster = await clusterOf(scope, input.cluster)
   const key = keyOf(input)
   const { row, revision } = await versionAt(scope, cluster, key, input.at, { epoch: input.epoch })
-  if (!row) throw new ScopeError('NOT_FOUND', `The key does not exist at revision ${revision}.`, { subject: 'key' })
+  if (!row) throw new AppError('NOT_FOUND', `The key does not exist at revision ${revision}.`, { subject: 'key' })
   if (row.op === 'delete') {
-    throw new ScopeError('NOT_FOUND', `The key was deleted at revision ${row.revision}.`, { subject: 'key' })
+    throw new AppError('NOT_FOUND', `The key was deleted at revision ${row.revision}.`, { subject: 'key' })
   }
   return {
     ...keyFieldsOf(row.key),

@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { KeyName, TrackedRow, WorkloadStepRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { timeOf } from '../common/instant'
@@ -72,7 +72,7 @@ async function findWorkload(
   const found = await reader.findTracked(cluster, epoch, { kind, group, namespace, name: input.name })
   if (found !== null) return found
   const location = namespace === null ? '' : ` in namespace ${JSON.stringify(namespace)}`
-  throw new ScopeError(
+  throw new AppError(
     'NOT_FOUND',
     `Workload ${JSON.stringify(`${input.kind} ${input.name}`)} was not found${location}.`,
     { subject: 'name' },

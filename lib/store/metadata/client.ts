@@ -1,5 +1,5 @@
 import type { SqlDriverAdapter } from '@prisma/driver-adapter-utils'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { traced } from '@/lib/core/tracing'
 import type { Prisma, PrismaClient } from '../generated/sqlite/client'
 import { METADATA_SCOPE } from '../sql/engine/database'
@@ -46,7 +46,7 @@ export function createMetadataClient(databaseUrl: string): MetadataClient {
     } catch (thrown) {
       const error = engine === 'postgresql' ? unwrapped(thrown) : thrown
       if (databaseErrorKindOf(error) !== 'busy') throw storeError(path, error)
-      throw new ScopeError('UNREACHABLE', 'The database is busy; try again.', { cause: error })
+      throw new AppError('UNREACHABLE', 'The database is busy; try again.', { cause: error })
     }
   }
 
@@ -113,6 +113,6 @@ export function withTimes<Row extends object>(row: Row): WithTimes<Row> {
 }
 
 export const nameTaken = (what: string, name: string) =>
-  new ScopeError('BAD_REQUEST', `${what} named ${JSON.stringify(name)} already exists. Choose another name.`, {
+  new AppError('BAD_REQUEST', `${what} named ${JSON.stringify(name)} already exists. Choose another name.`, {
     subject: 'name',
   })

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { ClusterOperator } from '../interfaces/clusterLifecycle'
 import type { ClusterRef } from '../interfaces/identity'
@@ -17,12 +17,12 @@ const clusterSubject = (id: number, note?: string): Subject => ({
   },
 })
 
-const badRequest = (message: string, subject: string) => new ScopeError('BAD_REQUEST', message, { subject })
+const badRequest = (message: string, subject: string) => new AppError('BAD_REQUEST', message, { subject })
 
 async function checkExists(db: Models, { id, name }: ClusterRef) {
   const row = await db.cluster.findFirst({ where: { id, name } })
   if (row !== null) return row
-  throw new ScopeError('NOT_FOUND', `Cluster "${name}" was not found.`, { subject: 'cluster' })
+  throw new AppError('NOT_FOUND', `Cluster "${name}" was not found.`, { subject: 'cluster' })
 }
 
 type Engine = MetadataClient['engine']

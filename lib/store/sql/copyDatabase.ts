@@ -1,7 +1,7 @@
 import { mkdirSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { systemClock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { copyToSchemas } from './citus/copyToSchemas'
 import { hasClusterSchemas } from './citus/schemas'
 import { copyTables, notEmptyError } from './copyTables'
@@ -48,7 +48,7 @@ function rejectCitus(source: string): void {
   } finally {
     db.close()
   }
-  throw new ScopeError(
+  throw new AppError(
     'BAD_REQUEST',
     `${displayLocation(source)} is a Citus database, which etcdscope cannot copy. Use PostgreSQL's backup tools.`,
   )

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { codeOf, linkCodes } from '../codes'
 import type { Cell, Database, Row } from './engine/database'
 
@@ -20,8 +20,8 @@ const marker = 'copying'
 
 type Table = ReturnType<Database['tables']>[number]
 
-export function notEmptyError(name: string): ScopeError {
-  return new ScopeError('BAD_REQUEST', `${name} already contains etcdscope data. Specify an empty database.`, {
+export function notEmptyError(name: string): AppError {
+  return new AppError('BAD_REQUEST', `${name} already contains etcdscope data. Specify an empty database.`, {
     subject: 'to',
   })
 }

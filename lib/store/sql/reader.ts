@@ -1,6 +1,6 @@
 import type { StreamTopic } from '../../contract'
 import { type Clock, systemClock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { onCommit } from '../commits'
 import { createMetadataClient } from '../metadata/client'
 import { createMetadataReader, type MetadataReader } from '../metadata/metadataReader'
@@ -86,7 +86,7 @@ export async function openReader(options: ReaderOptions): Promise<StoreReader> {
       db.close()
     }
     if (clock.nowMs() >= giveUpAtMs) {
-      throw new ScopeError(
+      throw new AppError(
         'UNREACHABLE',
         `There is no etcdscope database at ${displayLocation(path)} yet. Start the collector, or check DATABASE_URL.`,
         { subject: 'DATABASE_URL' },

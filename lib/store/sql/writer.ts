@@ -1,5 +1,5 @@
 import type { Clock } from '../../core/clock'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { isOwnerGone } from '../../core/system/ownerName'
 import type { ClusterRef, SnapshotInput, StoreWriter } from '../store'
 import { adoptHistory, epochEntry, namedBody } from './chain/chainActions'
@@ -187,7 +187,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
   /** Throws if the cluster was renamed or deleted, so that the collector looks it up again. */
   function checkName({ id, name }: ClusterRef): void {
     if (statements.select(text('name')).from('cluster WHERE id = ?').get(id) === name) return
-    throw new ScopeError('NOT_OWNER', `Cluster "${name}" was renamed or deleted.`)
+    throw new AppError('NOT_OWNER', `Cluster "${name}" was renamed or deleted.`)
   }
 
   return {
@@ -343,7 +343,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     }
     const renamed = statements.select(text('name')).from('cluster WHERE renamed_from = ?').get(name)
     if (renamed !== undefined) {
-      throw new ScopeError(
+      throw new AppError(
         'NOT_FOUND',
         `Cluster "${name}" was renamed to "${renamed}". Change its name in the configuration to resume recording.`,
       )
@@ -383,5 +383,5 @@ function syncSequences(db: Database): void {
 /** A constraint violation means that a row already exists. That is a bug in etcdscope, never a user error. */
 function wrapConstraintError(error: unknown): unknown {
   if (!(error instanceof Error) || databaseErrorKindOf(error) !== 'constraint') return error
-  return new ScopeError('INTERNAL', `The write violates a database constraint: ${error.message}.`, { cause: error })
+  return new AppError('INTERNAL', `The write violates a database constraint: ${error.message}.`, { cause: error })
 }

@@ -1,5 +1,5 @@
 import { MessagePort, type TransferListItem } from 'node:worker_threads'
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import { databaseErrorKindOf } from '../sql/engine/databaseError'
 
 /** Messages between a store's proxy and its thread. V8's serializer is used, as it copies only a Buffer's own bytes. */
@@ -68,13 +68,10 @@ type Failure = Pick<Error, 'name' | 'message'> & Readonly<Record<string, unknown
 
 export function failureOf(error: unknown): Failure {
   if (!(error instanceof Error)) return { name: 'Error', message: String(error) }
-  const { name, message, stack, code, subject, detail } = error as ScopeError
+  const { name, message, stack, code, subject, detail } = error as AppError
   return { name, message, stack, code, subject, detail, databaseErrorKind: databaseErrorKindOf(error) }
 }
 
 export function errorOf(failure: Failure): Error {
-  return Object.assign(
-    failure.name === 'ScopeError' ? new ScopeError('INTERNAL', failure.message) : new Error(),
-    failure,
-  )
+  return Object.assign(failure.name === 'AppError' ? new AppError('INTERNAL', failure.message) : new Error(), failure)
 }

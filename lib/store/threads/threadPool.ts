@@ -1,4 +1,4 @@
-import { ScopeError } from '../../core/errors'
+import { AppError } from '../../core/errors'
 import type { Target } from './messages'
 import type { StoreThread } from './storeThread'
 
@@ -17,7 +17,7 @@ const maxQueued = 2_000
 const maxStarting = 3
 const idleMs = 120_000
 
-export const unavailable = (message: string) => new ScopeError('UNREACHABLE', message, { detail: { retryAfterS: 5 } })
+export const unavailable = (message: string) => new AppError('UNREACHABLE', message, { detail: { retryAfterS: 5 } })
 
 /** Runs one job at a time in each thread, so that a job that waits for the database delays no other. */
 export class ThreadPool {

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ClusterSettings } from '../../../lib/config/settings'
-import { ScopeError } from '../../../lib/core/errors'
+import { AppError } from '../../../lib/core/errors'
 import {
   connectMember,
   findCompactRevision,
@@ -41,8 +41,8 @@ async function failureOf(call: Promise<unknown>): Promise<{ code: string; messag
     () => new Error('it worked'),
     (cause: unknown) => cause,
   )
-  expect(error).toBeInstanceOf(ScopeError)
-  const { code, message } = error instanceof ScopeError ? error : { code: '', message: String(error) }
+  expect(error).toBeInstanceOf(AppError)
+  const { code, message } = error instanceof AppError ? error : { code: '', message: String(error) }
   return { code, message }
 }
 

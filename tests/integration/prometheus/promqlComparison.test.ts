@@ -13,7 +13,7 @@ import { SampleStore } from '../../../lib/alerts/evaluation/sampleStore'
 import { ScrapeTarget } from '../../../lib/alerts/evaluation/scrapeTarget'
 import { advanceRuleState } from '../../../lib/alerts/evaluation/stateMachine'
 import { namedMetricsOf } from '../../../lib/collector/members/metrics/namedMetrics'
-import { ScopeError } from '../../../lib/core/errors'
+import { AppError } from '../../../lib/core/errors'
 import { compileTemplate } from '../../../lib/promql/goTemplate'
 import { convertGroups } from '../../../lib/promql/ruleGroups'
 import { PositionedError } from '../../../lib/promql/syntax'
@@ -65,7 +65,7 @@ async function inEtcdscope(history: FakeHistory, expr: string, nowMs: number): P
     }
     return Object.fromEntries(evaluate(expression, view).map(({ labels, value }) => [keyOf(labels), value]))
   } catch (error) {
-    if (error instanceof ScopeError || error instanceof PositionedError) return 'error'
+    if (error instanceof AppError || error instanceof PositionedError) return 'error'
     throw error
   }
 }

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { type Collector, startCollector } from '@/lib/collector'
 import type { ClusterSettings } from '@/lib/config/settings'
 import { systemClock } from '@/lib/core/clock'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { type SimulatedEtcd, startSimulatedEtcd } from '@/lib/simulation'
 import { openReader, openWriter, type StoreReader, type StoreWriter } from '@/lib/store'
 import { clusterSettings } from '../../support/collector/collectorHarness'
@@ -190,7 +190,7 @@ function createRecorder(
 function withStoreFaults(writer: StoreWriter, faults: StoreFaults): StoreWriter {
   const injectFaults = async () => {
     if (faults.slowMs > 0) await systemClock.sleep(faults.slowMs)
-    if (faults.isFull) throw new ScopeError('STORE_UNWRITABLE', 'The disk of the record is full.')
+    if (faults.isFull) throw new AppError('STORE_UNWRITABLE', 'The disk of the record is full.')
   }
   return beforeWrites(writer, injectFaults)
 }

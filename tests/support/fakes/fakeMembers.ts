@@ -5,7 +5,7 @@ import type {
   ScrapedFamily,
 } from '@/lib/collector/members/memberTransport'
 import type { Timing } from '@/lib/collector/members/polling/statusRound'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { FakeClock } from './fakeClock'
 
 /** A fake member transport. The test sets each member's response and delay. */
@@ -43,11 +43,11 @@ export class FakeMembers implements MemberTransport {
   connect(endpoint: string) {
     const respond = async (verb: string, deadlineMs: number): Promise<MemberStatus> => {
       this.calls.push(`${verb} ${endpoint}`)
-      const given = this.statuses.get(endpoint) ?? new ScopeError('UNREACHABLE', `${endpoint} refused the connection`)
+      const given = this.statuses.get(endpoint) ?? new AppError('UNREACHABLE', `${endpoint} refused the connection`)
       const delayMs = given === 'hangs' ? Number.POSITIVE_INFINITY : (this.delaysMs.get(endpoint) ?? 0)
       if (delayMs > 0) await this.clock.sleep(Math.min(delayMs, deadlineMs))
       if (given === 'hangs' || delayMs > deadlineMs) {
-        throw new ScopeError('UNREACHABLE', `No answer from ${endpoint} within ${deadlineMs / 1000} s.`)
+        throw new AppError('UNREACHABLE', `No answer from ${endpoint} within ${deadlineMs / 1000} s.`)
       }
       if (given instanceof Error) throw given
       return given
@@ -55,14 +55,14 @@ export class FakeMembers implements MemberTransport {
     return {
       status: async (deadlineMs: number) => {
         const status = await respond('Status', deadlineMs)
-        if (this.unprivileged) throw new ScopeError('PERMISSION_DENIED', 'User u may not call Status')
+        if (this.unprivileged) throw new AppError('PERMISSION_DENIED', 'User u may not call Status')
         return status
       },
       header: (deadlineMs: number) => respond('Range', deadlineMs),
       memberList: async () => {
         this.calls.push(`MemberList ${endpoint}`)
-        if (this.rejectsMemberList.has(endpoint)) throw new ScopeError('UNSUPPORTED', `${endpoint} is a learner`)
-        if (this.deniesMemberList) throw new ScopeError('PERMISSION_DENIED', 'User u may not call MemberList')
+        if (this.rejectsMemberList.has(endpoint)) throw new AppError('UNSUPPORTED', `${endpoint} is a learner`)
+        if (this.deniesMemberList) throw new AppError('PERMISSION_DENIED', 'User u may not call MemberList')
         return this.list
       },
       hashKv: () => Promise.reject(new Error('not asked in this test')),
@@ -72,7 +72,7 @@ export class FakeMembers implements MemberTransport {
         if (delayMs !== undefined) await this.clock.sleep(delayMs)
         const latencyMs = this.readLatenciesMs.get(endpoint) ?? 0
         if (latencyMs > 0) await this.clock.sleep(Math.min(latencyMs, deadlineMs))
-        if (latencyMs > deadlineMs) throw new ScopeError('UNREACHABLE', `No response from ${endpoint}`)
+        if (latencyMs > deadlineMs) throw new AppError('UNREACHABLE', `No response from ${endpoint}`)
         if (this.readError !== null) throw this.readError
         const status = this.statuses.get(endpoint)
         return typeof status === 'object' && !(status instanceof Error) ? status : undefined
@@ -84,7 +84,7 @@ export class FakeMembers implements MemberTransport {
   async scrape(baseUrl: string): Promise<readonly ScrapedFamily[]> {
     this.calls.push(`metrics ${baseUrl}`)
     const text = this.metrics.get(baseUrl)
-    if (text === undefined) throw new ScopeError('UNREACHABLE', `${baseUrl} serves no metrics`)
+    if (text === undefined) throw new AppError('UNREACHABLE', `${baseUrl} serves no metrics`)
     if (text instanceof Error) throw text
     return text
   }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
 import { type AlertExpression, type AlertMeasure, type AlertRuleInput, alertRuleInput } from '@/lib/contract'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 
 const size: AlertMeasure = {
   kind: 'metric',
@@ -27,7 +27,7 @@ function invalidFieldOf(of: AlertRuleInput, recorded: ReadonlySet<string> = new 
     checkRule(of, recorded)
     return null
   } catch (error) {
-    if (!(error instanceof ScopeError)) throw error
+    if (!(error instanceof AppError)) throw error
     expect(error.code).toBe('BAD_REQUEST')
     expect(error.message.startsWith(`${error.subject}: `)).toBe(true)
     return error.subject ?? ''

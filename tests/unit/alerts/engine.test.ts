@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { describe, expect, it } from 'vitest'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { ownerName } from '@/lib/core/system/ownerName'
 import type { AlertStore } from '@/lib/store'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
@@ -140,7 +140,7 @@ describe('the engine', () => {
   it('repeats a cycle whose write failed, stores each transition once and logs the failure once', async () => {
     const h = await engineHarness()
     let failures = 3
-    const full = new ScopeError('STORE_UNWRITABLE', 'The disk is full.')
+    const full = new AppError('STORE_UNWRITABLE', 'The disk is full.')
     const failing: AlertStore = {
       ...h.store,
       writeEvaluation: (...args) => (failures-- > 0 ? Promise.reject(full) : h.store.writeEvaluation(...args)),

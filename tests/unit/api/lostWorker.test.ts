@@ -1,6 +1,6 @@
 import { beforeAll, expect, it } from 'vitest'
 import { readClusterStatus } from '@/lib/cli/commands/status'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { openTemporaryStore } from './recordedStore'
@@ -9,7 +9,7 @@ import { callRoute } from './routes'
 /** While a Citus worker is down, its clusters are still listed, but every read of their history fails. */
 
 const storageError = 'The worker is unavailable.'
-const fail = () => Promise.reject(new ScopeError('UNREACHABLE', storageError))
+const fail = () => Promise.reject(new AppError('UNREACHABLE', storageError))
 
 beforeAll(async () => {
   const store = await openTemporaryStore()

@@ -30,7 +30,7 @@ describe('parseBody', () => {
     ['more than a mebibyte', JSON.stringify({ name: 'x'.repeat(1024 * 1024) }), 'body'],
   ])('rejects %s, names the field and does not quote the input', async (_what, body, subject) => {
     const rejection = await send(body).catch((error: unknown) => error)
-    expect(rejection).toMatchObject({ name: 'ScopeError', code: 'BAD_REQUEST', subject })
+    expect(rejection).toMatchObject({ name: 'AppError', code: 'BAD_REQUEST', subject })
     expect(String(rejection)).not.toContain('hunter2')
   })
 })

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { followChanges } from '@/lib/cli/followChanges'
 import { openDatabaseSource } from '@/lib/cli/source/databaseSource'
 import type { Source } from '@/lib/cli/source/source'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { change, testRecord } from '../store/recordFixture'
 
@@ -11,7 +11,7 @@ function unreliable(source: Source, random: () => number): Source {
   return {
     ...source,
     request(name, parameters) {
-      if (random() < 0.3) return Promise.reject(new ScopeError('UNREACHABLE', 'away'))
+      if (random() < 0.3) return Promise.reject(new AppError('UNREACHABLE', 'away'))
       return source.request(name, parameters)
     },
     async *notifications(cluster, signal) {

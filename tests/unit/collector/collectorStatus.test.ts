@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { createCollectorStatus } from '@/lib/collector/collectorStatus'
 import { recordingSamples } from '@/lib/collector/recordingSamples'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 
 function statusAt() {
   const now = { ms: 1_000 }
@@ -10,7 +10,7 @@ function statusAt() {
     () => now.ms,
     () => states.push('changed'),
   )
-  const connection = (state: 'connecting' | 'open' | 'lost', error: ScopeError | null = null) =>
+  const connection = (state: 'connecting' | 'open' | 'lost', error: AppError | null = null) =>
     status.connection({ kind: 'connection', state, endpoint: 'http://etcd:2379', error, etcdClusterId: null })
   const stored = (through: bigint, catchingUp = false) => status.durable({ through, changes: 1, lagMs: 30, catchingUp })
   return { now, status, connection, stored }
@@ -59,7 +59,7 @@ describe('collector status', () => {
     status.reached(10n, 10n)
     connection('open')
     stored(11n)
-    connection('lost', new ScopeError('PERMISSION_DENIED', 'User a may not read.'))
+    connection('lost', new AppError('PERMISSION_DENIED', 'User a may not read.'))
     expect(status.view(11n)).toMatchObject({
       state: 'reconnecting',
       error: 'User a may not read.',

@@ -7,7 +7,7 @@ import {
   pinnedRevision,
 } from '@/lib/collector/members/consistency/hashCheck'
 import { HashChecker } from '@/lib/collector/members/consistency/hashChecker'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { RevisionCompactedError } from '@/lib/etcd'
 import { parseEndpoint } from '@/lib/etcd/connection/endpoint'
 
@@ -150,7 +150,7 @@ describe('HashChecker', () => {
       ...target('a', 10n, 1n),
       hashKv() {
         calls++
-        return Promise.reject(new ScopeError('PERMISSION_DENIED', 'User reader may not call HashKV'))
+        return Promise.reject(new AppError('PERMISSION_DENIED', 'User reader may not call HashKV'))
       },
     }
     const { checker, log } = await run(() => [denied, denied, denied], 18 * 3_600_000)

@@ -2,12 +2,12 @@ import { expect, it, onTestFinished } from 'vitest'
 import { Membership } from '@/lib/collector/etcd/membership'
 import { startMembers } from '@/lib/collector/members'
 import { healthOf, quorumOf } from '@/lib/contract'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { clusterSettings } from '../../support/collector/collectorHarness'
 import { metricsOf, statusOf, threeMembers, urlOf } from '../../support/fakes/fakeMembers'
 import { createFakeWriter } from '../../support/fakes/fakeWriter'
 
-const noQuorum = new ScopeError('UNREACHABLE', 'timed out')
+const noQuorum = new AppError('UNREACHABLE', 'timed out')
 const stray = statusOf('c', 'c', { clusterId: 'c2' })
 
 /** Watches members a, b and c. The `configured` ones are given as endpoints. The `unreachable` ones never respond. */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { type MemberWatch, startMembers } from '@/lib/collector/members'
 import type { ClusterSettings } from '@/lib/config/settings'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { type FakeMembers, listedAs, metricsOf, statusOf, threeMembers, urlOf } from '../../support/fakes/fakeMembers'
 import { createFakeWriter } from '../../support/fakes/fakeWriter'
 
@@ -156,7 +156,7 @@ it('suggests metricsUrls until the metrics can be scraped', async () => {
   const world = threeMembers()
   const hint = (id: string) => `${id}:2379 answers gRPC alone: say where, as in metricsUrls: [http://${id}:2381].`
   for (const id of memberIds) {
-    world.metrics.set(urlOf(id), new ScopeError('UNREACHABLE', hint(id), { subject: 'metricsUrls' }))
+    world.metrics.set(urlOf(id), new AppError('UNREACHABLE', hint(id), { subject: 'metricsUrls' }))
   }
   const observer = watchOf(world)
   await world.clock.advance(10_000)
@@ -218,7 +218,7 @@ describe('one address for several members', () => {
     expect(observer.view()?.restrictions).toEqual([])
 
     world.statuses.delete(balancer)
-    world.readError = new ScopeError('UNREACHABLE', 'refused')
+    world.readError = new AppError('UNREACHABLE', 'refused')
     await world.clock.advance(20_000)
     expect(observer.view()).toMatchObject({
       leader: null,

@@ -3,7 +3,7 @@ import { statusSamples } from '@/lib/collector/members/metrics/statusSamples'
 import { MemberRoutes } from '@/lib/collector/members/polling/memberRoutes'
 import { StatusPoller } from '@/lib/collector/members/polling/statusPoller'
 import { VitalsTracker } from '@/lib/collector/members/polling/vitals'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { type FakeMembers, listedAs, statusOf, threeMembers, urlOf } from '../../support/fakes/fakeMembers'
 
 function pollerOf(world: FakeMembers, ...endpoints: string[]) {
@@ -108,7 +108,7 @@ describe('StatusPoller', () => {
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     await poller.poll()
     expect((await poller.poll()).read?.ok).toBe(true)
-    world.readError = new ScopeError('UNREACHABLE', 'no quorum')
+    world.readError = new AppError('UNREACHABLE', 'no quorum')
     expect((await poller.poll()).read?.ok).toBe(true)
     const readers = new Set<string | undefined>()
     for (let i = 0; i < 4; i++) {
@@ -117,7 +117,7 @@ describe('StatusPoller', () => {
       readers.add(read?.memberId)
     }
     expect(readers.size).toBeGreaterThan(1)
-    world.readError = new ScopeError('PERMISSION_DENIED', 'may not read')
+    world.readError = new AppError('PERMISSION_DENIED', 'may not read')
     expect((await poller.poll()).read?.ok).toBe(true)
   })
 
@@ -127,7 +127,7 @@ describe('StatusPoller', () => {
     world.statuses.set(urlOf('c'), statusOf('c', 'a', { isLearner: true }))
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     await poller.poll()
-    world.readError = new ScopeError('UNREACHABLE', 'no quorum')
+    world.readError = new AppError('UNREACHABLE', 'no quorum')
     for (let i = 0; i < 15; i++) {
       await poller.poll()
       await world.clock.advance(1_000)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { MemberRecorder } from '@/lib/collector/members/memberRecorder'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { FailureLog } from '@/lib/core/failureLog'
 import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
 import { createFakeWriter } from '../../support/fakes/fakeWriter'
@@ -58,7 +58,7 @@ describe('MemberRecorder', () => {
 
   it('keeps leader changes across a store outage, and logs it once', async () => {
     const { writer, logs, recorder: memberRecorder } = recorder()
-    writer.refuse = new ScopeError('STORE_UNWRITABLE', 'The disk is full.')
+    writer.refuse = new AppError('STORE_UNWRITABLE', 'The disk is full.')
     for (const term of [3n, 4n]) {
       memberRecorder.enqueue([{ states, atMs: Number(term) }], [change(term)])
       await memberRecorder.settle()

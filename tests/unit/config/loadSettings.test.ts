@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { localPath } from '@/lib/config/file/namedFile'
 import { loadSettings } from '@/lib/config/loadSettings'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 
 let cwd = ''
 
@@ -35,18 +35,18 @@ function loadYaml(yaml: string, env: Record<string, string> = {}) {
   return load({ ETCDSCOPE_CONFIG: 'scope.yaml', ...env })
 }
 
-function captureError(run: () => unknown): ScopeError {
+function captureError(run: () => unknown): AppError {
   try {
     run()
   } catch (error) {
-    if (error instanceof ScopeError) return error
+    if (error instanceof AppError) return error
     throw error
   }
   throw new Error('was accepted')
 }
 
 /** A configuration error is a single log line that ends with a full stop or a question mark. */
-function expectOneLine(error: ScopeError) {
+function expectOneLine(error: AppError) {
   expect(error.code).toBe('BAD_SETTING')
   expect(error.message).not.toContain('\n')
   expect(error.message).toMatch(/[.?]$/)

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { FailureLog } from '@/lib/core/failureLog'
 
-const full = new ScopeError('STORE_UNWRITABLE', 'The disk is full.')
-const unreachable = new ScopeError('UNREACHABLE', 'm1 does not answer.')
+const full = new AppError('STORE_UNWRITABLE', 'The disk is full.')
+const unreachable = new AppError('UNREACHABLE', 'm1 does not answer.')
 
 it.each<{ what: string; play: (failures: FailureLog) => void; logged: string[] }>([
   {

@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { logFailure, logLine, openLog } from '@/lib/core/log'
 
 const originalConsole = { ...console }
@@ -27,7 +27,7 @@ it('writes all output as JSON lines and omits error messages that may quote inpu
   logFailure('PORT must be a number.')
   console.info('\u001b[32m%s\u001b[0m', 'ready', { after: 3 })
   console.error('page failed:', new SyntaxError('"hunter2" is not valid JSON'))
-  console.error(new ScopeError('NOT_FOUND', 'There is no such key.'))
+  console.error(new AppError('NOT_FOUND', 'There is no such key.'))
   const records = lines.map((line) => JSON.parse(line))
   expect(records.map(({ level, message }) => [level, message.split('\n', 1)[0]])).toEqual([
     ['info', 'watching prod: http://127.0.0.1:2379'],

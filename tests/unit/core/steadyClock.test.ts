@@ -11,7 +11,7 @@ function fakeMachine(startMs = Date.parse('2026-12-17T12:00:00Z')) {
     startMs,
     jumps,
     now: () => clock.nowMs() - startMs,
-    isDoubted: () => clock.isDoubted?.(),
+    hasPendingJump: () => clock.hasPendingJump?.(),
     pass(ms: number) {
       time.wallMs += ms
       time.awakeMs += ms
@@ -35,11 +35,11 @@ it('ignores a jump of two days that lasts ten seconds', () => {
   machine.set(2 * day)
   for (let i = 1; i <= 10; i++) {
     machine.pass(second)
-    expect([machine.now(), machine.isDoubted()]).toEqual([minute + i * second, true])
+    expect([machine.now(), machine.hasPendingJump()]).toEqual([minute + i * second, true])
   }
   machine.set(-2 * day)
   machine.pass(second)
-  expect([machine.now(), machine.isDoubted()]).toEqual([minute + 11 * second, false])
+  expect([machine.now(), machine.hasPendingJump()]).toEqual([minute + 11 * second, false])
   expect(machine.jumps).toEqual([2 * day])
 })
 

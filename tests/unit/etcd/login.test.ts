@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { createLogin, type LoginConnection, loginOf } from '@/lib/etcd/connection/login'
 import { clusterSettings } from '../../support/etcd/etcdSettings'
 import { FakeClock } from '../../support/fakes/fakeClock'
 
-const rejected = new ScopeError('UNAUTHENTICATED', 'refused')
-const unreachable = new ScopeError('UNREACHABLE', 'down')
+const rejected = new AppError('UNAUTHENTICATED', 'refused')
+const unreachable = new AppError('UNREACHABLE', 'down')
 
 function setUp() {
   const clock = new FakeClock()

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { defaultFragmentPlan, planAfterFailure } from '@/lib/etcd/watch/fragments'
 import { WatchAssembly } from '@/lib/etcd/watch/watchAssembly'
 import { defaultWatchLimits, type WatchLimits } from '@/lib/etcd/watch/watchLimits'
@@ -353,7 +353,7 @@ describe('fragmentation', () => {
   it('disables fragments after a stall, but extends the timeout if they are required', () => {
     let plan = defaultFragmentPlan
     const plans = ['other', 'standsStill', 'tooLarge', 'standsStill', 'other'].map((cause) => {
-      plan = planAfterFailure(plan, new ScopeError('UNREACHABLE', '', { detail: { [cause]: true } }))
+      plan = planAfterFailure(plan, new AppError('UNREACHABLE', '', { detail: { [cause]: true } }))
       return [opened(0n, plan.fragment).asked[0]?.[1], plan.timeoutFactor]
     })
     expect(plans).toEqual([

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { problem } from '@/lib/contract'
-import { errorCodes, ScopeError } from '@/lib/core/errors'
+import { AppError, errorCodes } from '@/lib/core/errors'
 import { methodProblem, problemOf } from '@/lib/http/problem'
 
 const statuses: Record<(typeof errorCodes)[number], number> = {
@@ -22,7 +22,7 @@ const statuses: Record<(typeof errorCodes)[number], number> = {
 
 describe('the HTTP status', () => {
   it.each(errorCodes)('is defined for %s', (code) => {
-    const result = problemOf(new ScopeError(code, 'One sentence.', { subject: 'thing' }))
+    const result = problemOf(new AppError(code, 'One sentence.', { subject: 'thing' }))
     expect(problem.parse(result)).toMatchObject({ status: statuses[code], code })
   })
 })
@@ -34,15 +34,15 @@ describe('a problem', () => {
     expect(result).toMatchObject({ status: 500, code: 'INTERNAL' })
   })
   it('hides the message of an INTERNAL error', () => {
-    expect(JSON.stringify(problemOf(new ScopeError('INTERNAL', 'row 17 of table x')))).not.toContain('row 17')
+    expect(JSON.stringify(problemOf(new AppError('INTERNAL', 'row 17 of table x')))).not.toContain('row 17')
   })
-  it('recognizes a ScopeError from another bundle', () => {
-    const foreign = Object.assign(new Error('No such key.'), { name: 'ScopeError', code: 'NOT_FOUND', subject: 'key' })
+  it('recognizes an AppError from another bundle', () => {
+    const foreign = Object.assign(new Error('No such key.'), { name: 'AppError', code: 'NOT_FOUND', subject: 'key' })
     expect(problemOf(foreign)).toMatchObject({ status: 404, detail: 'No such key.', parameter: 'key' })
   })
   it('includes the nearest recorded range for NOT_COVERED', () => {
     const nearest = { epoch: 1, fromRevision: '5', toRevision: '9', from: null, to: null }
-    expect(problem.parse(problemOf(new ScopeError('NOT_COVERED', 'Gone.', { detail: { nearest } })))).toMatchObject({
+    expect(problem.parse(problemOf(new AppError('NOT_COVERED', 'Gone.', { detail: { nearest } })))).toMatchObject({
       nearest,
     })
   })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { parseDurationMs, parseInstant, parseRange } from '@/lib/query/common/instant'
 
 const now = Date.parse('2026-03-01T12:00:00.000Z')
@@ -59,11 +59,11 @@ describe('parseDurationMs', () => {
   })
 })
 
-function caught(run: () => unknown): ScopeError {
+function caught(run: () => unknown): AppError {
   try {
     run()
   } catch (error) {
-    if (error instanceof ScopeError) return error
+    if (error instanceof AppError) return error
     throw error
   }
   throw new Error('nothing was thrown')

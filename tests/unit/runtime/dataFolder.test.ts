@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { loadFingerprintKey, prepareDataFolder } from '@/lib/runtime/dataFolder'
 
 let folder = ''
@@ -15,7 +15,7 @@ function captureMessage(run: () => unknown): string {
   try {
     run()
   } catch (error) {
-    if (error instanceof ScopeError && error.code === 'STORE_UNWRITABLE') return error.message
+    if (error instanceof AppError && error.code === 'STORE_UNWRITABLE') return error.message
     throw error
   }
   throw new Error('was accepted')

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { endpoints } from '@/lib/contract'
-import type { ScopeError } from '@/lib/core/errors'
+import type { AppError } from '@/lib/core/errors'
 import { statusOf } from '@/lib/kubernetes/kinds/statusOf'
 import { workload } from '@/lib/query/workloads/detail'
 import { workloads } from '@/lib/query/workloads/list'
@@ -272,7 +272,7 @@ describe('a partial gap', () => {
       web: await statusesOf(web?.keyId),
       gear: await statusesOf(gear?.keyId),
       tookMs: rollouts.at(-1)?.convergedMs,
-      listedWithin: await within.catch((error: ScopeError) => error.code),
+      listedWithin: await within.catch((error: AppError) => error.code),
     }
   }
 

@@ -1,5 +1,5 @@
 import type { KubernetesProblem, ProblemSymptom } from '@/lib/contract'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { ProblemFinder } from '@/lib/query/problems/problemFinder'
 import { currentProblems } from '@/lib/query/problems/problems'
 import type { ClusterRow, StoreReader } from '@/lib/store'
@@ -38,7 +38,7 @@ const readLive: Read = async (reader, cluster, { fromMs }, type) => {
   try {
     const { items, isUnfinished } = await liveProblems(reader, cluster, fromMs)
     if (isUnfinished || (await reader.isRebuilding(cluster, cluster.epochs.at(-1)?.epoch ?? 1))) {
-      throw new ScopeError('NOT_COVERED', 'Objects are still being examined. This rule continues afterwards.')
+      throw new AppError('NOT_COVERED', 'Objects are still being examined. This rule continues afterwards.')
     }
     return ({ nowMs }) => measure(items, type, nowMs)
   } catch (error) {

@@ -1,5 +1,5 @@
 import { needsAttention } from '@/lib/core/cluster/healthRule'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { insightMessage } from '@/lib/query/workloads/insightItems'
 import { withPodRejections } from '@/lib/query/workloads/podRejections'
 import type {
@@ -147,7 +147,7 @@ function unhealthyAt(epochs: readonly EpochStatus[], nowMs: number) {
   const epoch = epochs.findLast(({ fromMs }) => fromMs <= nowMs)
   // Workload status is stale during a rebuild. Throwing makes the rule keep its open alerts and open no new ones.
   if (epoch?.isRebuilding)
-    throw new ScopeError('NOT_COVERED', 'Workload history is being reprocessed. This rule continues afterwards.')
+    throw new AppError('NOT_COVERED', 'Workload history is being reprocessed. This rule continues afterwards.')
   return (epoch?.lanes ?? []).flatMap((lane) => {
     const step = lane.steps.findLast(({ atMs }) => atMs <= nowMs)
     return step !== undefined && isUnhealthy(step)

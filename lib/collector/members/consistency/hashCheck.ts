@@ -1,5 +1,5 @@
 import type { Member } from '../../../contract'
-import { ScopeError } from '../../../core/errors'
+import { AppError } from '../../../core/errors'
 import { maxBigInt, minBigInt } from '../../../core/int64'
 import { RevisionCompactedError } from '../../../etcd'
 import type { HashResult } from '../memberTransport'
@@ -100,7 +100,7 @@ async function requestHashes(
       results.push({ memberId, revision, result: await hashKv(revision, signal) })
     } catch (error) {
       if (error instanceof RevisionCompactedError) return { ...none, compactedAt: revision }
-      if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return { ...none, denied: true }
+      if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return { ...none, denied: true }
       if (!signal.aborted) failures.set(memberId, error)
     }
   }

@@ -1,4 +1,4 @@
-import { errorMessage, ScopeError } from '../../../core/errors'
+import { AppError, errorMessage } from '../../../core/errors'
 import type { Log } from '../../../core/log'
 import type { SampleInput } from '../../../store'
 import { type MemberAlarm, uniqueAlarms } from '../alarms'
@@ -136,7 +136,7 @@ export class MetricsScraper {
       this.#misconfigured.delete(url)
       return families
     } catch (error) {
-      if (error instanceof ScopeError && error.subject === 'metricsUrls') this.#misconfigured.set(url, error.message)
+      if (error instanceof AppError && error.subject === 'metricsUrls') this.#misconfigured.set(url, error.message)
       if (!signal.aborted) this.#logOnce(`${url}/metrics`, `could not be scraped: ${errorMessage(error)}`)
       return null
     }

@@ -1,5 +1,5 @@
 import { readFailuresMetric, readLatencyMetric, readProbesMetric } from '../../../contract'
-import { ScopeError } from '../../../core/errors'
+import { AppError } from '../../../core/errors'
 import type { SampleInput } from '../../../store'
 import type { MemberHeader } from '../memberTransport'
 import { gauge } from '../metrics/scrape'
@@ -143,7 +143,7 @@ async function timedRead(route: Route, timing: Timing): Promise<ProbedRead | nul
   const stopwatch = startStopwatch(timing)
   const { header, code } = await route.source.linearizableRead(deadlineMs).then(
     (header) => ({ header, code: null }),
-    (error: unknown) => ({ header: undefined, code: error instanceof ScopeError ? error.code : 'INTERNAL' }),
+    (error: unknown) => ({ header: undefined, code: error instanceof AppError ? error.code : 'INTERNAL' }),
   )
   const { runningMs, pausedMs } = stopwatch.stop()
   // etcd checks the permission after the read index, so a denied read has done the same work.

@@ -1,4 +1,4 @@
-import { ScopeError } from '../../../core/errors'
+import { AppError } from '../../../core/errors'
 import { normalUrl } from '../../../etcd'
 import type { LeaderChangeInput, MemberStateInput } from '../../../store'
 import type { Membership } from '../../etcd/membership'
@@ -308,8 +308,8 @@ export class StatusPoller {
       } catch (error) {
         // Try the next member. If all fail, the old list is kept until the next refresh. UNSUPPORTED does not use up an
         // attempt, because it is the immediate response of a member that turns out to be a learner.
-        if (error instanceof ScopeError && error.code === 'UNSUPPORTED') tries++
-        if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') this.#isListDenied = true
+        if (error instanceof AppError && error.code === 'UNSUPPORTED') tries++
+        if (error instanceof AppError && error.code === 'PERMISSION_DENIED') this.#isListDenied = true
       }
     }
   }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../core/clock'
-import { errorMessage, ScopeError } from '../../../core/errors'
+import { AppError, errorMessage } from '../../../core/errors'
 import type { MemberStatus } from '../memberTransport'
 import { membersBehind, type Route, type StatusRequest } from './memberRoutes'
 
@@ -189,7 +189,7 @@ async function readStatus(route: Route, deadlineMs: number, timing: Timing): Pro
       route.deniedAtMs = null
       return status
     } catch (error) {
-      if (!(error instanceof ScopeError && error.code === 'PERMISSION_DENIED')) throw error
+      if (!(error instanceof AppError && error.code === 'PERMISSION_DENIED')) throw error
       route.deniedAtMs = timing.awakeMs()
     }
   }
@@ -245,14 +245,14 @@ export async function probeQuorum(route: Route, deadlineMs: number, timing: Timi
   const read = readWithRetry(route, deadlineMs, timing, done.signal).finally(() => done.abort(null))
   const late = timing.sleep(deadlineMs, done.signal).then(async () => {
     if (!done.signal.aborted)
-      throw new ScopeError('UNREACHABLE', `A linearizable read timed out after ${deadlineMs / 1000} s`)
+      throw new AppError('UNREACHABLE', `A linearizable read timed out after ${deadlineMs / 1000} s`)
   })
   try {
     await Promise.race([read, late.then(() => read)])
     return outcome(true, null)
   } catch (error) {
     // etcd checks the permission after the read index, so a denial also proves a quorum.
-    if (error instanceof ScopeError && error.code === 'PERMISSION_DENIED') return outcome(true, null)
+    if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return outcome(true, null)
     // The collector stalled during the read, so the quorum is unknown.
     if (timing.stallCount() !== stallCount) return null
     return outcome(false, errorMessage(error))

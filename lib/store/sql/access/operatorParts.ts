@@ -1,5 +1,5 @@
 import type { Clock } from '@/lib/core/clock'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { createChangeCounterWriter } from '../clusters/changeCounters'
 import type { Database } from '../engine/database'
 import { databaseErrorKindOf } from '../engine/databaseError'
@@ -23,7 +23,7 @@ export function operatorParts(db: Database, path: string, clock: Clock) {
       try {
         return db.writeTransaction(work, cluster)
       } catch (error) {
-        if (isBusy(error)) throw new ScopeError('UNREACHABLE', 'The database is busy; try again.', { cause: error })
+        if (isBusy(error)) throw new AppError('UNREACHABLE', 'The database is busy; try again.', { cause: error })
         throw storeError(path, error)
       }
     },

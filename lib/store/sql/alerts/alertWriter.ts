@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { AlertLease, AlertWriter } from '../../interfaces/alerts'
 import type { Ownership } from '../../interfaces/identity'
@@ -22,7 +22,7 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
 
   const currentLease = () => {
     const row = lease.get()
-    if (row === undefined) throw new ScopeError('INTERNAL', 'The alert engine row is missing from the database.')
+    if (row === undefined) throw new AppError('INTERNAL', 'The alert engine row is missing from the database.')
     return row
   }
   const clusterLease = statements.select(int('1')).from('alert_lease WHERE cluster_id = ? AND owner = ? AND token = ?')
@@ -34,7 +34,7 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
   }
   const check = (ownership: Ownership | AlertLease) => {
     if (holds(ownership)) return
-    throw new ScopeError('NOT_OWNER', 'Another process has taken over alert rule evaluation.')
+    throw new AppError('NOT_OWNER', 'Another process has taken over alert rule evaluation.')
   }
 
   return {

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import type { NotifyWriter } from '../../interfaces/notify'
 import type { OperatorParts } from '../access/operatorParts'
 import { int, json, text } from '../engine/columns'
@@ -153,6 +153,6 @@ export function createNotifyWriter(parts: OperatorParts): Omit<NotifyWriter, 'cl
   }
 }
 
-function notOwnerError(): ScopeError {
-  return new ScopeError('NOT_OWNER', 'Another process has taken over sending notifications.')
+function notOwnerError(): AppError {
+  return new AppError('NOT_OWNER', 'Another process has taken over sending notifications.')
 }

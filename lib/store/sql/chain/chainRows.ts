@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { maxInt64 } from '@/lib/core/int64'
 import type { ChainedChange } from '../../chain/linkHasher'
 import { leaseColumn } from '../changes/changeColumns'
@@ -147,6 +147,6 @@ export function withReadAhead({ inOrder }: ChainRows): ChainRows['inOrder'] {
 const isAfter = (a: ChainPosition, b: ChainPosition) =>
   a.revision === b.revision ? a.ordinal > b.ordinal : a.revision > b.revision
 
-function corruptError(why: string): ScopeError {
-  return new ScopeError('INTERNAL', `The change is corrupt: ${why}.`)
+function corruptError(why: string): AppError {
+  return new AppError('INTERNAL', `The change is corrupt: ${why}.`)
 }

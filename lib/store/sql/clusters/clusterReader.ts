@@ -1,5 +1,5 @@
 import { isLeaderTransition } from '../../../contract/clusters/leaderTransition'
-import { ScopeError } from '../../../core/errors'
+import { AppError } from '../../../core/errors'
 import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, StoreReader } from '../../store'
 import { flag, int, int64, json, mapped, ofTable, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -88,7 +88,7 @@ export function createClusterReader(statements: Statements, statementsOf?: (id: 
         try {
           return { ...cluster, ...historyInSchema(statementsOf(cluster.id)) }
         } catch (error) {
-          if (name !== null || !(error instanceof ScopeError)) throw error
+          if (name !== null || !(error instanceof AppError)) throw error
           return { ...cluster, epochs: [], gaps: [], storageError: error.message }
         }
       })

@@ -1,5 +1,5 @@
 import type { RecordingScope } from '@/lib/core/cluster/recordingScope'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import type { Cursor } from '../../store'
 import { flag, int, int64, json, mapped, optional, type RowOf, text } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
@@ -32,7 +32,7 @@ export function createEpochTable(statements: Statements) {
   const setOpen = statements.run('UPDATE epoch SET resync_open = ? WHERE id = ?')
 
   function newest(clusterId: number, [row]: readonly EpochState[] = select.all(clusterId)): EpochState {
-    if (row === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} is not in the database.`)
+    if (row === undefined) throw new AppError('INTERNAL', `Cluster ${clusterId} is not in the database.`)
     return row
   }
 
@@ -44,7 +44,7 @@ export function createEpochTable(statements: Statements) {
     current(clusterId: number, epoch: number, rows?: readonly EpochState[]): EpochState {
       const state = newest(clusterId, rows)
       if (state.epoch === epoch) return state
-      throw new ScopeError('INTERNAL', `Cannot write to epoch ${epoch} because the current epoch is ${state.epoch}.`)
+      throw new AppError('INTERNAL', `Cannot write to epoch ${epoch} because the current epoch is ${state.epoch}.`)
     },
     moveCursor: (id: number, to: bigint, first: { revision: bigint; ms: number } | null, lastMs: number | null) =>
       void move.run(to, first?.revision ?? null, first?.ms ?? null, lastMs, id),

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import type { Ownership } from '../../store'
 import { int, int64, type RowOf, text } from '../engine/columns'
 import type { Query, Statements } from '../engine/statements'
@@ -55,7 +55,7 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
     check(clusterId: number, ownership: Ownership, lease?: readonly Lease[]) {
       const current = read(clusterId, lease)
       if (current.owner === ownership.owner && current.token === ownership.token) return onSweep(current.sweep)
-      throw new ScopeError(
+      throw new AppError(
         'NOT_OWNER',
         current.owner === NO_OWNER
           ? 'This collector released the cluster and must acquire it again before writing.'

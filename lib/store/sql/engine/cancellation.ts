@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 
 /** Lets another thread stop the read that this thread is running. */
 
@@ -11,5 +11,5 @@ export function cancelReadsThrough(shared: Int32Array): void {
 export const isCancelled = (): boolean => flag !== null && Atomics.load(flag, 0) === 1
 
 export function throwIfCancelled(): void {
-  if (isCancelled()) throw new ScopeError('UNREACHABLE', 'The query was cancelled.')
+  if (isCancelled()) throw new AppError('UNREACHABLE', 'The query was cancelled.')
 }

@@ -2,7 +2,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { text } from './columns'
 import type { Database } from './database'
 import { displayLocation } from './openDatabase'
@@ -39,7 +39,7 @@ export function findMigrations(engine: Database['engine']): string {
     const candidate = join(folder, 'prisma', engine, 'migrations')
     if (existsSync(candidate)) return candidate
     if (folder === dirname(folder)) {
-      throw new ScopeError(
+      throw new AppError(
         'INTERNAL',
         `Cannot find prisma/${engine}/migrations in ${from} or its parent directories. The installation is incomplete. Reinstall etcdscope.`,
       )
@@ -81,14 +81,14 @@ export function checkCompatible(path: string, applied: readonly AppliedMigration
   for (const { name, checksum } of applied) {
     const migration = known.find((one) => one.name === name)
     if (migration === undefined) {
-      throw new ScopeError(
+      throw new AppError(
         'STORE_NEWER',
         `The database ${displayLocation(path)} was written by a newer version of etcdscope (unknown migration "${name}"). Upgrade etcdscope or use another database.`,
         { detail: { migration: name } },
       )
     }
     if (!checksumsOf(migration).includes(checksum)) {
-      throw new ScopeError(
+      throw new AppError(
         'STORE_NEWER',
         `The database ${displayLocation(path)} was written by an unreleased version of etcdscope and cannot be read. Move it aside to start with an empty database.`,
         { detail: { migration: name } },

@@ -1,6 +1,6 @@
 import { existsSync, statfsSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 
 /**
  * SQLite's write-ahead log needs shared memory and reliable locks. These Linux file system types lack one of them and
@@ -32,7 +32,7 @@ const typeOf: FileSystemType = (path) => statfsSync(path, { bigint: true }).type
 export function rejectNetworkFileSystem(path: string, type = typeOf, platform = process.platform): void {
   const found = networkFileSystemOf(path, type, platform)
   if (found === null) return
-  throw new ScopeError(
+  throw new AppError(
     'BAD_SETTING',
     `The database ${path} is on a network file system (${found}), which does not support the locking and shared memory that SQLite needs. Set DATABASE_URL to a file on a local disk, or to a PostgreSQL server (postgresql://…) to share the database between machines.`,
     { subject: 'DATABASE_URL' },

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { displayDatabaseUrl } from '@/lib/config/server/databaseUrl'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import type { Database } from './database'
 import { type DatabaseErrorKind, databaseErrorKindOf } from './databaseError'
 import { type FileSystemType, rejectNetworkFileSystem } from './networkFileSystem'
@@ -23,7 +23,7 @@ export function databasePath(databaseUrl: string): string {
   if (!databaseUrl.startsWith('file:')) {
     if (/^[a-z][a-z0-9+.-]*:/i.test(databaseUrl)) {
       const scheme = databaseUrl.slice(0, databaseUrl.indexOf(':'))
-      throw new ScopeError(
+      throw new AppError(
         'BAD_SETTING',
         `DATABASE_URL: the scheme "${scheme}:" is not supported. Use file:<path> or postgresql://.`,
         { subject: 'DATABASE_URL' },
@@ -140,9 +140,9 @@ export function withStoreErrors<T>(path: string, work: () => T): T {
 
 export function storeError(location: string, error: unknown): unknown {
   const path = displayLocation(location)
-  if (error instanceof ScopeError || !(error instanceof Error)) return error
+  if (error instanceof AppError || !(error instanceof Error)) return error
   const code = databaseErrorKindOf(error) ?? ('code' in error ? String(error.code) : '')
-  const unwritable = (message: string) => new ScopeError('STORE_UNWRITABLE', message, { cause: error })
+  const unwritable = (message: string) => new AppError('STORE_UNWRITABLE', message, { cause: error })
   if (code === 'corrupt') {
     const advice = 'Restore a backup, or move the file aside to start with an empty database.'
     return unwritable(`The database ${path} is corrupt or is not a SQLite file. ${advice}`)

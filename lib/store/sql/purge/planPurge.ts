@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { type ChainedChange, createLinkHasher, genesisHash } from '../../chain/linkHasher'
 import { codeOf, fromCode, linkCodes, opCodes } from '../../codes'
 import type { PurgeOptions, Replacement } from '../../interfaces/purge'
@@ -25,7 +25,7 @@ export interface LinkPlan {
 }
 
 /** The link does not match its changes: they were tampered with, or retention has just removed some. */
-export class LinkMismatch extends ScopeError {
+export class LinkMismatch extends AppError {
   readonly seq: number
 
   constructor(seq: number) {

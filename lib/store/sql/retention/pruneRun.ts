@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import type { ChainWriter, LinkEpoch } from '../chain/chainWriter'
 import { checksumBytes } from '../chain/chainWriter'
 import { newestSeq } from '../chain/historyHead'
@@ -54,14 +54,14 @@ export function pruneRun(
   const first = run.links[0]
   const last = run.links.at(-1)
   if (first === undefined || last === undefined)
-    throw new ScopeError('INTERNAL', 'Cannot prune an empty range of hash chain links.')
+    throw new AppError('INTERNAL', 'Cannot prune an empty range of hash chain links.')
   const by = newestSeq(statements, clusterId) + 1
   const from = readPrunedLink(first.body)?.from ?? first.seq
   const gone = statements
     .run('DELETE FROM chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ?')
     .run(clusterId, first.seq, last.seq)
   if (gone.changes !== run.links.length)
-    throw new ScopeError('INTERNAL', 'The hash chain links to prune differ from the links that were verified.')
+    throw new AppError('INTERNAL', 'The hash chain links to prune differ from the links that were verified.')
   const link = {
     to: run.through,
     hash: last.hash,
@@ -114,7 +114,7 @@ function prunedKeys(statements: Statements, epochId: number, all: readonly Pruna
     const [first] = rows
     if (first === undefined) throw new TypeError(`key ${keyId} does not exist`)
     if (first.revision === null && first.newest !== null) {
-      throw new ScopeError('INTERNAL', 'Cannot remove the last change to a key before its earlier changes.')
+      throw new AppError('INTERNAL', 'Cannot remove the last change to a key before its earlier changes.')
     }
     return { keyId, key: first.key, removed, kept: rows.flatMap(({ revision }) => revision ?? []) }
   })

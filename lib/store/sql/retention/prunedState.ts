@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -72,18 +72,18 @@ export function createPrunedState(statements: Statements) {
   }
 }
 
-function prunedRangeError(revision: bigint, { before, first, last, changes }: PrunedRangeRow): ScopeError {
+function prunedRangeError(revision: bigint, { before, first, last, changes }: PrunedRangeRow): AppError {
   const what = changes === 1 ? 'A change to this key' : `${changes} changes to this key`
   const where = first === last ? `at revision ${first}` : `from revision ${first} to ${last}`
-  return new ScopeError(
+  return new AppError(
     'NOT_COVERED',
     `${what} ${where} ${changes === 1 ? 'was' : 'were'} removed by retention. The key's state at revision ${revision} is unknown. Its state is known again from revision ${before}.`,
     { subject: 'at', detail: { nearest: null } },
   )
 }
 
-function prunedKeyError(revision: bigint, horizon: bigint): ScopeError {
-  return new ScopeError(
+function prunedKeyError(revision: bigint, horizon: bigint): AppError {
+  return new AppError(
     'NOT_COVERED',
     `It is unknown whether this key existed at revision ${revision}. Retention may have removed its entire history up to revision ${horizon}.`,
     { subject: 'at', detail: { nearest: null } },

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { kindCodes } from '../../codes'
 import type { StoredSample, StoredSeries } from '../../interfaces/samples'
 import { decodeHistogram } from '../../samples/histogram'
@@ -229,7 +229,7 @@ function sampleOf(row: SampleRow, level: SampleLevel, kind: Kind): StoredSample 
 
 function checkAggregation(metric: string, kind: Kind, agg: Agg): void {
   if (aggsOf[kind].includes(agg)) return
-  throw new ScopeError('BAD_REQUEST', `${metric} is a ${kind}: agg must be one of ${aggsOf[kind].join(', ')}.`, {
+  throw new AppError('BAD_REQUEST', `${metric} is a ${kind}: agg must be one of ${aggsOf[kind].join(', ')}.`, {
     subject: 'agg',
   })
 }

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { type SummaryPage, unpackSummaries } from '../../summary/page'
 import { blob, int, int64, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -89,7 +89,7 @@ export function createSummaryReader(statements: Statements) {
         fetched = read(epochId, wanted)
       } catch (error) {
         // A corrupt page is reported later, by `textOf` for one of its summaries.
-        if (!(error instanceof ScopeError && error.code === 'INTERNAL')) throw error
+        if (!(error instanceof AppError && error.code === 'INTERNAL')) throw error
       }
     },
     textOf(epochId: number, revision: bigint, id: number | null): string | null {
@@ -106,6 +106,6 @@ export function unpackSummaryPage(texts: Buffer, revision: bigint): SummaryPage 
   try {
     return unpackSummaries(texts)
   } catch (error) {
-    throw new ScopeError('INTERNAL', `The change summaries at revision ${revision} are corrupt.`, { cause: error })
+    throw new AppError('INTERNAL', `The change summaries at revision ${revision} are corrupt.`, { cause: error })
   }
 }

@@ -1,4 +1,4 @@
-import { errorMessage, ScopeError } from '@/lib/core/errors'
+import { AppError, errorMessage } from '@/lib/core/errors'
 import { maxInt64, minBigInt } from '@/lib/core/int64'
 import type { StoreReader, ValueRow } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
@@ -47,7 +47,7 @@ export function createValueAt(parts: ReadParts): StoreReader['valueAt'] {
     try {
       return withValue(change, statements.readTransaction(() => values.read(valueId)).raw)
     } catch (error) {
-      throw new ScopeError(
+      throw new AppError(
         'INTERNAL',
         `The value at revision ${change.revision} cannot be read: ${errorMessage(error)}`,
         { cause: error },

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { decodeValue, hashOf } from '../../value/encoding'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Select, Statements } from '../engine/statements'
@@ -136,6 +136,6 @@ export function depthOver(base: StoredValue | null, aid: StoredValue | null): nu
   return Math.max(base?.depth ?? -1, aid?.depth ?? -1) + 1
 }
 
-function corruptError(id: number, why: string): ScopeError {
-  return new ScopeError('INTERNAL', `Stored value ${id} is corrupt: ${why}.`)
+function corruptError(id: number, why: string): AppError {
+  return new AppError('INTERNAL', `Stored value ${id} is corrupt: ${why}.`)
 }

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import { codeOf, FIRST_INSIGNIFICANT, linkCodes, OP_DELETE, opCodes, roleCodes } from '../../codes'
 import type {
@@ -69,7 +69,7 @@ export function createDerivationReader(parts: {
     try {
       return values.read(valueId).raw
     } catch (error) {
-      if (error instanceof ScopeError) return null
+      if (error instanceof AppError) return null
       throw error
     }
   }

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { causeCodes, codeOf, healthCodes, outcomeCodes, podPhaseCodes, roleCodes, stepStatusCodes } from '../../codes'
 import type { DerivedBatch } from '../../interfaces/workloads'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
@@ -99,6 +99,6 @@ export function writeDerivedInTransaction(
 
 export function epochIdOf(statements: Statements, clusterId: number, epoch: number): number {
   const id = findEpochId(statements, clusterId, epoch)
-  if (id === undefined) throw new ScopeError('INTERNAL', `Cluster ${clusterId} has no epoch ${epoch}.`)
+  if (id === undefined) throw new AppError('INTERNAL', `Cluster ${clusterId} has no epoch ${epoch}.`)
   return id
 }

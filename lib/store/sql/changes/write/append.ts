@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { byteText } from '@/lib/core/text/byteText'
 import type { AppendBatch, AppendResult, ChangeInput } from '../../../store'
 import type { ChainWriter } from '../../chain/chainWriter'
@@ -60,7 +60,7 @@ export function appendInTransaction(parts: WriteParts, batch: AppendBatch): Appe
 function validateBatch(batch: AppendBatch, state: EpochState): void {
   if (batch.after !== undefined && state.cursor < batch.after) {
     const lost = `The database lost its latest transactions: the history ends at revision ${state.cursor} instead of ${batch.after}.`
-    throw new ScopeError('UNREACHABLE', lost)
+    throw new AppError('UNREACHABLE', lost)
   }
   if (batch.through < state.cursor)
     rejectBatch(`its last revision ${batch.through} is before the cursor ${state.cursor}`)
@@ -89,7 +89,7 @@ function validateBatch(batch: AppendBatch, state: EpochState): void {
 }
 
 function rejectBatch(why: string): never {
-  throw new ScopeError('INTERNAL', `The batch cannot be appended: ${why}.`)
+  throw new AppError('INTERNAL', `The batch cannot be appended: ${why}.`)
 }
 
 /**

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import type { ClusterRef, GapInput, Ownership } from '../../../store'
 import { gapBody, gapColumns } from '../../chain/chainActions'
 import { endOfRevision } from '../../chain/chainRows'
@@ -40,7 +40,7 @@ export async function finishResync(
     })
   const begun = transactAsOwner(({ epochs }) => epochs.current(cluster.id, epoch))
   if (end.through < begun.cursor) {
-    throw new ScopeError('INTERNAL', `A resync through revision ${end.through} ends before the cursor ${begun.cursor}.`)
+    throw new AppError('INTERNAL', `A resync through revision ${end.through} ends before the cursor ${begun.cursor}.`)
   }
   const yielder = createYielder()
   const staged = await readStagedRows(statements, begun, end, yielder)

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import { type TimeClaim, timesInOrder } from '@/lib/core/time/timesInOrder'
 import type { GapInput } from '../../../store'
 import { endOfRevision } from '../../chain/chainRows'
@@ -53,7 +53,7 @@ export async function readStagedRows(
   }
   const [newest] = positionOf(claims.length - 1)
   if (newest > end.through) {
-    throw new ScopeError(
+    throw new AppError(
       'INTERNAL',
       `A resync through revision ${end.through} contains a row at the later revision ${newest}.`,
     )

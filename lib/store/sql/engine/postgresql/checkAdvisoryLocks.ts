@@ -1,5 +1,5 @@
 import { displayDatabaseUrl } from '@/lib/config/server/databaseUrl'
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import type { Database } from '../database'
 
 const probeLockId = 7_310_579_629
@@ -17,7 +17,7 @@ export function checkAdvisoryLocks(url: string, open: () => Database): void {
     first.exec('ROLLBACK')
     if (taken === 0) return
     const why = 'the server does not enforce advisory locks, so concurrent collectors would corrupt the history'
-    throw new ScopeError('BAD_SETTING', `DATABASE_URL: ${displayDatabaseUrl(url)} is not supported: ${why}.`, {
+    throw new AppError('BAD_SETTING', `DATABASE_URL: ${displayDatabaseUrl(url)} is not supported: ${why}.`, {
       subject: 'DATABASE_URL',
     })
   } finally {

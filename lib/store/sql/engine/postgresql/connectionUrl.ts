@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import { errorMessage, ScopeError } from '@/lib/core/errors'
+import { AppError, errorMessage } from '@/lib/core/errors'
 import type { Settings } from './messages'
 
 /** These libpq and Prisma options are removed. The driver would send them to the server, which rejects them. */
@@ -9,7 +9,7 @@ const fileVariables = { sslrootcert: 'PGSSLROOTCERT', sslcert: 'PGSSLCERT', sslk
 const sessionKinds = ['any', 'read-write', 'read-only', 'primary', 'standby', 'prefer-standby']
 
 const invalid = (message: string) =>
-  new ScopeError('BAD_SETTING', `DATABASE_URL: ${message}`, { subject: 'DATABASE_URL' })
+  new AppError('BAD_SETTING', `DATABASE_URL: ${message}`, { subject: 'DATABASE_URL' })
 
 /** Applies libpq's defaults and variables to a URL, and takes out what the driver does not understand. */
 export function connectionOf(url: string, env: NodeJS.ProcessEnv): Pick<Settings, 'url' | 'schema' | 'isPooled'> {

@@ -1,4 +1,4 @@
-import { ScopeError } from '@/lib/core/errors'
+import { AppError } from '@/lib/core/errors'
 import type { Row } from '../database'
 import { schemaOf } from './messages'
 
@@ -12,7 +12,7 @@ const neighboursSql = `WITH placed AS (
     JOIN pg_dist_shard ON logicalrelid = pg_class.oid JOIN pg_dist_placement USING (shardid) WHERE relname = 'lease')
   SELECT name FROM placed WHERE groupid IN (SELECT groupid FROM placed WHERE name = $1)`
 
-export class WorkerError extends ScopeError {
+export class WorkerError extends AppError {
   constructor(cause: string) {
     super(
       'UNREACHABLE',

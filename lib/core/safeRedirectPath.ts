@@ -1,7 +1,7 @@
 import { withoutBasePath } from './basePath'
 
 /** Returns the page to open after sign-in, without the base path. External URLs and the sign-in page become `/`. */
-export function ownPath(to: string | null): string {
+export function safeRedirectPath(to: string | null): string {
   const origin = 'http://own.invalid'
   if (to === null || !URL.canParse(to, origin)) return '/'
   const url = new URL(to, origin)
