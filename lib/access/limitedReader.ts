@@ -86,7 +86,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
 
     clusters: async () => (await reader.clusters()).filter(isAllowed),
     cluster: async (name) => (isAllowed({ name }) ? reader.cluster(name) : null),
-    pulses: async () => (await reader.pulses()).filter(({ cluster }) => isAllowed({ name: cluster })),
+    changeCounters: async () => (await reader.changeCounters()).filter(({ cluster }) => isAllowed({ name: cluster })),
 
     revisionAt: requireCluster(reader.revisionAt),
     timeOf: requireCluster(reader.timeOf),
@@ -179,7 +179,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     resourcesOf: requireCluster(reader.resourcesOf),
 
     activity: requireAllNamespaces(reader.activity),
-    ledger: requireAllNamespaces(reader.ledger),
+    topWriters: requireAllNamespaces(reader.topWriters),
     growth: requireAllNamespaces(reader.growth),
     verify: requireAllNamespaces(reader.verify),
     retentionCost: requireAllNamespaces(reader.retentionCost),
@@ -202,9 +202,9 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       const ids = await allowedClusterIds()
       return (await reader.alertCounts()).filter(({ clusterId }) => ids.has(clusterId))
     },
-    async ruleFaults() {
+    async ruleErrors() {
       const ids = await allowedClusterIds()
-      return (await reader.ruleFaults()).filter(({ clusterId }) => ids.has(clusterId))
+      return (await reader.ruleErrors()).filter(({ clusterId }) => ids.has(clusterId))
     },
     alertRules: async () =>
       (await reader.alertRules()).flatMap((row) => {

@@ -24,7 +24,7 @@ const retryAfterMs = 1_000
  * starts with the first subscriber and stops with the last.
  */
 export class LiveHub {
-  readonly #reader: Pick<StoreReader, 'onCommit' | 'pulses'>
+  readonly #reader: Pick<StoreReader, 'onCommit' | 'changeCounters'>
   readonly #clock: Clock
   readonly #pollMs: number
   readonly #subscriptions = new Set<Subscription>()
@@ -32,7 +32,7 @@ export class LiveHub {
   #stop: AbortController | null = null
   #closed = false
 
-  constructor(reader: Pick<StoreReader, 'onCommit' | 'pulses'>, options: LiveOptions = {}) {
+  constructor(reader: Pick<StoreReader, 'onCommit' | 'changeCounters'>, options: LiveOptions = {}) {
     this.#reader = reader
     this.#clock = options.clock ?? systemClock
     this.#pollMs = options.pollMs ?? defaultPollMs
@@ -52,7 +52,7 @@ export class LiveHub {
     isVisible: (cluster: string) => boolean
     lastEventId: string | null
   }): Promise<Subscription> {
-    const updates = await this.#reader.pulses()
+    const updates = await this.#reader.changeCounters()
     const newest = Number(newestSeq(updates))
     const lastId = options.lastEventId
     const resumable = lastId !== null && /^\d{1,15}$/.test(lastId) && Number(lastId) <= newest
@@ -107,7 +107,7 @@ export class LiveHub {
         isOutdated = false
         readMs = this.#clock.nowMs()
         // The error is not logged, because the readiness check and the queries report it. Streams wait for recovery.
-        const updates = await this.#reader.pulses().catch(() => null)
+        const updates = await this.#reader.changeCounters().catch(() => null)
         if (updates === null) {
           isOutdated = true
           await this.#clock.sleep(retryAfterMs, signal)

@@ -252,7 +252,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
       log,
       projectDir: options.projectDir,
       dev: options.dev,
-      streamPosition: async () => newestSeq(await reader.pulses()),
+      streamPosition: async () => newestSeq(await reader.changeCounters()),
     })
     if (web.port !== settings.port && settings.port !== 0) {
       log(`  note      port ${settings.port} is already in use, using ${web.port} instead`)

@@ -302,7 +302,7 @@ export interface StoreReader
     query: { metric: 'changes' | 'bytes'; by: ActivityBy; fromMs: number; toMs: number; stepMs: number; top: number },
   ): Promise<{ series: { label: string | null; points: [number, number][] }[]; labels: number }>
   /** The top writers: the labels with the most written bytes in the range. */
-  ledger(
+  topWriters(
     cluster: ClusterRef,
     query: { by: Exclude<ActivityBy, 'op' | 'significance'>; fromMs: number; toMs: number; limit: number },
   ): Promise<{ label: string; changes: number; bytes: number; meaningless: number }[]>
@@ -385,7 +385,7 @@ export interface StoreReader
    */
   onCommit(listener: (topics: readonly StreamTopic[]) => void): () => void
   /** The change counter of each cluster and topic. All share one sequence, so the highest is a global cursor. */
-  pulses(): Promise<{ cluster: string; topic: StreamTopic; seq: number; cursor: string }[]>
+  changeCounters(): Promise<{ cluster: string; topic: StreamTopic; seq: number; cursor: string }[]>
   close(): Promise<void>
 }
 

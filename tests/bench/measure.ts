@@ -58,7 +58,7 @@ export function watchMemory(
 
 /** Returns the latest stored revision, or 0 if there is none. The `pulse` table is the cheapest place to read it. */
 export async function storedRevision(reader: StoreReader): Promise<number> {
-  const counter = (await reader.pulses()).find(({ topic }) => topic === 'changes')
+  const counter = (await reader.changeCounters()).find(({ topic }) => topic === 'changes')
   return Number(counter?.cursor.split(':')[1] ?? 0)
 }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { systemClock as clock } from '@/lib/core/clock'
 import { copyDatabase, openAuditStore, openOperatorWriter, openReader, openWriter } from '@/lib/store'
-import { tablesOfAll } from '@/lib/store/sql/citus/copyToSchemas'
+import { tablesInEverySchema } from '@/lib/store/sql/citus/copyToSchemas'
 import { createRegistrySql } from '@/lib/store/sql/citus/schemas'
 import { clusterTables } from '@/lib/store/sql/clusters/eraseClusters'
 import { findMigrations } from '@/lib/store/sql/engine/migrations'
@@ -56,7 +56,7 @@ it('gives every table a place, and applies a later migration to each schema', as
   const namesIn = (tables) => tables.flatMap(({ table, owns = [] }) => [table, ...namesIn(owns)])
   // `migrate-store` must know how to assign the rows of each per-cluster table to a cluster. If a new table fails this
   // check, add it to one of these lists or keep it on the coordinator.
-  expect([...namesIn(clusterTables), ...tablesOfAll, 'value']).toEqual(expect.arrayContaining(own))
+  expect([...namesIn(clusterTables), ...tablesInEverySchema, 'value']).toEqual(expect.arrayContaining(own))
   expect(shared.filter((table) => own.includes(table))).toEqual(['upkeep'])
 
   // Citus needs a primary key to move a table while it is written, and rejects a foreign key that leaves the schema.
@@ -114,7 +114,7 @@ it('copies clusters that share values into their schemas, where they record and 
   ])
   expect(await column(databaseUrl, 'SELECT message FROM cluster_2.log_line ORDER BY id')).toEqual(['copied', 'new'])
   const cursors = async () =>
-    (await reader.pulses()).filter(({ topic }) => topic === 'changes').map(({ cursor }) => cursor)
+    (await reader.changeCounters()).filter(({ topic }) => topic === 'changes').map(({ cursor }) => cursor)
   await expect.poll(cursors).toEqual(['1:3', '1:3', '1:3'])
 
   await (await open(openOperatorWriter({ databaseUrl, clock }))).deleteCluster(clusters[0])

@@ -56,7 +56,7 @@ describe('round trips', () => {
     const queries = {
       values: () => Promise.all(rounds(1).map(({ key }) => reader.valueAt(cluster, 1, key, 500n))),
       tree: () => reader.treeAt(cluster, 1, 500n, bytes('/registry/pods/shop/'), 0x2f, { limit: 500, afterKey: null }),
-      ledger: () => reader.ledger(cluster, { ...allTime, by: 'key', limit: 500 }),
+      topWriters: () => reader.topWriters(cluster, { ...allTime, by: 'key', limit: 500 }),
       versions: () => reader.lastVersions(cluster, 1, everyKey, { from: 0n, to: 600n, limit: 500 }),
       objects: async () => (await writer.objectChanges(cluster, 1, { after: 400n, through: 600n }, pods, 500)).rows,
       compared: async () =>

@@ -25,9 +25,11 @@ export function watchCommits({ reader, clock, topics, signal }: Options): (until
 }
 
 /** Reads the change counters by cluster name. `onCommit` is not enough: its events name no cluster and can repeat. */
-export async function readChangeCounters(reader: Pick<StoreReader, 'pulses'>): Promise<Map<string, ChangeCounters>> {
+export async function readChangeCounters(
+  reader: Pick<StoreReader, 'changeCounters'>,
+): Promise<Map<string, ChangeCounters>> {
   const counters = new Map<string, ChangeCounters>()
-  for (const { cluster, topic, seq } of await reader.pulses()) {
+  for (const { cluster, topic, seq } of await reader.changeCounters()) {
     counters.set(cluster, Object.assign(counters.get(cluster) ?? {}, { [topic]: seq }))
   }
   return counters

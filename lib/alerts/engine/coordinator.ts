@@ -112,7 +112,7 @@ async function endOrphanedAlerts(ownership: Ownership, options: CoordinatorOptio
   const { configured } = await share.renew(leaseTtlMs, options.report())
   const atMs = clock.nowMs()
   const alerts = open.filter(({ cluster }) => !configured.includes(cluster.id)).map((alert) => endedAlert(alert, atMs))
-  const faults = await reader.ruleFaults()
+  const faults = await reader.ruleErrors()
   const kept = faults.filter(({ clusterId }) => configured.includes(clusterId))
   if (alerts.length === 0 && kept.length === faults.length) return configured
   const steps = alerts.map((alert) => transitionRow(alert, alert.phase, atMs))

@@ -124,7 +124,7 @@ async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {
 /** If `clusterId` is null, alert counts and errors cover all clusters. */
 async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId: number | null): Promise<AlertRule[]> {
   const { reader } = scope
-  const [counts, faults, engine] = await Promise.all([reader.alertCounts(), reader.ruleFaults(), reader.alertEngine()])
+  const [counts, faults, engine] = await Promise.all([reader.alertCounts(), reader.ruleErrors(), reader.alertEngine()])
   const inCluster = (one: { clusterId: number }) => clusterId === null || one.clusterId === clusterId
   return rules.map((effective) => {
     const { rule } = effective

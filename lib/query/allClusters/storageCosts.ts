@@ -30,7 +30,7 @@ async function costOf(
 ): Promise<StorageCost> {
   const firstMs = writesRecordedFromMs(cluster) ?? fromMs
   const overMs = Math.round(Math.max(minSpanMs, Math.min(toMs, nowMs) - Math.max(fromMs, firstMs)))
-  const written = await reader.ledger(cluster, { by: 'resource', fromMs, toMs, limit: allResources })
+  const written = await reader.topWriters(cluster, { by: 'resource', fromMs, toMs, limit: allResources })
   const sizes = await reader.storedSizes(cluster, { fromMs, toMs })
   const bytesOf = new Map(sizes.map(({ resource, bytesEach }) => [resource, bytesEach]))
   // A resource that is missing from the sample is rarely written, so the mean size of the others is close enough.

@@ -45,6 +45,6 @@ async function growingResource(reader: StoreReader, row: ClusterRow, { fromMs, n
       .sort((a, b) => b.bytes - a.bytes)
     if (live !== undefined && live.bytes >= minBytes) return live.label || null
   }
-  const [written] = await reader.ledger(row, { by: 'resource', fromMs, toMs: nowMs, limit: 1 })
+  const [written] = await reader.topWriters(row, { by: 'resource', fromMs, toMs: nowMs, limit: 1 })
   return written !== undefined && written.bytes >= minBytes ? written.label || null : null
 }

@@ -15,7 +15,7 @@ export async function topWriters(scope: Scope, input: InputOf<'ledger'>): Promis
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
   const [rows, totalBytes] = await Promise.all([
-    scope.reader.ledger(cluster, { by: input.by, fromMs, toMs, limit: input.limit }),
+    scope.reader.topWriters(cluster, { by: input.by, fromMs, toMs, limit: input.limit }),
     bytesWritten(scope, cluster, fromMs, toMs),
   ])
   const firstMs = writesRecordedFromMs(cluster) ?? fromMs

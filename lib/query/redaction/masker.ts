@@ -2,12 +2,12 @@ import { createDescriber, createRedactor } from '../../applications'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
 import { AppError } from '../../core/errors'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
-import type { ClusterRef, Replacement, StoredChange, StoreReader } from '../../store'
+import type { ClusterRef, PurgeCandidate, PurgedFields, StoreReader } from '../../store'
 
 /** Applies the current redaction rules to a stored change. Both masking on read and purging use the result. */
 export interface Masker {
   /** Null if the change stays as it is. */
-  mask(change: StoredChange): Promise<Replacement | null>
+  mask(change: PurgeCandidate): Promise<PurgedFields | null>
   /** Whether a redaction rule covers this key. If so, the summaries of its changes may quote redacted text. */
   covers(key: Uint8Array): boolean
   maskSummary(summary: string | null): string | null
@@ -27,7 +27,7 @@ export function createMasker(
     value && redactor.redact(redactor.subjectOf(key, value), value)
   const maskSummary = (summary: string | null) => summary && redactor.redactText(summary)
 
-  async function previousOf({ epoch, key, revision, op }: StoredChange) {
+  async function previousOf({ epoch, key, revision, op }: PurgeCandidate) {
     if (op !== 'update') return null
     const row = await reader.valueAt(cluster, epoch, key, revision - 1n).catch((error: unknown) => {
       if (error instanceof AppError && error.code === 'NOT_COVERED') return null
@@ -40,7 +40,7 @@ export function createMasker(
     key: Uint8Array,
     value: Uint8Array,
     leaseId: bigint,
-    before: Replacement | null,
+    before: PurgedFields | null,
     created: boolean,
   ) =>
     describer.describe({
@@ -49,7 +49,7 @@ export function createMasker(
     })
 
   /** Whether the summary may quote a credential that this change removed, although the new value has none. */
-  async function quotesRemoved(change: StoredChange): Promise<boolean> {
+  async function quotesRemoved(change: PurgeCandidate): Promise<boolean> {
     const { key, value, summary, op } = change
     if (op !== 'update' || !/→ (unset|"")|\] removed/.test(summary ?? '')) return false
     if (!redactor.covers(redactor.subjectOf(key, value))) return false

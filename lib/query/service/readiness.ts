@@ -9,7 +9,7 @@ export async function readiness(): Promise<{ ready: boolean; text: string }> {
   const context = serverContextIfProvided()
   if (!context) return { ready: false, text: 'not ready: the database is not open\n' }
   try {
-    await context.reader.pulses()
+    await context.reader.changeCounters()
     return { ready: true, text: 'ready\n' }
   } catch (error) {
     return { ready: false, text: `not ready: the database is not responding: ${errorMessage(error)}\n` }

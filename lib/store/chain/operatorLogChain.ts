@@ -1,7 +1,7 @@
 import { createLinkHasher, genesisHash } from './linkHasher'
 
 /** The hashed fields of an operator log entry. `before` and `after` are the stored JSON texts. */
-export interface LogEntry {
+export interface HashedLogEntry {
   readonly atMs: number
   readonly by: string | null
   readonly kind: string
@@ -16,7 +16,7 @@ const linkKind = 255
 const hasher = createLinkHasher()
 
 /** Adds the sequence number and the hash that continue the log. */
-export function nextLogEntry(previous: { seq: number; hash: Uint8Array } | null, entry: LogEntry) {
+export function nextLogEntry(previous: { seq: number; hash: Uint8Array } | null, entry: HashedLogEntry) {
   const { atMs, by, kind, name, note, before, after } = entry
   const seq = (previous?.seq ?? 0) + 1
   const body = JSON.stringify([atMs, by, kind, name, note, before, after])

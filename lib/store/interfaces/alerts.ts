@@ -133,7 +133,7 @@ export interface AlertReader {
   alertRules(): Promise<AlertRuleRow[]>
   alertEngine(): Promise<AlertEngineRow>
   incidentFreeAt(): Promise<IncidentFreeAt>
-  ruleFaults(): Promise<RuleError[]>
+  ruleErrors(): Promise<RuleError[]>
 }
 
 /** A lease on evaluating one cluster's rules. */

@@ -4,13 +4,13 @@ import type { ValueRow } from './rows'
 /** Removing credentials from stored history. docs/adr/0023-redaction-and-purge.md explains the method. */
 
 /** The fields of a stored change that a purge can replace. */
-export type Replacement = Pick<ValueRow, 'value' | 'fingerprint' | 'summary'>
+export type PurgedFields = Pick<ValueRow, 'value' | 'fingerprint' | 'summary'>
 
-export type StoredChange = Pick<ValueRow, 'epoch' | 'revision' | 'key' | 'op' | 'resource' | 'leaseId'> & Replacement
+export type PurgeCandidate = Pick<ValueRow, 'epoch' | 'revision' | 'key' | 'op' | 'resource' | 'leaseId'> & PurgedFields
 
 export interface PurgeOptions {
   /** Returns the new fields of a change, or null to keep it as it is. It is called for each change in order. */
-  readonly replace: (change: StoredChange) => Promise<Replacement | null>
+  readonly replace: (change: PurgeCandidate) => Promise<PurgedFields | null>
   /** If false, this is a dry run. */
   readonly apply: boolean
   /** The user name for the operator log. */

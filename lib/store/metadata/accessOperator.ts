@@ -2,9 +2,9 @@ import { AppError } from '@/lib/core/errors'
 import type { AccessOperator, UserRow } from '../interfaces/access'
 import { findLocalUser, findUser, storedGrant, withGrant } from './accessRows'
 import { type Models, nameTaken } from './client'
-import type { LoggedChanges, Subject } from './loggedChanges'
+import type { LoggedChanges, LoggedObject } from './loggedChanges'
 
-const userSubject = (id: string, note?: string): Subject => ({
+const userSubject = (id: string, note?: string): LoggedObject => ({
   kind: 'user',
   note,
   async describe(db) {
@@ -13,7 +13,7 @@ const userSubject = (id: string, note?: string): Subject => ({
   },
 })
 
-const tokenSubject = (id: string): Subject => ({
+const tokenSubject = (id: string): LoggedObject => ({
   kind: 'token',
   async describe(db) {
     const row = await db.apiToken.findUnique({ where: { id } })

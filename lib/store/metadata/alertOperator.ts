@@ -1,8 +1,8 @@
 import type { AlertOperator } from '../interfaces/alerts'
 import { type Models, nameTaken } from './client'
-import type { Announce, LoggedChanges, Subject } from './loggedChanges'
+import type { Announce, LoggedChanges, LoggedObject } from './loggedChanges'
 
-const ruleSubject = (id: string): Subject => ({
+const ruleSubject = (id: string): LoggedObject => ({
   kind: 'alert rule',
   async describe(db) {
     const rule = await db.alertRule.findUnique({ where: { id } })
@@ -10,7 +10,7 @@ const ruleSubject = (id: string): Subject => ({
   },
 })
 
-const alertSubject = (id: string): Subject => ({
+const alertSubject = (id: string): LoggedObject => ({
   kind: 'alert',
   async describe(db) {
     const alert = await db.alert.findUnique({ where: { id } })

@@ -5,10 +5,10 @@ import type { ClusterRef } from '../interfaces/identity'
 import { schemaOf } from '../sql/engine/postgresql/messages'
 import { type MetadataClient, type Models, nameTaken } from './client'
 import { grantsNaming, renameReferences } from './clusterReferences'
-import type { Announce, LoggedChanges, Subject } from './loggedChanges'
+import type { Announce, LoggedChanges, LoggedObject } from './loggedChanges'
 
 /** Verification reads `id` and `name` from these operator log entries to learn the former names of a cluster. */
-const clusterSubject = (id: number, note?: string): Subject => ({
+const clusterSubject = (id: number, note?: string): LoggedObject => ({
   kind: 'cluster',
   note,
   async describe(db) {

@@ -13,7 +13,7 @@ export interface Logged {
   readonly [field: string]: unknown
 }
 
-export interface Subject {
+export interface LoggedObject {
   readonly kind: OperatorKind
   /** Returns the object for the log, or null if it does not exist. It is called before and after the change. */
   readonly describe: (db: Models) => Promise<Logged | null>
@@ -26,7 +26,7 @@ export type Announce = (topic: StreamTopic, clusterId?: number) => void
 /** The only way for an OperatorWriter to write. `change` adds the operator log entry in the same transaction. */
 export interface LoggedChanges extends Pick<MetadataClient, 'engine' | 'read'> {
   readonly clock: Clock
-  change<T>(subject: Subject, work: (db: Models, announce: Announce) => Promise<T>): Promise<T>
+  change<T>(subject: LoggedObject, work: (db: Models, announce: Announce) => Promise<T>): Promise<T>
 }
 
 /** `by` is the user name for the log entries, or null if sign-in is off. */

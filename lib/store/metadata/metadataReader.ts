@@ -7,7 +7,7 @@ import { type MetadataClient, withTimes } from './client'
 
 export const metadataReads = [
   'alertRules',
-  'ruleFaults',
+  'ruleErrors',
   'silences',
   'silence',
   'channels',
@@ -31,7 +31,7 @@ export function createMetadataReader({ read }: MetadataClient): MetadataReader {
         return source ? { ...withTimes(rule), source, document: parse(rule.document) } : []
       })
     },
-    ruleFaults: async () => (await read((db) => db.alertRuleFault.findMany())).map(withTimes),
+    ruleErrors: async () => (await read((db) => db.alertRuleFault.findMany())).map(withTimes),
     async silences(endsAfterMs) {
       const where = { endsMs: { gt: Math.floor(endsAfterMs) } }
       const rows = await read((db) => db.silence.findMany({ where, orderBy: [{ endsMs: 'desc' }, { id: 'asc' }] }))

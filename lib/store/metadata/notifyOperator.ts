@@ -1,8 +1,8 @@
 import type { NotifyOperator } from '../interfaces/notify'
 import { type Models, nameTaken } from './client'
-import type { Announce, LoggedChanges, Subject } from './loggedChanges'
+import type { Announce, LoggedChanges, LoggedObject } from './loggedChanges'
 
-const silenceSubject = (id: string): Subject => ({
+const silenceSubject = (id: string): LoggedObject => ({
   kind: 'silence',
   async describe(db) {
     const silence = await db.silence.findUnique({ where: { id } })
@@ -14,7 +14,7 @@ const silenceSubject = (id: string): Subject => ({
 })
 
 /** The whole document can be logged, because a channel's secrets are stored separately. */
-const channelSubject = (id: string, note?: string): Subject => ({
+const channelSubject = (id: string, note?: string): LoggedObject => ({
   kind: 'channel',
   note,
   async describe(db) {

@@ -160,7 +160,7 @@ function createQueries(db: Database): Queries {
     ...createNotifyReader(statements),
     ...createWorkloadReader(parts),
     apiResources: async (cluster) => readApiResources(statements, cluster.id),
-    async pulses() {
+    async changeCounters() {
       const rows = statements
         .select({ cluster: text('name'), topic: text, seq: int, cursor: text })
         .from('pulse JOIN cluster ON cluster.id = pulse.cluster_id AND NOT cluster.deleted ORDER BY seq')

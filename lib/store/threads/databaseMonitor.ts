@@ -10,7 +10,7 @@ const hungAfterMs = 10_000
 const openingMs = 60_000
 
 interface MonitorOptions {
-  readonly readCounters: StoreReader['pulses']
+  readonly readCounters: StoreReader['changeCounters']
   readonly pollMs: number
   readonly isOpening: () => boolean
   readonly onHung: () => void

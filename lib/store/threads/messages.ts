@@ -13,7 +13,7 @@ export interface ThreadData {
   readonly postgresDriver: MessagePort | undefined
 }
 
-export interface Target {
+export interface CallTarget {
   readonly store: StoreName
   /** The method to call. If null, the store is only opened. */
   readonly method: string | null
@@ -21,7 +21,7 @@ export interface Target {
   readonly actor?: string | null | undefined
 }
 
-export interface Call extends Target {
+export interface StoreCall extends CallTarget {
   readonly id: number
   readonly args: Uint8Array
   /** The index of the argument that is an AbortSignal, or -1. */
@@ -31,7 +31,7 @@ export interface Call extends Target {
 }
 
 export type Request =
-  | Call
+  | StoreCall
   | { readonly abort: number }
   | { readonly resume: number }
   | { readonly close: number }

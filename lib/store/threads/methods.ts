@@ -33,7 +33,7 @@ interface Routes<Store> {
   readonly lease?: readonly Method<Store>[]
 }
 
-export type Route = keyof Routes<unknown>
+export type ThreadRoute = keyof Routes<unknown>
 export interface MethodTable<Store> {
   readonly store: StoreName
   readonly routes: Routes<Store>
@@ -41,7 +41,7 @@ export interface MethodTable<Store> {
 
 type Unlisted<Store, Listed extends Routes<Store>> = Exclude<
   Method<Store>,
-  NonNullable<Listed[Route & keyof Listed]>[number]
+  NonNullable<Listed[ThreadRoute & keyof Listed]>[number]
 >
 /** Causes a compile error that names the store methods missing from the table. */
 type Complete<Missing> = [Missing] extends [never] ? unknown : { readonly missingMethods: Missing }
@@ -59,14 +59,14 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
   general: [
     'sizeBytes', 'usage', 'clusters', 'cluster', 'leaderChanges', 'revisionAt', 'timeOf', 'chainHead', 'changes',
     'keysAt', 'findKeys', 'namedKeys', 'growth', 'treeAt', 'valueAt', 'differences', 'valueWritten', 'history',
-    'activity', 'ledger', 'resourcesOf', 'storedValues', 'horizons', 'prunedRanges', 'retentionCost', 'storedSizes',
+    'activity', 'topWriters', 'resourcesOf', 'storedValues', 'horizons', 'prunedRanges', 'retentionCost', 'storedSizes',
     'uiPolicy', 'retentionState', 'metricNames', 'series', 'samples', 'alerts', 'alert', 'alertCounts', 'alertHistory',
     'alertTransitionsAfter', 'alertEngine', 'auditSpan', 'authorsOf', 'notableRequests', 'clientLoads', 'verifyAudit',
     'logEntries', 'logCounts', 'logSources', 'outboxCounts', 'notifiedOf', 'notifyState', 'derivedThrough',
     'notifyGroups', 'incidentFreeAt', 'memberStates',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
     'trackedPage', 'workloadDeltas', 'terminatingPods',
-    'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'pulses', 'writeError', 'verify',
+    'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'changeCounters', 'writeError', 'verify',
   ],
 })
 

@@ -1,10 +1,10 @@
 import { traced } from '../../core/tracing'
 import { databasePath, engineOf } from '../sql/engine/openDatabase'
-import type { Target } from './messages'
-import type { MethodTable, Route } from './methods'
+import type { CallTarget } from './messages'
+import type { MethodTable, ThreadRoute } from './methods'
 
 /** Sends a call to the thread of its route. */
-export type Dispatch = (route: Route, target: Target, args?: readonly unknown[]) => Promise<unknown>
+export type Dispatch = (route: ThreadRoute, target: CallTarget, args?: readonly unknown[]) => Promise<unknown>
 
 /** Opens a store in its threads, and returns a function that builds its proxy. Closing the threads closes the store. */
 export async function remoteStore<Store>(
@@ -12,13 +12,13 @@ export async function remoteStore<Store>(
   { store, routes }: MethodTable<Store>,
   dispatch: Dispatch,
 ) {
-  const routed = Object.entries(routes) as [Route, readonly string[]][]
+  const routed = Object.entries(routes) as [ThreadRoute, readonly string[]][]
   // Opens the store now instead of on first use. Opening a writer waits for all running transactions,
   // and a lease renewal must not be delayed by that.
   for (const [route] of routed) if (route !== 'cluster') await dispatch(route, { store, method: null })
   const system = engineOf(databasePath(databaseUrl))
 
-  function proxy(route: Route, target: Target & { method: string }) {
+  function proxy(route: ThreadRoute, target: CallTarget & { method: string }) {
     const call = (...args: unknown[]) => dispatch(route, target, args)
     // `follow` runs for as long as a cluster is recorded, so it is not traced as a transaction.
     if (store === 'reader' || store === 'access' || target.method === 'follow') return call

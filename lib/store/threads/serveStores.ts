@@ -4,7 +4,15 @@ import { steadyClock } from '../../core/time/steadyClock'
 import type { OperatorWriter } from '../interfaces/operator'
 import { cancelReadsThrough } from '../sql/engine/cancellation'
 import type { WriterOptions } from '../sql/writer'
-import { batched, type Call, failureOf, type Reply, type Request, type StoreName, type ThreadData } from './messages'
+import {
+  batched,
+  failureOf,
+  type Reply,
+  type Request,
+  type StoreCall,
+  type StoreName,
+  type ThreadData,
+} from './messages'
 
 interface Store {
   close(): Promise<void>
@@ -45,7 +53,7 @@ function servePort(port: MessagePort, open: Open, closeAll: () => Promise<void>)
   const callbacks = new Map<number, () => void>()
   const send = batched<Reply>((replies, transferred) => port.postMessage(replies, transferred))
 
-  async function run({ id, method, signalAt, callbackAt, actor, ...call }: Call): Promise<unknown> {
+  async function run({ id, method, signalAt, callbackAt, actor, ...call }: StoreCall): Promise<unknown> {
     const args: unknown[] = deserialize(call.args)
     if (signalAt >= 0) {
       const abort = new AbortController()

@@ -48,7 +48,8 @@ export function openServerStores(options: { databaseUrl: string; pollMs?: number
   const hung = () => unavailable('The database is not responding.')
   const monitoring = new AbortController()
   const isHung = monitorDatabase({
-    readCounters: () => shared.call({ store: 'reader', method: 'pulses' }) as ReturnType<StoreReader['pulses']>,
+    readCounters: () =>
+      shared.call({ store: 'reader', method: 'changeCounters' }) as ReturnType<StoreReader['changeCounters']>,
     pollMs,
     isOpening: () => isOpening,
     onHung() {

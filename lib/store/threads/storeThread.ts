@@ -3,7 +3,7 @@ import { deserialize, serialize } from 'node:v8'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { bundleFile } from '../sql/engine/bundleFile'
 import { isPostgres, sharePostgresDriver } from '../sql/engine/postgresql/openPostgres'
-import { batched, errorOf, type Reply, type Request, type Target, type ThreadData } from './messages'
+import { batched, type CallTarget, errorOf, type Reply, type Request, type ThreadData } from './messages'
 
 const closeWithinMs = 1_000
 
@@ -31,7 +31,7 @@ export class StoreThread {
     private readonly program: string | MessagePort = 'store.js',
   ) {}
 
-  call(target: Target, args: readonly unknown[] = []): Promise<unknown> {
+  call(target: CallTarget, args: readonly unknown[] = []): Promise<unknown> {
     const id = ++this.#lastId
     const signal = args.find((arg) => arg instanceof AbortSignal)
     const callback = args.find((arg) => typeof arg === 'function') as Waiting['callback']

@@ -1,11 +1,11 @@
 import { AppError } from '../../core/errors'
-import type { Target } from './messages'
+import type { CallTarget } from './messages'
 import type { StoreThread } from './storeThread'
 
 type Thread = Pick<StoreThread, 'call' | 'setCancelled' | 'close'>
 
 interface Job {
-  readonly target: Target
+  readonly target: CallTarget
   readonly signal: AbortSignal | undefined
   readonly calls: { args: readonly unknown[]; resolve(value: unknown): void; reject(error: unknown): void }[]
   thread?: Thread
@@ -47,7 +47,7 @@ export class ThreadPool {
   }
 
   /** `signal` cancels the call, whether it is queued or running. Pass one only for reads. */
-  call(target: Target, args: readonly unknown[] = [], signal?: AbortSignal): Promise<unknown> {
+  call(target: CallTarget, args: readonly unknown[] = [], signal?: AbortSignal): Promise<unknown> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted()
       if (this.#isClosed) throw unavailable('The database connection is closed.')
@@ -71,7 +71,7 @@ export class ThreadPool {
     await Promise.all([...this.#all].map((thread) => thread.close()))
   }
 
-  #enqueue(target: Target, signal: AbortSignal | undefined): Job {
+  #enqueue(target: CallTarget, signal: AbortSignal | undefined): Job {
     const cancel = () => {
       job.thread?.setCancelled(true)
       this.#reject(job, signal?.reason)

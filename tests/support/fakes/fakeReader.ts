@@ -19,8 +19,8 @@ export interface FakeRecord {
   memberStates: Awaited<ReturnType<StoreReader['memberStates']>>
   leaderChanges: Awaited<ReturnType<StoreReader['leaderChanges']>>
   activity: Awaited<ReturnType<StoreReader['activity']>>
-  ledger: Awaited<ReturnType<StoreReader['ledger']>>
-  pulses: Awaited<ReturnType<StoreReader['pulses']>>
+  topWriters: Awaited<ReturnType<StoreReader['topWriters']>>
+  changeCounters: Awaited<ReturnType<StoreReader['changeCounters']>>
   /** Calls the reader's `onCommit` listener. */
   announce: Parameters<StoreReader['onCommit']>[0]
   /** If set, every read throws this error, which simulates a database failure. */
@@ -38,8 +38,8 @@ export function emptyRecord(): FakeRecord {
     memberStates: [],
     leaderChanges: [],
     activity: { series: [], labels: 0 },
-    ledger: [],
-    pulses: [],
+    topWriters: [],
+    changeCounters: [],
     announce: () => {},
     broken: null,
   }
@@ -189,7 +189,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     uiPolicy: () => read(() => null),
     retentionState: () => read(() => null),
     activity: () => read(() => record.activity),
-    ledger: () => read(() => record.ledger),
+    topWriters: () => read(() => record.topWriters),
     metricNames: () => read(() => record.metricNames),
     series: () => read(() => record.series),
     memberStates: () => read(() => record.memberStates),
@@ -211,7 +211,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     alertRules: () => read(() => []),
     alertEngine: () => read(() => ({ owner: null, rulesRevision: 0, evaluatedMs: null, error: null })),
     incidentFreeAt: () => read(() => new Map()),
-    ruleFaults: () => read(() => []),
+    ruleErrors: () => read(() => []),
     silences: () => read(() => []),
     silence: () => read(() => null),
     channels: () => read(() => []),
@@ -249,7 +249,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
       record.announce = listener
       return () => {}
     },
-    pulses: () => read(() => record.pulses),
+    changeCounters: () => read(() => record.changeCounters),
     close: async () => {},
   }
 }

@@ -32,8 +32,8 @@ afterEach(() => dispose())
 
 function write(topic: 'changes' | 'members' = 'changes') {
   seq += 1
-  record.pulses = [
-    ...record.pulses.filter((p) => p.topic !== topic),
+  record.changeCounters = [
+    ...record.changeCounters.filter((p) => p.topic !== topic),
     { cluster: 'prod', topic, seq, cursor: `1:${seq}` },
   ]
   record.announce([topic])

@@ -11,8 +11,8 @@ function setup(): { record: FakeRecord; hub: LiveHub; clock: FakeClock; write: t
   let seq = 0
   function write(topic: 'changes' | 'members' = 'changes', cluster = 'prod') {
     seq += 1
-    record.pulses = [
-      ...record.pulses.filter((p) => p.topic !== topic || p.cluster !== cluster),
+    record.changeCounters = [
+      ...record.changeCounters.filter((p) => p.topic !== topic || p.cluster !== cluster),
       { cluster, topic, seq, cursor: `1:${seq}` },
     ]
     record.announce([topic])

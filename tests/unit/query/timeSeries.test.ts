@@ -193,7 +193,7 @@ describe('topWriters', () => {
     record.clusters.push(
       clusterRow({ epochs: [epochRow({ storedRevision: 9n, firstMs: 0, lastMs: 10, firstRevision: 1n })] }),
     )
-    record.ledger = [{ label: 'pods', changes: 10, bytes: 250, meaningless: 3 }]
+    record.topWriters = [{ label: 'pods', changes: 10, bytes: 250, meaningless: 3 }]
     record.activity = { labels: 1, series: [{ label: 'update', points: [[0, 1000]] }] }
     const scope: Scope = { reader: fakeReader(record), nowMs: 24 * hour, version: 'test' }
     const response = await topWriters(scope, { cluster: 'prod', by: 'resource', from: '-12h', to: 'now', limit: 1 })
@@ -214,7 +214,7 @@ describe('topWriters', () => {
         gaps: [{ ...firstList, atMs, beforeMs: null, afterMs }],
       }),
     )
-    record.ledger = [{ label: 'pods', changes: 10, bytes: 250, meaningless: 3 }]
+    record.topWriters = [{ label: 'pods', changes: 10, bytes: 250, meaningless: 3 }]
     const reader = { ...fakeReader(record), storedSizes: async () => [] }
     const scope: Scope = { reader, nowMs: 24 * hour, version: 'test' }
     const range = { from: '-12h', to: 'now', limit: 1 }

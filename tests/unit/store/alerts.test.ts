@@ -76,7 +76,7 @@ describe('stored alerts', () => {
       { ...rest, acknowledged: null, newestChange: null },
     ])
     expect(await store.openAlerts()).toEqual([{ ...rest, state }])
-    expect((await record.reader.pulses()).map((pulse) => pulse.topic)).toContain('alerts')
+    expect((await record.reader.changeCounters()).map((pulse) => pulse.topic)).toContain('alerts')
     await store.reportEngine(ownership, { evaluatedMs: startMs + 60_000, error: null })
     expect(await record.reader.alertEngine()).toMatchObject({ owner: 'one', evaluatedMs: startMs + 60_000 })
   })
@@ -202,7 +202,7 @@ describe('stored rules', () => {
     expect(await operator.deleteAlertRule('r1')).toBe(true)
     expect(await operator.deleteAlertRule('r1')).toBe(false)
     expect(await revision()).toBe(3)
-    expect((await record.reader.pulses()).map((pulse) => pulse.topic)).toContain('alerts')
+    expect((await record.reader.changeCounters()).map((pulse) => pulse.topic)).toContain('alerts')
   })
 
   it('rejects a duplicate name and reports the field', async () => {
@@ -241,9 +241,9 @@ describe('stored rules', () => {
     const fault = { ruleId: 'r1', clusterId: record.cluster.id, error: 'No such metric.', sinceMs: 5 }
     await store.writeEvaluation(ownership, { ...outcome([]), faults: [fault] })
     await store.writeEvaluation(ownership, outcome([]))
-    expect(await record.reader.ruleFaults()).toEqual([fault])
+    expect(await record.reader.ruleErrors()).toEqual([fault])
     await store.writeEvaluation(ownership, { ...outcome([]), faults: [] })
-    expect(await record.reader.ruleFaults()).toEqual([])
+    expect(await record.reader.ruleErrors()).toEqual([])
   })
 })
 

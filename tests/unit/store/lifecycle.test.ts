@@ -188,7 +188,7 @@ it('erases a deleted cluster in batches, survives an interruption, and leaves ot
   await operator.deleteCluster(cluster)
   expect((await reader.clusters()).map(({ name }) => name)).toEqual(['other'])
   expect(await reader.alert('one')).toBeNull()
-  expect(new Set((await reader.pulses()).map((pulse) => pulse.cluster))).toEqual(new Set(['other']))
+  expect(new Set((await reader.changeCounters()).map((pulse) => pulse.cluster))).toEqual(new Set(['other']))
 
   const stop = new AbortController()
   let steps = 0

@@ -74,7 +74,7 @@ describe('leader changes', () => {
 describe('change counters', () => {
   it('advances the counter of each written topic, using one sequence for all topics', async () => {
     const { writer, reader, cluster, append } = await testRecord()
-    const seqs = async () => Object.fromEntries((await reader.pulses()).map((one) => [one.topic, one]))
+    const seqs = async () => Object.fromEntries((await reader.changeCounters()).map((one) => [one.topic, one]))
     const writes: [string, () => Promise<unknown>][] = [
       ['changes', () => append([change({ revision: 2n })])],
       ['members', () => writer.observeMembers(cluster, [member('1', 'leader')], 1000, 5000)],
@@ -86,7 +86,7 @@ describe('change counters', () => {
       ],
     ]
     await until('the new cluster to be announced', async () => 'state' in (await seqs()))
-    let greatest = Math.max(...(await reader.pulses()).map((one) => one.seq))
+    let greatest = Math.max(...(await reader.changeCounters()).map((one) => one.seq))
     for (const [topic, write] of writes) {
       const announced = new Set<string>()
       const stopListening = reader.onCommit((topics) => topics.map((one) => announced.add(one)))
@@ -105,12 +105,12 @@ describe('change counters', () => {
     await writer.recordLeaderChange(cluster, leaderChange(4n, 'a', 1))
     await writer.observeMembers(cluster, [member('1', 'leader')], 1000, 5000)
     await until('the writes to be announced', async () =>
-      (await reader.pulses()).some(({ topic }) => topic === 'members'),
+      (await reader.changeCounters()).some(({ topic }) => topic === 'members'),
     )
-    const before = await reader.pulses()
+    const before = await reader.changeCounters()
     await writer.recordLeaderChange(cluster, leaderChange(4n, 'a', 2))
     await writer.observeMembers(cluster, [member('1', 'leader')], 2000, 5000)
     await append([], 50n)
-    expect(await reader.pulses()).toEqual(before)
+    expect(await reader.changeCounters()).toEqual(before)
   })
 })

@@ -3,7 +3,7 @@ import { epochEntry, namedBody } from './chainActions'
 import type { EpochFacts } from './historyHead'
 
 /** A place where the stored history differs from what was written, and the reason. */
-export interface Finding {
+export interface ChainFinding {
   readonly epoch: number
   readonly revision: bigint
   /** Equal to `revision` if the exact revision is known. */
@@ -45,7 +45,7 @@ export function findingAt(
   revision: bigint,
   reason: string,
   toRevision = revision,
-): Finding {
+): ChainFinding {
   return { epoch: progress.facts.epoch, revision, toRevision, key: null, reason }
 }
 
@@ -76,7 +76,7 @@ export function applyActionLink(
 }
 
 /** Finds rows that no link covers, and links whose rows are missing. */
-export function checkEpoch(progress: EpochProgress): Finding | null {
+export function checkEpoch(progress: EpochProgress): ChainFinding | null {
   const { facts } = progress
   if (!progress.opened) return findingAt(progress, 0n, 'the hash chain has no link that starts this epoch')
   if (!progress.isNamed) return findingAt(progress, 0n, "the hash chain has no link with this epoch's etcd cluster ID")

@@ -4,7 +4,7 @@ import { hasClusterSchemas } from '../citus/schemas'
 import { int64 } from '../engine/columns'
 import { openForReading } from '../engine/openDatabase'
 import { createStatements, type Statements } from '../engine/statements'
-import type { Finding } from './findings'
+import type { ChainFinding } from './findings'
 import { type EpochFacts, readHistoryHead } from './historyHead'
 import { verifyChain } from './verifyChain'
 import { verifyVersions } from './verifyVersions'
@@ -67,7 +67,7 @@ async function checkRows(
   cluster: ClusterRef,
   epochs: readonly EpochFacts[],
   signal: AbortSignal | undefined,
-): Promise<Finding | null> {
+): Promise<ChainFinding | null> {
   for (const epoch of epochs) {
     const finding = aboveCursor(statements, epoch) ?? (await verifyVersions(statements, cluster, epoch, signal))
     if (finding !== null || signal?.aborted) return finding
@@ -76,7 +76,7 @@ async function checkRows(
 }
 
 /** Finds a change above the last recorded revision (the cursor). Only an unfinished resync may leave such rows. */
-function aboveCursor(statements: Statements, epoch: EpochFacts): Finding | null {
+function aboveCursor(statements: Statements, epoch: EpochFacts): ChainFinding | null {
   const row = statements
     .select({ revision: int64('c.revision'), cursor: int64('e.cursor_revision') })
     .from(`epoch AS e

@@ -18,7 +18,14 @@ import {
   rowsPerPage,
   withReadAhead,
 } from './chainRows'
-import { applyActionLink, checkEpoch, type EpochProgress, type Finding, findingAt, initialProgress } from './findings'
+import {
+  applyActionLink,
+  type ChainFinding,
+  checkEpoch,
+  type EpochProgress,
+  findingAt,
+  initialProgress,
+} from './findings'
 import { namesOf } from './formerNames'
 import type { HistoryHead } from './historyHead'
 
@@ -47,7 +54,7 @@ export interface ChainWalk {
  * Recomputes every link up to the head from the stored rows, and returns the first mismatch. Keeps only one page of
  * changes and one link's checksums in memory.
  */
-export async function verifyChain(statements: Statements, walk: ChainWalk): Promise<Finding | null> {
+export async function verifyChain(statements: Statements, walk: ChainWalk): Promise<ChainFinding | null> {
   const { cluster, head, signal } = walk
   const links = statements
     .select(linkColumns)
@@ -80,7 +87,7 @@ export async function verifyChain(statements: Statements, walk: ChainWalk): Prom
 }
 
 /** Checks a link, and turns the error from a cell of the wrong type into a finding. */
-async function checked(walker: LinkWalker, link: StoredLink, progress: EpochProgress): Promise<Finding | null> {
+async function checked(walker: LinkWalker, link: StoredLink, progress: EpochProgress): Promise<ChainFinding | null> {
   try {
     return await walker.check(link, progress)
   } catch (error) {
@@ -89,7 +96,7 @@ async function checked(walker: LinkWalker, link: StoredLink, progress: EpochProg
   }
 }
 
-function broken(progress: EpochProgress | undefined, reason: string): Finding {
+function broken(progress: EpochProgress | undefined, reason: string): ChainFinding {
   if (progress !== undefined) return findingAt(progress, progress.through, reason, progress.facts.cursor)
   return { epoch: 0, revision: 0n, toRevision: 0n, key: null, reason }
 }
@@ -107,7 +114,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
   /** The last position that links have covered. An `epoch` link resets it. */
   let position: ChainPosition = beforeAll
 
-  async function check(link: StoredLink, progress: EpochProgress): Promise<Finding | null> {
+  async function check(link: StoredLink, progress: EpochProgress): Promise<ChainFinding | null> {
     const { seq } = link
     const { code, throughRevision, throughOrdinal, hash, checksums } = link.fields()
     const kind = linkCodes[code]
@@ -180,7 +187,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
   async function readRows(seq: number, through: ChainPosition, kind: LinkKind, progress: EpochProgress, count: number) {
     const here = { epochId: progress.facts.id, seq }
     const read: LinkedRow[] = []
-    let disorder: Finding | null = null
+    let disorder: ChainFinding | null = null
     let last = kind === 'late' ? beforeAll : position
     for (;;) {
       const page = kind === 'late' ? rows.late(here, last) : inOrder(here, last, through)

@@ -3,7 +3,7 @@ import type { ClusterRef } from '../../store'
 import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { type PrunedRangeRow, prunedRangeColumns } from '../retention/prunedRanges'
-import type { Finding } from './findings'
+import type { ChainFinding } from './findings'
 import type { EpochFacts } from './historyHead'
 
 /** Versions of a key are read in batches, because a Kubernetes Lease can have millions. */
@@ -17,7 +17,7 @@ export async function verifyVersions(
   cluster: ClusterRef,
   epoch: EpochFacts,
   signal: AbortSignal | undefined,
-): Promise<Finding | null> {
+): Promise<ChainFinding | null> {
   const gaps = statements
     .select({ from: int64('from_revision'), to: int64('to_revision') })
     .from('gap WHERE epoch_id = ?')

@@ -11,7 +11,7 @@ import { dropSchema, migrateSchema, schemaIds } from './schemas'
 type Table = ReturnType<Database['tables']>[number]
 
 /** These small tables do not say which cluster a row belongs to, so each schema gets all rows. */
-export const tablesOfAll: readonly string[] = ['label', 'audit_word', 'upkeep']
+export const tablesInEverySchema: readonly string[] = ['label', 'audit_word', 'upkeep']
 
 export function copyToSchemas(from: Database, to: Database, name: string): void {
   copyTables(from, to, name, () => {
@@ -50,7 +50,7 @@ export function copyToSchemas(from: Database, to: Database, name: string): void 
 
     copyOwned(clusterTables, targets)
     for (const table of tables.values()) {
-      if (tablesOfAll.includes(table.table)) divide(table, () => targets.values())
+      if (tablesInEverySchema.includes(table.table)) divide(table, () => targets.values())
       if (table.table === 'value') for (const db of targets.values()) copyValues(from, db, table)
     }
     for (const db of targets.values()) db.writeTransaction(() => db.syncSequences())

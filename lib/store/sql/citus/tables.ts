@@ -2,7 +2,7 @@ import type { Migration } from '../engine/migrations'
 
 /** Divides the tables, and the migrations that create them, between the coordinator and the schema of each cluster. */
 
-type Place = 'coordinator' | 'cluster'
+type TableLocation = 'coordinator' | 'cluster'
 
 // biome-ignore format: One name per line would make the list hard to scan.
 const coordinatorTables = new Set([
@@ -12,14 +12,14 @@ const coordinatorTables = new Set([
 ])
 
 /** `upkeep` is in both places, because it has the heartbeats of collectors and the progress of a cluster's maintenance. */
-const isIn = (place: Place, table: string): boolean =>
+const isIn = (place: TableLocation, table: string): boolean =>
   table === 'upkeep' || coordinatorTables.has(table) === (place === 'coordinator')
 
 /** Citus does not allow a foreign key from a worker to the coordinator. */
 const referenceToCluster = /,\s*CONSTRAINT "\w+" FOREIGN KEY \("\w+"\) REFERENCES "cluster"[^,)]*\("id"\)[^,)]*/g
 
 /** The statements of `migration` for the coordinator or a cluster's schema. `all` must include earlier migrations. */
-export function statementsFor(place: Place, migration: Migration, all: readonly Migration[]): string[] {
+export function statementsFor(place: TableLocation, migration: Migration, all: readonly Migration[]): string[] {
   const statements = (migration.sql.replace(/^\s*--.*$/gm, '').match(/(?:\$\$[\s\S]*?\$\$|'[^']*'|[^;])+/g) ?? [])
     .map((statement) => statement.trim())
     .filter((statement) => statement !== '')

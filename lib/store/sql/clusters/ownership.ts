@@ -11,7 +11,7 @@ const NO_OWNER = ''
 
 const leaseColumns = { owner: text, token: int64, expiresMs: int, sweep: sweepState }
 type Lease = RowOf<typeof leaseColumns>
-const noLease: Lease = { owner: NO_OWNER, token: 0n, expiresMs: 0, sweep: { turn: 0, through: 0, purges: 0 } }
+const noLease: Lease = { owner: NO_OWNER, token: 0n, expiresMs: 0, sweep: { sweepId: 0, through: 0, purges: 0 } }
 
 /**
  * The lease on writing a cluster. Each new owner gets a higher token, and writes with an older token are rejected.

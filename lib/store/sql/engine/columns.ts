@@ -17,7 +17,7 @@ export interface Column<T> {
 }
 
 /** One column for a scalar, or named fields, which can be nested. */
-export type Shape = Column<unknown> | { readonly [field: string]: Shape }
+export type RowShape = Column<unknown> | { readonly [field: string]: RowShape }
 export type RowOf<S> = S extends Column<infer T> ? T : { -readonly [Field in keyof S]: RowOf<S[Field]> }
 
 /** A column that is named after its field. Call it to read another SQL expression. */
@@ -46,9 +46,9 @@ export const unchecked = columnType((cell) => cell ?? null)
 /** An enumeration that is stored as an index into `values`. */
 export const code = <T extends string>(values: readonly T[]) => columnType((cell) => fromCode(values, numberOf(cell)))
 
-const isColumn = (shape: Shape): shape is Column<unknown> => Array.isArray(shape.expressions)
+const isColumn = (shape: RowShape): shape is Column<unknown> => Array.isArray(shape.expressions)
 const snakeCase = (field: string) => field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
-const records = new WeakMap<Shape, Column<unknown>>()
+const records = new WeakMap<RowShape, Column<unknown>>()
 
 type Read = Column<unknown>['read']
 const readers = new Map<string, (reads: Read[]) => Read>()
@@ -65,8 +65,8 @@ function compiled(literal: string): (reads: Read[]) => Read {
 }
 
 /** Flattens a shape into one column. The result is cached for shapes that are reused. */
-export function columnOf<S extends Shape>(shape: S): Column<RowOf<S>>
-export function columnOf(shape: Shape): Column<unknown> {
+export function columnOf<S extends RowShape>(shape: S): Column<RowOf<S>>
+export function columnOf(shape: RowShape): Column<unknown> {
   if (isColumn(shape)) return shape
   const known = records.get(shape)
   if (known !== undefined) return known
@@ -87,7 +87,7 @@ export function columnOf(shape: Shape): Column<unknown> {
 }
 
 /** The SQL between SELECT and FROM. */
-export function sqlOf(shape: Shape): string {
+export function sqlOf(shape: RowShape): string {
   const { expressions } = columnOf(shape)
   if (expressions.includes(null)) throw new TypeError('a column outside a record needs an SQL expression')
   return expressions.join(', ')
@@ -102,19 +102,19 @@ export function ofTable<S extends Record<string, Column<unknown>>>(alias: string
   return Object.fromEntries(fields) as { [Field in keyof S]: Column<RowOf<S[Field]>> }
 }
 
-export function mapped<S extends Shape, T>(shape: S, convert: (value: RowOf<S>) => T): Column<T> {
+export function mapped<S extends RowShape, T>(shape: S, convert: (value: RowOf<S>) => T): Column<T> {
   const { expressions, isBig, read } = columnOf(shape)
   return { expressions, isBig, read: (row, at) => convert(read(row, at)) }
 }
 
 /** The fields of an outer join: null if the first of them is NULL. */
-export function optional<S extends Shape>(shape: S): Column<RowOf<S> | null> {
+export function optional<S extends RowShape>(shape: S): Column<RowOf<S> | null> {
   const { expressions, isBig, read } = columnOf(shape)
   return { expressions, isBig, read: (row, at) => (row[at] === null ? null : read(row, at)) }
 }
 
 /** Decodes a row only when it is used. Skipped rows then cost nothing, and a corrupt row does not fail the query. */
-export function lazy<S extends Shape>(shape: S): Column<() => RowOf<S>> {
+export function lazy<S extends RowShape>(shape: S): Column<() => RowOf<S>> {
   const { expressions, isBig, read } = columnOf(shape)
   return { expressions, isBig, read: (row, at) => () => read(row, at) }
 }

@@ -1,5 +1,5 @@
 import { type BoundedCache, createBoundedCache } from '@/lib/core/boundedCache'
-import { columnOf, type RowOf, type Shape, sqlOf } from './columns'
+import { columnOf, type RowOf, type RowShape, sqlOf } from './columns'
 import type { Database, Row, Statement } from './database'
 import { type Dialect, postgresDialect, sqliteDialect } from './dialect'
 
@@ -32,11 +32,11 @@ export interface Statements {
   /** Creates a cache of rows. On Citus, `bytes` is divided among the clusters that share the connection. */
   createCache<K, V>(bytes: number): BoundedCache<K, V>
   /** `head` precedes the select list. Pass it for `SELECT DISTINCT` or `WITH … SELECT`. */
-  select<S extends Shape>(shape: S, head?: string): { from(sql: string): Select<RowOf<S>> }
+  select<S extends RowShape>(shape: S, head?: string): { from(sql: string): Select<RowOf<S>> }
   /** A SELECT without a FROM clause. It returns exactly one row. */
-  selectExpressions<S extends Shape>(shape: S): Select<RowOf<S>>
+  selectExpressions<S extends RowShape>(shape: S): Select<RowOf<S>>
   /** Appends a RETURNING clause to an INSERT, UPDATE or DELETE. */
-  returning<S extends Shape>(shape: S, sql: string): Select<RowOf<S>>
+  returning<S extends RowShape>(shape: S, sql: string): Select<RowOf<S>>
   /** Runs queries of different types in one round trip. */
   batch<const Q extends readonly Query<unknown>[]>(queries: Q): Results<Q>
   /** Runs queries in one round trip. SQLite runs each query only when its rows are requested. */
@@ -68,7 +68,7 @@ export function createStatements(db: Database): Statements {
     return prepared
   }
 
-  function typed<S extends Shape>(shape: S, sql: string): Select<RowOf<S>> {
+  function typed<S extends RowShape>(shape: S, sql: string): Select<RowOf<S>> {
     const { isBig, read } = columnOf(shape)
     const statement = prepareCached(sql, isBig)
     const decode = (row: Row) => read(row, 0)

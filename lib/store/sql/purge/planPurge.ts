@@ -1,7 +1,7 @@
 import { AppError } from '@/lib/core/errors'
 import { type ChainedChange, createLinkHasher, genesisHash } from '../../chain/linkHasher'
 import { codeOf, fromCode, linkCodes, opCodes } from '../../codes'
-import type { PurgeOptions, Replacement } from '../../interfaces/purge'
+import type { PurgedFields, PurgeOptions } from '../../interfaces/purge'
 import { hashOf } from '../../value/encoding'
 import { beforeAll, type ChainPosition, createChainRows, pagesAfter, withReadAhead } from '../chain/chainRows'
 import type { LinkEpoch } from '../chain/chainWriter'
@@ -19,7 +19,7 @@ export interface LinkPlan {
   readonly epoch: LinkEpoch
   /** The link's body at planning time. Writing compares it, because retention can replace the link in between. */
   readonly body: string | null
-  readonly replaced: readonly (ChainPosition & Replacement)[]
+  readonly replaced: readonly (ChainPosition & PurgedFields)[]
   readonly checksums: readonly number[]
   readonly digest: string
 }

@@ -4,7 +4,7 @@ import type { Statements } from '../engine/statements'
 /** Tells a writer which of its cached rows a sweep or a purge may have deleted. */
 export interface SweepState {
   /** The sweep's number. It increases with each sweep. */
-  readonly turn: number
+  readonly sweepId: number
   /** Values up to this ID may be deleted now. 0 if no sweep is running. */
   readonly through: number
   /** Increases with each transaction of a purge, which replaces summaries that a writer may have cached. */
@@ -18,7 +18,7 @@ const leaseTtlMs = 180_000
 const upkeepValue = (name: string) => `(SELECT value FROM upkeep WHERE name = '${name}')`
 const counter = (name: string) => int(`coalesce(${upkeepValue(name)}, 0)`)
 /** The columns of a SweepState. Adding them to a transaction's first query saves a round trip. */
-export const sweepState = { turn: counter(sweepIdName), through: counter(throughName), purges: counter(purgesName) }
+export const sweepState = { sweepId: counter(sweepIdName), through: counter(throughName), purges: counter(purgesName) }
 
 export function countPurge(statements: Statements): void {
   statements
@@ -31,13 +31,13 @@ export function countPurge(statements: Statements): void {
  * state together with their cluster lease, to learn what may have been deleted. See `ValueWriter.applySweepState`.
  */
 export function createSweepLease(statements: Statements) {
-  const select = statements.selectExpressions({ turn: counter(sweepIdName), untilMs: counter(untilName) })
+  const select = statements.selectExpressions({ sweepId: counter(sweepIdName), untilMs: counter(untilName) })
   const upsert = statements.upsert('upkeep', 'name', 'value')
-  const current = () => select.get() ?? { turn: 0, untilMs: 0 }
+  const current = () => select.get() ?? { sweepId: 0, untilMs: 0 }
   return {
     /** Returns the sweep's number, or null while another process has the lease. All methods need a transaction. */
     begin(through: number, nowMs: number): number | null {
-      const { turn: sweepId, untilMs } = current()
+      const { sweepId, untilMs } = current()
       if (untilMs > nowMs) return null
       upsert.run(sweepIdName, sweepId + 1)
       upsert.run(throughName, through)
@@ -46,11 +46,11 @@ export function createSweepLease(statements: Statements) {
     },
     /** Throws if another process has taken the lease, which happens after a long stall. */
     renew(sweepId: number, nowMs: number): void {
-      if (current().turn !== sweepId) throw new SweepEnded()
+      if (current().sweepId !== sweepId) throw new SweepEnded()
       upsert.run(untilName, nowMs + leaseTtlMs)
     },
     end(sweepId: number): void {
-      if (current().turn !== sweepId) return
+      if (current().sweepId !== sweepId) return
       upsert.run(throughName, 0)
       upsert.run(untilName, 0)
     },

@@ -54,13 +54,13 @@ export async function sweepValues(
   const begin = () =>
     parts.write(() => {
       const newest = statements.select(int.orNull('max(id)')).from('value').get() ?? 0
-      return { newest, turn: lease.begin(newest, nowMs()) }
+      return { newest, sweepId: lease.begin(newest, nowMs()) }
     })
-  let { newest, turn: sweepId } = begin()
+  let { newest, sweepId } = begin()
   while (sweepId === null) {
     await options.pause()
     if (options.signal.aborted) return { bytes: 0, isComplete: false }
-    ;({ newest, turn: sweepId } = begin())
+    ;({ newest, sweepId } = begin())
   }
   const own = sweepId
   const used = createBitset(newest)

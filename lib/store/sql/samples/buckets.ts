@@ -5,7 +5,7 @@ import type { SampleRow } from './samplePages'
 /** Combines samples and rollups into one value for each step of a chart. */
 
 export type Agg = Parameters<StoreReader['series']>[1]['agg']
-export type Kind = SampleInput['kind']
+export type SampleKind = SampleInput['kind']
 
 const quantiles: Partial<Record<Agg, number>> = { p50: 0.5, p90: 0.9, p99: 0.99 }
 
@@ -38,7 +38,7 @@ export function addRow(buckets: Map<number, Bucket>, row: SampleRow, stepMs: num
 }
 
 /** Returns null instead of zero if the bucket has nothing to divide by. */
-export function aggregated(bucket: Bucket, kind: Kind, agg: Agg, bounds: readonly number[]): number | null {
+export function aggregated(bucket: Bucket, kind: SampleKind, agg: Agg, bounds: readonly number[]): number | null {
   const quantile = quantiles[agg]
   if (quantile !== undefined) return quantileOf(quantile, bounds, bucket.histogram?.counts ?? [])
   if (agg === 'rate') return bucket.spanMs > 0 ? (bucket.sum * 1000) / bucket.spanMs : null

@@ -1,5 +1,5 @@
 import { packSamples, unpackSamples } from '../../samples/samplePage'
-import { blob, bytesOf, int, mapped, type RowOf, real, type Shape } from '../engine/columns'
+import { blob, bytesOf, int, mapped, type RowOf, type RowShape, real } from '../engine/columns'
 import type { Query, Select, Statements } from '../engine/statements'
 
 /** Includes `fromMs` and excludes `toMs`. */
@@ -59,7 +59,7 @@ export function createSamplePages(statements: Statements) {
 
   /** Uses one statement per table for all ranges, because on PostgreSQL a statement costs as much as dozens of rows. */
   function readTogether(ranges: readonly SampleRange[]): [SampleRow[][], Page[][]] {
-    const ofRanges = <S extends Shape>(row: S, table: string, order: string) =>
+    const ofRanges = <S extends RowShape>(row: S, table: string, order: string) =>
       statements.select({ at: int('r.at'), row }).from(`${rangeRows}, LATERAL (SELECT * FROM ${table}
         series_id = r.id AND ${order} >= r.first_ms AND ${order} < r.end_ms OFFSET 0) AS s ORDER BY r.at, ${order}`)
     const query = <T>(select: Select<T>, some: readonly (readonly number[])[]): Query<T>[] =>

@@ -6,7 +6,7 @@ import type { SeriesPoints, StoreReader } from '../../store'
 import { code, int, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createYielder } from '../engine/yielder'
-import { type Agg, addRow, addSeries, aggregated, type Bucket, type Kind } from './buckets'
+import { type Agg, addRow, addSeries, aggregated, type Bucket, type SampleKind } from './buckets'
 import { keptRawMark, type SampleLevel, sampleLevels } from './rollups'
 import { createSamplePages, type SampleRange, type SampleRow } from './samplePages'
 import { boundsOf } from './sampleWriter'
@@ -14,7 +14,7 @@ import { boundsOf } from './sampleWriter'
 /** Reads metrics over time, from the raw samples or rollups that suit the step and have not expired. */
 export type SeriesReader = Pick<StoreReader, 'series' | 'metricNames' | 'samples'>
 
-const aggsOf: Readonly<Record<Kind, readonly Agg[]>> = {
+const aggsOf: Readonly<Record<SampleKind, readonly Agg[]>> = {
   gauge: ['avg', 'min', 'max', 'last', 'sum'],
   counter: ['rate', 'sum'],
   histogram: ['p50', 'p90', 'p99', 'rate', 'avg'],
@@ -145,7 +145,10 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       const read = ofMetric
         .all(cluster.id, metric)
         .filter((row) => isMatch(row) || (byMember && row.kind === 'counter'))
-      const groups = new Map<string, { labels: string; kind: Kind; bounds: string; buckets: Map<number, Bucket> }>()
+      const groups = new Map<
+        string,
+        { labels: string; kind: SampleKind; bounds: string; buckets: Map<number, Bucket> }
+      >()
       for await (const { row, parts } of withRows(read, () => segments)) {
         checkAggregation(metric, row.kind, agg)
         const buckets = new Map<number, Bucket>()
@@ -220,14 +223,14 @@ const maxMemoized = 10_000
 
 const widestMs = Math.max(...sampleLevels.map((level) => level.widthMs))
 
-function sampleOf(row: SampleRow, level: SampleLevel, kind: Kind): StoredSample {
+function sampleOf(row: SampleRow, level: SampleLevel, kind: SampleKind): StoredSample {
   const { min, max, sum, count, histogram } = row
   const sample = { atMs: row.tMs + level.widthMs, value: kind === 'gauge' ? row.last : sum, spanMs: row.spanMs }
   if (histogram !== null) Object.assign(sample, decodeHistogram(histogram))
   return level.widthMs === 0 ? sample : Object.assign(sample, { bucket: { min, max, sum, count } })
 }
 
-function checkAggregation(metric: string, kind: Kind, agg: Agg): void {
+function checkAggregation(metric: string, kind: SampleKind, agg: Agg): void {
   if (aggsOf[kind].includes(agg)) return
   throw new AppError('BAD_REQUEST', `${metric} is a ${kind}: agg must be one of ${aggsOf[kind].join(', ')}.`, {
     subject: 'agg',

@@ -103,7 +103,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
     const previous = previousOf(context)
     const keys = similarityKeysOf(context)
     const alike =
-      ofChangeType.get(keys.turnInFamily) ?? ofChangeType.get(keys.turn) ?? ofChangeType.get(keys.group) ?? null
+      ofChangeType.get(keys.familyChange) ?? ofChangeType.get(keys.groupChange) ?? ofChangeType.get(keys.group) ?? null
     const stored =
       sameContent(previous, hash, value) ??
       sameContent(alike, hash, value) ??
@@ -142,9 +142,9 @@ export function createValueWriter(statements: Statements): ValueWriter {
   function keepForOthers(stored: StoredValue, similarityKeys: SimilarityKeys, first: boolean): void {
     const bytes = stored.raw.length
     if (first && stored.depth < familyDepth) ofFamily.set(similarityKeys.family, stored, bytes)
-    if (stored.depth <= changeTypeInFamilyDepth) ofChangeType.set(similarityKeys.turnInFamily, stored, bytes)
+    if (stored.depth <= changeTypeInFamilyDepth) ofChangeType.set(similarityKeys.familyChange, stored, bytes)
     if (stored.depth > changeTypeDepth) return
-    ofChangeType.set(similarityKeys.turn, stored, bytes)
+    ofChangeType.set(similarityKeys.groupChange, stored, bytes)
     ofChangeType.set(similarityKeys.group, stored, bytes)
   }
 
@@ -176,7 +176,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
   const writer: ValueWriter = {
     onUse: null,
     ownSweepId: null,
-    applySweepState({ turn: sweepId, through }) {
+    applySweepState({ sweepId, through }) {
       const isOwn = sweepId === writer.ownSweepId
       if (sweepId !== lastSweepId && !isOwn) writer.forgetAll()
       lastSweepId = sweepId
@@ -225,11 +225,11 @@ export function createValueWriter(statements: Statements): ValueWriter {
   return writer
 }
 
-/** The cache keys under which similar values are found. `turn` is the type of change. The most specific key wins. */
-type SimilarityKeys = Readonly<Record<'turnInFamily' | 'turn' | 'family' | 'group', string>>
+/** The cache keys under which similar values are found. `groupChange` is the type of change. The most specific key wins. */
+type SimilarityKeys = Readonly<Record<'familyChange' | 'groupChange' | 'family' | 'group', string>>
 
 function similarityKeysOf({ group, family, changeType }: ValueContext): SimilarityKeys {
-  return { turnInFamily: `${family} ${changeType}`, turn: `${group} ${changeType}`, family, group }
+  return { familyChange: `${family} ${changeType}`, groupChange: `${group} ${changeType}`, family, group }
 }
 
 function sameContent(candidate: StoredValue | null, hash: bigint, value: Uint8Array): StoredValue | null {

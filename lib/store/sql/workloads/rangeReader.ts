@@ -9,7 +9,7 @@ import type {
 } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
-import { code, int, mapped, ofTable, type RowOf, type Shape } from '../engine/columns'
+import { code, int, mapped, ofTable, type RowOf, type RowShape } from '../engine/columns'
 import { healthColumns, isRolloutSql, keyNameColumns, needsAttentionSql, rolloutColumns } from './workloadColumns'
 
 /** Reads what happened to all tracked objects during a range of revisions (ADR 0044). */
@@ -37,7 +37,7 @@ export function createRangeReader(
   const withSteps = dialect.lookupJoin('workload_step', 's', inRange)
 
   /** Runs a query for each batch of the objects `w` that existed in the range `span`. `rest` can refer to both. */
-  async function* scan<S extends Shape>(
+  async function* scan<S extends RowShape>(
     { epochId, role, from, to }: { epochId: number; role: TrackedRole; from: bigint; to: bigint },
     columns: S,
     { joins, rest }: { joins: string; rest: string },

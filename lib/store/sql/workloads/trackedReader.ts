@@ -5,7 +5,7 @@ import { causeCodes, codeOf, FIRST_NO_STATUS, roleCodes, stepStatusCodes } from 
 import type { TrackedFilter, TrackedRole, TrackedRow, WorkloadReader } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
-import { type Column, code, columnOf, int, mapped, type RowOf, type Shape, text } from '../engine/columns'
+import { type Column, code, columnOf, int, mapped, type RowOf, type RowShape, text } from '../engine/columns'
 import { PageCollector } from './pageCollector'
 import {
   healthColumns,
@@ -61,7 +61,7 @@ export function createTrackedReader(
   }
 
   /** Yields the matching objects in batches. `columns` can use `w`, its transition `s`, its key `k` and `point`. */
-  async function* scan<S extends Shape>(
+  async function* scan<S extends RowShape>(
     { cluster, epoch, revision, role }: { cluster: ClusterRef; epoch: number; revision: bigint; role: TrackedRole },
     { namespaces, kinds, that, keys, keyIds }: TrackedFilter,
     columns: S,

@@ -179,7 +179,7 @@ describe('a notification', () => {
       changeRow('/reports/daily/1', 2, { resource: '/reports', valueBytes: 8 * mib, atMs: nowMs - minuteMs }),
       changeRow('/registry/pods/shop/web', 3, { resource: 'pods', valueBytes: mib, atMs: nowMs }),
     ]
-    record.ledger = [{ label: 'pods', changes: 12, bytes: 12 * mib, meaningless: 0 }]
+    record.topWriters = [{ label: 'pods', changes: 12, bytes: 12 * mib, meaningless: 0 }]
     return record
   }
 

@@ -59,7 +59,7 @@ describe('activity', () => {
     const model = historyModel(8, 300)
     await append(model.changes)
     for (const by of ['resource', 'namespace', 'manager', 'key'] as const) {
-      const rows = await reader.ledger(cluster, { by, fromMs: 0, toMs: 2e12, limit: 1000 })
+      const rows = await reader.topWriters(cluster, { by, fromMs: 0, toMs: 2e12, limit: 1000 })
       for (const row of rows) {
         const mine = model.changes.filter((one) => labelOf[by](one) === row.label)
         expect(row.changes).toBe(mine.length)
@@ -76,7 +76,7 @@ describe('activity', () => {
     const model = historyModel(9, 1)
     const key = Uint8Array.of(0xff, 0xfe)
     await append(model.changes.slice(0, 1).map((one) => ({ ...one, key })))
-    const [row] = await reader.ledger(cluster, { by: 'key', fromMs: 0, toMs: 2e12, limit: 1 })
+    const [row] = await reader.topWriters(cluster, { by: 'key', fromMs: 0, toMs: 2e12, limit: 1 })
     expect(row?.label).toBe(`base64:${Buffer.from(text(key), 'latin1').toString('base64')}`)
   })
 })

@@ -23,7 +23,7 @@ async function missedUpdates(reader: StoreReader, isOver: () => boolean): Promis
   const missed: string[] = []
   const cursors = new Map<string, string>()
   for (let seen = 0; !isOver(); ) {
-    const pulses = await reader.pulses()
+    const pulses = await reader.changeCounters()
     for (const { cluster, topic, seq, cursor } of pulses) {
       const name = `${cluster} ${topic}`
       if (cursors.get(name) !== cursor && seq <= seen) missed.push(`${name} ${cursor}`)

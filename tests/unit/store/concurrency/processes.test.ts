@@ -58,9 +58,9 @@ describe('a writer in a separate process', () => {
     const child = startWriter(databaseUrl, 99)
     const reader = await opening
     onTestFinished(() => reader.close())
-    await until('a change counter', async () => (await reader.pulses()).some((one) => one.topic === 'changes'))
+    await until('a change counter', async () => (await reader.changeCounters()).some((one) => one.topic === 'changes'))
     for (let attempt = 0; attempt < 5; attempt++) {
-      const seen = async () => (await reader.pulses()).find((one) => one.topic === 'changes')
+      const seen = async () => (await reader.changeCounters()).find((one) => one.topic === 'changes')
       const before = await seen()
       const after = await until('a greater sequence', async () => {
         const now = await seen()

@@ -18,7 +18,7 @@ import { activityWidths, NO_LABEL } from '../write/activityWriter'
  * from the changes. Ranges are widened to whole steps, so that both methods give the same result. Rows from a resync
  * are not counted, because they record missed state and not a write at that time.
  */
-export type ActivityReader = Pick<StoreReader, 'activity' | 'ledger'>
+export type ActivityReader = Pick<StoreReader, 'activity' | 'topWriters'>
 
 /** How many rollup buckets, or revisions of changes, one statement reads. */
 const bucketsPerBatch = 500
@@ -130,7 +130,7 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       return { series, labels: ranked.length }
     },
 
-    async ledger(cluster, { by, fromMs, toMs, limit }) {
+    async topWriters(cluster, { by, fromMs, toMs, limit }) {
       const range = { fromMs, toMs }
       const width = toMs - fromMs > maxFineRangeMs ? 600 : 10
       const sums = new Map<number, { changes: number; bytes: number; meaningless: number }>()

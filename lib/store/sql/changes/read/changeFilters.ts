@@ -10,9 +10,9 @@ import type { Statements } from '../../engine/statements'
 /** A filter as SQL over `change c JOIN key k`. It is `impossible` if it requires a label that was never stored. */
 export interface FilterSql {
   /** Conditions on the key only. */
-  readonly key: Condition
+  readonly key: SqlCondition
   /** Conditions on the change, or on both. */
-  readonly change: Condition
+  readonly change: SqlCondition
   /** The search text in lower case. It is not part of the SQL, and {@link hasText} applies it. */
   readonly text: string | null
   readonly impossible: boolean
@@ -20,7 +20,7 @@ export interface FilterSql {
   readonly specOrMetadataOnly: boolean
 }
 
-export interface Condition {
+export interface SqlCondition {
   /** `AND …` terms, empty for none. */
   readonly sql: string
   readonly values: readonly unknown[]
@@ -39,7 +39,7 @@ function withPaths(
   clusterId: number,
   resources: readonly string[],
   labels: LabelReader,
-): Condition | null {
+): SqlCondition | null {
   const range = `${statements.dialect.keyAtLeast} AND ${statements.dialect.keyBelow}`
   const anyKey = statements.select(int('k.id')).from(`key AS k WHERE k.cluster_id = ? AND ${range} LIMIT 1`)
   const bounds = resources
@@ -128,7 +128,7 @@ function conditions(dialect: Dialect) {
       bound.push(...values)
     },
     in: (column: string, values: readonly number[]) => void terms.push(`AND ${column} ${dialect.inLiterals(values)}`),
-    done: (): Condition => ({ sql: terms.join(' '), values: bound }),
+    done: (): SqlCondition => ({ sql: terms.join(' '), values: bound }),
   }
 }
 

@@ -1,13 +1,13 @@
 import postgres, { type ReservedSql } from 'postgres'
 import {
   type Cell,
+  type DriverMessage,
+  type DriverSettings,
   type Failure,
-  type Message,
   type PipelinedStatement,
   plannerSettings,
   type RowsRequest,
   readText,
-  type Settings,
   schemaOf,
   type ThreadRequest,
   type ThreadResponse,
@@ -72,7 +72,7 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
  * Serves one store's connection in the connection thread. Statements without a result are pipelined. The first one that
  * fails is reported in the next response, and its transaction is rolled back.
  */
-export function serveConnection(options: Settings): void {
+export function serveConnection(options: DriverSettings): void {
   const { url, schema, readOnly, lockTimeoutMs, completed, responses } = options
   // Replaces `target_session_attrs=read-write` with `primary`.
   // With `read-write`, the driver would accept a standby and reject read-only sessions.
@@ -284,7 +284,7 @@ export function serveConnection(options: Settings): void {
     }
   }
 
-  async function handleMessage({ clusterId, runs: begun, request, number }: Message): Promise<void> {
+  async function handleMessage({ clusterId, runs: begun, request, number }: DriverMessage): Promise<void> {
     for (const run of begun) begin(clusterId, run)
     if (request === null) return
     if (request.kind === 'cancel') return void Promise.allSettled([...reads].map((read) => read.cancel()))
@@ -304,7 +304,7 @@ export function serveConnection(options: Settings): void {
     Atomics.notify(completed, 0)
   }
 
-  responses.on('message', (message: Message) => void handleMessage(message))
+  responses.on('message', (message: DriverMessage) => void handleMessage(message))
   // The store's thread can end without closing its connection.
   responses.on('close', () => void sql.end({ timeout: 0 }))
 }

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { AppError, errorMessage } from '@/lib/core/errors'
-import type { Settings } from './messages'
+import type { DriverSettings } from './messages'
 
 /** These libpq and Prisma options are removed. The driver would send them to the server, which rejects them. */
 const ignored =
@@ -12,7 +12,7 @@ const invalid = (message: string) =>
   new AppError('BAD_SETTING', `DATABASE_URL: ${message}`, { subject: 'DATABASE_URL' })
 
 /** Applies libpq's defaults and variables to a URL, and takes out what the driver does not understand. */
-export function connectionOf(url: string, env: NodeJS.ProcessEnv): Pick<Settings, 'url' | 'schema' | 'isPooled'> {
+export function connectionOf(url: string, env: NodeJS.ProcessEnv): Pick<DriverSettings, 'url' | 'schema' | 'isPooled'> {
   // The search for `?` starts at the path, because the password can contain a question mark.
   const at = url.indexOf('?', url.indexOf('/', url.indexOf('//') + 2))
   const search = new URLSearchParams(at < 0 ? '' : url.slice(at + 1))

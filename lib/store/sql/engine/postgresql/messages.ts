@@ -22,7 +22,7 @@ export const plannerSettings = {
 
 export const schemaOf = (clusterId: number): string => `cluster_${clusterId}`
 
-export interface Settings {
+export interface DriverSettings {
   readonly url: string
   /** If null, the server's search path applies. */
   readonly schema: string | null
@@ -58,7 +58,7 @@ export type ThreadRequest =
   | { readonly kind: 'cancel' }
   | { readonly kind: 'close' }
 
-export interface Message {
+export interface DriverMessage {
   /** The request number. It identifies a response that arrives after its timeout. */
   readonly number: number
   /** The cluster whose schema the statements use. Null for the shared tables. */

@@ -9,11 +9,11 @@ import { connectionOf } from './connectionUrl'
 import { endStalledWriters, lockPart, transactionPreamble } from './locks'
 import {
   type Cell,
-  type Message,
+  type DriverMessage,
+  type DriverSettings,
   type PipelinedStatement,
   type ResponseMessage,
   type RowsRequest,
-  type Settings,
   storedText,
   type ThreadRequest,
   type ThreadResponse,
@@ -41,7 +41,7 @@ const maxPipelined = 5_000
 
 let driver: Worker | MessagePort | undefined = workerData?.postgresDriver
 
-function sendToDriver(message: Settings | MessagePort, transferred: MessagePort): void {
+function sendToDriver(message: DriverSettings | MessagePort, transferred: MessagePort): void {
   driver ??= new Worker(bundleFile('postgresql.js'))
   // The driver must not keep the process alive.
   driver.unref()
@@ -61,7 +61,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   const connection = connectionOf(url, process.env)
   const completed = new Int32Array(new SharedArrayBuffer(4))
   const { port1: port, port2: responses } = new MessageChannel()
-  const settings: Settings = { ...connection, readOnly, lockTimeoutMs: busyTimeoutMs, completed, responses }
+  const settings: DriverSettings = { ...connection, readOnly, lockTimeoutMs: busyTimeoutMs, completed, responses }
   sendToDriver(settings, responses)
   const failoverListeners: (() => void)[] = []
   let server = 0
@@ -81,7 +81,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   let pipelined = 0
 
   function send(request: ThreadRequest | null): void {
-    const message: Message = { clusterId, runs: waiting, request, number: requestNumber }
+    const message: DriverMessage = { clusterId, runs: waiting, request, number: requestNumber }
     waiting = []
     port.postMessage(message)
   }
