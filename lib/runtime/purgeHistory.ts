@@ -4,8 +4,8 @@ import { systemClock } from '../core/clock'
 import { AppError } from '../core/errors'
 import { byteText } from '../core/text/byteText'
 import { createMasker, type Masker } from '../query/redaction/masker'
-import { outdatedQuotes } from '../query/redaction/outdatedQuotes'
 import { redactionForReading } from '../query/redaction/recordedRedaction'
+import { summariesToRedact } from '../query/redaction/summariesToRedact'
 import { type ClusterRef, openPurger, openReader, type Purger, type StoreReader, upgradeDatabase } from '../store'
 
 export interface PurgeRequest {
@@ -84,7 +84,7 @@ async function purgeAlerts(reader: StoreReader, purger: Purger, cluster: Cluster
   const filter = { clusterId: cluster.id }
   for (let page = await reader.alerts(filter, { limit: 500, after: null }); page.length > 0; ) {
     for (const alert of page) {
-      for (const { before, after } of await outdatedQuotes(reader, masker, alert)) {
+      for (const { before, after } of await summariesToRedact(reader, masker, alert)) {
         await purger.replaceInAlert(alert.id, before, after)
       }
     }

@@ -8,7 +8,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import type { EpochSource } from './applicationKeys'
 import { checksAt, hasChecks } from './checks'
 import { type DiscoveredApplication, discover } from './discover'
-import { acrossGap, changeOf, readLeadership, type Span, termsOf } from './leadership'
+import { acrossGap, changeOf, type HistorySpan, readLeadership, termsOf } from './leadership'
 import { readLeaseChanges, shortHolder } from './leaseLeaders'
 import { profilesOf } from './profilesOf'
 import { readGroup } from './readGroup'
@@ -53,7 +53,7 @@ async function itemOf(
   source: EpochSource,
   prefix: string,
   found: DiscoveredApplication,
-  span: Span,
+  span: HistorySpan,
 ): Promise<Application> {
   const { name, title, claims } = found
   const [history, groups, checks] = await Promise.all([
@@ -98,7 +98,12 @@ const markRemoved = ({ leadership, instances, ...item }: Application): Applicati
 })
 
 /** Merges an application's history from before and after a recording gap or the start of a new epoch. */
-function mergeAcrossGap(before: Application | undefined, now: Application, epoch: number, span: Span): Application {
+function mergeAcrossGap(
+  before: Application | undefined,
+  now: Application,
+  epoch: number,
+  span: HistorySpan,
+): Application {
   if (before === undefined) return now
   const { leadership, instances } = now
   const from = before.leadership?.holder ?? null
@@ -124,7 +129,7 @@ async function leaseItems(
   scope: Scope,
   cluster: ClusterRow,
   range: { readonly fromMs: number; readonly toMs: number },
-  { source, span }: { readonly source: EpochSource; readonly span: Span },
+  { source, span }: { readonly source: EpochSource; readonly span: HistorySpan },
 ): Promise<Application[]> {
   const elected = await electedLeases(scope, cluster, { epoch: source.epoch, revision: span.toRevision })
   if (elected.length === 0) return []

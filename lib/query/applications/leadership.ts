@@ -9,7 +9,7 @@ import { readGroup } from './readGroup'
 export type Leadership = NonNullable<Application['leadership']>
 
 /** A range of history. It starts with the state after revision `from`. The final state lasts until `toMs`. */
-export interface Span {
+export interface HistorySpan {
   readonly from: RecordedTime
   readonly toRevision: bigint
   readonly toMs: number
@@ -29,7 +29,7 @@ export async function readLeadership(
   source: EpochSource,
   { root, profile }: DiscoveredApplication,
   group: Group,
-  span: Span,
+  span: HistorySpan,
 ): Promise<{ readonly leadership: Leadership; readonly truncated: boolean }> {
   const { start, events, truncated } = await readGroup(source, group, span.from, span.toRevision)
   const { standings, takeovers } = replayClaims(start, events, group.isOneKey)

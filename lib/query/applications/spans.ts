@@ -3,7 +3,7 @@ import type { ClusterRow, StoreReader } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { EpochSource } from './applicationKeys'
-import type { Span } from './leadership'
+import type { HistorySpan } from './leadership'
 
 /** Splits a time range into spans without gaps, oldest first. Holder changes must not be derived across a gap. */
 export async function spansWithin(
@@ -11,7 +11,7 @@ export async function spansWithin(
   cluster: ClusterRow,
   { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
   nowMs: number,
-): Promise<{ readonly source: EpochSource; readonly span: Span }[]> {
+): Promise<{ readonly source: EpochSource; readonly span: HistorySpan }[]> {
   // Gaps with `keyPrefixes` affect only some Kubernetes resources, so applications can ignore them.
   const gaps = cluster.gaps.filter(({ keyPrefixes }) => keyPrefixes === undefined)
   const ranges = stateCoverage({ ...cluster, gaps }, snapshotOf(cluster, nowMs))

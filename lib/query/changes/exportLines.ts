@@ -54,14 +54,14 @@ export interface YamlPart {
  */
 export function restorePart(
   row: ValueRow,
-  live: { readonly isThere: boolean; readonly object: JsonObject | null },
+  live: { readonly isExisting: boolean; readonly object: JsonObject | null },
   owned: boolean,
 ): YamlPart {
   const at = `revision ${row.revision}`
-  if (row.value === null) return redactedPart(row, at, live.isThere)
+  if (row.value === null) return redactedPart(row, at, live.isExisting)
   const presented = presentValue(row.key, row.value, row.revision)
   const recorded = presented.encoding === 'kubernetes' && isJsonObject(presented.object) ? presented.object : null
-  if (recorded?.kind === 'Secret') return redactedPart(row, at, live.isThere, 'Secret')
+  if (recorded?.kind === 'Secret') return redactedPart(row, at, live.isExisting, 'Secret')
   const restorable = recorded && restorableObject(recorded, live.object)
   if (!restorable) {
     const isOverLimit = presented.encoding === 'text' && presented.note !== null
@@ -111,7 +111,7 @@ export function unknownPart(key: Uint8Array): YamlPart {
 function redactedPart(
   row: ValueRow,
   at: string,
-  isThere: boolean,
+  isExisting: boolean,
   kind = row.resource === 'secrets' ? 'Secret' : 'redacted value',
 ): YamlPart {
   const named =
@@ -119,7 +119,7 @@ function redactedPart(
   const resource = kind === 'Secret' || row.resource === null ? '' : `of ${row.resource} `
   const fingerprint = fingerprintOf(row)
   const known = fingerprint === '' ? '' : `, fingerprint ${fingerprint}`
-  const template = isThere || kind !== 'Secret' || row.name === null ? '' : secretToFillIn(row, row.name)
+  const template = isExisting || kind !== 'Secret' || row.name === null ? '' : secretToFillIn(row, row.name)
   const needsCompletion = template.includes(comment('---'))
   return {
     kind: 'withheld',

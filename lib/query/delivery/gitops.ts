@@ -10,7 +10,7 @@ import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
 import { changedMetadata } from './changedMetadata'
 import { namedObjectAt } from './namedObject'
-import { commitUrl, originOf, type Source, type Sync, sourceOf, syncAt, toolManagers } from './syncs'
+import { commitUrl, originOf, type Sync, type SyncSource, sourceOf, syncAt, toolManagers } from './syncs'
 
 /** Links a change to the Argo CD or Flux sync that made it, or marks it as made by someone else. */
 
@@ -89,7 +89,7 @@ class History {
     return edited.length > 0 && edited.every((path) => syncRequest.test(path))
   }
 
-  async sync(source: Source, key: Uint8Array): Promise<GitopsResult['sync']> {
+  async sync(source: SyncSource, key: Uint8Array): Promise<GitopsResult['sync']> {
     const { revision, atMs } = this.change
     const later = (await this.#after(key, false)).filter((row) => row.atMs <= atMs + syncMs)
     const versions = [revision, ...later.map((row) => row.revision)]
@@ -119,7 +119,7 @@ class History {
     return null
   }
 
-  async #fluxRepository(source: Source, kustomization: JsonObject): Promise<string | null> {
+  async #fluxRepository(source: SyncSource, kustomization: JsonObject): Promise<string | null> {
     const reference = objectAt(objectAt(kustomization, 'spec'), 'sourceRef')
     const name = reference.kind === 'GitRepository' ? textAt(reference, 'name') : null
     if (name === null) return null
@@ -130,7 +130,7 @@ class History {
   }
 
   /** Finds the first later write that restores the edited fields, or in which the GitOps tool overwrites them. */
-  async revert({ tool }: Source): Promise<ChangeRow | null> {
+  async revert({ tool }: SyncSource): Promise<ChangeRow | null> {
     const { key, revision, epoch } = this.change
     const before = await this.scope.reader.valueAt(this.cluster, epoch, key, revision - 1n)
     const [old, edit] = [before && recordedObject(before), await this.#object(key, revision)]

@@ -2,14 +2,14 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import type { ClusterRef } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
-import type { Source } from './syncs'
+import type { SyncSource } from './syncs'
 
 /** Finds an object by name at a revision. Without a namespace, any namespace matches. Null if it does not exist. */
 export async function namedObjectAt(
   { reader }: Scope,
   cluster: ClusterRef,
   { epoch, revision }: { readonly epoch: number; readonly revision: bigint },
-  { resource, namespace, name }: Pick<Source, 'resource' | 'namespace' | 'name'>,
+  { resource, namespace, name }: Pick<SyncSource, 'resource' | 'namespace' | 'name'>,
 ): Promise<{ readonly key: Uint8Array; readonly object: JsonObject | null } | null> {
   const filter = {
     epoch,

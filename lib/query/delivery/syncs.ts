@@ -4,7 +4,7 @@ import { type Labels, timeAt } from '../../kubernetes/kinds/identity'
 
 /** The Argo CD or Flux object that manages an object, according to the managed object's labels and annotations. */
 
-export interface Source {
+export interface SyncSource {
   readonly tool: 'Argo CD' | 'Flux'
   readonly kind: string
   readonly resource: string
@@ -17,7 +17,7 @@ export interface Source {
 /** The field managers of a sync. `argocd-server` is not one: it writes the edits that users make in Argo CD's UI. */
 export const toolManagers = { 'Argo CD': /^argocd-(application-)?controller$/, Flux: /^(kustomize|helm)-controller$/ }
 
-export function sourceOf(objectName: string | null, labels: Labels, annotations: Labels): Source | null {
+export function sourceOf(objectName: string | null, labels: Labels, annotations: Labels): SyncSource | null {
   for (const [kind, group] of [
     ['HelmRelease', 'helm'],
     ['Kustomization', 'kustomize'],
@@ -59,7 +59,7 @@ const toleranceMs = 2_000
  * The list is empty if no sync ran. `object` is a version of the Argo CD or Flux object, such as an Application.
  * `isLater` is true if that version was written after the change.
  */
-export function syncAt({ tool, kind }: Source, object: JsonObject, atMs: number, isLater: boolean): Sync[] {
+export function syncAt({ tool, kind }: SyncSource, object: JsonObject, atMs: number, isLater: boolean): Sync[] {
   const status = objectAt(object, 'status')
   if (tool === 'Flux') {
     const isRunning = conditionsOf(object)?.some((one) => one.type === 'Reconciling' && one.status === 'True') ?? false

@@ -1,7 +1,7 @@
 import type { Version } from './version'
 
 /** A change to an object or, if `state` is set, a state that the object entered at this revision. */
-export interface Step {
+export interface CausalStep {
   readonly key: string
   readonly revision: bigint
   readonly state?: string
@@ -9,12 +9,12 @@ export interface Step {
 
 /** The steps that lead to a symptom, earliest first. `isRooted` is true if the first step is the root cause. */
 export interface Chain {
-  readonly steps: readonly Step[]
+  readonly steps: readonly CausalStep[]
   readonly isRooted: boolean
 }
 
 /** A problem of an object. Its cause is searched for only on demand, because most findings never need one. */
-export interface Finding {
+export interface ObjectFinding {
   readonly state: 'problem' | 'progressing' | 'deleted'
   readonly reason: string
   /** A sentence without its subject, such as "has no ready endpoints". */
@@ -27,13 +27,20 @@ export interface Finding {
 
 export const noCause: Chain = { steps: [], isRooted: false }
 
-export const rootedAt = (step: Step): Chain => ({ steps: [step], isRooted: true })
+export const rootedAt = (step: CausalStep): Chain => ({ steps: [step], isRooted: true })
 
-export const leadingTo = (chain: Chain, ...steps: Step[]): Chain => ({ ...chain, steps: [...chain.steps, ...steps] })
+export const leadingTo = (chain: Chain, ...steps: CausalStep[]): Chain => ({
+  ...chain,
+  steps: [...chain.steps, ...steps],
+})
 
-export const stateOf = ({ key }: Pick<Step, 'key'>, revision: bigint, state: string): Step => ({ key, revision, state })
+export const stateOf = ({ key }: Pick<CausalStep, 'key'>, revision: bigint, state: string): CausalStep => ({
+  key,
+  revision,
+  state,
+})
 
-export const rootOf = (chain: Chain): Step | undefined => (chain.isRooted ? chain.steps[0] : undefined)
+export const rootOf = (chain: Chain): CausalStep | undefined => (chain.isRooted ? chain.steps[0] : undefined)
 
 export function problem(
   subject: Pick<Version, 'key'>,
@@ -41,12 +48,12 @@ export function problem(
   reason: string,
   summary: string,
   cause: () => Promise<Chain> = async () => noCause,
-): Finding {
+): ObjectFinding {
   return { state: 'problem', reason, summary, since, subject, cause }
 }
 
 /** Returns the chain of causes that ends with the finding. A cause that began after the finding is dropped. */
-export async function chainTo(finding: Finding): Promise<Chain> {
+export async function chainTo(finding: ObjectFinding): Promise<Chain> {
   const chain = await finding.cause()
   const isInOrder = (chain.steps[0]?.revision ?? 0n) <= finding.since
   return leadingTo(isInOrder ? chain : noCause, stateOf(finding.subject, finding.since, finding.summary))

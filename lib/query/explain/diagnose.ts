@@ -1,5 +1,5 @@
 import { isTerminating } from '../../kubernetes/dependencies/paths'
-import { type Finding, problem } from './chain'
+import { type ObjectFinding, problem } from './chain'
 import { deletionOf } from './follow'
 import type { ObjectHistory } from './objectHistory'
 import { healthStepsOf } from './ownership'
@@ -16,7 +16,7 @@ import { webhookFinding } from './rules/webhookFailure'
 import { workloadFinding } from './rules/workload'
 import type { Version } from './version'
 
-type Check = (history: ObjectHistory, version: Version, at: bigint) => Promise<Finding | null>
+type Check = (history: ObjectHistory, version: Version, at: bigint) => Promise<ObjectFinding | null>
 
 /** The symptom check of each resource. Other resources are checked for their references and as workloads. */
 const checks: Readonly<Record<string, Check>> = {
@@ -36,7 +36,7 @@ const checks: Readonly<Record<string, Check>> = {
 }
 
 /** Returns the object's problem at `history.now`, or null if no rule finds one. */
-export async function diagnose(history: ObjectHistory, key: string): Promise<Finding | null> {
+export async function diagnose(history: ObjectHistory, key: string): Promise<ObjectFinding | null> {
   const at = history.now.revision
   const version = await history.at(key, at)
   if (version === null) {

@@ -12,7 +12,7 @@ import { bytesOfText } from '../common/keyBytes'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { clusterOf, type Scope } from '../common/scope'
 import { resolveTimedPoint } from '../workloads/span'
-import { type Chain, chainTo, type Finding, noCause, rootOf, type Step } from './chain'
+import { type CausalStep, type Chain, chainTo, noCause, type ObjectFinding, rootOf } from './chain'
 import { diagnose } from './diagnose'
 import { type ExplainPoint, ObjectHistory } from './objectHistory'
 import { traceChange } from './origin'
@@ -69,7 +69,7 @@ export async function explainAt(
 }
 
 /** Like `chainTo`, but drops a root cause that was since reverted, unless the finding is a deletion. */
-async function unrevertedChainTo(history: ObjectHistory, finding: Finding): Promise<Chain> {
+async function unrevertedChainTo(history: ObjectHistory, finding: ObjectFinding): Promise<Chain> {
   const chain = await chainTo(finding)
   const root = rootOf(chain)
   if (root === undefined || finding.state === 'deleted' || !(await isReverted(history, root))) return chain
@@ -105,16 +105,16 @@ async function timeAt({ scope, cluster, now }: ObjectHistory, revision: bigint):
 
 const shortened = (text: string) => (text.length > maxSummaryLength ? `${text.slice(0, maxSummaryLength - 1)}…` : text)
 
-export async function symptomOf(history: ObjectHistory, { subject, reason, summary, since }: Finding) {
+export async function symptomOf(history: ObjectHistory, { subject, reason, summary, since }: ObjectFinding) {
   const { kind, name } = await subjectOf(history, subject.key, history.now.revision)
   const sentence = shortened(`${kind} ${name} ${summary}`)
   return { reason, summary: sentence, revision: String(since), since: await timeAt(history, since) }
 }
 
 async function stepsOf(history: ObjectHistory, chain: Chain): Promise<Pick<Explanation, 'causes' | 'evidence'>> {
-  const isDeletionOf = async (step: Step, earlier: Step | undefined) =>
+  const isDeletionOf = async (step: CausalStep, earlier: CausalStep | undefined) =>
     earlier?.key === step.key && earlier.state === undefined && (await history.at(step.key, step.revision)) === null
-  const distinct: Step[] = []
+  const distinct: CausalStep[] = []
   for (const step of chain.steps) {
     const isRepeated = distinct.some(
       ({ key, revision, state }) => key === step.key && revision === step.revision && state === step.state,
@@ -126,7 +126,7 @@ async function stepsOf(history: ObjectHistory, chain: Chain): Promise<Pick<Expla
   return chain.isRooted ? { causes: steps, evidence: [] } : { causes: [], evidence: steps }
 }
 
-async function stepItem(history: ObjectHistory, { key, revision, state }: Step): Promise<ExplanationStep> {
+async function stepItem(history: ObjectHistory, { key, revision, state }: CausalStep): Promise<ExplanationStep> {
   const row = state === undefined ? await history.rowAt(key, revision) : null
   const by = row && (await authorsOf(history.scope, history.cluster, [row]))(row)
   const change = row && changeItem(row, undefined, by ?? undefined)
@@ -145,7 +145,7 @@ async function stepItem(history: ObjectHistory, { key, revision, state }: Step):
   }
 }
 
-async function recentChanges(history: ObjectHistory, { subject, since }: Finding): Promise<Change[]> {
+async function recentChanges(history: ObjectHistory, { subject, since }: ObjectFinding): Promise<Change[]> {
   const fromMs = Date.parse(await timeAt(history, since)) - recentMs
   const keys = [...new Set([subject.key, ...history.examined])].slice(0, maxRecentKeys)
   const filter = { significances: ['spec', 'metadata'] as const, fromMs }

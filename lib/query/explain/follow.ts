@@ -1,5 +1,5 @@
 import { isGone } from '../../kubernetes/dependencies/paths'
-import { type Chain, type Finding, noCause } from './chain'
+import { type Chain, noCause, type ObjectFinding } from './chain'
 import { lastBreakOf } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
 import type { ObjectChange, Version } from './version'
@@ -10,7 +10,7 @@ import type { ObjectChange, Version } from './version'
 export const originOf = async (history: ObjectHistory, change: ObjectChange | null | undefined): Promise<Chain> =>
   change == null ? noCause : history.rules.traceChange(history, change)
 
-export const podsProblemOf = (history: ObjectHistory, workload: Version, at: bigint): Promise<Finding | null> =>
+export const podsProblemOf = (history: ObjectHistory, workload: Version, at: bigint): Promise<ObjectFinding | null> =>
   history.rules.podsFinding(history, workload, at)
 
 /** Returns a Service's problem. It checks each Service only once, as two applications can call each other. */

@@ -11,7 +11,7 @@ import type { ObjectChange, Version } from './version'
  * change that it undid last caused the problem. Changes that do not affect the condition are never blamed.
  */
 
-export interface Source {
+export interface KeySource {
   /** A key, or a prefix if `isPrefix` is set. */
   readonly key: string
   readonly isPrefix?: boolean
@@ -35,8 +35,8 @@ const allWrites: readonly Significance[] = [...specWrites, 'status']
 /** Limits a search of a large prefix that includes status writes, because no index covers such a search. */
 const maxScannedRevisions = 300_000n
 
-export const specOf = ({ key }: { readonly key: string }): Source => ({ key, isSpecOnly: true })
-export const specsUnder = (key: string): Source => ({ key, isPrefix: true, isSpecOnly: true })
+export const specOf = ({ key }: { readonly key: string }): KeySource => ({ key, isSpecOnly: true })
+export const specsUnder = (key: string): KeySource => ({ key, isPrefix: true, isSpecOnly: true })
 
 export async function changeOf(history: ObjectHistory, row: ChangeRow): Promise<ObjectChange> {
   const key = keyTextOf(row)
@@ -47,7 +47,7 @@ export async function changeOf(history: ObjectHistory, row: ChangeRow): Promise<
 /** The change that made the condition true. Null if it is false at the revision, or if that change was not recorded. */
 export async function lastBreak(
   history: ObjectHistory,
-  sources: readonly Source[],
+  sources: readonly KeySource[],
   revision: bigint,
   isBroken: (objects: Objects) => boolean,
 ): Promise<ObjectChange | null> {
@@ -60,7 +60,7 @@ export async function lastBreak(
 /** {@link lastBreak} for a condition on one object. */
 export function lastBreakOf(
   history: ObjectHistory,
-  source: Source,
+  source: KeySource,
   revision: bigint,
   isBroken: (object: JsonObject | null) => boolean,
 ): Promise<ObjectChange | null> {
@@ -83,7 +83,7 @@ export async function onsetOf(
 /** Like {@link lastBreak}, but may return a change found by a re-list, which dates a state but is never its cause. */
 export async function firstSeen(
   history: ObjectHistory,
-  sources: readonly Source[],
+  sources: readonly KeySource[],
   revision: bigint,
   isBroken: (objects: Objects) => boolean,
 ): Promise<ObjectChange | null> {

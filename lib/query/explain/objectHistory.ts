@@ -7,7 +7,7 @@ import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangeFilter, ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { bytesOfText, prefixRange } from '../common/keyBytes'
 import type { Scope } from '../common/scope'
-import type { Chain, Finding } from './chain'
+import type { Chain, ObjectFinding } from './chain'
 import type { ObjectChange, Version } from './version'
 
 export interface ExplainPoint {
@@ -19,8 +19,8 @@ export interface ExplainPoint {
 /** The rules that call each other recursively. Other rules call them through the wrappers in follow.ts. */
 interface RecursiveRules {
   traceChange(history: ObjectHistory, change: ObjectChange): Promise<Chain>
-  backendFinding(history: ObjectHistory, namespace: string, name: string, at: bigint): Promise<Finding | null>
-  podsFinding(history: ObjectHistory, workload: Version, at: bigint): Promise<Finding | null>
+  backendFinding(history: ObjectHistory, namespace: string, name: string, at: bigint): Promise<ObjectFinding | null>
+  podsFinding(history: ObjectHistory, workload: Version, at: bigint): Promise<ObjectFinding | null>
 }
 
 const maxListed = 2_000

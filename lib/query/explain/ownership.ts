@@ -8,7 +8,7 @@ import { controllerOf } from '../../kubernetes/kinds/identity'
 import type { PodStepRow, WorkloadStepRow } from '../../store/interfaces/workloads'
 import { bytesOfText } from '../common/keyBytes'
 import { descendantsOf, textOfKey } from '../workloads/descendants'
-import type { Source } from './lastBreak'
+import type { KeySource } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
 import type { Version } from './version'
 
@@ -66,11 +66,11 @@ export function hasSameTemplate(a: JsonObject | null, b: JsonObject | null): boo
   return isSame(comparable(a), comparable(b))
 }
 
-/** Returns a `Source` for `lastBreak`: the Pod's workload, up to the template that the Pod was created from. */
+/** Returns a `KeySource` for `lastBreak`: the Pod's workload, up to the template that the Pod was created from. */
 export async function templateSourceOf(
   history: ObjectHistory,
   pod: Version,
-): Promise<Required<Pick<Source, 'until'>> & Source> {
+): Promise<Required<Pick<KeySource, 'until'>> & KeySource> {
   const created = await createdAt(history, pod)
   const workload = await workloadOf(history, pod, pod.revision)
   if (workload.key === pod.key) return { key: pod.key, until: pod.revision }
@@ -85,7 +85,7 @@ export async function templateSourceOf(
   return { key: workload.key, isSpecOnly: true, until: maxBigInt(until, first) }
 }
 
-export interface PodLife {
+export interface PodLifetime {
   readonly key: string
   readonly node: string | null
   readonly created: bigint
@@ -115,7 +115,7 @@ export async function healthStepsOf(
 }
 
 /** The newest Pods that the workload owned in [from, to], oldest first. */
-export function podsOf(history: ObjectHistory, workload: Version, from: bigint, to: bigint): Promise<PodLife[]> {
+export function podsOf(history: ObjectHistory, workload: Version, from: bigint, to: bigint): Promise<PodLifetime[]> {
   return history.cached(`pods ${from} ${to} ${workload.key}`, async () => {
     const { scope, cluster, now } = history
     // A ReplicaSet or Job with an owner has no records of its own, so use those of the owner.
@@ -137,7 +137,7 @@ export function podsOf(history: ObjectHistory, workload: Version, from: bigint, 
   })
 }
 
-export async function livePodsOf(history: ObjectHistory, workload: Version, revision: bigint): Promise<PodLife[]> {
+export async function livePodsOf(history: ObjectHistory, workload: Version, revision: bigint): Promise<PodLifetime[]> {
   return (await podsOf(history, workload, revision, revision)).filter(({ ended }) => ended === null)
 }
 

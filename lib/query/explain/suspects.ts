@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { isGone, isSame, labelsOf } from '../../kubernetes/dependencies/paths'
 import { type Difference, differences } from '../../kubernetes/describe/differences'
-import { type Chain, noCause, type Step } from './chain'
+import { type CausalStep, type Chain, noCause } from './chain'
 import { originOf } from './follow'
 import { changeOf, editsOf } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
@@ -88,7 +88,7 @@ const overlap = (a: Difference, b: Difference) =>
   })
 
 /** Whether every field that a change altered has its earlier value again at `history.now`. */
-export async function isReverted(history: ObjectHistory, { key, revision, state }: Step): Promise<boolean> {
+export async function isReverted(history: ObjectHistory, { key, revision, state }: CausalStep): Promise<boolean> {
   if (state !== undefined) return false
   const versions = await Promise.all([revision - 1n, revision, history.now.revision].map((at) => history.at(key, at)))
   // A Pod that is created again under the same name does not undo the loss of the first.

@@ -66,7 +66,7 @@ const chunkStartOf = (ms: number) => Math.floor(ms / chunkMs) * chunkMs
 const withContext = (chunks: Span) => widened(chunks, baselineMs, settleMs)
 
 /** Shortens a long range to `maxRangeMs`. The result ends at the last time in the range when members were observed. */
-export async function limited({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, wanted: Span) {
+export async function clampAnalysisRange({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, wanted: Span) {
   const range = { fromMs: Math.min(wanted.fromMs, nowMs), toMs: Math.min(wanted.toMs, nowMs) }
   if (range.toMs - range.fromMs <= maxRangeMs) return { range, truncatedBeforeMs: null }
   const observed = hullOf(await reader.memberStates(cluster, range.fromMs, range.toMs))

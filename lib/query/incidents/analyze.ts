@@ -7,7 +7,7 @@ import { defragmentationsOf } from './detectors/defragmentation'
 import { failedStartsOf } from './detectors/failedStart'
 import { massExpiriesOf } from './detectors/leaseExpiry'
 import { snapshotsOf } from './detectors/snapshotTransfer'
-import { type Finding, findingOf } from './finding'
+import { type DetectorFinding, findingOf } from './finding'
 import { type Symptom, symptomsOf } from './symptoms'
 import { outagesOf } from './timeline/outages'
 import type { Span } from './timeline/span'
@@ -17,7 +17,7 @@ type TimedOperation = Span & Pick<Operation, 'kind' | 'summary'> & { readonly me
 
 /** The results of all detectors for a period. They are small, so they are kept while the samples are not. */
 export interface Analysis {
-  readonly findings: readonly Finding[]
+  readonly findings: readonly DetectorFinding[]
   readonly symptoms: readonly Symptom[]
   readonly operations: readonly TimedOperation[]
   readonly leaderChanges: readonly LeaderChangeInput[]

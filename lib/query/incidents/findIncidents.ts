@@ -4,8 +4,8 @@ import { timeOf } from '../common/instant'
 import { leaderChangeItem } from '../members/leaderChangeItem'
 import { type AnalysisScope, analysisOf, cacheOf, chunkMs, maxRangeMs } from './analysisCache'
 import type { Analysis } from './analyze'
-import { convincingScore, type Finding, listText } from './finding'
-import { groupIncidents, recurrenceMs, type Trouble } from './groupIncidents'
+import { convincingScore, type DetectorFinding, listText } from './finding'
+import { groupIncidents, type IncidentGroup, recurrenceMs } from './groupIncidents'
 import { withIds } from './incidentIds'
 import type { Symptom } from './symptoms'
 import { contains, hullOf, lengthOf, overlaps, type Span, widened } from './timeline/span'
@@ -33,9 +33,9 @@ export async function findIncidents(
   for (let marginMs = chunkMs; ; marginMs *= 2) {
     const analysis = await analysisOf(scope, cluster, read)
     const observedMs = hullOf(analysis.observed).toMs
-    const isOpen = ({ quietAtMs }: Trouble) => quietAtMs > observedMs && nowMs - observedMs < unobservedMs
+    const isOpen = ({ quietAtMs }: IncidentGroup) => quietAtMs > observedMs && nowMs - observedMs < unobservedMs
     const all = groupIncidents(analysis)
-    const isWanted = (one: Trouble) => overlaps(isOpen(one) ? { ...one, toMs: nowMs } : one, range)
+    const isWanted = (one: IncidentGroup) => overlaps(isOpen(one) ? { ...one, toMs: nowMs } : one, range)
     const needed = widened(hullOf(all.filter(isWanted)), recurrenceMs)
     const [isCutBefore, isCutAfter] = [needed.fromMs < read.fromMs, needed.toMs > read.toMs && read.toMs < nowMs]
     if ((isCutBefore || isCutAfter) && marginMs < maxRangeMs / 2) {
@@ -62,7 +62,7 @@ export async function openIncidents(scope: AnalysisScope, cluster: ClusterRef): 
   )
 }
 
-function incidentOf(trouble: Trouble & { id: string }, analysis: Analysis, isOpen: boolean): Incident {
+function incidentOf(trouble: IncidentGroup & { id: string }, analysis: Analysis, isOpen: boolean): Incident {
   const symptoms = strongest(trouble.symptoms)
   const effects = trouble.effects.filter(
     ({ score, detector }) => score >= convincingScore && detector.kind !== 'member-down',
@@ -90,7 +90,8 @@ function incidentOf(trouble: Trouble & { id: string }, analysis: Analysis, isOpe
   }
 }
 
-const effectText = ({ title, evidence }: Finding) => `Probably an effect: ${title}. ${evidence[0]?.text ?? ''}`.trim()
+const effectText = ({ title, evidence }: DetectorFinding) =>
+  `Probably an effect: ${title}. ${evidence[0]?.text ?? ''}`.trim()
 
 /** Keeps the longest symptom of each kind and set of members. */
 function strongest(symptoms: readonly Symptom[]): Symptom[] {
@@ -113,7 +114,7 @@ function causeOf({
   summary,
   evidence,
   nextStep,
-}: Finding): IncidentCause {
+}: DetectorFinding): IncidentCause {
   const names = { members: [...members], prefix: prefix ?? null, client: client ?? null }
   return { kind: detector.kind, title, score, ...names, summary, evidence: [...evidence], nextStep }
 }
@@ -133,7 +134,7 @@ function unknownCause(members: readonly string[], observations: readonly string[
   }
 }
 
-function impactOf(trouble: Trouble, symptoms: readonly Symptom[], { observed }: Analysis): Incident['impact'] {
+function impactOf(trouble: IncidentGroup, symptoms: readonly Symptom[], { observed }: Analysis): Incident['impact'] {
   const watched = observed.filter((span) => overlaps(span, trouble))
   const all = [...new Set(watched.flatMap(({ members }) => members))].sort()
   const blocking = trouble.causes.find(({ opens, detector }) => opens === 'critical' && detector.isChronic)

@@ -43,13 +43,13 @@ export interface Detector {
   readonly detect: (timeline: Timeline) => readonly Suspicion[]
 }
 
-export interface Finding extends Omit<Suspicion, 'clues'> {
+export interface DetectorFinding extends Omit<Suspicion, 'clues'> {
   readonly detector: Detector
   readonly score: number
   readonly evidence: readonly CauseEvidence[]
 }
 
-export function findingOf(detector: Detector, { clues, ...suspicion }: Suspicion): Finding {
+export function findingOf(detector: Detector, { clues, ...suspicion }: Suspicion): DetectorFinding {
   const found = clues.filter((one) => one !== false)
   const total = found.reduce((sum, { weight }) => sum + weight, 0)
   const score = Math.round(Math.min(0.99, Math.max(0, total)) * 100) / 100

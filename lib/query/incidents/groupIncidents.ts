@@ -1,6 +1,6 @@
 import type { Incident } from '../../contract'
 import type { Analysis } from './analyze'
-import type { Finding } from './finding'
+import type { DetectorFinding } from './finding'
 import { isEffect, rankCauses } from './rankCauses'
 import type { Symptom } from './symptoms'
 import { hullOf, overlaps, type Span } from './timeline/span'
@@ -16,23 +16,23 @@ const developmentMs = 5 * 60_000
 /** A finding that ended this long before an incident can still be its cause. */
 const leadMs = 10_000
 
-export interface Trouble extends Span {
+export interface IncidentGroup extends Span {
   readonly severity: Incident['severity']
   /** The incident is over once the cluster has been observed beyond this time. */
   readonly quietAtMs: number
-  readonly causes: readonly Finding[]
-  readonly effects: readonly Finding[]
+  readonly causes: readonly DetectorFinding[]
+  readonly effects: readonly DetectorFinding[]
   readonly symptoms: readonly Symptom[]
 }
 
-type Opener = Finding | Symptom
+type Opener = DetectorFinding | Symptom
 
-const isFinding = (one: Opener): one is Finding => 'detector' in one
+const isFinding = (one: Opener): one is DetectorFinding => 'detector' in one
 const isChronic = (one: Opener) => isFinding(one) && one.detector.isChronic === true
 const quietAfter = (one: Opener) => one.toMs + Math.max(quietMs, (isFinding(one) && one.holdMs) || 0)
 
 /** Returns the incidents, oldest first. */
-export function groupIncidents({ findings, symptoms }: Analysis): Trouble[] {
+export function groupIncidents({ findings, symptoms }: Analysis): IncidentGroup[] {
   const unique = [...new Set(findings)]
   const explaining = unique.filter(({ score }) => score > 0)
   const effects = new Set(unique.filter((one) => one.detector.effectOf && isEffect(one, explaining)))

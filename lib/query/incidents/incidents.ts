@@ -2,7 +2,7 @@ import type { InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
 import { parseRange, timeOrNull } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
-import { limited } from './analysisCache'
+import { clampAnalysisRange } from './analysisCache'
 import { comparisonOf } from './comparison'
 import { findIncidents } from './findIncidents'
 import { timeOfId } from './incidentIds'
@@ -14,7 +14,7 @@ const toleranceMs = 2 * 60_000
 /** Lists the incidents that overlap a time range, newest first. */
 export async function incidents(scope: Scope, input: InputOf<'incidents'>): Promise<ResponseOf<'incidents'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const { range, truncatedBeforeMs } = await limited(scope, cluster, parseRange(input, scope.nowMs))
+  const { range, truncatedBeforeMs } = await clampAnalysisRange(scope, cluster, parseRange(input, scope.nowMs))
   const found = await findIncidents(scope, cluster, range, maxIncidents + 1)
   const items = found.slice(0, maxIncidents)
   const truncatedBefore = found.length > maxIncidents ? (items.at(-1)?.from ?? null) : timeOrNull(truncatedBeforeMs)

@@ -1,7 +1,7 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange, timeOf, timeOrNull } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
-import { analysisOf, limited } from './analysisCache'
+import { analysisOf, clampAnalysisRange } from './analysisCache'
 import { overlaps } from './timeline/span'
 
 const maxOperations = 2_000
@@ -9,7 +9,7 @@ const maxOperations = 2_000
 /** Lists the compactions, defragmentations, restarts, snapshots and mass lease expiries in a range, newest first. */
 export async function operations(scope: Scope, input: InputOf<'operations'>): Promise<ResponseOf<'operations'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const { range, truncatedBeforeMs } = await limited(scope, cluster, parseRange(input, scope.nowMs))
+  const { range, truncatedBeforeMs } = await clampAnalysisRange(scope, cluster, parseRange(input, scope.nowMs))
   const found = (await analysisOf(scope, cluster, range)).operations
     .filter((one) => overlaps(one, range))
     .sort((a, b) => b.fromMs - a.fromMs)

@@ -1,4 +1,4 @@
-import { convincingScore, type Finding } from './finding'
+import { convincingScore, type DetectorFinding } from './finding'
 import { lengthOf, type Span, widened } from './timeline/span'
 
 /** An effect can outlast its cause by this time. It can also be reported up to half this time before its cause. */
@@ -10,7 +10,7 @@ const decisiveScore = 0.95
 
 const sharedMs = (a: Span, b: Span) => Math.min(a.toMs, b.toMs) - Math.max(a.fromMs, b.fromMs)
 
-export function isEffect(finding: Finding, all: readonly Finding[]): boolean {
+export function isEffect(finding: DetectorFinding, all: readonly DetectorFinding[]): boolean {
   const { effectOf = [], isClusterWide } = finding.detector
   return all.some(
     (cause) =>
@@ -27,9 +27,9 @@ export function isEffect(finding: Finding, all: readonly Finding[]): boolean {
  * Returns the best finding for each kind and set of members, most likely first. A cause comes before its effects and
  * lasts about as long as they do, so late and brief findings rank lower.
  */
-export function rankCauses(findings: readonly Finding[], trouble: Span): Finding[] {
-  const keyOf = ({ detector, members }: Finding) => `${detector.kind} ${members}`
-  const rankOf = (finding: Finding) => {
+export function rankCauses(findings: readonly DetectorFinding[], trouble: Span): DetectorFinding[] {
+  const keyOf = ({ detector, members }: DetectorFinding) => `${detector.kind} ${members}`
+  const rankOf = (finding: DetectorFinding) => {
     if (finding.score < convincingScore) return finding.score - 1
     if (finding.score >= decisiveScore) return finding.score + 1
     const same = findings.filter((other) => keyOf(other) === keyOf(finding))
@@ -38,7 +38,7 @@ export function rankCauses(findings: readonly Finding[], trouble: Span): Finding
     const isLate = same.every(({ fromMs }) => fromMs > trouble.fromMs + effectLagMs / 2)
     return finding.score + 0.3 * coverage - (isLate ? 0.1 : 0) - (finding.opens === null ? 0.1 : 0)
   }
-  const best = new Map<string, Finding>()
+  const best = new Map<string, DetectorFinding>()
   for (const finding of findings.toSorted((a, b) => b.score - a.score || lengthOf(b) - lengthOf(a))) {
     if (!best.has(keyOf(finding))) best.set(keyOf(finding), finding)
   }

@@ -2,7 +2,7 @@ import type { CauseKind } from '../../contract'
 import { formatShare } from '../../format/units'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { prefixOfKey } from '../common/prefixOfKey'
-import type { Finding } from './finding'
+import type { DetectorFinding } from './finding'
 import { heaviest } from './timeline/logLines'
 
 /** Metrics do not say which keys were written, but the recorded history does. A sample of it keeps the cost bounded. */
@@ -17,10 +17,14 @@ const questions: Partial<Record<CauseKind, typeof byBytes>> = {
   'lease-expiry': { op: 'deletes', noun: 'removed keys', weightOf: () => 1 },
 }
 
-const completed = new WeakMap<Finding, Finding>()
+const completed = new WeakMap<DetectorFinding, DetectorFinding>()
 
 /** Adds the prefix and the field manager that account for most of a finding's writes. */
-export async function withWriter(reader: StoreReader, cluster: ClusterRef, finding: Finding): Promise<Finding> {
+export async function withWriter(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  finding: DetectorFinding,
+): Promise<DetectorFinding> {
   const question = questions[finding.detector.kind]
   const known = completed.get(finding)
   if (question === undefined || known !== undefined) return known ?? finding
@@ -36,7 +40,7 @@ export async function withWriter(reader: StoreReader, cluster: ClusterRef, findi
   const totalOf = (some: readonly ChangeRow[]) => some.reduce((sum, row) => sum + weightOf(row), 0)
   const share = totalOf(own) / totalOf(rows)
   const text = `In a sample of the recorded changes, ${formatShare(share)} of the ${noun} are under ${prefix}.`
-  const result: Finding =
+  const result: DetectorFinding =
     prefix === undefined || !(share >= 0.5)
       ? finding
       : {

@@ -13,20 +13,20 @@ export interface Search {
   readonly tails: ChangeTails
 }
 
-export interface Finding extends Pick<Explanation, 'causes' | 'evidence'> {
+export interface SymptomFinding extends Pick<Explanation, 'causes' | 'evidence'> {
   readonly symptom: ProblemSymptom
 }
 
-export interface Candidate {
+export interface ProblemCandidate {
   readonly id: string
   /** Identifies the candidate's state, such as its revision. If it changes, the cached `examine` result is renewed. */
   readonly marker: string
   /** Resolves to null if the candidate has no problem. */
-  examine(): Promise<Finding | null>
+  examine(): Promise<SymptomFinding | null>
 }
 
 /** Returns the most recent candidates first. */
-export type CandidateSource = (search: Search) => Promise<Candidate[]>
+export type CandidateSource = (search: Search) => Promise<ProblemCandidate[]>
 
 /** Maps the reason of a symptom to its problem type, for objects other than workloads. */
 const typesByReason: Readonly<Record<string, ProblemSymptom['type']>> = {
@@ -43,7 +43,7 @@ export function objectCandidate(
   keyBytes: Uint8Array,
   marker: string,
   otherType?: ProblemSymptom['type'],
-): Candidate {
+): ProblemCandidate {
   const key = Buffer.from(keyBytes).toString()
   return {
     id: key,

@@ -1,7 +1,7 @@
 import type { AuditRequest } from '../../store/interfaces/audit'
 import { timeOf } from '../common/instant'
 import { explainDenial } from '../explain/explain'
-import type { Candidate, CandidateSource } from './candidate'
+import type { CandidateSource, ProblemCandidate } from './candidate'
 
 /**
  * Finds clients that lost a permission. Some clients are always denied, so a denial counts as a problem only if a
@@ -22,7 +22,7 @@ export const clientCandidates: CandidateSource = async ({ scope, cluster, point 
     byClient.set(id, requests)
     requests.push(request)
   }
-  return [...byClient].flatMap(([id, requests]): Candidate[] => {
+  return [...byClient].flatMap(([id, requests]): ProblemCandidate[] => {
     const [newest] = requests
     if (newest === undefined || requests.length < minDenials) return []
     const examine = async () => {

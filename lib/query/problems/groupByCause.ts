@@ -1,10 +1,10 @@
 import { type KubernetesProblem, problemSymptom } from '../../contract'
-import type { Finding } from './candidate'
+import type { SymptomFinding } from './candidate'
 
-const rankOf = ({ symptom }: Finding) => problemSymptom.shape.type.options.indexOf(symptom.type)
+const rankOf = ({ symptom }: SymptomFinding) => problemSymptom.shape.type.options.indexOf(symptom.type)
 
 /** Merges the findings that have one root cause into one problem. The newest problem comes first. */
-export function groupByCause(findings: readonly Finding[], epoch: number): KubernetesProblem[] {
+export function groupByCause(findings: readonly SymptomFinding[], epoch: number): KubernetesProblem[] {
   const problems = new Map<string, KubernetesProblem>()
   const seen = new Set<string>()
   for (const finding of findings.toSorted((a, b) => rankOf(a) - rankOf(b))) {
@@ -23,7 +23,7 @@ export function groupByCause(findings: readonly Finding[], epoch: number): Kuber
 }
 
 /** Findings with the same ID are merged. The ID names the Helm release, root change or failing object behind them. */
-function idOf({ symptom, causes: [root], evidence: [deepest] }: Finding, epoch: number): string {
+function idOf({ symptom, causes: [root], evidence: [deepest] }: SymptomFinding, epoch: number): string {
   if (root?.release) return `release/${root.release.namespace}/${root.release.name}/${root.release.version}`
   if (root !== undefined) return `change/${epoch}/${root.revision}`
   const { kind, namespace, name } = deepest ?? symptom

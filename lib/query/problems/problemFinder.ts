@@ -3,7 +3,7 @@ import { AppError } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { listedBy } from '../explain/objectHistory'
-import type { Candidate, CandidateSource, Finding, Search } from './candidate'
+import type { CandidateSource, ProblemCandidate, Search, SymptomFinding } from './candidate'
 import { ChangeTails } from './changeTails'
 import { clientCandidates } from './clientCandidates'
 import { groupByCause } from './groupByCause'
@@ -48,7 +48,7 @@ interface ExaminationLimits {
 
 interface Examined {
   readonly marker: string
-  readonly finding: Finding | null
+  readonly finding: SymptomFinding | null
   readonly atMs: number
   readonly recheckMs: number
 }
@@ -70,7 +70,7 @@ export class ProblemFinder {
     const lists = await Promise.all(this.#sources.map((source) => source({ ...where, tails: this.#tails })))
     const candidates = lists.flatMap((list) => list.slice(0, maxCandidatesPerSource))
     const examined = new Map<string, Examined>()
-    const due: { candidate: Candidate; dueMs: number; recheckMs: number }[] = []
+    const due: { candidate: ProblemCandidate; dueMs: number; recheckMs: number }[] = []
     for (const candidate of candidates) {
       const last = this.#examined.get(candidate.id)
       if (last !== undefined) examined.set(candidate.id, last)

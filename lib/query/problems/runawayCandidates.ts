@@ -1,6 +1,6 @@
 import type { ChangeRow } from '../../store/store'
 import { timeOf } from '../common/instant'
-import type { Candidate, CandidateSource } from './candidate'
+import type { CandidateSource, ProblemCandidate } from './candidate'
 import type { Tail } from './changeTails'
 
 /**
@@ -30,7 +30,7 @@ export const runawayCandidates: CandidateSource = async ({ tails, point }) => {
     series.set(id, rows)
     rows.push(row)
   }
-  return [...series].flatMap(([id, rows]): Candidate[] => {
+  return [...series].flatMap(([id, rows]): ProblemCandidate[] => {
     const [newest, oldest] = [rows[0], rows.at(-1)]
     const minutes = new Set(rows.map(({ atMs }) => Math.floor(atMs / minuteMs))).size
     if (newest === undefined || oldest === undefined || rows.length < minObjects || minutes < minActiveMinutes)

@@ -11,8 +11,8 @@ import type {
 } from '../../store'
 import { mapInBatches } from '../common/mapInBatches'
 import { createMasker, type Masker } from './masker'
-import { outdatedQuotes } from './outdatedQuotes'
 import { redactionForReading } from './recordedRedaction'
+import { summariesToRedact } from './summariesToRedact'
 
 /** Applies the current redaction rules to every read, so that a new rule also hides values that are already stored. */
 export function maskedReader(
@@ -98,7 +98,7 @@ export function maskedReader(
   }
 
   const textMasker = async (alert: AcknowledgeableAlert) => {
-    const quotes = await outdatedQuotes(reader, await maskerOf(alert.cluster), alert)
+    const quotes = await summariesToRedact(reader, await maskerOf(alert.cluster), alert)
     return (text: string) => quotes.reduce((all, { before, after }) => all.replaceAll(before, () => after), text)
   }
   const maskAlert = async (alert: AcknowledgeableAlert) => withTexts(alert, await textMasker(alert))

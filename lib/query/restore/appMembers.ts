@@ -26,7 +26,10 @@ export async function appMembersOf(scope: Scope, target: ExportTarget, owned: bo
       const object = recordedObject(row)
       const isGenerated = object !== null && !owned && restorableObject(object, null)?.leftOut !== null
       if (object !== null && !isGenerated) needs.set(idOf(row), requiredObjectsOf(object))
-      if (isOfApp(row, app) || (row.resource === 'namespaces' && !(await latestStateOf(scope, target, row)).isThere)) {
+      if (
+        isOfApp(row, app) ||
+        (row.resource === 'namespaces' && !(await latestStateOf(scope, target, row)).isExisting)
+      ) {
         members.add(idOf(row))
       }
     }

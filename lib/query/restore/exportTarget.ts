@@ -61,7 +61,7 @@ export async function readRow(
 
 /** The latest recorded state of a key. */
 interface LatestState {
-  readonly isThere: boolean
+  readonly isExisting: boolean
   readonly object: JsonObject | null
   /** The revision of the latest version. Absent if the key is gone. */
   readonly revision?: bigint
@@ -73,10 +73,10 @@ export async function latestStateOf(
   row: Pick<ValueRow, 'key'>,
 ): Promise<LatestState> {
   const now = cluster.epochs.at(-1)
-  if (now === undefined) return { isThere: false, object: null }
+  if (now === undefined) return { isExisting: false, object: null }
   const newest = await scope.reader.valueAt(cluster, now.epoch, row.key, now.storedRevision)
-  if (newest === null || newest.op === 'delete') return { isThere: false, object: null }
-  return { isThere: true, object: recordedObject(newest), revision: newest.revision }
+  if (newest === null || newest.op === 'delete') return { isExisting: false, object: null }
+  return { isExisting: true, object: recordedObject(newest), revision: newest.revision }
 }
 
 /** Selects a namespace, its objects and the volumes of its claims. Rejects with NOT_FOUND if it is empty. */

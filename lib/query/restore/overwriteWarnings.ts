@@ -5,7 +5,7 @@ import { controllerOf, labelsIn, metadataOf } from '../../kubernetes/kinds/ident
 import type { ClusterRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { namedObjectAt } from '../delivery/namedObject'
-import { type Source, sourceOf, toolManagers } from '../delivery/syncs'
+import { type SyncSource, sourceOf, toolManagers } from '../delivery/syncs'
 
 /** Names the controllers and tools that manage these objects, and that would therefore undo a rollback. */
 export async function overwriteWarnings(
@@ -15,7 +15,7 @@ export async function overwriteWarnings(
 ): Promise<string[]> {
   const now = cluster.epochs.at(-1)
   const definitions = new Map<string, JsonObject | null>()
-  const definitionOf = async (source: Source) => {
+  const definitionOf = async (source: SyncSource) => {
     const id = `${source.resource} ${source.namespace} ${source.name}`
     if (now !== undefined && !definitions.has(id)) {
       const found = await namedObjectAt(scope, cluster, { epoch: now.epoch, revision: now.storedRevision }, source)
@@ -44,7 +44,7 @@ export async function overwriteWarnings(
   return [...warnings]
 }
 
-function gitopsWarning({ tool, kind, name }: Source, spec: JsonObject): string {
+function gitopsWarning({ tool, kind, name }: SyncSource, spec: JsonObject): string {
   const subject = `${tool} ${kind} ${name}`
   if (tool === 'Flux') {
     return spec.suspend === true

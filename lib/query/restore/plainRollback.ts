@@ -9,7 +9,7 @@ import { recordedIn } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
 
 /** Restores `value`, or deletes the key if `value` is null. `modRevision` is the key's current one, or 0n if absent. */
-export interface Write {
+export interface RollbackWrite {
   readonly key: Uint8Array
   readonly value: Uint8Array | null
   readonly modRevision: bigint
@@ -18,7 +18,7 @@ export interface Write {
 export interface RollbackPlan {
   readonly from: RevisionAt
   readonly to: RevisionAt
-  readonly writes: readonly Write[]
+  readonly writes: readonly RollbackWrite[]
   readonly leftOut: readonly { readonly key: Uint8Array; readonly reason: string }[]
 }
 
@@ -34,7 +34,7 @@ export async function planRollback(
   const { epoch = 1, storedRevision = 0n } = cluster.epochs.at(-1) ?? {}
   const from = { epoch, revision: storedRevision }
   const isRecorded = recordedIn(scope, cluster, [epoch, to.epoch])
-  const writes: Write[] = []
+  const writes: RollbackWrite[] = []
   const leftOut: RollbackPlan['leftOut'][number][] = []
   let bytes = 0
   for (let fromKey: Uint8Array | null = null, isFirst = true; isFirst || fromKey !== null; isFirst = false) {

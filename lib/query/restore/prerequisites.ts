@@ -41,7 +41,7 @@ export async function deletedVersionOf(scope: Scope, target: ExportTarget, keyTe
     const [first] = await scope.reader.changes(cluster, later, { order: 'asc', limit: 1, after: null })
     row = first === undefined ? null : await scope.reader.valueAt(cluster, point.epoch, key, first.revision)
   }
-  return row === null || row.op === 'delete' || (await latestStateOf(scope, target, row)).isThere ? null : row
+  return row === null || row.op === 'delete' || (await latestStateOf(scope, target, row)).isExisting ? null : row
 }
 
 /** Returns the keys of the definitions that belong to the exported app. They are in no namespace. */

@@ -177,9 +177,9 @@ async function headerOf(scope: Scope, target: ExportTarget, definitions: readonl
 /** Suggests `replace` or `create`, because `kubectl apply` would keep fields that were added later. */
 async function commandOf(scope: Scope, target: ExportTarget): Promise<string[]> {
   if (target.row !== null) {
-    const { isThere } = await latestStateOf(scope, target, target.row)
+    const { isExisting } = await latestStateOf(scope, target, target.row)
     return [
-      isThere
+      isExisting
         ? '# the object still exists: kubectl replace -f FILE   (apply would keep fields that were added later)'
         : '# the object no longer exists: kubectl create -f FILE',
     ]

@@ -55,7 +55,7 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
     throw new AppError('NOT_FOUND', 'The version before this change is not recorded.', { subject: 'undo' })
   }
   const base = { cluster: input.cluster, epoch }
-  const contents = (await latestStateOf(scope, { cluster }, change)).isThere
+  const contents = (await latestStateOf(scope, { cluster }, change)).isExisting
     ? null
     : await contentsOf(scope, cluster, first)
   if (contents !== null) return restore(scope, cluster, { ...base, ...contents, at: String(first.revision - 1n) }, key)
@@ -114,7 +114,7 @@ function helmRollbackOf({ resource, namespace, name }: ChangeRow): RollbackRespo
 async function undoCreation(scope: Scope, cluster: ClusterRow, change: ChangeRow): Promise<RollbackResponse> {
   const row = await scope.reader.valueAt(cluster, change.epoch, change.key, change.revision)
   const live = await latestStateOf(scope, { cluster }, change)
-  if (row === null || !live.isThere) return { ...nothingToApply, warnings: ['The object has already been deleted.'] }
+  if (row === null || !live.isExisting) return { ...nothingToApply, warnings: ['The object has already been deleted.'] }
   const command = deleteCommandOf(row)
   const warnings = await overwriteWarnings(scope, cluster, live.object === null ? [] : [live.object])
   if (!command?.isCommand) {
@@ -146,7 +146,8 @@ async function restore(
   const listed = changed.slice(0, maxObjects)
   // A file that is too large to inline is downloaded separately, so the commands must use the download's name.
   const name = `${text === null ? fileStem(cluster.name, source) : shortStemOf(source)}.yaml`
-  const needs = (isThere: boolean) => text === null || [...changed, ...toFillIn].some((one) => one.isThere === isThere)
+  const needs = (isExisting: boolean) =>
+    text === null || [...changed, ...toFillIn].some((one) => one.isExisting === isExisting)
   const create = `kubectl create -f ${shellQuote(name)}`
   const wait = waitCommandOf(definitions)
   const commands = [
@@ -190,7 +191,7 @@ const definitionWarning =
   'second creates those objects. Expect "already exists" errors from the second.'
 
 interface Changed {
-  readonly isThere: boolean
+  readonly isExisting: boolean
   readonly live: JsonObject | null
   readonly recorded: JsonObject
   readonly document: JsonObject
@@ -204,7 +205,7 @@ async function readFile(scope: Scope, target: ExportTarget) {
     unchanged: 0,
     notes: [] as string[],
     /** Documents that are commented out until the user completes them. */
-    toFillIn: [] as { isThere: boolean }[],
+    toFillIn: [] as { isExisting: boolean }[],
     definitions: [] as ValueRow[],
   }
   const isCurrentEpoch = target.cluster.epochs.at(-1)?.epoch === target.point.epoch
@@ -223,7 +224,7 @@ async function readFile(scope: Scope, target: ExportTarget) {
       continue
     }
     if (document !== undefined && recorded !== null)
-      found.changed.push({ isThere: live.isThere, live: live.object, recorded, document })
+      found.changed.push({ isExisting: live.isExisting, live: live.object, recorded, document })
     else if (needsCompletion) found.toFillIn.push(live)
     found.notes.push(...remarks.map((remark) => `${title}: ${remark}`))
   }

@@ -1,6 +1,6 @@
 import { AppError } from '../../core/errors'
 import { comment } from '../changes/exportLines'
-import type { RollbackPlan, Write } from './plainRollback'
+import type { RollbackPlan, RollbackWrite } from './plainRollback'
 
 /** etcd's defaults for `--max-txn-ops` and `--max-request-bytes`. */
 const limits = { operations: 128, bytes: 1.5 * 1024 * 1024 } as const
@@ -17,16 +17,16 @@ function quoted(bytes: Uint8Array): string {
   return `"${escaped}"`
 }
 
-const guardOf = ({ key, modRevision }: Write) => `mod(${quoted(key)}) = "${modRevision}"\n`
-const operationOf = ({ key, value }: Write) =>
+const guardOf = ({ key, modRevision }: RollbackWrite) => `mod(${quoted(key)}) = "${modRevision}"\n`
+const operationOf = ({ key, value }: RollbackWrite) =>
   value === null ? `del -- ${quoted(key)}\n` : `put -- ${quoted(key)} ${quoted(value)}\n`
 
 /** Comparisons, operations on success and operations on failure, each ended by an empty line. */
-const transaction = (guarded: readonly Write[], written: readonly Write[]) =>
+const transaction = (guarded: readonly RollbackWrite[], written: readonly RollbackWrite[]) =>
   `${guarded.map(guardOf).join('')}\n${written.map(operationOf).join('')}\n\n`
 
-function batchesOf(writes: readonly Write[]): Write[][] {
-  const batches: Write[][] = []
+function batchesOf(writes: readonly RollbackWrite[]): RollbackWrite[][] {
+  const batches: RollbackWrite[][] = []
   let bytes = 0
   for (const write of writes) {
     const writeBytes = 2 * write.key.length + (write.value?.length ?? 0) + overheadBytes

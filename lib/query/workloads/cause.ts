@@ -9,13 +9,13 @@ import { effectsOf } from '../explain/effects'
 import { explainAt, historyFor } from '../explain/explain'
 import { keyTextOf } from '../explain/objectHistory'
 import { identityOf } from './items'
-import type { Span } from './span'
+import type { EpochSpan } from './span'
 
 /** Converts a workload's explanation to the simpler `cause` field, which older API clients use. */
 export async function causeOf(
   scope: Scope,
   cluster: ClusterRow,
-  span: Span,
+  span: EpochSpan,
   workload: TrackedRow,
 ): Promise<WorkloadCause | null> {
   const { health, healthSinceMs } = workload.step

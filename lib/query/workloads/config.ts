@@ -5,7 +5,7 @@ import { bytesOfText } from '../common/keyBytes'
 import type { Scope } from '../common/scope'
 import { ConfigVersions, configItemsOf } from '../values/configAtStart'
 import { groupedBy } from './items'
-import type { Span } from './span'
+import type { EpochSpan } from './span'
 
 /** Aggregates the startup configuration of the Pods that a workload had at the end of the range. */
 
@@ -17,7 +17,7 @@ type ConfigItem = WorkloadResponse['config'][number]
 export async function workloadConfig(
   scope: Scope,
   cluster: ClusterRow,
-  span: Span,
+  span: EpochSpan,
   pods: readonly WorkloadPod[],
 ): Promise<ConfigItem[]> {
   const versions = new ConfigVersions(scope, cluster, { epoch: span.epoch, revision: span.to })

@@ -15,7 +15,7 @@ import { relatedObjectsOf } from './relatedObjects'
 import { rolloutItems } from './rolloutItems'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { workloadServices } from './services'
-import { type Span, spanOf } from './span'
+import { type EpochSpan, spanOf } from './span'
 
 const maxSteps = 20_000
 
@@ -63,7 +63,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
 async function findWorkload(
   { reader }: Scope,
   cluster: ClusterRow,
-  { epoch }: Span,
+  { epoch }: EpochSpan,
   input: Pick<InputOf<'workload'>, 'kind' | 'namespace' | 'name'>,
 ): Promise<KeyName & { kind: string; group: string }> {
   const dot = input.kind.indexOf('.')
@@ -79,7 +79,7 @@ async function findWorkload(
   )
 }
 
-async function stateAt(scope: Scope, cluster: ClusterRow, span: Span, found: Omit<TrackedRow, 'step'>) {
+async function stateAt(scope: Scope, cluster: ClusterRow, span: EpochSpan, found: Omit<TrackedRow, 'step'>) {
   const point = { epoch: span.epoch, revision: span.to, atMs: span.toMs, uncovered: null }
   const step = await scope.reader.trackedStep(cluster, span.epoch, found.keyId, span.to)
   if (step === null) return null

@@ -8,7 +8,7 @@ import type { ClusterRow } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { prefixRange } from '../common/keyBytes'
 import type { Descendants } from './descendants'
-import type { Span, SpanSource } from './span'
+import type { EpochSpan, SpanSource } from './span'
 
 /** Finds the Kubernetes Events about a workload and the objects that it owns, including expired Events. */
 
@@ -30,7 +30,7 @@ export async function eventsAbout(
   const wanted = new Set([workloadName, ...owned.flatMap(({ name }) => name ?? [])])
   const others = [...wanted].filter((name) => !name.startsWith(workloadName)).slice(-maxOtherNames)
 
-  async function versionsIn(source: ClusterRow, { epoch, from, to }: Pick<Span, 'epoch' | 'from' | 'to'>) {
+  async function versionsIn(source: ClusterRow, { epoch, from, to }: Pick<EpochSpan, 'epoch' | 'from' | 'to'>) {
     const found: ObjectRow[] = []
     for (const start of [workloadName, ...others]) {
       const keys = prefixRange(`${prefix}events/${workload.namespace ?? 'default'}/${start}`)

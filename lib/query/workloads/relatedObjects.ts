@@ -11,7 +11,7 @@ import { type Descendants, endedBy, textOfKey } from './descendants'
 import { prefixOf } from './events'
 import { createObjectCache, type ObjectCache } from './objectCache'
 import { ownersOf } from './owners'
-import type { Span, SpanSource } from './span'
+import type { EpochSpan, SpanSource } from './span'
 
 /** Collects a workload's owners, owned objects and other related objects, including deleted ones. */
 
@@ -51,7 +51,7 @@ export async function relatedObjectsOf(
 
 async function ownedItems(
   objects: ObjectCache,
-  span: Span,
+  span: EpochSpan,
   { intermediates, pods, names }: Descendants,
 ): Promise<OwnedObject[]> {
   const items: OwnedObject[] = []
@@ -97,7 +97,7 @@ async function relation(
   how: OwnedObject['relation'],
   key: string,
   of: string,
-  span: Span,
+  span: EpochSpan,
 ): Promise<OwnedObject[]> {
   const found = await objects.read(key)
   if (found === null) return []

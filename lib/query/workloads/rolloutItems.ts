@@ -5,7 +5,7 @@ import { authorsOf } from '../audit/auditItem'
 import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'
 import { isScaling, spanOfRollout, timesOf, usualDuration } from './rolloutSpans'
-import type { Span } from './span'
+import type { EpochSpan } from './span'
 
 /** Lists the rollouts of one workload, newest first. Each is compared with similar ones that converged before it. */
 
@@ -15,7 +15,7 @@ const maxRollouts = 500
 export async function rolloutItems(
   scope: Scope,
   cluster: ClusterRow,
-  span: Span,
+  span: EpochSpan,
   key: Uint8Array,
   rows: readonly RolloutRow[],
 ): Promise<Rollout[]> {
@@ -74,7 +74,7 @@ const causes: Readonly<Record<RolloutRow['cause'], string>> = {
 async function changeOf(
   { reader }: Scope,
   cluster: ClusterRow,
-  { epoch }: Span,
+  { epoch }: EpochSpan,
   key: Uint8Array,
   row: RolloutRow,
 ): Promise<Pick<Rollout, 'manager' | 'summary'>> {

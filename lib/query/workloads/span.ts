@@ -44,7 +44,7 @@ async function timeOfPoint(scope: Scope, cluster: ClusterRow, at: string, point:
 }
 
 /** A range within one epoch, as both revisions and times. */
-export interface Span {
+export interface EpochSpan {
   readonly epoch: number
   readonly from: bigint
   readonly to: bigint
@@ -55,7 +55,7 @@ export interface Span {
 export interface SpanSource {
   readonly reader: Scope['reader']
   readonly cluster: ClusterRow
-  readonly span: Span
+  readonly span: EpochSpan
 }
 
 /** Without `from`, the range starts at the beginning of the epoch. */
@@ -63,7 +63,7 @@ export async function spanOf(
   scope: Scope,
   cluster: ClusterRow,
   range: { from?: string | undefined; to: string; epoch?: number | undefined },
-): Promise<Span> {
+): Promise<EpochSpan> {
   // Convert to RFC 3339, so that epoch milliseconds are not mistaken for a revision.
   const to = range.to === 'now' ? 'now' : new Date(parseInstant(range.to, scope.nowMs, 'to')).toISOString()
   const end = await resolveTimedPoint(scope, cluster, to, { epoch: range.epoch, parameter: 'to', uncovered: true })

@@ -1,4 +1,4 @@
-import type { Span } from './span'
+import type { EpochSpan } from './span'
 
 export type Delta = readonly [atMs: number, by: number]
 type Points = [number, number][]
@@ -8,7 +8,7 @@ const maxPoints = 2_000
 /** Turns deltas into a running total. To downsample, `extreme` (min or max) picks the value for each interval. */
 export function steppedPoints(
   deltas: readonly Delta[],
-  { fromMs, toMs }: Pick<Span, 'fromMs' | 'toMs'>,
+  { fromMs, toMs }: Pick<EpochSpan, 'fromMs' | 'toMs'>,
   extreme: (a: number, b: number) => number,
 ): Points {
   const points: Points = [[fromMs, 0]]

@@ -5,7 +5,7 @@ import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { groupedBy, shownStatus } from './items'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
-import { type Span, spanOf } from './span'
+import { type EpochSpan, spanOf } from './span'
 import { steppedPoints } from './steppedPoints'
 
 /** Aggregates workload status, health and rollouts over time, for the cluster and by namespace or kind. */
@@ -50,7 +50,7 @@ const unhealthy = ({ healthCounts }: WorkloadGroup) => healthCounts.Degraded + h
 function totalsOf(
   states: readonly StateDelta[],
   stored: readonly RolloutRow[],
-  span: Span,
+  span: EpochSpan,
 ): Omit<WorkloadGroup, 'label'> {
   const existing = states.filter(({ status }) => status !== 'gone' && status !== 'unrecorded')
   const counts = { total: 0, Current: 0, InProgress: 0, Failed: 0, Terminating: 0, Unknown: 0 }

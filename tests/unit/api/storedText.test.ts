@@ -19,7 +19,7 @@ import { clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fak
 import { fakeChannel } from '../alerts/notify/notifyFixture'
 import { callRoute } from './routes'
 
-const gone = { isThere: false, object: null }
+const gone = { isExisting: false, object: null }
 
 /**
  * Anyone who can write to a cluster, rule or silence controls these texts. Every output must preserve or escape them,

@@ -242,7 +242,7 @@ describe('undecoded bytes', () => {
     ],
   ])('comments out an object with %s in a rollback file', (_name, value, reason) => {
     const row = { ...change({ revision: 1n, value: record(key, [value]).value }), epoch: 1 }
-    const { text, kind } = restorePart(row, { isThere: true, object: null }, false)
+    const { text, kind } = restorePart(row, { isExisting: true, object: null }, false)
     expect(text).toContain(reason)
     expect([kind, text.split('\n').filter((line) => !/^(#|$)/.test(line))]).toEqual(['withheld', []])
   })
@@ -279,7 +279,7 @@ it('does not apply an object that has a placeholder in a map key', () => {
   const object = { apiVersion: 'a.example/v1', kind: 'A', metadata, spec: { [`https://u:${canary}@h/`]: 'main' } }
   const key = '/registry/a.example/as/shop/x'
   const row = change({ key: Buffer.from(key), ...record(key, [object]) })
-  expect(restorePart(row, { isThere: false, object: null }, true).kind).toBe('withheld')
+  expect(restorePart(row, { isExisting: false, object: null }, true).kind).toBe('withheld')
 })
 
 it.each([

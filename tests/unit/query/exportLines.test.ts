@@ -20,7 +20,7 @@ function stored(apiVersion: string, kind: string): ValueRow {
   return { key: Buffer.from('/registry/x/a'), value, revision: 7n, fingerprint: null } as unknown as ValueRow
 }
 
-const existing = { isThere: true, object: null }
+const existing = { isExisting: true, object: null }
 
 it.each([
   ['an unknown kind', stored('policy/v1beta1', 'PodSecurityPolicy')],

@@ -3,7 +3,7 @@ import type { EpochSource } from '@/lib/query/applications/applicationKeys'
 import { checksAt, hasChecks } from '@/lib/query/applications/checks'
 import { contentsOf } from '@/lib/query/applications/contents'
 import { type DiscoveredApplication, discover } from '@/lib/query/applications/discover'
-import { readLeadership, type Span } from '@/lib/query/applications/leadership'
+import { type HistorySpan, readLeadership } from '@/lib/query/applications/leadership'
 import { readLeaseChanges } from '@/lib/query/applications/leaseLeaders'
 import { profilesOf } from '@/lib/query/applications/profilesOf'
 import { spansWithin } from '@/lib/query/applications/spans'
@@ -102,7 +102,7 @@ async function readApplicationHistories(
 async function checkResultsOf(
   place: EpochSource,
   found: DiscoveredApplication,
-  span: Span,
+  span: HistorySpan,
   { fromMs, isNow }: StateRange,
 ): Promise<CheckResult[]> {
   const { reader, cluster, epoch } = place

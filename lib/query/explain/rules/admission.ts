@@ -13,13 +13,13 @@ import { podSecurityCause } from './podSecurity'
 import { policyOrTemplate } from './policy'
 import { quotaCause } from './quota'
 import { brokenReferenceCause } from './references'
-import type { Rejection } from './rejection'
+import type { PodRejection } from './rejection'
 import { webhookFailureCause } from './webhookFailure'
 import { interceptionStart, webhookEdits, webhooksOf, workloadParts } from './webhookMatch'
 
 /** Explains why the API server rejects the objects that a workload creates. Its message selects the rule. */
 
-type Rule = (history: ObjectHistory, rejection: Rejection, names: readonly string[]) => Promise<Chain>
+type Rule = (history: ObjectHistory, rejection: PodRejection, names: readonly string[]) => Promise<Chain>
 
 const rules: readonly (readonly [RegExp, Rule])[] = [
   [/failed calling webhook "([^"]+)"/, failingWebhook],
@@ -47,7 +47,7 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
 export const obstacleIn = (message: string): string =>
   rules.map(([pattern]) => pattern.exec(message)?.[0]).find(Boolean) ?? ''
 
-export async function admissionCause(history: ObjectHistory, rejection: Rejection): Promise<Chain> {
+export async function admissionCause(history: ObjectHistory, rejection: PodRejection): Promise<Chain> {
   for (const [pattern, rule] of rules) {
     const match = pattern.exec(rejection.message)
     if (match !== null) return rule(history, rejection, match.slice(1))
@@ -63,12 +63,12 @@ function missing(resource: string, nameIn: (spec: JsonObject) => string): Rule {
   }
 }
 
-async function forbidden(history: ObjectHistory, { message, onset }: Rejection): Promise<Chain> {
+async function forbidden(history: ObjectHistory, { message, onset }: PodRejection): Promise<Chain> {
   const request = deniedRequestIn(message)
   return request === null ? noCause : permissionCause(history, request, onset.revision)
 }
 
-async function findWebhook(history: ObjectHistory, { workload, onset }: Rejection, name: string | undefined) {
+async function findWebhook(history: ObjectHistory, { workload, onset }: PodRejection, name: string | undefined) {
   await history.canSee('validatingwebhookconfigurations', null)
   const found = (await webhooksOf(history, ['mutating', 'validating'], onset.revision)).find(
     ({ webhook }) => webhook.name === name,
@@ -81,7 +81,11 @@ async function findWebhook(history: ObjectHistory, { workload, onset }: Rejectio
   return { found, admitted }
 }
 
-async function denyingWebhook(history: ObjectHistory, rejection: Rejection, [name]: readonly string[]): Promise<Chain> {
+async function denyingWebhook(
+  history: ObjectHistory,
+  rejection: PodRejection,
+  [name]: readonly string[],
+): Promise<Chain> {
   const { found, admitted } = await findWebhook(history, rejection, name)
   if (found === undefined) return policyOrTemplate(history, rejection, {})
   const at = rejection.onset.revision
@@ -96,7 +100,11 @@ async function denyingWebhook(history: ObjectHistory, rejection: Rejection, [nam
   })
 }
 
-async function failingWebhook(history: ObjectHistory, rejection: Rejection, [name]: readonly string[]): Promise<Chain> {
+async function failingWebhook(
+  history: ObjectHistory,
+  rejection: PodRejection,
+  [name]: readonly string[],
+): Promise<Chain> {
   const { found, admitted } = await findWebhook(history, rejection, name)
   if (found === undefined) return noCause
   const at = rejection.onset.revision

@@ -9,7 +9,7 @@ import type { ObjectHistory } from '../objectHistory'
 import { keyOfKind } from '../ownership'
 import { type Projection, suspectsIn } from '../suspects'
 import { policyOrTemplate } from './policy'
-import type { Rejection } from './rejection'
+import type { PodRejection } from './rejection'
 import { coversCreation } from './webhookMatch'
 
 /** Explains a denial by a ValidatingAdmissionPolicy. Its CEL is not evaluated, but it shows which fields can matter. */
@@ -29,7 +29,7 @@ function valueAt(object: JsonObject | null, path: readonly string[]): unknown {
 
 export async function admissionPolicyCause(
   history: ObjectHistory,
-  rejection: Rejection,
+  rejection: PodRejection,
   [policyName = '', bindingName = '']: readonly string[],
 ): Promise<Chain> {
   const { workload, onset, message } = rejection

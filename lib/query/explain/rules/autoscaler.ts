@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
 import { conditionIn, isGone, numberIn, objectIn, objectsIn, textIn } from '../../../kubernetes/dependencies/paths'
 import { demandOf, podSpecOf, replicasOf } from '../../../kubernetes/dependencies/podSpec'
 import { groupOf } from '../../../kubernetes/kinds/identity'
-import { type Chain, chainTo, type Finding, noCause, problem } from '../chain'
+import { type Chain, chainTo, noCause, type ObjectFinding, problem } from '../chain'
 import { deletionOf, originOf } from '../follow'
 import { lastBreak, lastBreakOf, type Objects, onsetOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -35,7 +35,7 @@ const failureIn = (object: JsonObject) =>
   conditionIn(object, 'ScalingActive', 'False') ??
   objectsIn(object, 'status.conditions').find(({ status, reason }) => status === 'True' && reason === 'TooManyReplicas')
 
-export async function autoscalerFinding(history: ObjectHistory, autoscaler: Version): Promise<Finding | null> {
+export async function autoscalerFinding(history: ObjectHistory, autoscaler: Version): Promise<ObjectFinding | null> {
   const failure = failureIn(autoscaler.object)
   if (failure === undefined) return null
   const [reason, message] = [textIn(failure, 'reason'), textIn(failure, 'message')]
@@ -92,7 +92,7 @@ export async function belowMinimumFinding(
   history: ObjectHistory,
   workload: Version,
   at: bigint,
-): Promise<Finding | null> {
+): Promise<ObjectFinding | null> {
   const minimum = numberIn((await autoscalerOf(history, workload, at))?.object, 'spec.minReplicas') ?? 0
   const isBelow = (object: JsonObject | null) => object !== null && replicasOf(object) < minimum
   const change = isBelow(workload.object) ? await lastBreakOf(history, specOf(workload), at, isBelow) : null

@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
 import { conditionIn, isGone, objectsIn, textIn, textsIn } from '../../../kubernetes/dependencies/paths'
-import { chainTo, type Finding, problem, rootOf } from '../chain'
+import { chainTo, type ObjectFinding, problem, rootOf } from '../chain'
 import { originOf } from '../follow'
 import { lastBreakOf, onsetOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -81,7 +81,11 @@ const dependencies: Readonly<
   },
 }
 
-export async function dependencyFinding(history: ObjectHistory, version: Version, at: bigint): Promise<Finding | null> {
+export async function dependencyFinding(
+  history: ObjectHistory,
+  version: Version,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   const rule = dependencies[version.resource]
   if (rule === undefined) return null
   for (const dependency of rule.of(version.object, version.namespace).slice(0, 20)) {

@@ -5,7 +5,7 @@ import { isCordoned } from '../../../kubernetes/dependencies/nodeFit'
 import { labelsOf, numberIn, objectIn } from '../../../kubernetes/dependencies/paths'
 import { replicasOf, templateOf } from '../../../kubernetes/dependencies/podSpec'
 import { matchesSelector } from '../../../kubernetes/dependencies/selectors'
-import { type Chain, chainTo, type Finding, leadingTo, noCause, problem, stateOf } from '../chain'
+import { type Chain, chainTo, leadingTo, noCause, type ObjectFinding, problem, stateOf } from '../chain'
 import { originOf } from '../follow'
 import { lastBreak, onsetOf, specOf, specsUnder } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -71,7 +71,7 @@ async function blockedDrain(
   node: Version,
   budget: Version,
   at: bigint,
-): Promise<Finding | null> {
+): Promise<ObjectFinding | null> {
   const { workloads, nodes } = await coverageOf(history, budget, at)
   if (!nodes.has(node.name)) return null
   const [cordoned, exhausted] = [await onsetOf(history, node, isCordoned), await onsetOf(history, budget, allowsNone)]
@@ -95,7 +95,7 @@ async function overlapFinding(
   node: Version,
   budgets: readonly Version[],
   at: bigint,
-): Promise<Finding | null> {
+): Promise<ObjectFinding | null> {
   const shared = [...groupBy(budgets, ({ namespace }) => namespace).values()].filter(({ length }) => length > 1)
   if (shared.length > maxBudgets) history.isIncomplete = true
   for (const group of shared.slice(0, maxBudgets)) {
@@ -120,7 +120,7 @@ async function overlapFinding(
   return null
 }
 
-export async function nodeFinding(history: ObjectHistory, node: Version, at: bigint): Promise<Finding | null> {
+export async function nodeFinding(history: ObjectHistory, node: Version, at: bigint): Promise<ObjectFinding | null> {
   const failure = await nodeFailure(history, node)
   if (failure !== null || !isCordoned(node.object)) return failure
   const all = await history.all('poddisruptionbudgets', null, at)
@@ -139,7 +139,11 @@ export async function nodeFinding(history: ObjectHistory, node: Version, at: big
 }
 
 /** A budget that allows no disruption is a problem only while one of its Pods is on a cordoned Node. */
-export async function budgetFinding(history: ObjectHistory, budget: Version, at: bigint): Promise<Finding | null> {
+export async function budgetFinding(
+  history: ObjectHistory,
+  budget: Version,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   if (!allowsNone(budget.object)) return null
   const names = [...(await coverageOf(history, budget, at)).nodes]
   const node = (await Promise.all(names.map((name) => history.get('nodes', null, name, at)))).find((one) =>

@@ -9,7 +9,7 @@ import type { ObjectHistory } from '../objectHistory'
 import { limitRangeEdits } from '../suspects'
 import type { ObjectChange } from '../version'
 import { policyOrTemplate } from './policy'
-import type { Rejection } from './rejection'
+import type { PodRejection } from './rejection'
 
 /** Explains rejections that depend on the requests and limits of a Pod, to which LimitRanges add defaults. */
 
@@ -22,7 +22,7 @@ interface Admission {
 /** Finds the change to the template, a LimitRange or the named quota that caused Pods to be rejected. */
 export async function resourceBreak(
   history: ObjectHistory,
-  { workload, onset, admitted }: Rejection,
+  { workload, onset, admitted }: PodRejection,
   quotaName: string | null,
   isRejected: (admission: Admission) => boolean,
 ): Promise<ObjectChange | null> {
@@ -41,12 +41,12 @@ export async function resourceBreak(
 }
 
 /** Blames `change` if the workload ever had a Pod. Otherwise, the workload's own creation can be the cause too. */
-const blame = (history: ObjectHistory, rejection: Rejection, change: ObjectChange | null): Promise<Chain> =>
+const blame = (history: ObjectHistory, rejection: PodRejection, change: ObjectChange | null): Promise<Chain> =>
   change !== null && rejection.admitted !== null
     ? originOf(history, change)
     : policyOrTemplate(history, rejection, { start: change, reads: ({ path }) => path.includes('resources') })
 
-export async function limitRangeCause(history: ObjectHistory, rejection: Rejection): Promise<Chain> {
+export async function limitRangeCause(history: ObjectHistory, rejection: PodRejection): Promise<Chain> {
   const { workload, message, onset } = rejection
   const [, ...names] = /(\S+) usage per|(\S+) max limit to request|equal to (\S+) limit/.exec(message) ?? []
   const resource = names.find(Boolean) ?? ''
@@ -67,7 +67,7 @@ export async function limitRangeCause(history: ObjectHistory, rejection: Rejecti
 /** Explains a Pod that lacks a CPU or memory request or limit that a quota requires. LimitRange defaults count. */
 export async function requiredResourcesCause(
   history: ObjectHistory,
-  rejection: Rejection,
+  rejection: PodRejection,
   [name = '']: readonly string[],
 ): Promise<Chain> {
   const isRejected = ({ spec, ranges, quota }: Admission) =>

@@ -5,7 +5,7 @@ import { differences } from '../../../kubernetes/describe/differences'
 import { dotted } from '../../../kubernetes/describe/phrases'
 import { controllerOf } from '../../../kubernetes/kinds/identity'
 import { prefixRange } from '../../common/keyBytes'
-import { type Chain, type Finding, leadingTo, problem, stateOf } from '../chain'
+import { type Chain, leadingTo, type ObjectFinding, problem, stateOf } from '../chain'
 import { changeOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt, hasSameTemplate } from '../ownership'
@@ -59,7 +59,11 @@ export async function injectionCause(
 }
 
 /** Reports a Deployment that keeps creating ReplicaSets, because admission makes each differ from the template. */
-export async function runawayFinding(history: ObjectHistory, deployment: Version, at: bigint): Promise<Finding | null> {
+export async function runawayFinding(
+  history: ObjectHistory,
+  deployment: Version,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   const collisions = numberIn(deployment.object, 'status.collisionCount') ?? 0
   if (deployment.resource !== 'deployments' || collisions < minCollisions) return null
   const keyRange = prefixRange(history.keyOf('replicasets', deployment.namespace, `${deployment.name}-`))

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
 import { isCordoned } from '../../../kubernetes/dependencies/nodeFit'
 import { conditionIn, objectsIn, textIn, textsIn } from '../../../kubernetes/dependencies/paths'
-import { type Chain, type Finding, noCause, problem, rootedAt, stateOf } from '../chain'
+import { type Chain, noCause, type ObjectFinding, problem, rootedAt, stateOf } from '../chain'
 import { originOf } from '../follow'
 import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -16,7 +16,7 @@ const notReadySummary = 'is not ready'
 export const isNodeDown = (node: JsonObject): boolean =>
   objectsIn(node, 'status.conditions').some(({ type, status }) => type === 'Ready' && status !== 'True')
 
-export async function nodeFailure(history: ObjectHistory, node: Version): Promise<Finding | null> {
+export async function nodeFailure(history: ObjectHistory, node: Version): Promise<ObjectFinding | null> {
   if (isNodeDown(node.object))
     return problem(node, (await onsetOf(history, node, isNodeDown)).revision, 'NodeNotReady', notReadySummary)
   const pressure = pressures.find((type) => conditionIn(node.object, type, 'True'))

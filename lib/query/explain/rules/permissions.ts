@@ -3,7 +3,7 @@ import { maxBigInt } from '../../../core/int64'
 import { builtInResources } from '../../../kubernetes/decode/builtInResources'
 import { type AccessRequest, isAllowed } from '../../../kubernetes/dependencies/rbac'
 import type { AuditRequest } from '../../../store'
-import { type Chain, type Finding, noCause, problem } from '../chain'
+import { type Chain, noCause, type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
 import { lastBreak } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -57,7 +57,7 @@ export async function denialFinding(
   subject: Version,
   account: string,
   at: bigint,
-): Promise<Finding | null> {
+): Promise<ObjectFinding | null> {
   const denied = (await recentDenials(history)).filter(
     ({ user, actingAs, code }) =>
       code === 403 && (actingAs || user) === `system:serviceaccount:${subject.namespace}:${account}`,

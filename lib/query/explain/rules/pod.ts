@@ -11,7 +11,7 @@ import {
 import { podSpecOf } from '../../../kubernetes/dependencies/podSpec'
 import { conditionsOf } from '../../../kubernetes/kinds/fields'
 import { podStateOf } from '../../../kubernetes/kinds/podState'
-import { type Chain, type Finding, problem } from '../chain'
+import { type Chain, type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
 import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -34,7 +34,7 @@ const statusesOf = (pod: JsonObject) => [
 ]
 const isFine = (pod: JsonObject) => ['ready', 'succeeded'].includes(stateIn(pod).phase)
 
-export async function podFinding(history: ObjectHistory, pod: Version, at: bigint): Promise<Finding | null> {
+export async function podFinding(history: ObjectHistory, pod: Version, at: bigint): Promise<ObjectFinding | null> {
   const { object } = pod
   const { phase, reason, problem: found } = stateIn(object)
   if (phase === 'succeeded') return null
@@ -54,7 +54,7 @@ export async function podFinding(history: ObjectHistory, pod: Version, at: bigin
   return problem(pod, down.revision, 'NodeNotReady', summary, () => nodeFailureCause(history, node))
 }
 
-async function ownFinding(history: ObjectHistory, pod: Version, at: bigint): Promise<Finding> {
+async function ownFinding(history: ObjectHistory, pod: Version, at: bigint): Promise<ObjectFinding> {
   const { object } = pod
   const { phase, reason, problem: found } = stateIn(object)
   const detail = found?.detail ?? ''

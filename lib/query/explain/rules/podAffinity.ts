@@ -4,7 +4,7 @@ import { podSpecOf, replicasOf, templateOf } from '../../../kubernetes/dependenc
 import { matchesSelector } from '../../../kubernetes/dependencies/selectors'
 import { type Chain, noCause } from '../chain'
 import { originOf } from '../follow'
-import { lastBreak, type Source, specOf, specsUnder } from '../lastBreak'
+import { type KeySource, lastBreak, specOf, specsUnder } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { workloadResources } from '../ownership'
 import { soleCause } from '../suspects'
@@ -24,7 +24,7 @@ export const repels = (workload: JsonObject | null, other: JsonObject | null): b
   termsOf(workload, 'podAntiAffinity').some((term) => selects(term, other))
 
 /** The change after which no workload has the Pods that the affinity requires. */
-export async function affinityCause(history: ObjectHistory, pod: Version, template: Source): Promise<Chain> {
+export async function affinityCause(history: ObjectHistory, pod: Version, template: KeySource): Promise<Chain> {
   const prefixes = workloadResources.map((one) => history.keyOf(one, pod.namespace))
   const others = prefixes.map(specsUnder)
   const change = await lastBreak(history, [template, ...others], pod.revision, ({ get, under }) =>
@@ -39,7 +39,7 @@ export async function affinityCause(history: ObjectHistory, pod: Version, templa
 export async function antiAffinityCause(
   history: ObjectHistory,
   pod: Version,
-  template: Source,
+  template: KeySource,
   after: bigint,
   isInTheWay: (neighbour: Version) => Promise<boolean>,
 ): Promise<Chain> {

@@ -5,7 +5,7 @@ import { lastBreakOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { suspectsIn } from '../suspects'
 import { policyOrTemplate } from './policy'
-import type { Rejection } from './rejection'
+import type { PodRejection } from './rejection'
 
 /** Explains a denial by Pod Security admission. The violations in its message show which levels reject the Pod. */
 
@@ -19,7 +19,7 @@ const labelIn = (object: JsonObject | null | undefined, name: string) =>
 const minorOf = (object: JsonObject | null | undefined) =>
   Number(/^v1\.(\d+)$/.exec(String(labelIn(object, 'enforce-version')))?.[1] ?? Number.POSITIVE_INFINITY)
 
-export async function podSecurityCause(history: ObjectHistory, rejection: Rejection): Promise<Chain> {
+export async function podSecurityCause(history: ObjectHistory, rejection: PodRejection): Promise<Chain> {
   const at = rejection.onset.revision
   await history.canSee('namespaces', null)
   const key = history.keyOf('namespaces', null, rejection.workload.namespace ?? '')

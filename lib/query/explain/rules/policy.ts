@@ -10,7 +10,7 @@ import { createdAt } from '../ownership'
 import { soleCause, unreverted } from '../suspects'
 import type { ObjectChange } from '../version'
 import { latentMs } from './demand'
-import type { Rejection } from './rejection'
+import type { PodRejection } from './rejection'
 import { mentions, templateDifferences } from './runtime'
 
 /**
@@ -27,7 +27,11 @@ export interface Policy {
   reads?(difference: Difference): boolean
 }
 
-export async function policyOrTemplate(history: ObjectHistory, rejection: Rejection, policy: Policy): Promise<Chain> {
+export async function policyOrTemplate(
+  history: ObjectHistory,
+  rejection: PodRejection,
+  policy: Policy,
+): Promise<Chain> {
   const { workload, message, onset, admitted } = rejection
   const success = admitted ?? (await history.revisionBefore(onset, latentMs))
   const start = policy.start && policy.start.revision > success ? [policy.start] : []
@@ -57,7 +61,11 @@ export async function policyOrTemplate(history: ObjectHistory, rejection: Reject
   return soleCause(history, [...imposed, ...(named.length > 0 ? named : changed).map(({ change }) => change)])
 }
 
-async function hadPods(history: ObjectHistory, { workload }: Rejection, { revision }: ObjectChange): Promise<boolean> {
+async function hadPods(
+  history: ObjectHistory,
+  { workload }: PodRejection,
+  { revision }: ObjectChange,
+): Promise<boolean> {
   const filter = { resources: ['pods'], namespaces: [workload.namespace ?? ''], toRevision: revision }
   return (await history.changes(filter, 1)).length > 0
 }

@@ -12,7 +12,7 @@ import { soleCause } from '../suspects'
 import type { ObjectChange } from '../version'
 import { largestGrowth, latentMs } from './demand'
 import { resourceBreak } from './limitRange'
-import type { Rejection } from './rejection'
+import type { PodRejection } from './rejection'
 
 /** Sums of fractional CPUs are not exact. */
 const tolerance = 1e-9
@@ -20,7 +20,7 @@ const tolerance = 1e-9
 /** Explains an exceeded quota: its limit was tightened, a default request was raised, or a workload grew into it. */
 export async function quotaCause(
   history: ObjectHistory,
-  rejection: Rejection,
+  rejection: PodRejection,
   [name = '']: readonly string[],
 ): Promise<Chain> {
   const { workload, message, onset } = rejection

@@ -3,7 +3,7 @@ import { isGone, isSame } from '../../../kubernetes/dependencies/paths'
 import { entriesOf, podSpecOf, type Reference, referencesOf } from '../../../kubernetes/dependencies/podSpec'
 import { type Chain, chainTo, firstRooted, noCause } from '../chain'
 import { originOf } from '../follow'
-import { lastBreak, type Source } from '../lastBreak'
+import { type KeySource, lastBreak } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { templateSourceOf } from '../ownership'
 import type { Version } from '../version'
@@ -21,7 +21,7 @@ export interface Dependency {
 
 export async function brokenReferenceCause(
   history: ObjectHistory,
-  referrer: Source,
+  referrer: KeySource,
   refers: (object: JsonObject) => boolean,
   { resource, namespace, name, isUnusable = isGone }: Dependency,
   at: bigint,

@@ -1,7 +1,7 @@
 import type { Version } from '../version'
 
 /** The API server's refusal to create the Pods of a workload. */
-export interface Rejection {
+export interface PodRejection {
   /** The object that has the template. */
   readonly workload: Version
   readonly message: string

@@ -1,7 +1,7 @@
 import { labelsOf, objectIn, textIn } from '../../../kubernetes/dependencies/paths'
 import { bytesOfText, prefixRange } from '../../common/keyBytes'
 import { releasePrefix } from '../../delivery/releases'
-import { type Finding, problem } from '../chain'
+import { type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
 import { changeOf, lastBreakOf } from '../lastBreak'
 import { keyTextOf, type ObjectHistory } from '../objectHistory'
@@ -15,7 +15,11 @@ const timeoutMs = 300_000
 const statusOf = (secret: Version | null) => textIn(labelsOf(secret?.object), 'status')
 const versionOf = (name: string) => Number(/\.v(\d+)$/.exec(name)?.[1])
 
-export async function releaseFinding(history: ObjectHistory, secret: Version, at: bigint): Promise<Finding | null> {
+export async function releaseFinding(
+  history: ObjectHistory,
+  secret: Version,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   const status = statusOf(secret)
   if (!secret.name.startsWith(releasePrefix) || !(status.startsWith('pending') || status === 'failed')) return null
   const version = versionOf(secret.name)

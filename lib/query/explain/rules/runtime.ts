@@ -15,7 +15,7 @@ import { type Chain, chainTo, firstRooted, noCause } from '../chain'
 import { originOf } from '../follow'
 import { editsOf, lastBreakOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import { createdAt, type PodLife, podsOf, templateSourceOf, workloadOf, workloadResources } from '../ownership'
+import { createdAt, type PodLifetime, podsOf, templateSourceOf, workloadOf, workloadResources } from '../ownership'
 import { soleCause, suspectsIn, unreverted } from '../suspects'
 import type { ObjectChange, Version } from '../version'
 import { latentMs } from './demand'
@@ -55,12 +55,12 @@ export function mentions(message: string, { path, after }: Difference): boolean 
   )
 }
 
-const workedAt = ({ steps }: PodLife) => steps.find(({ phase }) => phase === 'ready' || phase === 'succeeded')
-const isFailure = ({ phase, reason }: PodLife['steps'][number]) =>
+const workedAt = ({ steps }: PodLifetime) => steps.find(({ phase }) => phase === 'ready' || phase === 'succeeded')
+const isFailure = ({ phase, reason }: PodLifetime['steps'][number]) =>
   phase === 'waiting' || (phase === 'failed' && reason !== 'Evicted')
 
 /** Returns the newest Pod that worked before `at`, in the version in which it started to work. */
-async function lastWorkingPod(history: ObjectHistory, pods: readonly PodLife[], at: bigint, proofMs: number) {
+async function lastWorkingPod(history: ObjectHistory, pods: readonly PodLifetime[], at: bigint, proofMs: number) {
   const life = pods.findLast((one) => {
     const worked = workedAt(one)
     if (worked === undefined || worked.revision >= at) return false
@@ -72,7 +72,7 @@ async function lastWorkingPod(history: ObjectHistory, pods: readonly PodLife[], 
   return life === undefined ? null : history.at(life.key, workedAt(life)?.revision ?? at)
 }
 
-async function siblingsOf(history: ObjectHistory, pod: Version): Promise<PodLife[]> {
+async function siblingsOf(history: ObjectHistory, pod: Version): Promise<PodLifetime[]> {
   return podsOf(history, await workloadOf(history, pod, pod.revision), 0n, history.now.revision)
 }
 

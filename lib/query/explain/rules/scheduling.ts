@@ -4,7 +4,7 @@ import { withDefaults } from '../../../kubernetes/dependencies/limitRange'
 import { fitsNode, matchesTerms, withRuntimeClass } from '../../../kubernetes/dependencies/nodeFit'
 import { isSame, numberIn, objectsIn, textIn, textsIn, valuesAt } from '../../../kubernetes/dependencies/paths'
 import { demandOf, podSpecOf, replicasOf } from '../../../kubernetes/dependencies/podSpec'
-import { type Chain, type Finding, firstRooted, noCause, problem } from '../chain'
+import { type Chain, firstRooted, noCause, type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
 import { editsOf, lastBreak, type Objects, specOf, specsUnder } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -163,7 +163,11 @@ async function volumeAffinities(history: ObjectHistory, { object, namespace, rev
 }
 
 /** Reports a DaemonSet that used to select Nodes but now selects none. Its status still looks healthy. */
-export async function noNodesFinding(history: ObjectHistory, daemonSet: Version, at: bigint): Promise<Finding | null> {
+export async function noNodesFinding(
+  history: ObjectHistory,
+  daemonSet: Version,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   if (daemonSet.resource !== 'daemonsets' || (numberIn(daemonSet.object, 'status.desiredNumberScheduled') ?? 0) > 0)
     return null
   const nodes = history.keyOf('nodes', null)

@@ -4,7 +4,7 @@ import { isGone, labelsOf, objectIn, objectsIn, textIn, valuesAt } from '../../.
 import { podSpecOf, replicasOf, templateOf } from '../../../kubernetes/dependencies/podSpec'
 import { hasLabels } from '../../../kubernetes/dependencies/selectors'
 import { bytesOfText } from '../../common/keyBytes'
-import { type Chain, chainTo, type Finding, firstRooted, noCause, problem, rootOf } from '../chain'
+import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem, rootOf } from '../chain'
 import { deletionOf, originOf, podsProblemOf } from '../follow'
 import { changeOf, editsOf, firstSeen, lastBreak, type Objects, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -33,7 +33,7 @@ export async function backendFinding(
   namespace: string,
   name: string,
   at: bigint,
-): Promise<Finding | null> {
+): Promise<ObjectFinding | null> {
   const key = history.keyOf('services', namespace, name)
   const service = await history.at(key, at)
   if (service !== null) return serviceFinding(history, service, at)
@@ -42,7 +42,11 @@ export async function backendFinding(
   return problem({ key }, row?.revision ?? 0n, 'NotFound', 'does not exist', () => deletionOf(history, key, at))
 }
 
-export async function serviceFinding(history: ObjectHistory, service: Version, at: bigint): Promise<Finding | null> {
+export async function serviceFinding(
+  history: ObjectHistory,
+  service: Version,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   const { namespace, name } = service
   if (textIn(service.object, 'spec.type') === 'ExternalName' || !(await history.canSee('endpointslices', namespace)))
     return null
@@ -154,7 +158,7 @@ async function portFinding(
   service: Version,
   pod: Version | undefined,
   at: bigint,
-): Promise<Finding | null> {
+): Promise<ObjectFinding | null> {
   const mismatches = (selecting: JsonObject | null, workload: JsonObject | null) => {
     const declared = objectsIn(podSpecOf(workload), 'containers.ports').flatMap(({ name, containerPort }) => [
       name,
@@ -178,7 +182,11 @@ async function portFinding(
 }
 
 /** Reports a workload whose Pods are all ready, but whose edit left a Service without endpoints. */
-export async function detachedFinding(history: ObjectHistory, workload: Version, at: bigint): Promise<Finding | null> {
+export async function detachedFinding(
+  history: ObjectHistory,
+  workload: Version,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   if (templateOf(workload.object) === null) return null
   const filter = { key: bytesOfText(workload.key), significances: ['spec'] as const, toRevision: at }
   const edits = await Promise.all((await history.changes(filter, 20)).map((row) => changeOf(history, row)))

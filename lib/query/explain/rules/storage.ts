@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
 import { isGone, objectIn, textIn } from '../../../kubernetes/dependencies/paths'
-import { type Chain, type Finding, firstRooted, noCause, problem } from '../chain'
+import { type Chain, firstRooted, noCause, type ObjectFinding, problem } from '../chain'
 import { deletionOf, originOf } from '../follow'
 import { lastBreak, lastBreakOf, onsetOf, specsUnder } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -13,7 +13,7 @@ const phaseOf = (object: JsonObject) => textIn(object, 'status.phase') || (objec
 const isDefault = (storageClass: JsonObject) =>
   objectIn(storageClass, 'metadata.annotations')['storageclass.kubernetes.io/is-default-class'] === 'true'
 
-export async function claimFinding(history: ObjectHistory, claim: Version, at: bigint): Promise<Finding | null> {
+export async function claimFinding(history: ObjectHistory, claim: Version, at: bigint): Promise<ObjectFinding | null> {
   const phase = phaseOf(claim.object)
   if (phase !== 'Lost' && phase !== 'Pending') return null
   const volume = textIn(claim.object, 'spec.volumeName')
@@ -64,7 +64,7 @@ async function classCause(history: ObjectHistory, claim: Version, at: bigint): P
   return originOf(history, await lastBreakOf(history, { key: (owner ?? claim).key }, at, (object) => object !== null))
 }
 
-export async function volumeFinding(history: ObjectHistory, volume: Version): Promise<Finding | null> {
+export async function volumeFinding(history: ObjectHistory, volume: Version): Promise<ObjectFinding | null> {
   const phase = phaseOf(volume.object)
   if (phase !== 'Released' && phase !== 'Failed') return null
   const { revision } = await onsetOf(history, volume, (object) => phaseOf(object) === phase)

@@ -1,5 +1,5 @@
 import { conditionIn, isTerminating, objectsIn, textIn, textsIn } from '../../../kubernetes/dependencies/paths'
-import { type Chain, chainTo, type Finding, firstRooted, leadingTo, noCause, problem } from '../chain'
+import { type Chain, chainTo, firstRooted, leadingTo, noCause, type ObjectFinding, problem } from '../chain'
 import { deletionOf, isByPerson, originOf } from '../follow'
 import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -12,7 +12,7 @@ import { dependencyFinding } from './dependencies'
 /** Kubernetes removes these finalizers itself. */
 const builtInFinalizer = /^(foregroundDeletion|orphan)$|(^|\.)(kubernetes|k8s)\.io\//
 
-export async function terminatingFinding(history: ObjectHistory, version: Version, at: bigint): Promise<Finding> {
+export async function terminatingFinding(history: ObjectHistory, version: Version, at: bigint): Promise<ObjectFinding> {
   const { revision } = await onsetOf(history, version, isTerminating)
   const finalizers = textsIn(version.object, 'metadata.finalizers')
   const summary = finalizers.length === 0 ? 'is terminating' : `is terminating and waits for ${finalizers.join(', ')}`

@@ -3,7 +3,7 @@ import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
 import { labelsOf, objectIn, objectsIn, textIn, textsIn } from '../../../kubernetes/dependencies/paths'
 import { entriesOf, podSpecOf, referencesOf, templateOf } from '../../../kubernetes/dependencies/podSpec'
 import { hasLabels } from '../../../kubernetes/dependencies/selectors'
-import { type Chain, chainTo, type Finding, noCause, problem, rootOf } from '../chain'
+import { type Chain, chainTo, noCause, type ObjectFinding, problem, rootOf } from '../chain'
 import { originOf } from '../follow'
 import { lastBreakOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -89,7 +89,7 @@ export async function webhookFinding(
   history: ObjectHistory,
   configuration: Version,
   at: bigint,
-): Promise<Finding | null> {
+): Promise<ObjectFinding | null> {
   const outage = await dependencyFinding(history, configuration, at)
   if (outage !== null) return outage
   for (const webhook of objectsIn(configuration.object, 'webhooks')) {

@@ -11,11 +11,11 @@ import {
 import { podSpecOf, serviceAccountOf } from '../../../kubernetes/dependencies/podSpec'
 import { controllerOf } from '../../../kubernetes/kinds/identity'
 import { bytesOfText, prefixRange } from '../../common/keyBytes'
-import { type Chain, chainTo, type Finding, firstRooted, noCause, problem } from '../chain'
+import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
 import { changeOf, lastBreakOf, onsetOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import { healthStepsOf, livePodsOf, type PodLife, podsOf, workloadOf } from '../ownership'
+import { healthStepsOf, livePodsOf, type PodLifetime, podsOf, workloadOf } from '../ownership'
 import { soleCause, suspectsIn } from '../suspects'
 import type { Version } from '../version'
 import { admissionCause, obstacleIn } from './admission'
@@ -36,7 +36,11 @@ const maxExaminedPods = 12
 /** An Event older than this is stale, because controllers retry a rejected creation at least every 17 minutes. */
 const freshEventMs = 3_600_000
 
-export async function workloadFinding(history: ObjectHistory, workload: Version, at: bigint): Promise<Finding | null> {
+export async function workloadFinding(
+  history: ObjectHistory,
+  workload: Version,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   const account = serviceAccountOf(podSpecOf(workload.object))
   const own =
     (await runawayFinding(history, workload, at)) ??
@@ -55,7 +59,7 @@ export async function workloadFinding(history: ObjectHistory, workload: Version,
 
 const isHeld = ({ object }: Version) => isTerminating(object) && textIn(object, 'metadata.finalizers') !== ''
 
-async function suspension(history: ObjectHistory, workload: Version, at: bigint): Promise<Finding | null> {
+async function suspension(history: ObjectHistory, workload: Version, at: bigint): Promise<ObjectFinding | null> {
   const field = ['suspend', 'paused'].find((name) => objectIn(workload.object, 'spec')[name] === true)
   if (field === undefined || conditionIn(workload.object, 'Complete', 'True')) return null
   const failure = await podsFinding(history, workload, at)
@@ -66,7 +70,7 @@ async function suspension(history: ObjectHistory, workload: Version, at: bigint)
   return problem(workload, change?.revision ?? workload.revision, 'Suspended', summary, () => originOf(history, change))
 }
 
-async function lastJobFinding(history: ObjectHistory, cronJob: Version, at: bigint): Promise<Finding | null> {
+async function lastJobFinding(history: ObjectHistory, cronJob: Version, at: bigint): Promise<ObjectFinding | null> {
   const keyRange = prefixRange(history.keyOf('jobs', cronJob.namespace, `${cronJob.name}-`))
   const rows = await history.changes({ keyRange, ops: ['create'], toRevision: at }, 10)
   const created = (await Promise.all(rows.map((row) => changeOf(history, row)))).filter(
@@ -86,7 +90,11 @@ async function lastJobFinding(history: ObjectHistory, cronJob: Version, at: bigi
 }
 
 /** The problem that keeps a workload from having all of its Pods ready. */
-export async function podsFinding(history: ObjectHistory, workload: Version, at: bigint): Promise<Finding | null> {
+export async function podsFinding(
+  history: ObjectHistory,
+  workload: Version,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   const isJob = workload.resource === 'jobs'
   if (isJob && conditionIn(workload.object, 'Complete', 'True')) return null
   const steps = await healthStepsOf(history, workload, at)
@@ -164,7 +172,11 @@ export async function podsFinding(history: ObjectHistory, workload: Version, at:
   return { ...finding, state: isStalled ? 'problem' : 'progressing' }
 }
 
-async function podsOnFailedNodes(history: ObjectHistory, pods: readonly PodLife[], at: bigint): Promise<PodLife[]> {
+async function podsOnFailedNodes(
+  history: ObjectHistory,
+  pods: readonly PodLifetime[],
+  at: bigint,
+): Promise<PodLifetime[]> {
   const nodes = await Promise.all(pods.map(({ node }) => (node === null ? null : history.get('nodes', null, node, at))))
   return pods.filter((_pod, index) => isNodeDown(nodes[index]?.object ?? {}))
 }
@@ -203,7 +215,7 @@ async function rejectionFinding(
   workload: Version,
   at: bigint,
   lastCreated: bigint | null,
-): Promise<Finding | null> {
+): Promise<ObjectFinding | null> {
   let message = rejectionIn(workload.object)
   let onset: Pick<Version, 'revision' | 'atMs'> | undefined
   if (message !== '') {

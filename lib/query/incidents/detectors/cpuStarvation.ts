@@ -1,7 +1,7 @@
 import { formatDuration, formatMetric } from '../../../format/units'
 import { compare, type Detector, listText, metricClue, type Suspicion, stateClue } from '../finding'
 import { type Episode, episodesOf, joined, sustainedMs } from '../timeline/episodes'
-import { heardBy } from '../timeline/outages'
+import { receivingPeers } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import { chained, hullOf, lengthOf, overlaps, widened } from '../timeline/span'
 import { highest, lowest, middle, sumOf, type Timeline } from '../timeline/timeline'
@@ -85,7 +85,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   const isSlow = status.during >= slowStatusS
   const wasHeard = pauses.some(
     (pause) =>
-      lengthOf(pause) >= 15_000 && heardBy(timeline, member, pause).length > 0 && cpu.during >= 0.7 * cpu.before,
+      lengthOf(pause) >= 15_000 && receivingPeers(timeline, member, pause).length > 0 && cpu.during >= 0.7 * cpu.before,
   )
   return {
     ...episode,

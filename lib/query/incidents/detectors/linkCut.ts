@@ -19,16 +19,16 @@ const textsOf = (a: string, b: string) => ({
 
 function cutsFromLeader(timeline: Timeline): Suspicion[] {
   return exclusionsOf(timeline)
-    .filter(({ hearers, leader }) => hearers.length > 0 && !hearers.includes(leader))
-    .map(({ member, leader, hearers, fromMs, toMs, opens }) => ({
+    .filter(({ receivers, leader }) => receivers.length > 0 && !receivers.includes(leader))
+    .map(({ member, leader, receivers, fromMs, toMs, opens }) => ({
       ...{ fromMs, toMs, opens, ...textsOf(member, leader) },
-      summary: `${member} cannot reach the leader ${leader}, but still reaches ${listText(hearers)}. ${member} fails writes and linearizable reads, and serves stale watches. The quorum holds.`,
+      summary: `${member} cannot reach the leader ${leader}, but still reaches ${listText(receivers)}. ${member} fails writes and linearizable reads, and serves stale watches. The quorum holds.`,
       clues: [
         stateClue(0.6, `${member} had no leader for ${formatDuration(toMs - fromMs)} while ${leader} was the leader.`),
         metricClue(
           0.3,
           'peerBytes',
-          `${leader} received no Raft messages from ${member}, but ${listText(hearers)} did.`,
+          `${leader} received no Raft messages from ${member}, but ${listText(receivers)} did.`,
         ),
       ],
     }))

@@ -12,21 +12,21 @@ export const memberCrash: Detector = {
       const { member, members, transition } = outage
       if (outage.isClean || outage.end === 'resumed') return []
       const around = { ...widened(outage, 10_000), members }
-      const [lastWords] = linesIn(timeline, around, 'panic', 'fatal', 'process-exited')
+      const [fatalLine] = linesIn(timeline, around, 'panic', 'fatal', 'process-exited')
       const [start] = linesIn(timeline, { ...around, fromMs: outage.fromMs - stepMs }, 'starting')
       const before = timeline.logLines.findLast((line) => line.member === member && line.atMs < (start?.atMs ?? 0))
       const isUnannounced = before !== undefined && before.kind !== 'signal' && before.kind !== 'stopped'
-      if (lastWords === undefined && !isUnannounced && transition !== 'crash') return []
+      if (fatalLine === undefined && !isUnannounced && transition !== 'crash') return []
       const memory = compare(timeline, 'memory', { fromMs: outage.fromMs - 2 * stepMs, toMs: outage.fromMs, members })
       const hasGrown = memory.during >= 1.5 * memory.before
       return {
         ...outage,
         opens: 'warning' as const,
         title: `${member} crashed`,
-        summary: `The etcd process on ${member} ended without shutting down. ${lastWords ? 'Its log has the reason.' : 'It was killed, or its host failed.'}`,
+        summary: `The etcd process on ${member} ended without shutting down. ${fatalLine ? 'Its log has the reason.' : 'It was killed, or its host failed.'}`,
         nextStep: `Read the last lines of the log of ${member}. If they show no error, look for an out-of-memory kill with \`journalctl -k\`.`,
         clues: [
-          logClue(0.85, lastWords),
+          logClue(0.85, fatalLine),
           isUnannounced && {
             weight: 0.8,
             source: 'log' as const,

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../../format/units'
 import { type Detector, listText, metricClue, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
-import { heardBy, outagesOf, severityOfOutage } from '../timeline/outages'
+import { outagesOf, receivingPeers, severityOfOutage } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import { lengthOf } from '../timeline/span'
 
@@ -25,7 +25,7 @@ export const memberDown: Detector = {
       .map((outage) => {
         const { member, end } = outage
         const duration = formatDuration(lengthOf(outage))
-        const hearers = end === 'restarted' ? [] : heardBy(timeline, member, outage)
+        const receivers = end === 'restarted' ? [] : receivingPeers(timeline, member, outage)
         const isAlone = timeline
           .othersThan(member)
           .every((other) => timeline.stateAt(other, (outage.fromMs + outage.toMs) / 2) === 'down')
@@ -35,23 +35,23 @@ export const memberDown: Detector = {
             timeline.members.length === 1 && lengthOf(outage) >= sustainedMs
               ? 'critical'
               : severityOfOutage(timeline, outage),
-          title: hearers.length > 0 ? `${member} is unreachable for clients` : `${member} down`,
+          title: receivers.length > 0 ? `${member} is unreachable for clients` : `${member} down`,
           summary:
             end === 'restarted'
               ? `${member} was down${lengthOf(outage) > 0 ? ` for ${duration}` : ''} and then restarted. Metrics do not show whether it crashed or was stopped.`
-              : hearers.length > 0
+              : receivers.length > 0
                 ? `${member} did not respond to etcdscope for ${duration}, but it still works with its peers.`
                 : `${member} did not respond for ${duration}. Its process has ended or is paused, or its host is unreachable.`,
           nextStep:
-            hearers.length > 0
+            receivers.length > 0
               ? `Check the firewall, the server certificate and the open connections on the client port of ${member}.`
               : `Check that the host of ${member} is up and that etcd is running. Read the last lines of its log.`,
           clues: [
             lengthOf(outage) > 0 && stateClue(0.6, `${member} did not respond for ${duration}.`),
             end === 'restarted' &&
               metricClue(lengthOf(outage) > 0 ? 0.1 : 0.6, 'processStart', `A new process started on ${member}.`),
-            hearers.length > 0 &&
-              metricClue(-0.05, 'peerBytes', `${listText(hearers)} kept receiving Raft messages from ${member}.`),
+            receivers.length > 0 &&
+              metricClue(-0.05, 'peerBytes', `${listText(receivers)} kept receiving Raft messages from ${member}.`),
             isAlone &&
               timeline.members.length > 1 &&
               end !== 'restarted' &&

@@ -2,7 +2,7 @@ import { formatDuration } from '../../../format/units'
 import { compare, type Detector, listText, logClue, metricClue, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
-import { heardBy, leaderlessSpans, raftTrafficBytes } from '../timeline/outages'
+import { leaderlessSpans, raftTrafficBytes, receivingPeers } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import { lengthOf, widened } from '../timeline/span'
 import { middle, type Timeline } from '../timeline/timeline'
@@ -20,7 +20,7 @@ export function exclusionsOf(timeline: Timeline) {
       // A member that has just started may still be loading its data.
       const opens =
         lengthOf(span) >= (timeline.wasAbsent(member, span) ? 2 : 1) * sustainedMs ? ('warning' as const) : null
-      return { ...span, member, leader, isMeasured, opens, hearers: heardBy(timeline, member, span) }
+      return { ...span, member, leader, isMeasured, opens, receivers: receivingPeers(timeline, member, span) }
     }),
   )
 }
@@ -30,8 +30,8 @@ export const memberIsolated: Detector = {
   effectOf: ['peer-tls', 'cpu-starvation', 'defragmentation', 'failed-start', 'fd-exhaustion', 'restart-loop'],
   detect: (timeline) =>
     exclusionsOf(timeline)
-      .filter(({ hearers, leader }) => hearers.length === 0 || hearers.includes(leader))
-      .map(({ member, leader, hearers, isMeasured, ...exclusion }) => {
+      .filter(({ receivers, leader }) => receivers.length === 0 || receivers.includes(leader))
+      .map(({ member, leader, receivers, isMeasured, ...exclusion }) => {
         const where = { ...exclusion, members: [member] }
         const fsync = compare(timeline, 'fsync', where)
         const received = middle(timeline.within('peerBytes', member, widened(exclusion, -stepMs), leader))
@@ -39,7 +39,7 @@ export const memberIsolated: Detector = {
         return {
           ...where,
           title: `${member} is cut off from its peers`,
-          summary: `${member} is running but ${hearers.length === 0 ? 'cannot reach' : 'receives nothing from'} the other members. It fails writes and linearizable reads, and serves stale watches. The others keep the quorum.`,
+          summary: `${member} is running but ${receivers.length === 0 ? 'cannot reach' : 'receives nothing from'} the other members. It fails writes and linearizable reads, and serves stale watches. The others keep the quorum.`,
           nextStep: mismatch
             ? `${member} belongs to another cluster. Remove it with \`etcdctl member remove\`, and add it again with an empty data directory.`
             : `Check the firewall, routes, DNS and peer certificates between ${member} and the peer port of the other members.`,
@@ -52,9 +52,9 @@ export const memberIsolated: Detector = {
               metricClue(
                 0.2,
                 'peerBytes',
-                hearers.length === 0
+                receivers.length === 0
                   ? `No member received Raft messages from ${member}.`
-                  : `${listText(hearers)} received Raft messages from ${member}, so only one direction is blocked.`,
+                  : `${listText(receivers)} received Raft messages from ${member}, so only one direction is blocked.`,
               ),
             logClue(0.05, mismatch ?? linesIn(timeline, where, 'peer-unhealthy')[0]),
             received >= raftTrafficBytes &&

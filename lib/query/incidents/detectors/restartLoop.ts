@@ -23,7 +23,7 @@ export const restartLoop: Detector = {
         const intervalMs = ((outages.at(-1)?.fromMs ?? 0) - span.fromMs) / (outages.length - 1)
         const clean = outages.filter(({ isClean }) => isClean)
         const isStopped = clean.length * 2 > outages.length
-        const lastWords = linesIn(timeline, widened(span, 10_000), 'panic', 'fatal', 'process-exited').findLast(
+        const fatalLine = linesIn(timeline, widened(span, 10_000), 'panic', 'fatal', 'process-exited').findLast(
           (line) => line.member === member,
         )
         return {
@@ -41,7 +41,7 @@ export const restartLoop: Detector = {
               'processStart',
               `A new process started ${restarts} times on ${member} within ${formatDuration(lengthOf(span))}.`,
             ),
-            logClue(0.05, isStopped ? clean.findLast(({ stopLine }) => stopLine)?.stopLine : lastWords),
+            logClue(0.05, isStopped ? clean.findLast(({ stopLine }) => stopLine)?.stopLine : fatalLine),
           ],
         }
       })

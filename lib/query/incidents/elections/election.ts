@@ -1,6 +1,6 @@
 import type { ClusterRef, LeaderChangeInput } from '../../../store/store'
 import { type AnalysisScope, analysisOf } from '../analysisCache'
-import type { Finding } from '../finding'
+import type { DetectorFinding } from '../finding'
 import { isEffect, rankCauses } from '../rankCauses'
 import type { MemberHistory } from '../timeline/memberHistory'
 import { SampleGrid, stepMs } from '../timeline/sampleGrid'
@@ -27,7 +27,7 @@ export interface Election {
   readonly lastLedMs: number
   readonly members: readonly Voter[]
   /** The findings around the change that are not effects of others, most likely first. */
-  readonly findings: readonly Finding[]
+  readonly findings: readonly DetectorFinding[]
   readonly hasMetrics: boolean
 }
 

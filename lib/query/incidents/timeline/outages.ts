@@ -53,7 +53,7 @@ export function severityOfOutage(timeline: Timeline, outage: MemberOutage) {
 export const raftTrafficBytes = 150
 
 /** Returns the peers that received Raft messages from a member for most of a period, ignoring 5 s at each end. */
-export function heardBy(timeline: Timeline, member: string, span: Span): string[] {
+export function receivingPeers(timeline: Timeline, member: string, span: Span): string[] {
   const inner = widened(span, -5_000)
   if (lengthOf(inner) <= 0) return []
   return timeline.othersThan(member).filter((peer) => middle(timeline.within('peerBytes', peer, inner, member)) > 0)

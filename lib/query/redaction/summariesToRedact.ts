@@ -13,7 +13,7 @@ const maxChanges = 200
  * earlier transitions and notifications quote earlier changes, so the key's history is read back to the alert's start.
  * `reader` must return the values as stored, so it cannot be a `maskedReader`.
  */
-export async function outdatedQuotes(
+export async function summariesToRedact(
   reader: Pick<StoreReader, 'changes' | 'valueWritten'>,
   masker: Masker,
   { cluster, newestChange, activeMs }: AcknowledgeableAlert,
