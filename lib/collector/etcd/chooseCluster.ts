@@ -1,5 +1,5 @@
 /** An etcd cluster that served a linearizable read at one of the known endpoints, so it has a quorum. */
-export interface Candidate {
+export interface ClusterCandidate {
   readonly clusterId: string
   /** The number of configured endpoints that belong to it. */
   readonly endpoints: number
@@ -10,15 +10,15 @@ export interface Candidate {
 }
 
 /** The recorded cluster as it was last known. `endpoints` counts all configured endpoints. */
-type Recorded = Pick<Candidate, 'endpoints' | 'voters'> & { readonly clusterId: string | null }
+type Recorded = Pick<ClusterCandidate, 'endpoints' | 'voters'> & { readonly clusterId: string | null }
 
 /**
  * Returns the ID of the cluster to record. Switching to another ID starts a new epoch. The rules therefore avoid
  * switching to a single member that has formed its own cluster by mistake (ADR 0019).
  */
-export function chooseCluster(recorded: Recorded, candidates: readonly Candidate[]): string | null {
+export function chooseCluster(recorded: Recorded, candidates: readonly ClusterCandidate[]): string | null {
   const current = candidates.find(({ clusterId }) => clusterId === recorded.clusterId)
-  const replaces = ({ endpoints, voters, isRestored }: Candidate): boolean => {
+  const replaces = ({ endpoints, voters, isRestored }: ClusterCandidate): boolean => {
     if (recorded.clusterId === null) return true
     const hasMostEndpoints = endpoints * 2 > recorded.endpoints
     // Both clusters are up. Switch only if the candidate has most endpoints and more voters. The recorded cluster is

@@ -16,7 +16,7 @@ import {
   readKeyspace,
   unconfirmedError,
   type WatchItem,
-  watchReadable,
+  watchPermittedRanges,
 } from '../../etcd'
 import type { ClusterRef, Cursor, StoreWriter } from '../../store'
 import type { KeyspacePage } from '../ingest/storePage'
@@ -134,7 +134,7 @@ async function* watch(
   // The first write to etcd has revision 2, so the history of an empty cluster is already complete.
   if (cursor.revision === 0n) yield { kind: 'progress', through: 1n }
   const abandoned = new AbortController()
-  yield* watchReadable({
+  yield* watchPermittedRanges({
     settings,
     endpoints: () => membership.endpoints.toSorted((a, b) => Number(b === first) - Number(a === first)),
     isReplacedBy: async (clusterId) => (await identifyCluster(options, signal)).clusterId === clusterId,

@@ -3,7 +3,7 @@ import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { foreignCluster, linearizableRead, type MemberConnection, mostSpecific, withMember } from '../../etcd'
 import type { ClusterRef, StoreWriter } from '../../store'
-import { type Candidate, chooseCluster } from './chooseCluster'
+import { type ClusterCandidate, chooseCluster } from './chooseCluster'
 import type { Membership } from './membership'
 import { sampleInScope } from './sampleInScope'
 
@@ -33,7 +33,7 @@ export async function identifyCluster(
   const endpointsOf = (id: string | null) => [...results.keys()].filter((endpoint) => results.get(endpoint) === id)
   const ids = [...new Set(results.values())].filter((result) => typeof result === 'string')
 
-  const describe = (clusterId: string): Promise<Candidate> =>
+  const describe = (clusterId: string): Promise<ClusterCandidate> =>
     withMember(endpointsOf(clusterId)[0] ?? '', settings, clock, async (connection) => ({
       clusterId,
       endpoints: endpointsOf(clusterId).filter((endpoint) => membership.configured.includes(endpoint)).length,

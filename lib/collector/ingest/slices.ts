@@ -17,7 +17,7 @@ interface Sized {
 }
 
 /** The work per event loop iteration. Describing this many changes takes some tens of milliseconds. */
-const describedPerTurn = { changes: 200, bytes: 512 * 1024 }
+const describeSliceLimits = { changes: 200, bytes: 512 * 1024 }
 
 /** Splits changes into slices that end as soon as they reach one of the limits. */
 export function* slicesOf<T extends Sized>(
@@ -37,9 +37,9 @@ export function* slicesOf<T extends Sized>(
 }
 
 /** Maps changes in order, one slice per turn. */
-export async function mapInTurns<T extends Sized, R>(changes: readonly T[], map: (change: T) => R): Promise<R[]> {
+export async function mapInSlices<T extends Sized, R>(changes: readonly T[], map: (change: T) => R): Promise<R[]> {
   const results: R[] = []
-  for (const slice of slicesOf(changes, describedPerTurn)) {
+  for (const slice of slicesOf(changes, describeSliceLimits)) {
     if (results.length > 0) await nextTurn()
     for (const change of slice) results.push(map(change))
   }

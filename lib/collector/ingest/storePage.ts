@@ -6,7 +6,7 @@ import { contradictionInSnapshot } from '../recording/contradictions'
 import { changeOf } from '../recording/describeEvents'
 import { batchLimits } from '../recording/eventBatch'
 import { plausibleTimeMs } from '../recording/writeTimes'
-import { mapInTurns, nextTurn, slicesOf } from './slices'
+import { mapInSlices, nextTurn, slicesOf } from './slices'
 
 export interface KeyspacePage {
   readonly kvs: readonly KeyEvent[]
@@ -110,6 +110,6 @@ async function pageChanges(page: PageToStore, known: readonly LiveKey[], context
 
   const deleted = { value: EMPTY, modRevision: page.pinned, createRevision: 0n, version: 0n, leaseId: 0n }
   const deletes = vanished.map(({ key }): KeyEvent => ({ type: 'delete', key, ...deleted }))
-  const changes = await mapInTurns([...fresh, ...deletes], describe)
+  const changes = await mapInSlices([...fresh, ...deletes], describe)
   return changes.sort((a, b) => Number(a.revision - b.revision))
 }

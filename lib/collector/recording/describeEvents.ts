@@ -4,8 +4,8 @@ import { byteText } from '../../core/text/byteText'
 import type { KeyEvent } from '../../etcd'
 import type { Described } from '../../kubernetes'
 import type { ChangeInput, ClusterRef, StoreWriter } from '../../store'
-import { mapInTurns, nextTurn } from '../ingest/slices'
-import { type Bounds, boundTimes, observedTime } from './writeTimes'
+import { mapInSlices, nextTurn } from '../ingest/slices'
+import { type Bounds, estimateWriteTimes, observedTime } from './writeTimes'
 
 /** Converts etcd events to redacted, classified and timestamped changes. Secret values never get past this step. */
 
@@ -42,11 +42,11 @@ export async function describeEvents(
     if (described.length > 0) await nextTurn()
     await readPrevious(chunk, previous, context)
     const describe = (one: KeyedEvent) => describeOne(one, previous, context, catchingUp ? null : receivedAt(one.event))
-    for (const one of await mapInTurns(chunk, describe)) described.push(one)
+    for (const one of await mapInSlices(chunk, describe)) described.push(one)
   }
 
   const times = catchingUp
-    ? boundTimes(
+    ? estimateWriteTimes(
         read.map((event, i) => ({ revision: event.modRevision, written: described[i]?.written ?? null })),
         { ...timing, hasTimestamps: timing.hasTimestamps === true || described.some(isKubernetesObject) },
       )

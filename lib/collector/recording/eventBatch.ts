@@ -10,7 +10,7 @@ export const batchLimits = {
   gatherBytes: { live: 2 * 1024 * 1024, catchingUp: 256 * 1024 },
 } as const
 
-export interface Delivery {
+export interface WatchDelivery {
   readonly events: readonly KeyEvent[]
   /** With this delivery, all revisions up to and including this one are complete. */
   readonly through: bigint
@@ -18,7 +18,7 @@ export interface Delivery {
   /** When each revision was received. Set if the delivery combines live revisions. */
   readonly revisionTimes?: ReadonlyMap<bigint, number>
   readonly catchingUp: boolean
-  /** During a backfill, the events right after these. See `withFollowing`. */
+  /** During a backfill, the events right after these. See `withLookahead`. */
   readonly following?: readonly KeyEvent[]
 }
 
@@ -29,10 +29,10 @@ export const catchUpGatherMs = (changes: number): number => Math.min(40, 8 + cha
  * How many later events are examined before the times of backfilled changes are stored. That gives enough timestamps
  * from other machines to detect a wrong clock. The cost is that `describeEvents` processes these events twice.
  */
-export const followingEvents = 64
+export const lookaheadEvents = 64
 
 /** Splits a delivery into transactions at revision boundaries. Only the last one has the delivery's `through`. */
-export function* transactionsOf(delivery: Delivery): Generator<Delivery> {
+export function* transactionsOf(delivery: WatchDelivery): Generator<WatchDelivery> {
   const { events } = delivery
   let start = 0
   let bytes = 0
@@ -41,7 +41,7 @@ export function* transactionsOf(delivery: Delivery): Generator<Delivery> {
     const atBoundary = i > start && events[i - 1]?.modRevision !== event.modRevision
     if (atBoundary && (i - start >= batchLimits.changes || bytes >= batchLimits.bytes)) {
       const through = (events[i - 1] as KeyEvent).modRevision
-      yield { ...delivery, events: events.slice(start, i), through, following: events.slice(i, i + followingEvents) }
+      yield { ...delivery, events: events.slice(start, i), through, following: events.slice(i, i + lookaheadEvents) }
       start = i
       bytes = 0
     }
@@ -51,13 +51,13 @@ export function* transactionsOf(delivery: Delivery): Generator<Delivery> {
 }
 
 /** Merges adjacent deliveries that are both live or both backfilled. Each live revision keeps its receive time. */
-export function* mergeDeliveries(deliveries: readonly Delivery[]): Generator<Delivery> {
+export function* mergeDeliveries(deliveries: readonly WatchDelivery[]): Generator<WatchDelivery> {
   /** The last delivery with events supplies the other fields. */
-  let last: Delivery | null = null
+  let last: WatchDelivery | null = null
   let events: KeyEvent[] = []
   let revisionTimes = new Map<bigint, number>()
   let through = 0n
-  const merged = (of: Delivery): Delivery => ({
+  const merged = (of: WatchDelivery): WatchDelivery => ({
     ...of,
     events,
     through,
@@ -78,5 +78,5 @@ export function* mergeDeliveries(deliveries: readonly Delivery[]): Generator<Del
   if (last !== null) yield merged(last)
 }
 
-const canMerge = (last: Delivery, events: number, next: Delivery): boolean =>
+const canMerge = (last: WatchDelivery, events: number, next: WatchDelivery): boolean =>
   last.catchingUp === next.catchingUp && events + next.events.length <= batchLimits.changes

@@ -3,9 +3,9 @@ import type { KeyEvent, WatchItem } from '../../etcd'
 import { decodedEventBytes } from '../../etcd/limits'
 import type { ClusterRef, Cursor, GapInput, Ownership } from '../../store'
 import type { ChangeWriter, TimestampState, WriteTarget } from '../ingest/changeWriter'
-import { batchLimits, catchUpGatherMs, type Delivery, mergeDeliveries, transactionsOf } from './eventBatch'
+import { batchLimits, catchUpGatherMs, mergeDeliveries, transactionsOf, type WatchDelivery } from './eventBatch'
 import { createInbox } from './inbox'
-import { type FollowedItem, withFollowing } from './withFollowing'
+import { type FollowedItem, withLookahead } from './withLookahead'
 import type { HeadAt } from './writeTimes'
 
 /**
@@ -20,7 +20,7 @@ export interface RecorderContext {
   readonly onDurable: (progress: { through: bigint; changes: number; lagMs: number; catchingUp: boolean }) => void
   readonly onConnection: (item: Extract<WatchItem, { kind: 'connection' }>) => void
   /** Awaited after each transaction, so that the caller can throttle a backfill. */
-  readonly pace?: (stored: Pick<Delivery, 'through' | 'catchingUp'>) => Promise<void>
+  readonly pace?: (stored: Pick<WatchDelivery, 'through' | 'catchingUp'>) => Promise<void>
   readonly nowMs: () => number
   /** The shortest time from one live transaction to the next. */
   readonly commitIntervalMs?: number | undefined
@@ -55,7 +55,7 @@ export async function recordSession(
 ): Promise<SessionEnd> {
   const inbox = createInbox<FollowedItem | OutOfBandItem>(inboxLimitBytes)
   const sessionAbort = new AbortController()
-  const session = withFollowing(openSession(AbortSignal.any([signal, sessionAbort.signal])))
+  const session = withLookahead(openSession(AbortSignal.any([signal, sessionAbort.signal])))
   const pump = (async () => {
     try {
       for await (const item of session) await inbox.put(item, weightOf(item))
@@ -129,8 +129,8 @@ async function storeOutOfBand(
 }
 
 /** Merges adjacent deliveries, preserving order. A progress item becomes a delivery without events. */
-function* deliveriesOf(items: readonly (FollowedItem | OutOfBandItem)[]): Generator<Delivery | ControlItem> {
-  const waiting: Delivery[] = []
+function* deliveriesOf(items: readonly (FollowedItem | OutOfBandItem)[]): Generator<WatchDelivery | ControlItem> {
+  const waiting: WatchDelivery[] = []
   for (const item of items) {
     if (item.kind === 'events') {
       const { events, through, receivedAtMs, catchingUp, following = [] } = item
@@ -146,7 +146,7 @@ function* deliveriesOf(items: readonly (FollowedItem | OutOfBandItem)[]): Genera
 }
 
 function write(
-  { events, through, ...delivery }: Delivery,
+  { events, through, ...delivery }: WatchDelivery,
   after: bigint,
   timestamps: TimestampState,
   target: WriteTarget,

@@ -58,7 +58,7 @@ export function plausibleTimeMs(written: Described['written'], latestMs: number)
 }
 
 /** Returns one time per backfilled event. Without timestamps, it is the receive time, which is an upper bound. */
-export function boundTimes(changes: readonly TimedChange[], bounds: Bounds): number[] {
+export function estimateWriteTimes(changes: readonly TimedChange[], bounds: Bounds): number[] {
   const latestMs = latest(changes, bounds)
   // All events of a revision were written at once, so the timestamp with the highest weight applies to all.
   const claims: ({ ms: number; weight: number } | null)[] = []

@@ -1,6 +1,6 @@
 /**
  * A queue between a stream that pushes and a consumer that pulls. It never drops or rejects an item. The producer must
- * pause while `isFull` is true, and can resume when `onRoom` is called.
+ * pause while `isFull` is true, and can resume when `onDrain` is called.
  */
 export class ItemQueue<T> {
   #items: { readonly item: T; readonly bytes: number; readonly count: number }[] = []
@@ -9,12 +9,12 @@ export class ItemQueue<T> {
   #end: { readonly error: unknown } | null = null
   #wake: (() => void) | null = null
   readonly #limits: { readonly bytes: number; readonly count: number }
-  readonly #onRoom: () => void
+  readonly #onDrain: () => void
 
-  /** `onRoom` is called whenever an item is consumed and the queue is at most half full. */
-  constructor(limits: { readonly bytes: number; readonly count: number }, onRoom: () => void) {
+  /** `onDrain` is called whenever an item is consumed and the queue is at most half full. */
+  constructor(limits: { readonly bytes: number; readonly count: number }, onDrain: () => void) {
     this.#limits = limits
-    this.#onRoom = onRoom
+    this.#onDrain = onDrain
   }
 
   get isFull(): boolean {
@@ -48,7 +48,7 @@ export class ItemQueue<T> {
         yield item
         this.#bytes -= bytes
         this.#count -= count
-        if (this.#bytes <= this.#limits.bytes / 2 && this.#count <= this.#limits.count / 2) this.#onRoom()
+        if (this.#bytes <= this.#limits.bytes / 2 && this.#count <= this.#limits.count / 2) this.#onDrain()
       }
       if (this.#items.length > 0) continue
       if (this.#end) {

@@ -46,9 +46,9 @@ export interface WatchAttempt extends Pick<RangeOutput, 'progress' | 'late'> {
   shouldSwitchMember(header: ResponseHeader): Promise<boolean>
   onOpen(header: ResponseHeader): void
   deliver(run: Run, liveFrom: bigint | null): void
-  /** True while the consumer's queue is full. `onRoom` registers the callback that resumes the stream. */
+  /** True while the consumer's queue is full. `onDrain` registers the callback that resumes the stream. */
   isFull(): boolean
-  onRoom(resume: () => void): void
+  onDrain(resume: () => void): void
 }
 
 /** Why a member's history does not match. `passing` is temporary: the watch tries another member or retries later. */
@@ -147,7 +147,7 @@ async function runStream(
   const onAbort = () => settle({ kind: 'aborted' })
   signal.addEventListener('abort', onAbort, { once: true })
   if (signal.aborted) onAbort()
-  attempt.onRoom(resume)
+  attempt.onDrain(resume)
   try {
     assembly.start(header.revision)
     if (attempt.range) void requestProgress(stream, opened, clock, watchdog.signal)
@@ -163,7 +163,7 @@ async function runStream(
   } finally {
     watchdog.abort()
     signal.removeEventListener('abort', onAbort)
-    attempt.onRoom(() => undefined)
+    attempt.onDrain(() => undefined)
     stream.close()
   }
 }

@@ -179,7 +179,7 @@ class WatchSession {
       },
       late: (events) => this.queue.push({ kind: 'late', events, receivedAtMs: clock.nowMs() }, 0, events.length),
       isFull: () => this.queue.isFull,
-      onRoom: (resume) => {
+      onDrain: (resume) => {
         this.#resume = resume
       },
     }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { batchLimits, type Delivery, mergeDeliveries, transactionsOf } from '@/lib/collector/recording/eventBatch'
+import { batchLimits, mergeDeliveries, transactionsOf, type WatchDelivery } from '@/lib/collector/recording/eventBatch'
 import type { KeyEvent } from '@/lib/etcd'
 
 const event = (revision: number, valueBytes = 1): KeyEvent => ({
@@ -11,7 +11,7 @@ const event = (revision: number, valueBytes = 1): KeyEvent => ({
   version: 1n,
   leaseId: 0n,
 })
-const delivery = (events: KeyEvent[], through: number, catchingUp = false): Delivery => ({
+const delivery = (events: KeyEvent[], through: number, catchingUp = false): WatchDelivery => ({
   events,
   through: BigInt(through),
   receivedAtMs: 1,

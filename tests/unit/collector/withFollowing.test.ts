@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { withFollowing } from '@/lib/collector/recording/withFollowing'
+import { withLookahead } from '@/lib/collector/recording/withLookahead'
 import type { Clock } from '@/lib/core/clock'
 import type { KeyEvent, WatchItem } from '@/lib/etcd'
 
@@ -29,7 +29,7 @@ const clock = (isSilent: boolean): Clock => ({
 async function read(items: AsyncIterable<WatchItem>) {
   const seen: string[] = []
   try {
-    for await (const item of withFollowing(items, clock(false))) {
+    for await (const item of withLookahead(items, clock(false))) {
       const following = 'following' in item ? (item.following ?? []).map((one) => one.modRevision) : null
       seen.push(`${'through' in item ? item.through : item.kind}${following === null ? '' : ` before ${following[0]}`}`)
     }
@@ -66,7 +66,7 @@ it('does not wait for another write at the end of a backfill', async () => {
     const value = left.shift()
     return value === undefined ? new Promise(() => undefined) : Promise.resolve({ done: false, value })
   }
-  const followed = withFollowing(items, clock(true))
+  const followed = withLookahead(items, clock(true))
   expect((await followed.next()).value).toMatchObject({ through: 2n, following: [] })
 })
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { followingEvents } from '@/lib/collector/recording/eventBatch'
-import { boundTimes, observedTime, type TimedChange } from '@/lib/collector/recording/writeTimes'
+import { lookaheadEvents } from '@/lib/collector/recording/eventBatch'
+import { estimateWriteTimes, observedTime, type TimedChange } from '@/lib/collector/recording/writeTimes'
 import { seededRandom } from '../../support/generators/seededRandom'
 
 const changes = (...rows: [revision: number, ms: number | null][]): TimedChange[] =>
@@ -24,7 +24,7 @@ describe('observedTime', () => {
 /** A timestamp so far ahead of the receive time that clock skew cannot explain it. */
 const ahead = 5_000_000
 
-describe('boundTimes', () => {
+describe('estimateWriteTimes', () => {
   it.each([
     ['uses the receive time without timestamps', changes([1, null], [2, null]), null, [1000, 1000]],
     ['uses the last stored time if the clock is behind it', changes([1, null]), 2000, [2000]],
@@ -50,21 +50,21 @@ describe('boundTimes', () => {
     ['gives all events of a revision its newest time', changes([1, 100], [1, 300], [2, null]), null, [300, 300, 300]],
     ['ignores a zero timestamp', changes([1, 0], [2, 200]), null, [200, 200]],
   ])('%s', (_, rows, lastAtMs, expected) => {
-    expect(boundTimes(rows, { receivedAtMs: 1000, lastAtMs })).toEqual(expected)
+    expect(estimateWriteTimes(rows, { receivedAtMs: 1000, lastAtMs })).toEqual(expected)
   })
 
   it('dates a change without a timestamp by the previous change, if the keyspace has timestamps', () => {
     const undated = changes([1, null], [2, null])
     const bounds = { receivedAtMs: 1000, hasTimestamps: true }
-    expect(boundTimes(undated, { ...bounds, lastAtMs: 250 })).toEqual([250, 250])
-    expect(boundTimes(undated, { ...bounds, lastAtMs: null })).toEqual([1000, 1000])
-    expect(boundTimes(undated, { ...bounds, lastAtMs: null, fallbackMs: 250 })).toEqual([250, 250])
+    expect(estimateWriteTimes(undated, { ...bounds, lastAtMs: 250 })).toEqual([250, 250])
+    expect(estimateWriteTimes(undated, { ...bounds, lastAtMs: null })).toEqual([1000, 1000])
+    expect(estimateWriteTimes(undated, { ...bounds, lastAtMs: null, fallbackMs: 250 })).toEqual([250, 250])
   })
 
   it("prefers the API server's timestamps to a node's", () => {
     const node = { revision: 2n, written: { ms: 900, stamped: false } }
     const rows = [...changes([1, 100]), node, { ...node, revision: 3n }, ...changes([4, 200])]
-    expect(boundTimes(rows, { receivedAtMs: 1000, lastAtMs: null })).toEqual([100, 100, 100, 200])
+    expect(estimateWriteTimes(rows, { receivedAtMs: 1000, lastAtMs: null })).toEqual([100, 100, 100, 200])
   })
 
   it.each([
@@ -72,7 +72,7 @@ describe('boundTimes', () => {
     ['ignores notAfterMs if most timestamps are later', changes([1, 100_000], [2, 200_000]), 10, [100_000, 200_000]],
     ['uses notAfterMs without timestamps', changes([1, null]), 500_000, [500_000]],
   ])('%s', (_, rows, notAfterMs, expected) => {
-    expect(boundTimes(rows, { receivedAtMs: 1_000_000, lastAtMs: null, notAfterMs })).toEqual(expected)
+    expect(estimateWriteTimes(rows, { receivedAtMs: 1_000_000, lastAtMs: null, notAfterMs })).toEqual(expected)
   })
 })
 
@@ -102,8 +102,8 @@ describe.each(Array.from({ length: 40 }, (_, seed) => seed))('a few wrong timest
     const times: number[] = []
     while (times.length < history.length) {
       const size = 1 + Math.floor(random() * 200)
-      const read = history.slice(times.length, times.length + size + followingEvents)
-      times.push(...boundTimes(read, { receivedAtMs, lastAtMs: times.at(-1) ?? null }).slice(0, size))
+      const read = history.slice(times.length, times.length + size + lookaheadEvents)
+      times.push(...estimateWriteTimes(read, { receivedAtMs, lastAtMs: times.at(-1) ?? null }).slice(0, size))
     }
 
     expect(times).toEqual([...times].sort((a, b) => a - b))

@@ -18,18 +18,18 @@ describe('ItemQueue', () => {
   it.each([
     ['bytes', 4, 1],
     ['count', 1, 4],
-  ])('is full at the %s limit, and calls onRoom when it is half empty', async (_, bytes, count) => {
-    let onRoomCalls = 0
-    const queue = new ItemQueue<string>({ bytes: 8, count: 8 }, () => onRoomCalls++)
+  ])('is full at the %s limit, and calls onDrain when it is half empty', async (_, bytes, count) => {
+    let drainCalls = 0
+    const queue = new ItemQueue<string>({ bytes: 8, count: 8 }, () => drainCalls++)
     queue.push('a', bytes, count)
     expect(queue.isFull).toBe(false)
     queue.push('b', bytes, count)
     expect(queue.isFull).toBe(true)
     const draining = queue.drain()
     await draining.next()
-    expect(onRoomCalls).toBe(0)
+    expect(drainCalls).toBe(0)
     await draining.next()
-    expect(onRoomCalls).toBe(1)
+    expect(drainCalls).toBe(1)
     expect(queue.isFull).toBe(false)
   })
 

@@ -62,7 +62,7 @@ interface Successor {
   readonly wasOldLate: boolean
 }
 
-export interface Derivation {
+export interface DerivedLeader {
   readonly state: LeaderState | null
   readonly changes: readonly LeaderChangeInput[]
   readonly memberStates: readonly MemberStateInput[]
@@ -105,7 +105,7 @@ export function currentLeader(
 }
 
 /** If polls are more than `pausedAfterMs` apart, the time between them counts as unobserved, not as leaderless. */
-export function deriveLeader(known: LeaderState | null, poll: LeaderPoll, pausedAfterMs: number): Derivation {
+export function deriveLeader(known: LeaderState | null, poll: LeaderPoll, pausedAfterMs: number): DerivedLeader {
   const unobservedMs = (known?.unobservedMs ?? 0) + poll.unobservedMs
   // No member responded, and none is known to be down.
   if (poll.members.every((m) => m.reachable === null)) {

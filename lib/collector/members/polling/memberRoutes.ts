@@ -18,7 +18,7 @@ export interface StatusRequest {
   isRead: boolean
 }
 
-export interface Route {
+export interface MemberRoute {
   readonly endpoint: string
   readonly configured: boolean
   readonly source: MemberSource
@@ -50,8 +50,8 @@ const backendTtlMs = 600_000
 
 export class MemberRoutes {
   readonly #transport: MemberTransport
-  readonly #configured: readonly Route[]
-  readonly #advertised = new Map<string, Route>()
+  readonly #configured: readonly MemberRoute[]
+  readonly #advertised = new Map<string, MemberRoute>()
 
   constructor(endpoints: readonly string[], transport: MemberTransport) {
     this.#transport = transport
@@ -59,7 +59,7 @@ export class MemberRoutes {
   }
 
   /** Returns the routes for the next poll. `covered` lists the members that have a dedicated configured endpoint. */
-  toPoll(listed: readonly ListedMember[], covered: ReadonlySet<string>): readonly Route[] {
+  toPoll(listed: readonly ListedMember[], covered: ReadonlySet<string>): readonly MemberRoute[] {
     const members = new Set(listed.map((m) => m.id))
     for (const { respondedMs } of members.size === 0 ? [] : this.#all()) {
       // Forgets replaced members, so that their address does not look like a load balancer.
@@ -85,7 +85,7 @@ export class MemberRoutes {
   }
 
   /** Returns the route on which the member last responded. Configured routes are preferred. */
-  of(memberId: string): Route | null {
+  of(memberId: string): MemberRoute | null {
     return this.#all().find((r) => r.memberId === memberId && !r.isForeign) ?? null
   }
 
@@ -100,11 +100,11 @@ export class MemberRoutes {
     this.#advertised.clear()
   }
 
-  #all(): readonly Route[] {
+  #all(): readonly MemberRoute[] {
     return [...this.#configured, ...this.#advertised.values()]
   }
 
-  #open(endpoint: string, configured: boolean): Route {
+  #open(endpoint: string, configured: boolean): MemberRoute {
     return {
       endpoint,
       configured,
@@ -123,6 +123,6 @@ export class MemberRoutes {
 }
 
 /** Returns the members that recently responded at an address. A load balancer or proxy has more than one. */
-export function membersBehind(route: Pick<Route, 'respondedMs'>, nowMs: number): readonly string[] {
+export function membersBehind(route: Pick<MemberRoute, 'respondedMs'>, nowMs: number): readonly string[] {
   return [...route.respondedMs].flatMap(([id, atMs]) => (Math.abs(nowMs - atMs) < backendTtlMs ? [id] : []))
 }

@@ -4,7 +4,7 @@ import type { SampleInput } from '../../../store'
 import type { MemberHeader } from '../memberTransport'
 import { gauge } from '../metrics/scrape'
 import type { KnownMember } from './knownMembers'
-import { type MemberRoutes, membersBehind, type Route } from './memberRoutes'
+import { type MemberRoute, type MemberRoutes, membersBehind } from './memberRoutes'
 import { expectedLatencyMs, type Timing } from './statusRound'
 
 /**
@@ -81,7 +81,7 @@ export class ReadProbes {
     return header ?? null
   }
 
-  async #read(probe: MemberProbe, route: Route): Promise<MemberHeader | null> {
+  async #read(probe: MemberProbe, route: MemberRoute): Promise<MemberHeader | null> {
     probe.isPending = true
     probe.startedMs = this.#timing.nowMs()
     const read = await timedRead(route, this.#timing)
@@ -127,7 +127,7 @@ export class ReadProbes {
   }
 
   /** Null for a learner, which serves no linearizable reads, and for a member that is down or behind a load balancer. */
-  #routeOf({ id, isLearner, liveness, isForeign }: KnownMember): Route | null {
+  #routeOf({ id, isLearner, liveness, isForeign }: KnownMember): MemberRoute | null {
     if (isLearner || isForeign || liveness === 'silent' || liveness === 'unobserved') return null
     const route = this.#routes.of(id)
     return route !== null && membersBehind(route, this.#timing.nowMs()).length <= 1 ? route : null
@@ -139,7 +139,7 @@ function newProbe(nowMs: number): MemberProbe {
 }
 
 /** Returns null if the outcome is no evidence about the member. */
-async function timedRead(route: Route, timing: Timing): Promise<ProbedRead | null> {
+async function timedRead(route: MemberRoute, timing: Timing): Promise<ProbedRead | null> {
   const stopwatch = startStopwatch(timing)
   const { header, code } = await route.source.linearizableRead(deadlineMs).then(
     (header) => ({ header, code: null }),

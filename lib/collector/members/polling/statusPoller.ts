@@ -9,7 +9,7 @@ import type { ListedMember } from '../memberTransport'
 import { ForeignEndpoints } from './foreignEndpoints'
 import { type ClusterObservation, headOf, type KnownMember, matchMembers } from './knownMembers'
 import { LivenessTracker } from './livenessTracker'
-import type { MemberRoutes, Route } from './memberRoutes'
+import type { MemberRoute, MemberRoutes } from './memberRoutes'
 import {
   expectedLatencyMs,
   minPollWaitMs,
@@ -214,7 +214,7 @@ export class StatusPoller {
   }
 
   /** Picks the route for the linearizable read. The leader is fastest. After a failure, the voters take turns. */
-  #reader(polledRoutes: readonly Route[]): Route | null {
+  #reader(polledRoutes: readonly MemberRoute[]): MemberRoute | null {
     const { routes } = this.#options
     const leader = this.#leader?.isLeading ? routes.of(this.#leader.leader.memberId) : null
     if (leader !== null && leader.lastError === null && !this.#missedRead) return leader
@@ -230,7 +230,7 @@ export class StatusPoller {
    * Waits for the read only as long as a typical member needs, because waiting for a stalled leader would delay the
    * polls that find its successor. A later result is applied when it arrives.
    */
-  async #readThrough(reader: Route, routes: readonly Route[]): Promise<ReadOutcome | null> {
+  async #readThrough(reader: MemberRoute, routes: readonly MemberRoute[]): Promise<ReadOutcome | null> {
     if (this.#isReadPending) return null
     const { timing } = this.#options
     const [limitMs, waitMs] = [
@@ -283,7 +283,7 @@ export class StatusPoller {
       : 'not yet'
   }
 
-  async #refreshList(results: readonly RouteResult[], routes: readonly Route[]): Promise<void> {
+  async #refreshList(results: readonly RouteResult[], routes: readonly MemberRoute[]): Promise<void> {
     this.#listedMs = this.#options.timing.nowMs()
     // Ask members that have a leader first: a removed or partitioned member has a stale list. Learners serve no list.
     const responding = results.flatMap(({ status, endpoint }) =>

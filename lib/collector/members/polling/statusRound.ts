@@ -1,7 +1,7 @@
 import type { Clock } from '../../../core/clock'
 import { AppError, errorMessage } from '../../../core/errors'
 import type { MemberStatus } from '../memberTransport'
-import { membersBehind, type Route, type StatusRequest } from './memberRoutes'
+import { type MemberRoute, membersBehind, type StatusRequest } from './memberRoutes'
 
 /**
  * Sends Status requests to all endpoints at once, so that the responses are comparable. A poll waits for each member
@@ -66,7 +66,7 @@ const unreachableRetryMs = 30_000
 const maxAttemptsAfterStall = 3
 
 export async function pollStatus(
-  routes: readonly Route[],
+  routes: readonly MemberRoute[],
   responseTimeoutMs: number | null,
   timing: Timing,
   clusterId: string | null,
@@ -88,7 +88,7 @@ export async function pollStatus(
 }
 
 /** The response timeout is a multiple of the recent latency, so that a distant or loaded member is not marked down. */
-function timeoutOf({ latenciesMs }: Route, responseTimeoutMs: number | null, timing: Timing): number {
+function timeoutOf({ latenciesMs }: MemberRoute, responseTimeoutMs: number | null, timing: Timing): number {
   if (responseTimeoutMs !== null) return responseTimeoutMs
   if (timing.isOverloaded?.()) return overloadedTimeoutMs
   const { min, max } = responseTimeoutBoundsMs
@@ -105,13 +105,13 @@ export function expectedLatencyMs(latenciesMs: readonly number[]): number {
 }
 
 /** The median of the expected latencies. One stalled member does not change it, so it cannot slow down the polls. */
-export function typicalLatencyMs(routes: readonly Route[]): number {
+export function typicalLatencyMs(routes: readonly MemberRoute[]): number {
   const expected = routes.flatMap(({ latenciesMs }) => (latenciesMs.length === 0 ? [] : expectedLatencyMs(latenciesMs)))
   return expected.sort((a, b) => a - b)[expected.length >> 1] ?? 0
 }
 
 async function pollRoute(
-  route: Route,
+  route: MemberRoute,
   timeoutMs: number,
   typicalMs: number,
   timing: Timing,
@@ -138,7 +138,7 @@ async function pollRoute(
   }
 }
 
-function startRequest(route: Route, timeoutMs: number, timing: Timing, clusterId: string | null): StatusRequest {
+function startRequest(route: MemberRoute, timeoutMs: number, timing: Timing, clusterId: string | null): StatusRequest {
   const done = new AbortController()
   const fromMs = timing.elapsedMs()
   // The deadline is twice the timeout, because a late response is better than none.
@@ -182,7 +182,7 @@ function startRequest(route: Route, timeoutMs: number, timing: Timing, clusterId
 }
 
 /** Calls Status. If that requires the root role, falls back to the header of a read. */
-async function readStatus(route: Route, deadlineMs: number, timing: Timing): Promise<MemberStatus> {
+async function readStatus(route: MemberRoute, deadlineMs: number, timing: Timing): Promise<MemberStatus> {
   if (route.deniedAtMs === null || timing.awakeMs() - route.deniedAtMs >= deniedRetryMs) {
     try {
       const status = await route.source.status(deadlineMs)
@@ -208,7 +208,7 @@ async function readStatus(route: Route, deadlineMs: number, timing: Timing): Pro
   }
 }
 
-function resultOf(route: Route, timeoutMs: number, timing: Timing): RouteResult {
+function resultOf(route: MemberRoute, timeoutMs: number, timing: Timing): RouteResult {
   const { endpoint, configured, memberId, request } = route
   const outcome = request?.outcome ?? null
   const common = {
@@ -236,7 +236,7 @@ function resultOf(route: Route, timeoutMs: number, timing: Timing): RouteResult 
 }
 
 /** Checks health with a linearizable read of one key. Unlike Status, it needs a leader with a quorum. */
-export async function probeQuorum(route: Route, deadlineMs: number, timing: Timing): Promise<ReadOutcome | null> {
+export async function probeQuorum(route: MemberRoute, deadlineMs: number, timing: Timing): Promise<ReadOutcome | null> {
   const memberId = route.memberId ?? ''
   const from = timing.elapsedMs()
   const stallCount = timing.stallCount()
@@ -265,7 +265,7 @@ export async function probeQuorum(route: Route, deadlineMs: number, timing: Timi
  * A leadership transfer drops the read that is in flight, which would look like a stalled leader. A second read is
  * therefore sent if the first is slow. It succeeds after a transfer, but not if the leader has stalled.
  */
-function readWithRetry(route: Route, deadlineMs: number, timing: Timing, done: AbortSignal): Promise<unknown> {
+function readWithRetry(route: MemberRoute, deadlineMs: number, timing: Timing, done: AbortSignal): Promise<unknown> {
   const first = route.source.linearizableRead(deadlineMs)
   const delayMs = Math.max(secondReadMs, 2 * expectedLatencyMs(route.latenciesMs))
   const second = timing

@@ -1,6 +1,6 @@
 import { type Clock, systemClock } from '../../core/clock'
 import type { KeyEvent, WatchItem } from '../../etcd'
-import { followingEvents } from './eventBatch'
+import { lookaheadEvents } from './eventBatch'
 
 /**
  * Attaches the next few events to each backfill delivery. Only later writes reveal a wrong timestamp, and a stored time
@@ -13,7 +13,7 @@ const lookaheadWaitMs = 500
 type Events = Extract<WatchItem, { kind: 'events' }>
 export type FollowedItem = Exclude<WatchItem, Events> | (Events & { readonly following?: readonly KeyEvent[] })
 
-export async function* withFollowing<OutOfBand extends { readonly kind: 'late' | 'gap' | 'after' }>(
+export async function* withLookahead<OutOfBand extends { readonly kind: 'late' | 'gap' | 'after' }>(
   items: AsyncIterable<WatchItem | OutOfBand>,
   clock: Clock = systemClock,
 ): AsyncGenerator<FollowedItem | OutOfBand> {
@@ -42,7 +42,7 @@ async function peekEvents(
 ): Promise<readonly KeyEvent[]> {
   const finished = new AbortController()
   const events = next.then(
-    ({ done, value }) => (!done && value.kind === 'events' ? (value.events ?? []).slice(0, followingEvents) : []),
+    ({ done, value }) => (!done && value.kind === 'events' ? (value.events ?? []).slice(0, lookaheadEvents) : []),
     // Ignore the error here. The caller gets it from the iterator, after the events that preceded it.
     () => [],
   )

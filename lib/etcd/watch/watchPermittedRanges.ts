@@ -9,7 +9,7 @@ import { type WatchKeyspaceOptions, watchKeyspace } from './watchSession'
  * Watches the whole keyspace if the etcd user may read it. Such a watch sees every revision, so it can detect a lost
  * event. Otherwise watches each included prefix separately.
  */
-export async function* watchReadable(options: WatchKeyspaceOptions): AsyncGenerator<WatchItem> {
+export async function* watchPermittedRanges(options: WatchKeyspaceOptions): AsyncGenerator<WatchItem> {
   const ranges = rangesOf(options.settings)
   if (ranges[0] === wholeKeyspace || (await mayReadAll(options))) return yield* watchKeyspace(options)
   const ended = new AbortController()
