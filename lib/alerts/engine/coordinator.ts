@@ -5,7 +5,7 @@ import { leaseRenewMs, leaseTtlMs, withLease } from '../../core/time/withLease'
 import type { EvaluationReport, Ownership } from '../../store'
 import { settingsId } from '../rules/effectiveRules'
 import { endedAlert, transitionRow } from './alertRows'
-import type { ClusterShare } from './clusterShare'
+import type { ClusterLeases } from './clusterLeases'
 import type { EngineOptions, EngineSettings } from './options'
 
 /**
@@ -15,7 +15,7 @@ import type { EngineOptions, EngineSettings } from './options'
 
 export interface CoordinatorOptions extends EngineOptions {
   readonly failureLog: FailureLog
-  readonly share: ClusterShare
+  readonly share: ClusterLeases
   readonly report: () => EvaluationReport
   /** Called once the configured rules are stored, or when another process is the coordinator. */
   readonly onRules: () => void

@@ -2,7 +2,7 @@ import { FailureLog } from '../../core/failureLog'
 import { nextTick } from '../../core/time/scheduler'
 import { leaseRenewMs, leaseTtlMs } from '../../core/time/withLease'
 import type { EvaluationReport } from '../../store'
-import { ClusterShare } from './clusterShare'
+import { ClusterLeases } from './clusterLeases'
 import { evaluationFailure, runCoordinator } from './coordinator'
 import type { EngineOptions, EngineSettings } from './options'
 import { RuleCache, type RuleGroup } from './ruleCache'
@@ -21,7 +21,7 @@ const newClusterCheckMs = 500
 export async function runAlertEngine(options: EngineOptions): Promise<void> {
   const { clock, signal } = options
   const failureLog = new FailureLog(options.log)
-  const share = new ClusterShare(options)
+  const share = new ClusterLeases(options)
   const ruleCache = new RuleCache(options.reader, options.builtins)
   const evaluatedMs = new Map<RuleGroup, number>()
   const errors = new Map<RuleGroup, string>()

@@ -11,7 +11,7 @@ import { SampleStore } from './sampleStore'
 import type { ChangesRead, StateEvaluator } from './states/state'
 import { stateTable } from './states/stateTable'
 import { TargetReader } from './targetReader'
-import type { ChangeCounters, ClusterView, View } from './view'
+import type { ChangeCounters, ClusterView, MetricView } from './view'
 
 /**
  * A cluster view reads samples and changes from the database incrementally, and shares them among all rules. In live
@@ -36,7 +36,7 @@ interface StateReader {
   readonly untilMs: number
   readonly read: StateEvaluator
   /** True if the last evaluation returned no value other than 0. */
-  isCalm: boolean
+  isAllZero: boolean
 }
 
 export function openClusterView(
@@ -70,11 +70,11 @@ export function openClusterView(
       const id = stateId(state, windowMs)
       const known = stateReaders.get(id)
       if (source.kind !== 'record' || (known !== undefined && nowMs <= known.untilMs)) continue
-      if (isQuietNow && !source.changesWhenQuiet && known?.isCalm && nowMs < known.readMs + quietStateMs) continue
+      if (isQuietNow && !source.changesWhenQuiet && known?.isAllZero && nowMs < known.readMs + quietStateMs) continue
       const toMs = nowMs + Math.max(aheadMs, liveStateMs - 1)
       const range = { fromMs: nowMs, toMs, windowMs, isNow: aheadMs === 0 }
       const read = await source.read(stateSource, cluster, range)
-      stateReaders.set(id, { readMs: nowMs, untilMs: range.toMs, read, isCalm: false })
+      stateReaders.set(id, { readMs: nowMs, untilMs: range.toMs, read, isAllZero: false })
     }
   }
 
@@ -101,7 +101,7 @@ export function openClusterView(
       await changeFeed.readThrough(nowMs, aheadMs > 0, signal, counters?.changes)
       await readStates(nowMs, counters !== undefined && isQuiet(nowMs, counters))
       if (readsTarget) await targets.refresh(nowMs)
-      const view: View = {
+      const view: MetricView = {
         nowMs,
         target: targets.current,
         memo: new Map<string, readonly Measured[]>(),
@@ -114,7 +114,7 @@ export function openClusterView(
           const known = stateReaders.get(stateId(state, windowMs))
           if (known === undefined) throw notCovered(state)
           const measured = known.read(view)
-          known.isCalm = measured.every(({ value }) => value === 0)
+          known.isAllZero = measured.every(({ value }) => value === 0)
           return measured
         },
       }

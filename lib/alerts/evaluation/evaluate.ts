@@ -12,7 +12,7 @@ import { rangeValue } from './rangeFunctions'
 import { clusterMatchers } from './scrapeTarget'
 import { selectLatest, selectRange } from './selectors'
 import { aggregate, asVector, binaryOperation, type Operand, pick } from './vectors'
-import { SampleSeries, type View } from './view'
+import { type MetricView, SampleSeries } from './view'
 import { windowValue } from './windowFunctions'
 
 /**
@@ -26,7 +26,7 @@ const seriesLimit = 1_000
 const stateSeriesLimit = 20_000
 
 /** Throws BAD_REQUEST if vector matching is ambiguous or there are too many series. */
-export function evaluate(expression: Expression, view: View): readonly Measured[] {
+export function evaluate(expression: Expression, view: MetricView): readonly Measured[] {
   const values = vectorOf(expression, view)
   const limit = expression.op === 'state' ? stateSeriesLimit : seriesLimit
   if (values.length > limit) {
@@ -37,7 +37,7 @@ export function evaluate(expression: Expression, view: View): readonly Measured[
   return values
 }
 
-function operandOf(node: Expression, view: View): Operand {
+function operandOf(node: Expression, view: MetricView): Operand {
   switch (node.op) {
     case 'number':
       return { scalar: node.value }
@@ -68,12 +68,12 @@ function operandOf(node: Expression, view: View): Operand {
   }
 }
 
-const vectorOf = (node: Expression, view: View) => asVector(operandOf(node, view))
+const vectorOf = (node: Expression, view: MetricView) => asVector(operandOf(node, view))
 
-const viewAt = (view: View, nowMs: number): View => ({ ...view, nowMs, memo: new Map() })
+const viewAt = (view: MetricView, nowMs: number): MetricView => ({ ...view, nowMs, memo: new Map() })
 
 /** Returns nothing if a selector excludes this cluster, so that `absent(up{job="prod"})` does not fire for staging. */
-function promqlResult({ of, selectors }: Extract<Expression, { op: 'promql' }>, view: View): Measured[] {
+function promqlResult({ of, selectors }: Extract<Expression, { op: 'promql' }>, view: MetricView): Measured[] {
   const { target } = view
   const isSelected = selectors.every((selector) =>
     clusterMatchers(selector).every((matcher) => target.matches(matcher, selector.metric, {})),
@@ -84,7 +84,7 @@ function promqlResult({ of, selectors }: Extract<Expression, { op: 'promql' }>, 
 }
 
 /** Evaluates the inner expression at the multiples of the step, and applies the range function to the results. */
-function subquery(node: RangeCall, stepMs: number, view: View): Measured[] {
+function subquery(node: RangeCall, stepMs: number, view: MetricView): Measured[] {
   const results = new Map<string, SampleSeries>()
   for (
     let atMs = (Math.floor((view.nowMs - node.windowMs) / stepMs) + 1) * stepMs;
@@ -107,7 +107,7 @@ type Leaf = Extract<Expression, { op: 'latest' | 'window' | 'quantile' | 'change
 
 const memoKeys = new WeakMap<Leaf, string>()
 
-function readMemoized(leaf: Leaf, view: View): readonly Measured[] {
+function readMemoized(leaf: Leaf, view: MetricView): readonly Measured[] {
   const key = memoKeys.get(leaf) ?? JSON.stringify(leaf)
   memoKeys.set(leaf, key)
   const cached = view.memo.get(key)
@@ -117,7 +117,7 @@ function readMemoized(leaf: Leaf, view: View): readonly Measured[] {
   return values
 }
 
-function readLeaf(leaf: Leaf, view: View): readonly Measured[] {
+function readLeaf(leaf: Leaf, view: MetricView): readonly Measured[] {
   const { nowMs } = view
   switch (leaf.op) {
     case 'latest':
@@ -156,7 +156,11 @@ function matcherOf(leaf: MetricLeaf): LabelMatch {
  * Measures each matching series. If a histogram's buckets have changed, two series have the same labels. The series
  * that has data is used.
  */
-function measuredBy(view: View, leaf: MetricLeaf, valueOfSeries: (series: SampleSeries) => number | null): Measured[] {
+function measuredBy(
+  view: MetricView,
+  leaf: MetricLeaf,
+  valueOfSeries: (series: SampleSeries) => number | null,
+): Measured[] {
   const values = new Map<string, Measured>()
   const matches = matcherOf(leaf)
   for (const series of view.series(leaf.metric)) {

@@ -1,12 +1,12 @@
 import { latestPollMs, membershipOf } from './currentMembers'
 import { lookbackMs } from './dependencies'
-import type { SampleSeries, View } from './view'
+import type { MetricView, SampleSeries } from './view'
 
 /**
  * Returns a gauge's newest value. Returns null if that value is too old or its member has since stopped responding.
  * Counters give null, because their totals are not stored. Validation rejects rules that need those totals.
  */
-export function latestOf(series: SampleSeries, view: View): number | null {
+export function latestOf(series: SampleSeries, view: MetricView): number | null {
   if (series.kind !== 'gauge') return null
   const newest = series.rows[series.firstAfter(view.nowMs) - 1]
   if (newest === undefined || newest.atMs <= view.nowMs - lookbackMs) return null
@@ -16,7 +16,7 @@ export function latestOf(series: SampleSeries, view: View): number | null {
 }
 
 /** Returns the time of the member's latest scrape if that scrape failed, otherwise negative infinity. */
-function lastSeenDownMs(view: View, memberId: string | undefined): number {
+function lastSeenDownMs(view: MetricView, memberId: string | undefined): number {
   if (memberId === undefined) return Number.NEGATIVE_INFINITY
   for (const up of view.series('up')) {
     if (up.labels.member_id !== memberId) continue

@@ -8,7 +8,7 @@ import { evaluate } from './evaluate'
 import type { Measured } from './measured'
 import type { RuleState, RuleUpdate } from './ruleState'
 import { advanceRuleState, type StepOptions } from './stateMachine'
-import type { SampleSeries, View } from './view'
+import type { MetricView, SampleSeries } from './view'
 
 /** A rule that is compiled once and evaluated many times. */
 export interface PreparedRule {
@@ -38,21 +38,25 @@ const intervalSamples = 10
  * metrics, it does not count while no member is being scraped. Samples stay valid for minutes to tolerate slow scrapes,
  * so without this check, stale samples could make a pending alert fire.
  */
-export function stepOptionsAt({ dependencies }: PreparedRule, view: View, { maxStepMs }: StepOptions): StepOptions {
+export function stepOptionsAt(
+  { dependencies }: PreparedRule,
+  view: MetricView,
+  { maxStepMs }: StepOptions,
+): StepOptions {
   const readsMembers = [...dependencies.metrics.keys()].some((name) => name === 'up' || name.startsWith('etcd_'))
   return { maxStepMs: readsMembers && !isObserved(view) ? 0 : maxStepMs }
 }
 
 /** Cached per view, because the result is the same for all rules. */
-const observed = new WeakMap<View, boolean>()
+const observed = new WeakMap<MetricView, boolean>()
 
-function isObserved(view: View): boolean {
+function isObserved(view: MetricView): boolean {
   const known = observed.get(view) ?? hasRecentScrape(view)
   observed.set(view, known)
   return known
 }
 
-function hasRecentScrape(view: View): boolean {
+function hasRecentScrape(view: MetricView): boolean {
   const overdueMs = view.series('up').flatMap((series) => {
     const end = series.firstAfter(view.nowMs)
     const times = series.rows.slice(Math.max(0, end - intervalSamples), end).map(({ atMs }) => atMs)
@@ -67,7 +71,7 @@ function hasRecentScrape(view: View): boolean {
 const detectsAbsence = /\b(absent|absent_over_time|unless|vector)\b/i
 
 /** Whether the rule could fire only because one of its metrics has no recent samples. */
-export function lacksSamples({ rule: { measure }, dependencies }: PreparedRule, view: View): boolean {
+export function lacksSamples({ rule: { measure }, dependencies }: PreparedRule, view: MetricView): boolean {
   if (measure.kind !== 'promql' || !detectsAbsence.test(measure.expr)) return false
   const isRecent = ({ rows }: SampleSeries) => (rows.at(-1)?.atMs ?? 0) > view.nowMs - lookbackMs
   return [...dependencies.metrics.keys()].some((metric) => !view.series(metric).some(isRecent))
@@ -79,7 +83,7 @@ export function lacksSamples({ rule: { measure }, dependencies }: PreparedRule, 
  */
 export function evaluateRule(
   prepared: PreparedRule,
-  view: View,
+  view: MetricView,
   previous: RuleState | null,
   options: StepOptions,
 ): Evaluated {

@@ -5,16 +5,16 @@ import { type Labels, labelsKey, type Measured } from './measured'
 import { countsWithin } from './quantile'
 import { rangeValue } from './rangeFunctions'
 import type { ScrapeTarget } from './scrapeTarget'
-import type { SampleSeries, View } from './view'
+import type { MetricView, SampleSeries } from './view'
 import { type Spans, spansWithin, type TimeWindow } from './windowFunctions'
 
 /** Reads the stored series that a PromQL selector matches. */
 
-export function selectLatest(selector: Selector, view: View): Measured[] {
+export function selectLatest(selector: Selector, view: MetricView): Measured[] {
   return measureEach(selector, view, (series) => [latestOf(series, view)])
 }
 
-export function selectRange(node: RangeCall & { of: Selector }, view: View): Measured[] {
+export function selectRange(node: RangeCall & { of: Selector }, view: MetricView): Measured[] {
   const within = { nowMs: view.nowMs, windowMs: node.windowMs }
   return measureEach(node.of, view, (series) =>
     series.kind === 'gauge' ? [rangeValue(node, series, view.nowMs)] : fromIncreases(node, series, within),
@@ -24,7 +24,7 @@ export function selectRange(node: RangeCall & { of: Selector }, view: View): Mea
 /** `valuesOf` returns one value for each bucket of a histogram, or one value for any other series. */
 function measureEach(
   selector: Selector,
-  view: View,
+  view: MetricView,
   valuesOf: (series: SampleSeries) => (number | null)[],
 ): Measured[] {
   // If a histogram's buckets have changed, two series have the same labels. The series that has data is used.

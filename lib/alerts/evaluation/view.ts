@@ -8,7 +8,7 @@ import type { ScrapeTarget } from './scrapeTarget'
  * The data that an expression reads. It is already in memory, so evaluation is synchronous and pure. The live engine
  * and backtests load it differently but read it in the same way.
  */
-export interface View {
+export interface MetricView {
   readonly nowMs: number
   /** All series of the metric. They can contain samples from before the window and, in a backtest, after `nowMs`. */
   series(metric: string): readonly SampleSeries[]
@@ -84,5 +84,5 @@ export interface ClusterView {
    * Loads what was stored since the last call. The first call reads as far back as the rules need. With `counters`,
    * data that has not changed is not queried.
    */
-  at(nowMs: number, signal?: AbortSignal, counters?: ChangeCounters): Promise<View>
+  at(nowMs: number, signal?: AbortSignal, counters?: ChangeCounters): Promise<MetricView>
 }

@@ -6,7 +6,7 @@ import type { WithContext } from './message/withContext'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
 import { type GroupDocument, type GroupMember, type Mute, planGroup } from './planGroup'
 import { isQuiet, quietStepMs } from './quietHours'
-import { documentOf, emptyGroup, type Route, routesOf } from './routes'
+import { type ChannelRoute, documentOf, emptyGroup, routesOf } from './routes'
 import { compileSilences, type Silencing } from './silencing'
 
 /**
@@ -43,7 +43,7 @@ export const outboxLimit = 500
 const inhibitionCheckMs = 15_000
 
 interface TouchedGroup {
-  readonly route: Route
+  readonly route: ChannelRoute
   readonly groupKey: string
   document: GroupDocument
 }
@@ -51,7 +51,7 @@ interface TouchedGroup {
 export class Planner {
   readonly #options: PlannerOptions
   #revision: number | null = null
-  #routes: readonly Route[] = []
+  #routes: readonly ChannelRoute[] = []
   #silencing: Silencing = compileSilences([])
   /** The group key of each alert, per channel. An alert stays in its group even if the grouping is reconfigured. */
   readonly #groupKeys = new Map<string, string>()
@@ -144,7 +144,11 @@ export class Planner {
     }
   }
 
-  async #group(touched: ReadonlyMap<string, TouchedGroup>, route: Route, groupKey: string): Promise<TouchedGroup> {
+  async #group(
+    touched: ReadonlyMap<string, TouchedGroup>,
+    route: ChannelRoute,
+    groupKey: string,
+  ): Promise<TouchedGroup> {
     const known = touched.get(`${route.channel.id}\n${groupKey}`)
     if (known !== undefined) return known
     const row = await this.#options.writer.group(route.channel.id, groupKey)
@@ -152,7 +156,7 @@ export class Planner {
     return { route, groupKey, document }
   }
 
-  #touch(touched: Map<string, TouchedGroup>, route: Route, row: NotifyGroupRow): TouchedGroup {
+  #touch(touched: Map<string, TouchedGroup>, route: ChannelRoute, row: NotifyGroupRow): TouchedGroup {
     const key = `${route.channel.id}\n${row.groupKey}`
     const group = touched.get(key) ?? { route, groupKey: row.groupKey, document: documentOf(row) }
     touched.set(key, group)

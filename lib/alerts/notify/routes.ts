@@ -7,13 +7,13 @@ import { type GroupDocument, type GroupRules, groupDocument } from './planGroup'
 import { resendMs } from './senders/alertmanager'
 
 /** An enabled channel with its filter and timing. */
-export interface Route {
+export interface ChannelRoute {
   readonly channel: DecryptedChannel
   readonly rules: GroupRules
   accepts(severity: Severity, labels: Readonly<Record<string, string>>): boolean
 }
 
-export function routesOf(channels: readonly DecryptedChannel[]): Route[] {
+export function routesOf(channels: readonly DecryptedChannel[]): ChannelRoute[] {
   return channels
     .filter((channel) => channel.enabled)
     .map((channel) => {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { recordingLag, sourceReachable } from '@/lib/alerts/evaluation/states/sampledStates'
-import { SampleSeries, type View } from '@/lib/alerts/evaluation/view'
+import { type MetricView, SampleSeries } from '@/lib/alerts/evaluation/view'
 
 const second = 1_000
 const lastMs = 100 * second
 
 /** Returns a view of one metric that the collector writes about itself. The last sample is at `lastMs`. */
-function viewAt(nowMs: number, values: readonly number[], everyMs = 5 * second, isOverloaded = false): View {
+function viewAt(nowMs: number, values: readonly number[], everyMs = 5 * second, isOverloaded = false): MetricView {
   const series = new SampleSeries({}, 'gauge')
   for (const [at, value] of values.entries()) {
     series.push({ atMs: lastMs - (values.length - 1 - at) * everyMs, value, spanMs: 0 })
@@ -15,7 +15,7 @@ function viewAt(nowMs: number, values: readonly number[], everyMs = 5 * second, 
   return { nowMs, memo: new Map(), series: seriesOf, changes: () => [], state: () => [] }
 }
 
-const valuesOf = (state: typeof recordingLag, view: View) => state.at(view, 0).map(({ value }) => value)
+const valuesOf = (state: typeof recordingLag, view: MetricView) => state.at(view, 0).map(({ value }) => value)
 
 describe('recording lag and reachability of a collector that stops reporting', () => {
   it.each([

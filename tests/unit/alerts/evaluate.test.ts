@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { evaluate } from '@/lib/alerts/evaluation/evaluate'
 import type { Measured } from '@/lib/alerts/evaluation/measured'
-import { SampleSeries, type View } from '@/lib/alerts/evaluation/view'
+import { type MetricView, SampleSeries } from '@/lib/alerts/evaluation/view'
 import type { AlertExpression, LabelMatcher, WindowFunction } from '@/lib/contract'
 
 /**
@@ -41,7 +41,7 @@ function histogram(
   return series
 }
 
-function viewOf(series: Record<string, readonly SampleSeries[]>): View {
+function viewOf(series: Record<string, readonly SampleSeries[]>): MetricView {
   return {
     nowMs: now,
     series: (metric) => series[metric] ?? [],

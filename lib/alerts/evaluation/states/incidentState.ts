@@ -13,7 +13,7 @@ const freshForMs = 5_000
 const latest = new WeakMap<ClusterRef, { atMs: number; incidents: readonly Incident[] }>()
 
 /** When live analysis last ran, or 0 if it found an open incident. The overview uses this to skip its own analysis. */
-export function incidentFreeMs(cluster: ClusterRef): number {
+export function incidentFreeAtMs(cluster: ClusterRef): number {
   const known = latest.get(cluster)
   return known?.incidents.every(({ to }) => to !== null) ? Math.round(known.atMs) : 0
 }

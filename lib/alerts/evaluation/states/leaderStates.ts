@@ -26,7 +26,7 @@ const crashLoopRestarts = 3
 const failures = new Set<LeaderChangeInput['transition']>(['crash', 'unresponsive', 'isolated', 'timeout'])
 
 export const leaderChanges = countState(() => true)
-export const unplannedLeaderChanges = countState((change, view) => !isExplained(change, view))
+export const unplannedLeaderChanges = countState((change, view) => !isPlannedChange(change, view))
 
 function countState(counts: (change: LeaderChangeInput, view: StateView) => boolean): RecordedState {
   return {
@@ -81,7 +81,7 @@ function detailsOf(found: readonly LeaderChangeInput[], total: number): Pick<Mea
   }
 }
 
-export function isExplained(change: LeaderChangeInput, view: StateView): boolean {
+export function isPlannedChange(change: LeaderChangeInput, view: StateView): boolean {
   if (change.planned) return true
   if (failures.has(change.transition)) return false
   const memberId = change.fromMemberId

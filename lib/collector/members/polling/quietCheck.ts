@@ -16,7 +16,7 @@ const fullPollEveryMs = 5_000
 const toleranceMs = 500
 
 export class QuietCheck {
-  readonly #probes: Pick<ReadProbes, 'isCalm' | 'readHeader'>
+  readonly #probes: Pick<ReadProbes, 'hasFastReads' | 'readHeader'>
   readonly #timing: Timing
   readonly #intervalFactor: () => number
   #last: PollResult | null = null
@@ -26,7 +26,7 @@ export class QuietCheck {
   #stallCount = 0
   #turn = 0
 
-  constructor(probes: Pick<ReadProbes, 'isCalm' | 'readHeader'>, timing: Timing, intervalFactor: () => number) {
+  constructor(probes: Pick<ReadProbes, 'hasFastReads' | 'readHeader'>, timing: Timing, intervalFactor: () => number) {
     this.#probes = probes
     this.#timing = timing
     this.#intervalFactor = intervalFactor
@@ -39,7 +39,7 @@ export class QuietCheck {
 
   notePoll(result: PollResult): void {
     const before = this.#last
-    const isSteady = isHealthy(result) && result.observed.members.every((member) => this.#probes.isCalm(member))
+    const isSteady = isHealthy(result) && result.observed.members.every((member) => this.#probes.hasFastReads(member))
     const isSameTerm = before?.leader?.leader.term === result.leader?.leader.term
     this.#steadySinceMs = isSteady && isSameTerm ? Math.min(this.#steadySinceMs, result.atMs) : Number.POSITIVE_INFINITY
     const members = [...(before?.observed.members ?? []), ...result.observed.members]

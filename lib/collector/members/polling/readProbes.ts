@@ -59,14 +59,15 @@ export class ReadProbes {
       const route = this.#routeOf(member)
       // Reads that failed while a member was down or had no leader say nothing about it after its recovery.
       if (route === null || member.healthy === false) probe.recent = []
-      const isCalm = probe.recent.every(({ result }) => result === 'fast')
-      if (route === null || probe.isPending || (isCalm && Math.abs(nowMs - probe.startedMs) < idleIntervalMs)) continue
+      const hasFastReads = probe.recent.every(({ result }) => result === 'fast')
+      if (route === null || probe.isPending || (hasFastReads && Math.abs(nowMs - probe.startedMs) < idleIntervalMs))
+        continue
       void this.#read(probe, route)
     }
   }
 
   /** True if the member can be probed, and all its recent reads were fast. */
-  isCalm(member: KnownMember): boolean {
+  hasFastReads(member: KnownMember): boolean {
     return this.#routeOf(member) !== null && this.recent(member.id).every(({ result }) => result === 'fast')
   }
 

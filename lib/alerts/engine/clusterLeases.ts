@@ -1,5 +1,5 @@
 import type { AlertLease, AlertShare, ClusterRef, EvaluationReport } from '../../store'
-import { incidentFreeMs } from '../evaluation/states/incidentState'
+import { incidentFreeAtMs } from '../evaluation/states/incidentState'
 import type { EngineOptions } from './options'
 import { RuleErrorList } from './ruleErrorList'
 
@@ -11,7 +11,7 @@ export interface LeasedCluster {
 }
 
 /** Instances divide the configured clusters among them with leases. This class holds this process's leases. */
-export class ClusterShare {
+export class ClusterLeases {
   leased: readonly LeasedCluster[] = []
   latest: AlertShare | null = null
   #known: readonly ClusterRef[] = []
@@ -39,7 +39,7 @@ export class ClusterShare {
       owner,
       this.#known.map(({ id }) => id),
       ttlMs,
-      { ...report, incidentFreeAt: new Map(this.leased.map(({ cluster }) => [cluster.id, incidentFreeMs(cluster)])) },
+      { ...report, incidentFreeAt: new Map(this.leased.map(({ cluster }) => [cluster.id, incidentFreeAtMs(cluster)])) },
     )
     this.latest = share
     this.leased = this.#known.flatMap((cluster) => {
