@@ -3,7 +3,7 @@
  * as the API server wrote them. The text must already have been accepted by `JSON.parse`.
  */
 
-export interface Member {
+export interface JsonMember {
   /** The offset of the name's opening quote. */
   readonly nameAt: number
   readonly from: number
@@ -12,9 +12,9 @@ export interface Member {
 }
 
 /** Finds a member of the object that starts at `at`, or returns null. The last duplicate wins, as in JSON.parse. */
-export function memberOf(text: string, at: number, name: string): Member | null {
+export function memberOf(text: string, at: number, name: string): JsonMember | null {
   const quoted = JSON.stringify(name)
-  let found: Member | null = null
+  let found: JsonMember | null = null
   let i = skipSpace(text, at + 1)
   while (text[i] === '"') {
     const nameEnd = stringEnd(text, i)
@@ -42,7 +42,7 @@ export function* elementsOf(text: string, at: number): Generator<{ readonly from
 /** Removes the member at `path`, together with its comma. */
 export function withoutMember(text: string, path: readonly string[]): string {
   let at = skipSpace(text, 0)
-  let member: Member | null = null
+  let member: JsonMember | null = null
   for (const name of path) {
     if (text[at] !== '{') return text
     member = memberOf(text, at, name)

@@ -1,7 +1,7 @@
 import type { RecordedTime, Takeover } from './profile'
 
 /** A key that competes for a lock or for leadership. */
-export interface Claim {
+export interface LockContender {
   readonly key: string
   readonly createRevision: bigint
   readonly name: string
@@ -10,7 +10,7 @@ export interface Claim {
 /** `claim` is null if the key was deleted. */
 export interface ClaimEvent extends RecordedTime {
   readonly key: string
-  readonly claim: Claim | null
+  readonly claim: LockContender | null
 }
 
 /** The state from this revision on: `queue[0]` is the holder, and the others are waiting. */
@@ -22,7 +22,7 @@ export interface HolderState extends RecordedTime {
 const maxQueueNames = 21
 
 export interface ReplayStart extends RecordedTime {
-  readonly claims: readonly Claim[]
+  readonly claims: readonly LockContender[]
   /** The previous holder, if the key has no holder at the start. */
   readonly vacancy: { readonly holder: string; readonly since: RecordedTime } | null
 }
@@ -40,7 +40,7 @@ export function replayClaims(
   const live = new Map(start.claims.map((claim) => [claim.key, claim]))
   const standings: HolderState[] = []
   const takeovers: Takeover[] = []
-  const recordState = ({ revision, atMs, isEstimated }: RecordedTime): Claim | undefined => {
+  const recordState = ({ revision, atMs, isEstimated }: RecordedTime): LockContender | undefined => {
     const queue = [...live.values()].sort((a, b) => Number(a.createRevision - b.createRevision))
     const names = queue.slice(0, maxQueueNames).map(({ name }) => name)
     standings.push({ revision, atMs, isEstimated, queue: names, waiters: Math.max(0, queue.length - 1) })

@@ -6,7 +6,7 @@
  * - `x`: the request removed the object immediately.
  */
 
-export type Claim =
+export type RevisionClaim =
   | { readonly kind: 'made' | 'before'; readonly revision: bigint }
   | { readonly kind: 'removed' }
   | { readonly kind: 'gone'; readonly objects: readonly DeletedObject[] }
@@ -29,7 +29,7 @@ export function deletedClaim(objects: readonly { namespace: string; name: string
 }
 
 /** Returns null if the text contains no claim. */
-export function readClaim(text: string): Claim | null {
+export function readClaim(text: string): RevisionClaim | null {
   const rest = text.slice(1)
   if (text.startsWith('=')) return { kind: 'made', revision: BigInt(rest) }
   if (text.startsWith('>')) return { kind: 'before', revision: BigInt(rest) }

@@ -4,13 +4,13 @@ import { formatBytes, formatRoundedDuration, formatTimestamp, plural } from './u
 
 /** A cluster's health as text. Overview, Members and `status` all take their headline from here. */
 
-export interface Health {
+export interface HealthLabel {
   readonly tone: StatusTone
   readonly label: string
   readonly detail: string
 }
 
-export interface Problem extends Health {
+export interface HealthProblem extends HealthLabel {
   readonly tone: 'critical' | 'warn'
   /** Completes a sentence that starts with the cluster's name. */
   readonly predicate: string
@@ -29,14 +29,14 @@ const quotaCriticalMs = 2 * 86_400_000
 const nearlyFullShare = 0.8
 
 /** Returns the most severe problem, or the member count if there is no problem. */
-export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): Health {
+export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): HealthLabel {
   const health = observedHealth(cluster, nowMs)
   if (!cluster.overloaded) return health
   const detail = `${health.detail}. ${overloadNotice}`
   return { tone: health.tone === 'ok' ? 'info' : health.tone, label: health.label, detail }
 }
 
-function observedHealth(cluster: Cluster, nowMs: number): Health {
+function observedHealth(cluster: Cluster, nowMs: number): HealthLabel {
   const { quorum, state, error, source } = cluster
   if (state === 'archived') return { tone: 'unknown', label: 'Archived', detail: 'history only, not recorded' }
   const [worst] = clusterProblems(cluster, nowMs)
@@ -51,12 +51,12 @@ function observedHealth(cluster: Cluster, nowMs: number): Health {
 }
 
 /** "3 of 3 members healthy, tolerates 1 failure", or "No quorum: ...". */
-export function formatHealth({ label, detail }: Health): string {
+export function formatHealth({ label, detail }: HealthLabel): string {
   return `${label}${/^\d|:/.test(label) ? ',' : ':'} ${detail}`
 }
 
 /** Lists the problems of a cluster, most severe first. */
-export function clusterProblems(cluster: Cluster, nowMs: number): readonly Problem[] {
+export function clusterProblems(cluster: Cluster, nowMs: number): readonly HealthProblem[] {
   if (cluster.state === 'archived') return []
   // Without a collector, all other data is stale.
   if (cluster.state === 'stopped') return recordingProblems(cluster, nowMs)
@@ -71,7 +71,7 @@ export function clusterProblems(cluster: Cluster, nowMs: number): readonly Probl
   return problems.sort((a, b) => Number(b.tone === 'critical') - Number(a.tone === 'critical'))
 }
 
-const critical = (label: string, detail: string, predicate: string): Problem[] => [
+const critical = (label: string, detail: string, predicate: string): HealthProblem[] => [
   { tone: 'critical', label, detail, predicate },
 ]
 
@@ -95,14 +95,14 @@ const isUnreachable = ({ quorum: { voters, responding, healthy, unknown }, error
   voters > 0 && responding === 0 && healthy === 0 && (unknown < voters || error !== null)
 const causeOf = ({ error }: Cluster, fallback: string) => error?.replace(/[.\s]+$/, '') ?? fallback
 
-function clusterIdProblems({ foreign, clusterId }: Cluster): Problem[] {
+function clusterIdProblems({ foreign, clusterId }: Cluster): HealthProblem[] {
   if (foreign.length === 0) return []
   const found = foreign.map((one) => `${one.endpoint} belongs to cluster ${one.clusterId}`).join(' and ')
   const detail = `${found}, expected ${clusterId}`
   return critical('Cluster ID mismatch', detail, `has a cluster ID mismatch (${detail})`)
 }
 
-function quorumProblems(cluster: Cluster): Problem[] {
+function quorumProblems(cluster: Cluster): HealthProblem[] {
   const { quorum } = cluster
   const { voters, healthy, responding, needed, state } = quorum
   if (voters === 0) return []
@@ -128,7 +128,7 @@ function quorumProblems(cluster: Cluster): Problem[] {
   return [{ tone: 'warn', label: count, detail: tolerance(quorum), predicate }]
 }
 
-function degradedProblems(cluster: Cluster): Problem[] {
+function degradedProblems(cluster: Cluster): HealthProblem[] {
   const { degraded = [] } = cluster
   if (degraded.length === 0) return []
   const detail = degraded
@@ -138,7 +138,7 @@ function degradedProblems(cluster: Cluster): Problem[] {
   return [{ tone: 'warn', label: memberCount(cluster), detail, predicate }]
 }
 
-function dataProblems(cluster: Cluster): Problem[] {
+function dataProblems(cluster: Cluster): HealthProblem[] {
   const { diverged, alarms } = cluster
   const names = diverged.map(({ memberId, name }) => name || memberId).join(' and ')
   const difference = diverged.length === 1 ? `${names} differs from the others` : `${names} differ`
@@ -178,7 +178,7 @@ export function noDataSince({ error, since }: Pick<Cluster, 'error' | 'since'>, 
   return error?.startsWith(staleCollectorPrefix) ? `No data since ${formatTimestamp(Date.parse(since), nowMs)}` : null
 }
 
-function recordingProblems(cluster: Cluster, nowMs: number): Problem[] {
+function recordingProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
   const { state, quorum } = cluster
   if (state !== 'stopped' && state !== 'reconnecting') return []
   if (state === 'reconnecting' && cluster.error === null && nowMs - Date.parse(cluster.since) < connectingMs) return []
@@ -217,7 +217,7 @@ export function formatQuotaUsage(cluster: Cluster): string | null {
   ].join(', ')
 }
 
-export function quotaProblems(cluster: Cluster, nowMs: number): Problem[] {
+export function quotaProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
   const forecast = timeToQuota(cluster, nowMs)
   const detail = formatQuotaUsage(cluster)
   if (forecast === null || forecast.tone === 'neutral' || detail === null) return []

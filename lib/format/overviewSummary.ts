@@ -1,5 +1,5 @@
 import type { Alert, Cluster, Incident, LeaderChange, WorkloadsResponse } from '../contract'
-import { clusterHealth, clusterProblems, formatHealth, overloadNotice, type Problem } from './clusterHealth'
+import { clusterHealth, clusterProblems, formatHealth, type HealthProblem, overloadNotice } from './clusterHealth'
 import { formatBacklog } from './clusterStatus'
 import { highestSeverity } from './severity'
 import type { StatusTone } from './statusTone'
@@ -57,7 +57,7 @@ export function attentionReasons(cluster: Cluster, facts: ClusterFacts, nowMs: n
 }
 
 /** Describes the most severe open incident, ignoring `info`. An incident can be open while all members are healthy. */
-export function incidentProblems(open: NonNullable<ClusterFacts['incidents']>): Problem[] {
+export function incidentProblems(open: NonNullable<ClusterFacts['incidents']>): HealthProblem[] {
   const worst =
     open.find(({ severity }) => severity === 'critical') ?? open.find(({ severity }) => severity === 'warning')
   if (worst === undefined) return []

@@ -4,7 +4,7 @@ import type { Log } from '../core/log'
 /** The largest accepted audit batch. The API server sends at most 10 MiB per batch if truncation is enabled. */
 export const auditBatchBytes = 16 * 1024 * 1024
 
-export interface Rejection {
+export interface BatchRejection {
   readonly status: number
   readonly reason: string
   readonly batches: number
@@ -21,7 +21,7 @@ const maxEntries = 500
  * check rejects requests before any route runs.
  */
 export class RejectedBatches {
-  readonly #entries = new Map<string, Rejection & { readonly cluster: string }>()
+  readonly #entries = new Map<string, BatchRejection & { readonly cluster: string }>()
   readonly #log: Log
 
   constructor(log: Log) {
@@ -45,7 +45,7 @@ export class RejectedBatches {
   }
 
   /** Lists a cluster's rejections. Those for unknown cluster names are included, because they are probably typos. */
-  of(cluster: string): Rejection[] {
+  of(cluster: string): BatchRejection[] {
     return [...this.#entries.values()]
       .filter((entry) => entry.cluster === cluster || entry.status === 404)
       .sort((a, b) => b.lastMs - a.lastMs)

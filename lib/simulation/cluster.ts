@@ -3,7 +3,7 @@ import type { Clock } from '../core/clock'
 import { etcdError } from './etcdError'
 import type { Keyspace } from './keyspace'
 import { Leases } from './leases'
-import { type Applied, type Entry, Member, type MemberConfig, type MemberState, type Outcome } from './member'
+import { type Applied, Member, type MemberConfig, type MemberState, type Outcome, type RaftEntry } from './member'
 
 /**
  * A simulated Raft cluster with one leader per term. It commits entries while it has a quorum, and holds an election
@@ -59,7 +59,7 @@ export class Cluster {
   /** A new etcd elects its first leader in term 2. */
   #term = 2n
   #leader: Member | null = null
-  #entries: Entry[] = []
+  #entries: RaftEntry[] = []
   #lastIndex = 0n
   #electing = false
   readonly #waiters: (() => void)[] = []
@@ -170,9 +170,15 @@ export class Cluster {
     }
   }
 
-  #commit(run: Entry['run'], proposer: Entry['proposer']): void {
+  #commit(run: RaftEntry['run'], proposer: RaftEntry['proposer']): void {
     this.#lastIndex++
-    const entry: Entry = { index: this.#lastIndex, term: this.#term, committedMs: this.clock.nowMs(), run, proposer }
+    const entry: RaftEntry = {
+      index: this.#lastIndex,
+      term: this.#term,
+      committedMs: this.clock.nowMs(),
+      run,
+      proposer,
+    }
     this.#entries.push(entry)
     if (this.#entries.length > 2 * keptEntries) this.#entries = this.#entries.slice(-keptEntries)
     for (const member of this.#reachable()) member.enqueue(entry)

@@ -2,7 +2,7 @@ import type { Clock } from '../core/clock'
 import { type Commit, Keyspace } from './keyspace'
 
 /** A committed Raft entry. Each member applies the entries to its own state, in order. */
-export interface Entry {
+export interface RaftEntry {
   readonly index: bigint
   readonly term: bigint
   readonly committedMs: number
@@ -55,12 +55,12 @@ export class Member {
   /** Called for each revision that this member applies. */
   onCommit: (commit: Commit) => void = () => undefined
   /** Called for each applied entry. `commit` is null if it changed no key. */
-  onApplied: (entry: Entry, commit: Commit | null) => void = () => undefined
+  onApplied: (entry: RaftEntry, commit: Commit | null) => void = () => undefined
   /** Called when its state is replaced by a snapshot from the leader or by a restored backup. */
   onReplaced: () => void = () => undefined
   readonly #clock: Clock
   readonly #ended: AbortSignal
-  #queue: Entry[] = []
+  #queue: RaftEntry[] = []
   #applying = false
   #sleepAbort = new AbortController()
   #waiting: { readonly index: bigint; readonly done: () => void }[] = []
@@ -73,7 +73,7 @@ export class Member {
   }
 
   /** Queues a committed entry, which is applied after `lagMs`. Entries must arrive in order. */
-  enqueue(entry: Entry): void {
+  enqueue(entry: RaftEntry): void {
     this.#queue.push(entry)
     this.committedIndex = entry.index
     void this.#apply()
@@ -116,7 +116,7 @@ export class Member {
     this.#applying = false
   }
 
-  #run(entry: Entry): void {
+  #run(entry: RaftEntry): void {
     const { run, proposer, term, index } = entry
     let outcome: Outcome
     let commit: Commit | null = null

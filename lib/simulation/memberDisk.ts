@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
 import type { SavedState } from './cluster'
 import { type Commit, Keyspace, type Version } from './keyspace'
-import type { Entry, Member } from './member'
+import type { Member, RaftEntry } from './member'
 import { decode, encode, type Init, type Message, many, one } from './wire/codec'
 import { event } from './wire/messages'
 
@@ -73,7 +73,7 @@ export class MemberDisk {
     await this.#state?.close()
   }
 
-  #append({ index, term }: Entry, commit: Commit | null): void {
+  #append({ index, term }: RaftEntry, commit: Commit | null): void {
     const { keyspace } = this.#member.state
     const leaseIds = new Set(commit?.events.map(({ leaseId }) => leaseId))
     const leases = [...leaseIds].flatMap((id) => keyspace.lease(id) ?? []).map(leaseOf)

@@ -1,11 +1,11 @@
 import { anywhere } from '../../kubernetes/redact/defaultRules'
-import type { Subject } from '../../kubernetes/redact/subject'
+import type { RedactionSubject } from '../../kubernetes/redact/subject'
 import type { KeyRule, Profile } from '../profile'
 
 const apisixKey =
   /\/(routes|stream_routes|services|upstreams|consumers|consumer_groups|ssls?|secrets|global_rules|plugin_configs|plugin_metadata)\/[^/]/
 /** Under a root other than `/apisix`, values are recognized by their timestamp or their plugins. */
-const isApisix = ({ text, type, isKubernetesKey }: Subject, value: Buffer | null) =>
+const isApisix = ({ text, type, isKubernetesKey }: RedactionSubject, value: Buffer | null) =>
   type === null &&
   !isKubernetesKey &&
   apisixKey.test(text) &&

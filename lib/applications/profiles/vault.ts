@@ -1,4 +1,4 @@
-import type { Subject } from '../../kubernetes/redact/subject'
+import type { RedactionSubject } from '../../kubernetes/redact/subject'
 import type { KeyRule, Profile } from '../profile'
 
 /** The backend's `path` option sets the root. A custom root is recognized if its last segment contains "vault". */
@@ -7,12 +7,12 @@ const areas = ['logical', 'auth', 'audit', 'namespaces', 'sys', 'core']
 const otherRoot = new RegExp(`vault[^/]*/(?=(${areas.join('|')})/)`, 'i')
 
 /** Returns the part of a key below Vault's root, or null if the key is not Vault's. */
-function pathOf({ text, isKubernetesKey }: Subject): string | null {
+function pathOf({ text, isKubernetesKey }: RedactionSubject): string | null {
   const found = /^\/?vault\//.exec(text) ?? (isKubernetesKey ? null : otherRoot.exec(text))
   return found && text.slice(found.index + found[0].length)
 }
 
-function isVaultValue(subject: Subject): boolean {
+function isVaultValue(subject: RedactionSubject): boolean {
   const path = pathOf(subject)
   return path !== null && !/^core\/lock(\/|$)/.test(path)
 }

@@ -1,6 +1,6 @@
 import { badFile } from '../badFile'
 import { ClusterDetector } from './clusterDetector'
-import { InvalidLineError, LineReader } from './exposedLine'
+import { InvalidLineError, LineReader } from './expositionLine'
 import { type ImportedSeries, importedSeries, type MetricReadOptions, serverIdMetric } from './importedSeries'
 
 /**

@@ -1,6 +1,6 @@
 import { type WantedMetric, wantedMetric } from '../../collector/members/metrics/wantedMetrics'
 import { metricKind } from '../../promql/exposedMetrics'
-import { type ExposedSeries, InvalidLineError } from './exposedLine'
+import { type ExposedSeries, InvalidLineError } from './expositionLine'
 
 /** A Prometheus series that belongs in the metric history of an etcd member. */
 export interface ImportedSeries {

@@ -6,7 +6,7 @@ import { isLoopback } from '../../core/system/loopback'
 import type { SampleInput } from '../../store'
 import { clusterLabelPattern } from '../metrics/clusterDetector'
 import { type Labels, literal, type Period, type Query, type RemoteSeries, rangeOf, selector } from './client'
-import type { Target } from './targets'
+import type { PrometheusTarget } from './targets'
 
 /** Finds the node_exporter on a member's host, and reduces its metrics to one series each. */
 
@@ -32,7 +32,7 @@ function hostOf(address: string): string[] {
 }
 
 /** Returns the labels of the node_exporter on the member's host. Returns null unless exactly one host matches. */
-export async function findHost(query: Query, target: Target, period: Period): Promise<Labels | null> {
+export async function findHost(query: Query, target: PrometheusTarget, period: Period): Promise<Labels | null> {
   // Two clusters can use the same private addresses, so exporters with another cluster's label are excluded.
   const sameCluster = Object.fromEntries(
     Object.entries(target.labels).flatMap(([name, value]) =>
@@ -60,7 +60,7 @@ export async function findHost(query: Query, target: Target, period: Period): Pr
 export async function readHostSamples(
   query: Query,
   host: Labels,
-  target: Target,
+  target: PrometheusTarget,
   period: Period,
 ): Promise<TimedSamples[]> {
   const wanted = selector({ ...host, __name__: sources.map(({ from }) => from), mode: ['steal', ''] })

@@ -8,7 +8,7 @@ import { defaultReadOptions, importedSeries } from '../metrics/importedSeries'
 import { SampleBuffer } from '../metrics/sampleBuffer'
 import { scrapesOf } from '../metrics/targetScrapes'
 import { literal, type Period, type Query, type RemoteSeries, rangeOf, selector } from './client'
-import type { Target } from './targets'
+import type { PrometheusTarget } from './targets'
 
 /** Reads a target's raw samples and regroups them into scrapes, as the import of a file does. */
 
@@ -22,14 +22,14 @@ const streamMethods = ['Watch', 'LeaseKeepAlive', 'Snapshot']
 const patternsOf = (families: readonly string[]) =>
   families.map((name) => (metricKind(name) === 'histogram' ? `${name}_(bucket|sum)` : name))
 
-export function readMetrics(query: Query, target: Target, metrics: readonly string[], period: Period) {
+export function readMetrics(query: Query, target: PrometheusTarget, metrics: readonly string[], period: Period) {
   return query(selector({ ...target.labels, __name__: patternsOf(metrics) }) + rangeOf(period), period.toMs)
 }
 
 /** Reads every metric that the collector stores. */
 export async function readAllMetrics(
   query: Query,
-  target: Target,
+  target: PrometheusTarget,
   period: Period,
   named: NamedMetrics,
 ): Promise<RemoteSeries[]> {
@@ -52,7 +52,7 @@ export async function readAllMetrics(
 /** Returns the target's scrapes, oldest first. A failed scrape contains only `up`. */
 export function* scrapesFrom(
   found: readonly RemoteSeries[],
-  target: Target,
+  target: PrometheusTarget,
   names: ReadonlyMap<string, string>,
   named = noNamedMetrics,
 ): Generator<Scrape> {
@@ -78,7 +78,7 @@ export function* scrapesFrom(
     yield withDerivedSeries(scrape, target, named)
 }
 
-function withDerivedSeries(scrape: Scrape, { id, name }: Target, named: NamedMetrics): Scrape {
+function withDerivedSeries(scrape: Scrape, { id, name }: PrometheusTarget, named: NamedMetrics): Scrape {
   const families = [...groupBy(scrape.series.values(), ({ metric }) => metric)]
   const series = new Map(scrape.series)
   for (const derived of derivedSeries(families.map(([metric, points]) => ({ name: metric, series: points })))) {

@@ -8,7 +8,7 @@ import type { Period, Query } from './client'
 import { findHost, readHostSamples, type TimedSamples } from './hostMetrics'
 import { leaderChangesOf, leaderMetrics, type RoleReport, roleReportOf } from './leaderChanges'
 import { readAllMetrics, readMetrics, scrapesFrom } from './memberScrapes'
-import { type ClusterIdentity, findTargets, intervalsOf, peersMetric, type Target } from './targets'
+import { type ClusterIdentity, findTargets, intervalsOf, type PrometheusTarget, peersMetric } from './targets'
 
 /**
  * Reads one period of a cluster from Prometheus. The scrapes just before the period are read too, as a baseline. The
@@ -39,7 +39,7 @@ export interface PeriodRequest {
 
 export interface PeriodData {
   readonly period: Period
-  readonly targets: readonly (Target & { readonly host: string | null })[]
+  readonly targets: readonly (PrometheusTarget & { readonly host: string | null })[]
   /** Each list is in ascending order. */
   readonly samples: readonly (readonly TimedSamples[])[]
   readonly states: readonly MemberStateInterval[]
@@ -61,7 +61,7 @@ export async function readPeriod(query: Query, request: PeriodRequest): Promise<
 
   const targets: PeriodData['targets'][number][] = []
   const samples: TimedSamples[][] = []
-  const scraped = new Map<Target, Scrape[]>()
+  const scraped = new Map<PrometheusTarget, Scrape[]>()
   for (const target of found) {
     const host = await findHost(query, target, { fromMs: fromMs - maxSpanMs, toMs })
     targets.push({ ...target, host: host?.instance ?? null })
@@ -139,7 +139,10 @@ async function readRoles(query: Query, identity: ClusterIdentity, period: Period
  * A failed scrape often means only that Prometheus cannot reach the metrics port. A member counts as down if a peer
  * also reported the loss of its connection to it, within `withinMs`.
  */
-function downReports(scrapes: readonly Scrape[], withinMs: number): (member: Target, atMs: number) => boolean {
+function downReports(
+  scrapes: readonly Scrape[],
+  withinMs: number,
+): (member: PrometheusTarget, atMs: number) => boolean {
   const lost = scrapes.flatMap(({ atMs, series }) =>
     [...series.values()].flatMap(({ metric, labels, value }) =>
       metric === peersMetric && value === 0 ? [{ atMs, name: labels.to }] : [],

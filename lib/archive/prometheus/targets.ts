@@ -16,7 +16,7 @@ interface KnownMember {
   readonly peerUrls: readonly string[]
 }
 
-export interface Target extends KnownMember {
+export interface PrometheusTarget extends KnownMember {
   readonly instance: string
   /** The labels that Prometheus adds to every series of the target. */
   readonly labels: Labels
@@ -39,7 +39,7 @@ export async function findTargets(
   query: Query,
   { match, members }: ClusterIdentity,
   period: Period,
-): Promise<Target[]> {
+): Promise<PrometheusTarget[]> {
   const range = rangeOf(period)
   const withIds = (label: string, ids: readonly string[]) =>
     members === null ? match : { ...match, [label]: [...new Set(ids)].map(literal) }
@@ -89,11 +89,12 @@ export async function findTargets(
  * Keeps one target per member at any time. Two jobs or two Prometheus replicas can scrape the same member, and using
  * both would count every increase twice.
  */
-function withoutDuplicates(targets: readonly Target[]): Target[] {
-  const startsAfter = (one: Target, other: Target) => (one.scrapesMs[0] ?? 0) > (other.scrapesMs.at(-1) ?? 0)
-  const kept: Target[] = []
+function withoutDuplicates(targets: readonly PrometheusTarget[]): PrometheusTarget[] {
+  const startsAfter = (one: PrometheusTarget, other: PrometheusTarget) =>
+    (one.scrapesMs[0] ?? 0) > (other.scrapesMs.at(-1) ?? 0)
+  const kept: PrometheusTarget[] = []
   // Prefer the target with more scrapes. Ignore a difference of one, so that consecutive periods use the same replica.
-  const lead = (a: Target, b: Target) => Math.trunc((b.scrapesMs.length - a.scrapesMs.length) / 2)
+  const lead = (a: PrometheusTarget, b: PrometheusTarget) => Math.trunc((b.scrapesMs.length - a.scrapesMs.length) / 2)
   for (const target of targets.toSorted((a, b) => lead(a, b) || selector(a.labels).localeCompare(selector(b.labels)))) {
     const others = kept.filter(({ id }) => id === target.id)
     if (others.every((other) => startsAfter(target, other) || startsAfter(other, target))) kept.push(target)
@@ -102,7 +103,7 @@ function withoutDuplicates(targets: readonly Target[]): Target[] {
 }
 
 /** The typical scrape interval of each target. */
-export function intervalsOf(targets: readonly Target[]): number[] {
+export function intervalsOf(targets: readonly PrometheusTarget[]): number[] {
   const found = targets.flatMap(
     ({ scrapesMs }) => median(scrapesMs.slice(1).map((atMs, index) => atMs - (scrapesMs[index] ?? 0))) ?? [],
   )

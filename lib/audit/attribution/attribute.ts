@@ -2,7 +2,7 @@ import type { Attribution, StoredRequest } from '../../store'
 import { type Candidates, candidatesOf } from './candidates'
 import type { Evidence } from './evidence'
 import { type Interval, intersect, overlaps } from './interval'
-import type { Step } from './matchWeight'
+import type { VersionInContext } from './matchWeight'
 import { type Sequence, sequencesOf } from './sequences'
 import { backlogMs, type RecordedChange, type Version } from './versions'
 import { succeeded, userOf, type Write, writesOf } from './writes'
@@ -19,7 +19,7 @@ export async function attribute<Change extends RecordedChange>(
   readEvidence: (change: Change) => Promise<Evidence>,
 ): Promise<Attribution[]> {
   const changes = new Map(versions.map(({ change }) => [change.revision, change]))
-  const evidenceOf = async ({ version }: Step) => {
+  const evidenceOf = async ({ version }: VersionInContext) => {
     const change = changes.get(version.change.revision)
     return change === undefined ? {} : readEvidence(change)
   }
@@ -65,7 +65,7 @@ async function decide(
   sequence: Sequence,
   firstPass: Candidates,
   offsetMs: number,
-  evidenceOf: (step: Step) => Promise<Evidence>,
+  evidenceOf: (step: VersionInContext) => Promise<Evidence>,
 ): Promise<Attribution[]> {
   const { writes } = sequence
   let { steps } = sequence
@@ -122,7 +122,7 @@ async function decide(
  * Flags the changes that were recorded late. Such a change has a candidate in `possible`, which allows for a recording
  * delay, but none in `prompt`. Changes within `backlogMs` of a late change are flagged too.
  */
-function lateSteps(steps: readonly Step[], prompt: Candidates, possible: Candidates): boolean[] {
+function lateSteps(steps: readonly VersionInContext[], prompt: Candidates, possible: Candidates): boolean[] {
   const lateMs = steps.flatMap(({ version }, index) =>
     prompt.remaining[index]?.length === 0 && possible.remaining[index]?.length ? version.change.atMs : [],
   )
@@ -130,7 +130,11 @@ function lateSteps(steps: readonly Step[], prompt: Candidates, possible: Candida
 }
 
 /** Returns the unmatched updates that fall in a gap in history. The value re-listed after the gap includes them. */
-function missedWrites(step: Step | undefined, writes: readonly Write[], explained: Candidates['remaining']): Write[] {
+function missedWrites(
+  step: VersionInContext | undefined,
+  writes: readonly Write[],
+  explained: Candidates['remaining'],
+): Write[] {
   if (step === undefined || step.version.change.op === 'delete') return []
   const { possible } = step.version
   const sincePrevious = { ...possible, fromMs: Math.max(possible.fromMs, step.previous?.recorded.fromMs ?? 0) }
@@ -140,7 +144,11 @@ function missedWrites(step: Step | undefined, writes: readonly Write[], explaine
   )
 }
 
-function isUnambiguous({ version }: Step, matches: readonly Write[] = [], remaining: readonly Write[] = []): boolean {
+function isUnambiguous(
+  { version }: VersionInContext,
+  matches: readonly Write[] = [],
+  remaining: readonly Write[] = [],
+): boolean {
   if (matches.length === 0) return true
   const needsFinalizers = version.change.op === 'delete' && remaining.some(({ effect }) => effect === 'update')
   return version.change.atSource === 'observed' && !needsFinalizers && new Set(remaining.map(userOf)).size === 1

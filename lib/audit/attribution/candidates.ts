@@ -1,6 +1,6 @@
 import { align } from './align'
 import { type Interval, intersect, overlaps } from './interval'
-import { type Step, weightOf } from './matchWeight'
+import { type VersionInContext, weightOf } from './matchWeight'
 import { succeeded, type Write } from './writes'
 
 /** The writes that could have produced each version of one object. */
@@ -16,7 +16,7 @@ export interface Candidates {
 
 /** `writes` must be sorted by start time. `windows` are the intervals in which each step could have been written. */
 export function candidatesOf(
-  steps: readonly Step[],
+  steps: readonly VersionInContext[],
   writes: readonly Write[],
   windows: readonly Interval[],
 ): Candidates {
@@ -52,7 +52,11 @@ export function candidatesOf(
  * Narrows the time window of each version. If an update's audit event names a version, that version was current during
  * the request. It was therefore written before the request ended, and the next version after the request began.
  */
-function tightenWindows(steps: readonly Step[], writes: readonly Write[], windows: readonly Interval[]): Interval[] {
+function tightenWindows(
+  steps: readonly VersionInContext[],
+  writes: readonly Write[],
+  windows: readonly Interval[],
+): Interval[] {
   const indexOf = new Map(steps.map(({ version }, index) => [version.change.revision, index]))
   const bounds = [...windows]
   const limit = (index: number, { fromMs = -Infinity, toMs = Infinity }: Partial<Interval>) => {

@@ -3,7 +3,7 @@ import type { Version } from './versions'
 import type { Write } from './writes'
 
 /** A version with its neighbours in the object's history. They are undefined outside the range that was read. */
-export interface Step {
+export interface VersionInContext {
   readonly version: Version
   readonly previous: Version | undefined
   readonly next: Version | undefined
@@ -19,7 +19,7 @@ const matchWeight = 10
 const confirmationBonus = 3
 
 /** Scores how well a write explains a version, ignoring time and order. 0 means that it cannot be the cause. */
-export function weightOf(step: Step, write: Write): number {
+export function weightOf(step: VersionInContext, write: Write): number {
   if (!matchesEffect(step, write) || !matchesClaim(step, write)) return 0
   if (write.effect === 'remove' && write.claim?.kind === 'removed') return matchWeight + confirmationBonus
   // This version is an ordinary update. A delete request only sometimes causes one, so it gets a lower weight.
@@ -30,7 +30,7 @@ export function weightOf(step: Step, write: Write): number {
   return agrees ? matchWeight + confirmationBonus : matchWeight
 }
 
-function matchesEffect({ version, next, wasTerminating }: Step, { effect, request }: Write): boolean {
+function matchesEffect({ version, next, wasTerminating }: VersionInContext, { effect, request }: Write): boolean {
   const { op, resource, significance, manager, summary } = version.change
   const isPlainUpdate = op === 'update' && !version.startsDeletion
   switch (effect) {
@@ -51,7 +51,7 @@ function matchesEffect({ version, next, wasTerminating }: Step, { effect, reques
   }
 }
 
-function matchesClaim({ version: { change }, previous, next }: Step, { claim, effect }: Write): boolean {
+function matchesClaim({ version: { change }, previous, next }: VersionInContext, { claim, effect }: Write): boolean {
   const follows = (revision: bigint) => change.revision > revision && (previous?.change.revision ?? 0n) <= revision
   switch (claim?.kind) {
     case 'before':

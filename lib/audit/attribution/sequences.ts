@@ -1,11 +1,11 @@
 import { overlaps, spanOf } from './interval'
-import type { Step } from './matchWeight'
+import type { VersionInContext } from './matchWeight'
 import { collectionOf, objectOf, type Version } from './versions'
 import type { Write } from './writes'
 
 /** The versions in revision order, and the writes that may have produced them in order of start time. */
 export interface Sequence {
-  readonly steps: readonly Step[]
+  readonly steps: readonly VersionInContext[]
   readonly writes: readonly Write[]
 }
 
@@ -31,7 +31,7 @@ export function sequencesOf(versions: readonly Version[], writes: readonly Write
     if (!isNamed) generated.push(...groupVersions.filter(({ change }) => change.op === 'create'))
     const steps = groupVersions
       .map(
-        (version, index): Step => ({
+        (version, index): VersionInContext => ({
           version,
           previous: groupVersions[index - 1],
           next: groupVersions[index + 1],
@@ -48,7 +48,7 @@ export function sequencesOf(versions: readonly Version[], writes: readonly Write
   generated.sort((a, b) => Number(a.change.revision - b.change.revision))
   for (const [collection, groupVersions] of groupBy(generated, ({ change }) => collectionOf(change))) {
     const steps = groupVersions.map(
-      (version): Step => ({ version, previous: undefined, next: undefined, wasTerminating: undefined }),
+      (version): VersionInContext => ({ version, previous: undefined, next: undefined, wasTerminating: undefined }),
     )
     sequences.push(...split(steps, unnamedOf(collection, true)))
   }
@@ -59,7 +59,7 @@ export function sequencesOf(versions: readonly Version[], writes: readonly Write
  * Splits a long sequence. Each part keeps every write that overlaps it in time. Extra writes can make a result
  * ambiguous, but not wrong.
  */
-function split(steps: readonly Step[], writes: readonly Write[]): Sequence[] {
+function split(steps: readonly VersionInContext[], writes: readonly Write[]): Sequence[] {
   const parts: Sequence[] = []
   for (let from = 0; from < steps.length; from += maxSteps) {
     const part = steps.slice(from, from + maxSteps)

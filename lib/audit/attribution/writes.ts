@@ -1,5 +1,5 @@
 import type { AuditRequest, StoredRequest } from '../../store'
-import { type Claim, readClaim } from '../claim'
+import { type RevisionClaim, readClaim } from '../claim'
 import { dryRun, writeVerbs } from '../requestOf'
 import { type Interval, widen } from './interval'
 
@@ -11,7 +11,7 @@ export interface Write {
   readonly stored: StoredRequest
   readonly request: AuditRequest
   readonly effect: 'create' | 'update' | 'condition' | 'mark' | 'remove'
-  readonly claim: Claim | null
+  readonly claim: RevisionClaim | null
   /** The write happened within this interval, by the API server's clock. */
   readonly during: Interval
 }

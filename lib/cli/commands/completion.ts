@@ -1,5 +1,5 @@
 import { type Command, type CommandContext, command } from '../command'
-import { type Candidate, type Completion, complete } from '../completion/complete'
+import { type Completion, complete, type Suggestion } from '../completion/complete'
 import { scripts } from '../completion/scripts'
 import { parseLeniently } from '../parseCommandLine'
 import { visibleText } from '../terminal/visibleText'
@@ -49,7 +49,7 @@ async function lookUpCandidates(
   { kind, typed, given, lead }: Extract<Completion, { readonly typed: string }>,
   commands: readonly Command[],
   context: CommandContext,
-): Promise<readonly Candidate[]> {
+): Promise<readonly Suggestion[]> {
   const { values } = parseLeniently(given, commands)
   const textOf = (name: string) => {
     const value = values[name]

@@ -1,7 +1,7 @@
 import type { Command, CompletionKind, OptionSpec } from '../command'
 import { commandAt } from '../parseCommandLine'
 
-export interface Candidate {
+export interface Suggestion {
   readonly value: string
   /** The description that the shell shows next to the value. */
   readonly means?: string
@@ -9,7 +9,7 @@ export interface Candidate {
 
 /** Fixed candidates, or a kind of value to look up. The shell looks up files. The CLI looks up clusters and keys. */
 export type Completion =
-  | { readonly kind: 'words'; readonly candidates: readonly Candidate[] }
+  | { readonly kind: 'words'; readonly candidates: readonly Suggestion[] }
   | { readonly kind: CompletionKind; readonly typed: string; readonly given: readonly string[]; readonly lead: string }
 
 /** Completes a command line that begins with the program name and ends at the cursor. */
@@ -65,6 +65,6 @@ function valuesOf(
   return matchingCandidates(`${at.lead}${at.typed}`, words)
 }
 
-function matchingCandidates(typed: string, candidates: readonly Candidate[]): Completion {
+function matchingCandidates(typed: string, candidates: readonly Suggestion[]): Completion {
   return { kind: 'words', candidates: candidates.filter(({ value }) => value.startsWith(typed)) }
 }

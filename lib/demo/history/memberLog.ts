@@ -1,10 +1,10 @@
 import { downtimeMs } from './memberStory'
-import type { Past } from './past'
+import type { HistoryContext } from './past'
 
 const slowFsyncEveryMs = 40_000
 
 /** Returns the log that one member wrote in the generated history, in the format of etcd 3.5. */
-export function memberLog({ story, members, readings, fromMs, toMs, random }: Past, index: number): string[] {
+export function memberLog({ story, members, readings, fromMs, toMs, random }: HistoryContext, index: number): string[] {
   const lines: { atMs: number; text: string }[] = []
   const write = (atMs: number, level: 'info' | 'warn', msg: string, fields: object = {}) =>
     lines.push({

@@ -3,7 +3,7 @@ import type { KeyspaceReading } from './generateWrites'
 import type { MemberStory } from './memberStory'
 
 /** Everything that the members' generated polls, metrics and logs are derived from. */
-export interface Past {
+export interface HistoryContext {
   readonly writer: StoreWriter
   readonly cluster: ClusterRef
   readonly fromMs: number
@@ -15,5 +15,5 @@ export interface Past {
   readonly random: () => number
 }
 
-export const readingAt = ({ readings }: Past, atMs: number): KeyspaceReading =>
+export const readingAt = ({ readings }: HistoryContext, atMs: number): KeyspaceReading =>
   readings.findLast((reading) => reading.atMs <= atMs) ?? { atMs, revision: 1n, compactRevision: -1n, sizeBytes: 0 }

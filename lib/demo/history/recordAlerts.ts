@@ -6,7 +6,7 @@ import { maxStepOf } from '../../alerts/evaluation/stateMachine'
 import { effectiveRules } from '../../alerts/rules/effectiveRules'
 import { ownerName } from '../../core/system/ownerName'
 import type { AlertStore, StoreReader } from '../../store'
-import type { Past } from './past'
+import type { HistoryContext } from './past'
 
 const cycleMs = 60_000
 const leaseMs = 30_000
@@ -14,7 +14,7 @@ const leaseMs = 30_000
 const evaluatedMs = 24 * 60_000
 
 /** Evaluates the alert rules through the generated history, so that its alerts have their real start times. */
-export async function recordAlerts(past: Past, reader: StoreReader, store: AlertStore, signal: AbortSignal) {
+export async function recordAlerts(past: HistoryContext, reader: StoreReader, store: AlertStore, signal: AbortSignal) {
   const { cluster, toMs } = past
   const share = (ids: number[], ttlMs: number) =>
     store.shareAlerts(owner, ids, ttlMs, { evaluatedMs: null, error: null })

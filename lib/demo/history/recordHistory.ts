@@ -23,7 +23,7 @@ import { createRandom } from '../random'
 import { type GeneratedWrites, generateWrites } from './generateWrites'
 import { memberLog } from './memberLog'
 import { memberStory, scriptedLeaders } from './memberStory'
-import type { Past } from './past'
+import type { HistoryContext } from './past'
 import { recordAlerts } from './recordAlerts'
 import { recordMetrics } from './recordMetrics'
 import { recordPolls } from './recordPolls'
@@ -73,7 +73,7 @@ export async function recordHistory(
     )
     const story = memberStory(endMs, term)
     const random = createRandom(seed).next
-    const past: Past = {
+    const past: HistoryContext = {
       writer,
       cluster,
       fromMs,

@@ -5,14 +5,14 @@ import { readLatencyMetric } from '../../contract'
 import type { SampleInput } from '../../store'
 import { quotaBytes } from '../etcd/localCluster'
 import { MetricModel, normalFsyncSeconds, unaryCall } from '../etcd/metricModel'
-import { type Past, readingAt } from './past'
+import { type HistoryContext, readingAt } from './past'
 
 /** This is longer than the collector's interval, because more samples would make the demo slower to start. */
 const scrapeEveryMs = 30_000
 const slowFsyncSeconds = 0.42
 
 /** Converts generated scrapes to samples as the collector does, and stores them. */
-export async function recordMetrics(past: Past): Promise<void> {
+export async function recordMetrics(past: HistoryContext): Promise<void> {
   const { writer, cluster, story, members, fromMs, toMs } = past
   const names = new Map(members.map(({ id, name }) => [id, name]))
   const processes = new Map<number, { readonly model: MetricModel; readonly scrape: Scrape }>()
@@ -53,7 +53,7 @@ export async function recordMetrics(past: Past): Promise<void> {
 }
 
 /** Updates a member's metrics to `atMs`, and returns the latency of a read through it. */
-function advance(model: MetricModel, index: number, atMs: number, past: Past): number {
+function advance(model: MetricModel, index: number, atMs: number, past: HistoryContext): number {
   const { story, members, random } = past
   const { id = '', dbSizeBytes = 0 } = members[index] ?? {}
   const { revision, compactRevision, sizeBytes } = readingAt(past, atMs)

@@ -1,12 +1,12 @@
 import { deriveLeader, type LeaderState } from '../../collector/members/leader/leaderDerivation'
-import { type Past, readingAt } from './past'
+import { type HistoryContext, readingAt } from './past'
 
 const pausedAfterMs = 5_000
 /** Like the collector, this polls more often during an election. */
 const pollMs = { calm: 2_000, election: 150 }
 
 /** Derives and stores leader changes and member states from generated polls, as the collector does from real ones. */
-export async function recordPolls(past: Past): Promise<void> {
+export async function recordPolls(past: HistoryContext): Promise<void> {
   const { writer, cluster, story, members } = past
   const writes: Promise<void>[] = []
   let state: LeaderState | null = null

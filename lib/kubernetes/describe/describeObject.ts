@@ -20,7 +20,7 @@ export function createObjectDescriber(): (
   key: string,
   parsed: ParsedKey | null,
 ) => Described {
-  const caches = { objects: new DecodedObjectCache(), lately: new RecentWrites() }
+  const caches = { objects: new DecodedObjectCache(), recentWrites: new RecentWrites() }
   return (change, key, parsed) => describeObject(change, key, parsed, caches)
 }
 
@@ -34,7 +34,7 @@ function describeObject(
   change: ChangeToDescribe,
   text: string,
   parsed: ParsedKey | null,
-  { objects, lately: recentWrites }: { readonly objects: DecodedObjectCache; readonly lately: RecentWrites },
+  { objects, recentWrites }: { readonly objects: DecodedObjectCache; readonly recentWrites: RecentWrites },
 ): Described {
   const op = opOf(change)
   const writeTiming = recentWrites.record(text, change.observedMs ?? null)

@@ -1,6 +1,6 @@
 import type { RedactionDefault } from '../../core/cluster/redactionRule'
 import { privateKeys, type TextPattern, urlPasswords } from './redactText'
-import type { Subject } from './subject'
+import type { RedactionSubject } from './subject'
 
 /** A redaction rule that is on by default. Profiles add more of them. See docs/reference/security.md for the list. */
 
@@ -8,7 +8,7 @@ export interface DefaultRule {
   /** The name by which users disable the rule. Rules from user-defined profiles have no name. */
   readonly name?: RedactionDefault
   /** Whether the rule applies to `value`. For a null `value`, whether it could. If omitted, the rule always applies. */
-  readonly applies?: (subject: Subject, value: Buffer | null) => boolean
+  readonly applies?: (subject: RedactionSubject, value: Buffer | null) => boolean
   /** Dotted paths of the strings to redact. `*` is any field or element, and `**` is any depth. */
   readonly fields?: readonly string[]
   /** Like `fields`, but they match values of any type. */
@@ -17,7 +17,7 @@ export interface DefaultRule {
   readonly whole?: true
 }
 
-export const keyMatches = (pattern: RegExp) => (subject: Subject) => pattern.test(subject.text)
+export const keyMatches = (pattern: RegExp) => (subject: RedactionSubject) => pattern.test(subject.text)
 
 /** Builds the rule for an OpenShift kind. It also matches without a group, as OpenShift 3 stored its kinds. */
 function openShift(kind: string, fields: readonly string[]): DefaultRule {

@@ -12,7 +12,7 @@ import { mayQuote } from './credentials'
 import { type DefaultRule, defaultRules } from './defaultRules'
 import { type PathSegments, segmentsOf, segmentsOfName } from './redactPaths'
 import type { TextPattern } from './redactText'
-import type { Subject } from './subject'
+import type { RedactionSubject } from './subject'
 
 /** What to redact in addition to Secrets, which are always redacted. */
 export interface RedactionRules {
@@ -34,13 +34,13 @@ export interface RedactionPlan {
 }
 
 export interface CompiledRules {
-  planFor(subject: Subject, value: Buffer): RedactionPlan | 'whole'
-  covers(subject: Subject): boolean
+  planFor(subject: RedactionSubject, value: Buffer): RedactionPlan | 'whole'
+  covers(subject: RedactionSubject): boolean
   /** The patterns that apply to every value. */
   readonly patterns: readonly TextPattern[]
 }
 
-type Covers = (subject: Subject) => boolean
+type Covers = (subject: RedactionSubject) => boolean
 
 /** `prefixes` are the Kubernetes key prefixes, as keyPrefixes returns them. */
 export function compileRules(
@@ -57,7 +57,7 @@ export function compileRules(
   const specific = defaults.filter(({ applies }) => applies !== undefined)
   const patterns = defaults.flatMap(({ applies, text }) => (applies === undefined && text ? text : []))
   const general: RedactionPlan = { paths: [], fields: [], patterns }
-  const isConfigMap = ({ resource, type }: Subject) => resource === 'configmaps' || type?.kind === 'ConfigMap'
+  const isConfigMap = ({ resource, type }: RedactionSubject) => resource === 'configmaps' || type?.kind === 'ConfigMap'
   return {
     patterns,
     planFor(subject, value) {
@@ -94,7 +94,7 @@ function pathRulesOf(rule: RedactionRule, prefixes: readonly string[]): { path: 
     ...[segments, ...statusCopies(segments)].map((path) => ({ path, covers })),
     ...podTemplateCopies(segments).map(({ resource, path }) => ({
       path,
-      covers: (subject: Subject) =>
+      covers: (subject: RedactionSubject) =>
         (subject.type === null ? subject.resource : `${subject.type.kind.toLowerCase()}s`) === resource,
     })),
   ]

@@ -17,7 +17,7 @@ import { isPlaceholder, placeholderOf } from './placeholder'
 import { compileRules, noRules, type RedactionPlan, type RedactionRules } from './redactionRules'
 import { PathNotEvaluated, replaceAll } from './redactPaths'
 import type { TextPattern } from './redactText'
-import type { Subject } from './subject'
+import type { RedactionSubject } from './subject'
 
 /** Decides which parts of a value may be stored. Recording, masking on read and purging all use it. */
 
@@ -35,7 +35,7 @@ export interface RedactorOptions {
  */
 export type Redacted = Uint8Array | 'secret' | 'whole' | null
 
-export interface KeySubject extends Subject {
+export interface KeySubject extends RedactionSubject {
   /** The key as text, or an empty string if it is not printable. */
   readonly printable: string
   readonly parsed: ParsedKey | null

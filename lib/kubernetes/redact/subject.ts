@@ -1,7 +1,7 @@
 import type { ObjectType } from '../decode/objectType'
 
 /** What a rule is matched against. */
-export interface Subject {
+export interface RedactionSubject {
   /** The key as text. If the key is too long or is not printable UTF-8, this is its first 1,024 bytes in Latin-1. */
   readonly text: string
   /** The resource name that changes are stored with. */

@@ -5,10 +5,10 @@
 
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { managersOf } from '../describe/managedFields'
-import { asServed } from './asServed'
 import { isJob, volumeRemarks, withoutBinding } from './boundFields'
 import { immutableFieldsRemark } from './immutableFields'
 import { restorableService } from './restorableService'
+import { toServedVersion } from './toServedVersion'
 
 export interface Restorable {
   /** The first fields are apiVersion, kind and metadata. */
@@ -38,7 +38,7 @@ const generatedAnnotations = new Set([
 
 /** `live` is null if the object was deleted. Returns null if `recorded` lacks an apiVersion, kind or name. */
 export function restorableObject(recorded: JsonObject, live: JsonObject | null): Restorable | null {
-  const served = asServed(recorded, live)
+  const served = toServedVersion(recorded, live)
   const { apiVersion, kind, metadata, status: _status, ...content } = served.object
   if (typeof apiVersion !== 'string' || typeof kind !== 'string' || !isJsonObject(metadata)) return null
   if (typeof metadata.name !== 'string' || metadata.name === '') return null

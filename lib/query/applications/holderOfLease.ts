@@ -1,4 +1,4 @@
-import type { Claim } from '../../applications/holders'
+import type { LockContender } from '../../applications/holders'
 import { parseJson } from '../../applications/plainSummary'
 import { fieldOf } from '../../applications/profile'
 import type { Lease } from '../../contract'
@@ -17,9 +17,9 @@ const maxLength = 200
 export function leaseHolderFinder(reader: StoreReader, cluster: ClusterRow): (lease: Lease) => Promise<string | null> {
   const { epoch = 1, storedRevision: revision = 0n } = cluster.epochs.at(-1) ?? {}
   const source = { reader, cluster, epoch }
-  const holders = new Map<string, Claim | undefined>()
+  const holders = new Map<string, LockContender | undefined>()
 
-  async function holderIn(group: Group): Promise<Claim | undefined> {
+  async function holderIn(group: Group): Promise<LockContender | undefined> {
     if (!holders.has(group.path)) {
       const { start, truncated } = await readGroup(source, group, { revision, atMs: 0, isEstimated: false }, revision)
       const [oldest] = start.claims.toSorted((a, b) => Number(a.createRevision - b.createRevision))

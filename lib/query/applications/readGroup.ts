@@ -1,4 +1,4 @@
-import type { Claim, ClaimEvent, ReplayStart } from '../../applications/holders'
+import type { ClaimEvent, LockContender, ReplayStart } from '../../applications/holders'
 import type { RecordedTime } from '../../applications/profile'
 import { claimantOf, patternOf, recognize } from '../../applications/recognize'
 import type { ChangeFilter, ChangeRow, KeyAtRow } from '../../store/store'
@@ -35,7 +35,7 @@ export async function readGroup(
   const claimOf = async (
     row: Pick<KeyAtRow, 'key' | 'leaseId' | 'createRevision'>,
     revision: bigint,
-  ): Promise<Claim | null> => {
+  ): Promise<LockContender | null> => {
     const match = matchOf(row.key, row.leaseId)
     if (match === null) return null
     const value = rule.role === 'lock' ? null : ((await versionAt(source, row.key, revision))?.value ?? null)

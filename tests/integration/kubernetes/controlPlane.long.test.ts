@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { presentValue } from '../../../lib/kubernetes'
 import { isJsonObject, type JsonObject } from '../../../lib/kubernetes/decode/decodeObject'
 import { outsideWritePrefix } from '../../../lib/kubernetes/describe/outsideWrite'
-import { asServed } from '../../../lib/kubernetes/restore/asServed'
+import { toServedVersion } from '../../../lib/kubernetes/restore/toServedVersion'
 import { encryption } from '../../../lib/query/values/encryption'
 import type { StoreReader } from '../../../lib/store'
 import { type ApiRecording, createApiRecording } from '../../support/apiserver/apiRecording'
@@ -320,7 +320,7 @@ describe('a real control plane', () => {
       // The API server sets each object's preferred `apiVersion` and a claim's default phase, so these are ignored.
       const served = { apiVersion: null, ...(key.includes('claims/') ? { status: null } : {}) }
       const stored = throughEtcd?.get(key) ?? {}
-      expect({ ...asServed(stored).object, ...served }, key).toEqual({ ...object, ...served })
+      expect({ ...toServedVersion(stored).object, ...served }, key).toEqual({ ...object, ...served })
     }
   })
 

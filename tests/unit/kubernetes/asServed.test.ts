@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { isJsonObject, type JsonObject } from '@/lib/kubernetes/decode/decodeObject'
 import { fieldsOf, messageOfKind, resolveType, ruleOf } from '@/lib/kubernetes/decode/tables'
-import { asServed, successors } from '@/lib/kubernetes/restore/asServed'
+import { successors, toServedVersion } from '@/lib/kubernetes/restore/toServedVersion'
 
 /** kubectl rejects a manifest with a field that its API version does not define. */
 
@@ -62,7 +62,7 @@ describe('an object in a version that has a successor', () => {
   it.each(supported)("converts %s to an object with only the successor's fields", (id) => {
     const [apiVersion = '', kind = ''] = id.split(' ')
     const stored = { apiVersion, kind, ...full(messageOfKind(apiVersion, kind) ?? '') }
-    const { apiVersion: version, kind: _, status: __, ...content } = asServed(stored).object
+    const { apiVersion: version, kind: _, status: __, ...content } = toServedVersion(stored).object
     expect(version).not.toBe(apiVersion)
     const message = messageOfKind(String(version), kind)
     expect(message).toBeDefined()
@@ -71,7 +71,7 @@ describe('an object in a version that has a successor', () => {
 })
 
 const converted = (apiVersion: string, kind: string, content: object, live: object | null = null) => {
-  const { object, remarks } = asServed(
+  const { object, remarks } = toServedVersion(
     { apiVersion, kind, ...content },
     live === null ? null : { apiVersion, kind, ...live },
   )

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { isJsonObject, type JsonObject } from '@/lib/kubernetes/decode/decodeObject'
-import { asServed } from '@/lib/kubernetes/restore/asServed'
+import { toServedVersion } from '@/lib/kubernetes/restore/toServedVersion'
 
 /** Builds a CustomResourceDefinition in v1beta1, the version that etcd stores. */
 const definition = (spec: object, more: object = {}) => ({
@@ -124,7 +124,7 @@ describe('a definition that preserves unknown fields', () => {
     ['no schema', { version: 'v1' }],
     ['an empty schema', { version: 'v1', validation: {} }],
   ])('preserves all of them with %s', (_what, spec) => {
-    const { object, remarks } = asServed(definition(spec))
+    const { object, remarks } = toServedVersion(definition(spec))
     expect(object).not.toHaveProperty('spec.preserveUnknownFields')
     const schemas = schemasOf(object)
     expect(schemas.length).toBeGreaterThan(0)
@@ -139,18 +139,18 @@ describe('a definition that preserves unknown fields', () => {
 
   it('stays unchanged if the live definition uses preserveUnknownFields', () => {
     const spec = { version: 'v1', validation: { openAPIV3Schema: schema } }
-    const { object, remarks } = asServed(definition(spec), definition({ version: 'v1' }))
+    const { object, remarks } = toServedVersion(definition(spec), definition({ version: 'v1' }))
     expect(object).toHaveProperty('spec.preserveUnknownFields', true)
     expect(schemasOf(object)).toEqual([schema])
     expect(remarks).toHaveLength(1)
     const strict = definition({ version: 'v1', preserveUnknownFields: false })
-    expect(asServed(definition(spec), strict).object).not.toHaveProperty('spec.preserveUnknownFields')
+    expect(toServedVersion(definition(spec), strict).object).not.toHaveProperty('spec.preserveUnknownFields')
   })
 
   it('gets the same conversion if it was recorded as v1', () => {
     const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: schema } }]
     const stored = { ...definition({ preserveUnknownFields: true, versions }), apiVersion: 'apiextensions.k8s.io/v1' }
-    const [kept] = schemasOf(asServed(stored).object)
+    const [kept] = schemasOf(toServedVersion(stored).object)
     expect(pruned(gadget, kept ?? null, true)).toEqual(gadget)
   })
 
@@ -158,7 +158,7 @@ describe('a definition that preserves unknown fields', () => {
     const messageOf = (...violations: string[]) => {
       const message = `[${['spec.preserveUnknownFields: Invalid value: true: must be false', ...violations].join(', ')}]`
       const condition = { type: 'NonStructuralSchema', status: 'True', reason: 'Violations', message }
-      return asServed(definition({ version: 'v1' }, { status: { conditions: [condition] } })).remarks.at(-1)
+      return toServedVersion(definition({ version: 'v1' }, { status: { conditions: [condition] } })).remarks.at(-1)
     }
     expect(messageOf('spec.a.type: Required value: must not be empty at the root')).toMatch(
       /was added to preserve fields/,
@@ -174,7 +174,7 @@ it('copies the schema, columns and selectable fields of a pruning definition to 
     [{ name: 'Size', JSONPath: '.spec.size', type: 'integer' }],
     [{ jsonPath: '.spec.port' }],
   ]
-  const { object, remarks } = asServed(
+  const { object, remarks } = toServedVersion(
     definition({
       version: 'v1',
       versions: [

@@ -143,7 +143,7 @@ const unconverted: ReadonlyMap<string, string> = new Map([
 ])
 
 /** `live` is the current object. If it is null (deleted), the API server's stricter rules for a create apply. */
-export function asServed(stored: JsonObject, live: JsonObject | null = null): Served {
+export function toServedVersion(stored: JsonObject, live: JsonObject | null = null): Served {
   const id = `${stored.apiVersion} ${stored.kind}`
   const successor = successors.get(id)
   const remark = unconverted.get(id)
