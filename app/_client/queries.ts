@@ -151,7 +151,7 @@ export const useMemberStates = (cluster: string, range: RangeParams, stepMs?: nu
       queryKey: ['members', cluster, 'states', range],
       queryFn: async ({ signal }) => (await request('memberStates', { cluster, ...range }, signal)).items,
       // `members` frames arrive only when a state changes. Refetch on `metrics` too, so that lanes grow with charts.
-      meta: { topics: ['leader', 'metrics'], seldom: { metrics: everyStep(stepMs) } },
+      meta: { topics: ['leader', 'metrics'], everyMsByTopic: { metrics: everyStep(stepMs) } },
     }),
   )
 

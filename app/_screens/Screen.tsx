@@ -6,11 +6,11 @@ import { useConnectivity } from '@/app/_client/live/connectivity'
 import { useClustersSelector } from '@/app/_client/queries'
 import { Button } from '@/app/_ui/Button'
 import { LoadingState } from '@/app/_ui/States'
-import { type Replacement, replacementOf } from './replacementOf'
+import { type FallbackScreen, replacementOf } from './replacementOf'
 import { type FoundScreen, findScreen, type ScreenPath, type ScreenProps } from './screenPaths'
 
 type ScreenComponent = ComponentType<ScreenProps>
-type ScreenId = ScreenPath | Replacement
+type ScreenId = ScreenPath | FallbackScreen
 
 const loaders: Readonly<Record<ScreenId, () => Promise<ScreenComponent>>> = {
   '': async () => (await import('./overview/OverviewScreen')).OverviewScreen,

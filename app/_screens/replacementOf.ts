@@ -3,13 +3,13 @@ import { hasNeverConnected } from '@/lib/format/clusterHealth'
 import type { FoundScreen } from './screenPaths'
 
 /** The screens that have no URL. Each takes the place of another screen, depending on the state of the cluster. */
-export type Replacement = 'not-connected' | 'nodes' | 'storage'
+export type FallbackScreen = 'not-connected' | 'nodes' | 'storage'
 
 /** Returns the screen that replaces the requested one, and its cluster. Returns null to keep the requested screen. */
 export function replacementOf(
   { path, cluster: name }: Pick<FoundScreen, 'path' | 'cluster'>,
   clusters: readonly Cluster[],
-): { readonly path: Replacement; readonly cluster: string } | null {
+): { readonly path: FallbackScreen; readonly cluster: string } | null {
   const shown = clusters.filter((one) => name === null || one.name === name)
   const [first] = shown
   if (first === undefined || /^(alerts|settings|$)/.test(path)) return null

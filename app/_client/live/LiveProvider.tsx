@@ -57,7 +57,7 @@ function activeQueries(client: QueryClient): ActiveQuery[] {
         key: query.queryKey,
         topics: query.meta?.topics ?? [],
         everyMs: query.meta?.everyMs ?? 0,
-        seldom: query.meta?.seldom,
+        everyMsByTopic: query.meta?.everyMsByTopic,
         updatedAtMs: query.state.dataUpdatedAt,
         lastFetchOrder: lastFetchOrders.get(query) ?? 0,
         fetching: query.state.fetchStatus === 'fetching',

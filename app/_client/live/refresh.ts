@@ -4,12 +4,12 @@ import type { ChangedFrame, StreamTopic } from '@/lib/contract'
  * Decides which queries to refetch when `changed` frames arrive. LiveProvider executes the plan.
  *
  * A query key begins with `[topic, cluster]`, where the cluster `*` matches all. `meta.topics` lists additional topics.
- * `meta.everyMs` is the minimum interval between refetches, and `meta.seldom` overrides it per topic.
+ * `meta.everyMs` is the minimum interval between refetches, and `meta.everyMsByTopic` overrides it per topic.
  */
 
 declare module '@tanstack/react-query' {
   interface Register {
-    queryMeta: Partial<Pick<WatchedQuery, 'topics' | 'everyMs' | 'seldom'>>
+    queryMeta: Partial<Pick<WatchedQuery, 'topics' | 'everyMs' | 'everyMsByTopic'>>
   }
 }
 
@@ -28,7 +28,7 @@ export interface WatchedQuery {
   readonly key: readonly unknown[]
   readonly topics: readonly StreamTopic[]
   readonly everyMs: number
-  readonly seldom?: Readonly<Partial<Record<StreamTopic, number>>> | undefined
+  readonly everyMsByTopic?: Readonly<Partial<Record<StreamTopic, number>>> | undefined
   readonly updatedAtMs: number
   /** The sequence number of the query's last request, or 0 if unknown. Frames with a lower number need no refetch. */
   readonly lastFetchOrder: number
@@ -68,7 +68,7 @@ export function planRefresh<Q extends WatchedQuery>(
   for (const query of queries) {
     const causes = frames.filter((frame) => frame.order > query.lastFetchOrder && affectsQuery(frame, query))
     if (causes.length === 0) continue
-    const everyMs = Math.min(...causes.map(({ topic }) => query.seldom?.[topic] ?? query.everyMs))
+    const everyMs = Math.min(...causes.map(({ topic }) => query.everyMsByTopic?.[topic] ?? query.everyMs))
     const waitMs = query.fetching ? RECHECK_MS : query.updatedAtMs + everyMs - nowMs
     if (waitMs <= 0) {
       now.push(query)

@@ -15,7 +15,7 @@ export function windowBefore({ at, leaderlessMs, unavailableAtMostMs }: HolderCh
   }
 }
 
-export interface Finding {
+export interface EtcdFinding {
   readonly tone: StatusTone
   readonly text: string
 }
@@ -27,25 +27,25 @@ export interface Finding {
 export function etcdFindings(
   elections: readonly Pick<LeaderChange, 'at' | 'toName' | 'classification'>[],
   disks: readonly (readonly [name: string, p99: SeriesResponse])[],
-): Finding[] {
+): EtcdFinding[] {
   const peaks = disks.map(([name, { series }]) => {
     const values = series.flatMap(({ points }) => points.flatMap(([, value]) => value ?? []))
     return { name, peak: values.length === 0 ? null : Math.max(...values) }
   })
   const wasObserved = peaks.some(({ peak }) => peak !== null)
-  const noElection: Finding = wasObserved
+  const noElection: EtcdFinding = wasObserved
     ? { tone: 'ok', text: 'etcd had no election' }
     : { tone: 'unknown', text: 'Whether etcd had an election is unknown' }
   return [
     ...(elections.length === 0
       ? [noElection]
       : elections.map(
-          ({ at, toName, classification }): Finding => ({
+          ({ at, toName, classification }): EtcdFinding => ({
             tone: 'warn',
             text: `etcd elected ${toName} at ${formatClock(Date.parse(at))} (${classification})`,
           }),
         )),
-    ...peaks.map(({ name, peak }): Finding => {
+    ...peaks.map(({ name, peak }): EtcdFinding => {
       if (peak === null) return { tone: 'unknown', text: `${name} was not measured` }
       const isSlow = peak >= slowSeconds
       return {

@@ -3,7 +3,7 @@
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { screenHref } from '@/lib/contract/plain'
 import { objectName } from '@/lib/format/explanation'
-import { useEffects } from './useExplanation'
+import { useChangeEffects } from './useExplanation'
 import './explanation.css'
 
 interface EffectRowsProps {
@@ -17,7 +17,7 @@ interface EffectRowsProps {
 /** Lists the objects that a change broke, as `<dt>` and `<dd>` elements. Renders nothing if there are none. */
 export function EffectRows({ cluster, change, label, except }: EffectRowsProps) {
   const shared = useSharedSearch()
-  const { data } = useEffects(cluster, change)
+  const { data } = useChangeEffects(cluster, change)
   const items = data?.items.filter(({ key }) => key !== except) ?? []
   if (items.length === 0) return null
   return (

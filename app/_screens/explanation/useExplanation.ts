@@ -20,7 +20,10 @@ export function useExplanation(cluster: string, key: string, point: ExplainedPoi
  * Fetches the objects that a change broke. Refetches are throttled, because for each request the server looks for the
  * cause of every object's problem after the change.
  */
-export function useEffects(cluster: string, change: { readonly revision: string; readonly epoch: number } | null) {
+export function useChangeEffects(
+  cluster: string,
+  change: { readonly revision: string; readonly epoch: number } | null,
+) {
   return useQuery({
     queryKey: ['changes', cluster, 'effects', change?.epoch, change?.revision],
     queryFn:

@@ -11,7 +11,7 @@ import type { WorkloadsResponse } from '@/lib/contract'
 import { healthStatuses } from '@/lib/core/cluster/healthRule'
 import { notConverged } from '@/lib/format/clusterStatus'
 import type { FilterActions } from './useWorkloadFilters'
-import { activeFilters, type ListFilter, statuses, type View, viewOf } from './workloadFilters'
+import { activeFilters, type ListFilter, type PresetView, statuses, viewOf } from './workloadFilters'
 
 interface FilterBarProps {
   readonly cluster: string
@@ -24,7 +24,7 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
   const active = activeFilters(filters)
   const count = (value: number | undefined) => (value === undefined ? '' : ` ${formatCount(value)}`)
   const notConvergedCount = list === undefined ? undefined : notConverged(list.healthCounts)
-  const views: readonly { readonly value: View; readonly label: string }[] = [
+  const views: readonly { readonly value: PresetView; readonly label: string }[] = [
     { value: 'all', label: `All${count(list?.counts.total)}` },
     { value: 'notConverged', label: `Not converged${count(notConvergedCount)}` },
     { value: 'insight', label: `With findings${count(list?.withInsight)}` },
@@ -39,7 +39,7 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
   )
   return (
     <Chips>
-      <Segmented<View | ''>
+      <Segmented<PresetView | ''>
         label="Listed"
         value={viewOf(filters) ?? ''}
         options={views}

@@ -7,8 +7,8 @@ import {
   allFilterParams,
   joinList,
   type ListFilter,
+  type PresetView,
   parseFilters,
-  type View,
   viewParams,
   type WorkloadFilters,
 } from './workloadFilters'
@@ -17,7 +17,7 @@ export interface FilterActions {
   readonly filters: WorkloadFilters
   readonly setList: (name: ListFilter, items: readonly string[]) => void
   readonly setQuery: (text: string) => void
-  readonly setView: (view: View) => void
+  readonly setView: (view: PresetView) => void
   readonly clear: () => void
 }
 

@@ -49,15 +49,17 @@ export function requestParams({ q, insight, lists }: WorkloadFilters): Query<'wo
 }
 
 /** The preset views of the list. `viewOf` returns null if the filters match none of them. */
-export type View = 'all' | 'notConverged' | 'insight'
+export type PresetView = 'all' | 'notConverged' | 'insight'
 
-export function viewOf({ lists, insight }: WorkloadFilters): View | null {
+export function viewOf({ lists, insight }: WorkloadFilters): PresetView | null {
   if (lists.status.length > 0) return null
   if (lists.health.length === 0) return insight ? 'insight' : 'all'
   return lists.health.toSorted().join() === NOT_CONVERGED && !insight ? 'notConverged' : null
 }
 
-export const viewParams: Readonly<Record<View, Readonly<Record<'health' | 'status' | 'insight', string | null>>>> = {
+export const viewParams: Readonly<
+  Record<PresetView, Readonly<Record<'health' | 'status' | 'insight', string | null>>>
+> = {
   all: { health: null, status: null, insight: null },
   notConverged: { health: NOT_CONVERGED, status: null, insight: null },
   insight: { health: null, status: null, insight: 'true' },

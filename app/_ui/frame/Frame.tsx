@@ -24,8 +24,8 @@ import { Header } from './Header'
 import { adaptTitle, hasRange, type NavSection, sectionOfScreen } from './navSections'
 import { OfflineBanner } from './OfflineBanner'
 import { ProgressNote } from './ProgressNote'
-import { Rail } from './Rail'
 import { SectionTabs } from './SectionTabs'
+import { Sidebar } from './Sidebar'
 import { DemoStarting, Tour } from './Tour'
 
 const ShortcutsDialog = dynamic(async () => (await import('./ShortcutsDialog')).ShortcutsDialog, { ssr: false })
@@ -86,7 +86,7 @@ export function Frame() {
         </a>
         <div className="app" data-old={asOfMs !== null}>
           <nav className="rail" aria-label="Main">
-            <Rail cluster={cluster} section={section} />
+            <Sidebar cluster={cluster} section={section} />
           </nav>
           <div className="app-body">
             <PageScope cluster={cluster} path={found.path}>

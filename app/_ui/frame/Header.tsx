@@ -12,8 +12,8 @@ import { Icon } from '../Icon'
 import { Segmented } from '../Segmented'
 import { LiveSwitch } from './LiveSwitch'
 import type { NavSection } from './navSections'
-import { Rail } from './Rail'
 import { RangePicker } from './RangePicker'
+import { Sidebar } from './Sidebar'
 
 interface HeaderProps {
   readonly title: string
@@ -75,7 +75,7 @@ function NarrowMenu({ cluster, section }: { cluster: string | null; section: Nav
         <Dialog.Overlay className="scrim" />
         <Dialog.Content className="rail rail-drawer" aria-describedby={undefined}>
           <Dialog.Title className="visually-hidden">Menu</Dialog.Title>
-          <Rail cluster={cluster} section={section} onGo={() => setOpen(false)} />
+          <Sidebar cluster={cluster} section={section} onGo={() => setOpen(false)} />
         </Dialog.Content>
       </Dialog.Portal>
     </Dialog.Root>

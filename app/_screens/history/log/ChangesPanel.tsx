@@ -25,12 +25,12 @@ import { type ChangeHistogram, formatTotal, withPlainKeyLabels } from './prepare
 import { type LogRow, prepareRows } from './prepareRows'
 import { SpanningRow } from './SpanningRow'
 import type { HistogramResult } from './useHistogram'
-import type { Log } from './useLog'
+import type { ChangeLogState } from './useLog'
 
 interface ChangesPanelProps {
   readonly cluster: string
   readonly actions: FilterActions
-  readonly log: Log
+  readonly log: ChangeLogState
   readonly histogram: HistogramResult
   readonly selected: string | null
   readonly newestEpoch: number
@@ -106,7 +106,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
   )
 }
 
-function useLogRows(cluster: string, { query }: Log): readonly LogRow[] {
+function useLogRows(cluster: string, { query }: ChangeLogState): readonly LogRow[] {
   const { span, params } = useRange()
   const { gaps } = useChartScope()
   const leaders = useLeaderChanges(cluster, params).data

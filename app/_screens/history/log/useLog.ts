@@ -10,7 +10,7 @@ export interface PageRequest {
   readonly cursor?: string | undefined
 }
 
-export interface Log {
+export interface ChangeLogState {
   readonly query: UseQueryResult<ChangeLog>
   /** Loads the next older page. Does nothing if it is already loading or there is none. */
   readonly readOlder: () => void
@@ -26,7 +26,7 @@ export function useLog(
   queryKey: readonly unknown[],
   readPage: (page: PageRequest, signal?: AbortSignal) => Promise<ChangeLog>,
   sizes: { readonly head: number; readonly older: number },
-): Log {
+): ChangeLogState {
   const client = useQueryClient()
   const query = useQuery({
     ...keepAcrossRanges({ queryKey }),

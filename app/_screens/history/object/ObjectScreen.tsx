@@ -17,7 +17,7 @@ import type { Change } from '@/lib/contract'
 import { type KeyName, screenHref } from '@/lib/contract/plain'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { CausePanel } from '../../explanation/CausePanel'
-import type { Log } from '../log/useLog'
+import type { ChangeLogState } from '../log/useLog'
 import { objectNameParts } from '../objectNames'
 import { ConfigAtStart } from './ConfigAtStart'
 import { DiffPanel } from './DiffPanel'
@@ -96,7 +96,7 @@ function KeyHistory({ cluster, named }: { cluster: string; named: KeyName }) {
 
 const noVersions: readonly Change[] = []
 
-function renderLogState({ query }: Log) {
+function renderLogState({ query }: ChangeLogState) {
   if (!query.isError) return <LoadingState />
   const { error } = query
   if (error instanceof ApiProblem && error.status === 404)

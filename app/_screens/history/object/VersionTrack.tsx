@@ -10,10 +10,10 @@ import { Revision, Time } from '@/app/_ui/Figures'
 import type { Change } from '@/lib/contract'
 import { significanceLabel } from '../objectNames'
 import { type LabelSide, labelSides, nearestVersion, prepareTrack } from './prepareTrack'
-import { type End, type Shape, type Step, stepVersion } from './prepareVersions'
+import { type End, type HandleMove, type MarkerShape, stepVersion } from './prepareVersions'
 import type { VersionSelection } from './useVersionSelection'
 
-export function ShapeGlyph({ shape }: { shape: Shape }) {
+export function ShapeGlyph({ shape }: { shape: MarkerShape }) {
   return <i className="shape-glyph" data-shape={shape} aria-hidden="true" />
 }
 
@@ -139,7 +139,7 @@ interface HandleProps {
   readonly selection: VersionSelection
 }
 
-const stepOfKey: Readonly<Record<string, Step>> = {
+const stepOfKey: Readonly<Record<string, HandleMove>> = {
   ArrowLeft: 'older',
   ArrowDown: 'older',
   ArrowRight: 'newer',

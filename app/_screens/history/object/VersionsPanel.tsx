@@ -12,7 +12,7 @@ import type { Change, RemovedChanges } from '@/lib/contract'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { writerOf } from '@/lib/format/author'
 import { ChangeSummary, ChangeTime, OpMark, unknownManagerReason } from '../change/ChangeParts'
-import type { Log } from '../log/useLog'
+import type { ChangeLogState } from '../log/useLog'
 import { significanceLabel } from '../objectNames'
 import { isSignificant, prepareVersionRows, shapeOf, type VersionRow } from './prepareVersions'
 import type { VersionSelection } from './useVersionSelection'
@@ -20,7 +20,7 @@ import { ShapeGlyph } from './VersionTrack'
 
 interface VersionsPanelProps {
   readonly cluster: string
-  readonly log: Log
+  readonly log: ChangeLogState
   readonly removed: readonly RemovedChanges[]
   readonly selection: VersionSelection
 }

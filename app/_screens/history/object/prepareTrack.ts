@@ -2,14 +2,14 @@ import type { XScale } from '@/app/_charts/xScale'
 import type { Span } from '@/app/_client/urlState'
 import type { Change } from '@/lib/contract'
 import { rowIdOf } from '../changeId'
-import { keyLifetimes, type Shape, shapeOf } from './prepareVersions'
+import { keyLifetimes, type MarkerShape, shapeOf } from './prepareVersions'
 
 /** Lays out the versions of a key on a timeline: bars for significant changes and thin ticks for status writes. */
 
 export interface TrackBar {
   readonly id: string
   readonly position: number
-  readonly shape: Exclude<Shape, 'status'>
+  readonly shape: Exclude<MarkerShape, 'status'>
 }
 
 export interface TrackInterval {

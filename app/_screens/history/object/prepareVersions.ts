@@ -2,9 +2,9 @@ import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { Change, RemovedChanges } from '@/lib/contract'
 import { matchesChangeId, parseChangeId, rowIdOf } from '../changeId'
 
-export type Shape = 'spec' | 'metadata' | 'status' | 'delete'
+export type MarkerShape = 'spec' | 'metadata' | 'status' | 'delete'
 
-export function shapeOf({ op, significance }: Pick<Change, 'op' | 'significance'>): Shape {
+export function shapeOf({ op, significance }: Pick<Change, 'op' | 'significance'>): MarkerShape {
   if (op === 'delete') return 'delete'
   return significance === 'spec' || significance === 'metadata' ? significance : 'status'
 }
@@ -54,14 +54,14 @@ export function selectVersionPair(
 }
 
 export type End = 'from' | 'to'
-export type Step = 'older' | 'newer' | 'oldest' | 'newest'
+export type HandleMove = 'older' | 'newer' | 'oldest' | 'newest'
 
 /** Returns the version that a handle moves to, or null if it cannot move. From always stays older than To. */
 export function stepVersion(
   versions: readonly Change[],
   ends: VersionPair,
   end: End,
-  step: Step,
+  step: HandleMove,
   specOnly: boolean,
 ): Change | null {
   const indexOf = (change: Change | null) => (change === null ? -1 : versions.indexOf(change))

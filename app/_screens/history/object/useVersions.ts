@@ -5,7 +5,7 @@ import { useEffect } from 'react'
 import { request } from '@/app/_client/api'
 import type { RemovedChanges } from '@/lib/contract'
 import { type KeyName, keyParams } from '@/lib/contract/plain'
-import { type Log, useLog } from '../log/useLog'
+import { type ChangeLogState, useLog } from '../log/useLog'
 
 const FIRST_PAGE_SIZE = 100
 const OLDER_PAGE_SIZE = 500
@@ -17,7 +17,7 @@ const REMOVED_REFRESH_MS = 10_000
 const nothingRemoved: readonly RemovedChanges[] = []
 
 /** Loads the versions of one key, newest first. */
-export function useVersions(cluster: string, named: KeyName): Log {
+export function useVersions(cluster: string, named: KeyName): ChangeLogState {
   const key = keyParams(named)
   return useLog(
     ['changes', cluster, 'versions', key],
@@ -38,7 +38,7 @@ export function useRemoved(cluster: string, named: KeyName): readonly RemovedCha
 }
 
 /** Loads older pages automatically. `seek` loads more, to find a selected version. Returns true during that search. */
-export function useAutoLoadOlder({ query, readOlder, olderFailed }: Log, seek: boolean): boolean {
+export function useAutoLoadOlder({ query, readOlder, olderFailed }: ChangeLogState, seek: boolean): boolean {
   const loadedCount = query.data?.items.length ?? 0
   const more = !olderFailed && query.data !== undefined && query.data.nextCursor !== null
   const seeking = more && seek && loadedCount < MAX_SEEK_VERSIONS

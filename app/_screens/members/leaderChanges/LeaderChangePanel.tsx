@@ -13,7 +13,7 @@ import { leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/pla
 import { BusiestSections } from './BusiestSections'
 import { Causes } from './Causes'
 import { ComparisonSection } from './ComparisonSection'
-import { IncidentFacts } from './IncidentFacts'
+import { LeaderChangeFacts } from './LeaderChangeFacts'
 import { NearbySection } from './NearbySection'
 import { comparisonWindows } from './prepareComparison'
 import type { SelectedChange } from './useSelectedChange'
@@ -73,7 +73,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
       }
     >
       <div ref={scrollIntoViewIfStacked}>
-        <IncidentFacts change={change} />
+        <LeaderChangeFacts change={change} />
       </div>
       <h3>Likely causes</h3>
       <Causes causes={change.causes} />

@@ -18,7 +18,7 @@ import { sortMembers } from '../memberNames'
 import { BusiestSections } from './BusiestSections'
 import { Causes, causeTitle } from './Causes'
 import { ComparisonSection } from './ComparisonSection'
-import { IncidentFacts } from './IncidentFacts'
+import { LeaderChangeFacts } from './LeaderChangeFacts'
 import { NearbySection } from './NearbySection'
 import { comparisonWindows } from './prepareComparison'
 import { RelatedAlerts } from './RelatedAlerts'
@@ -106,7 +106,7 @@ function LeaderChangeDetails({ cluster, change }: { cluster: string; change: Lea
         </div>
         <div className="stack col-span-12 lg:col-span-4">
           <Panel title="Summary" className="incident-part">
-            <IncidentFacts change={change} />
+            <LeaderChangeFacts change={change} />
           </Panel>
           <Panel title="Likely causes" className="incident-part">
             <Causes causes={change.causes} />

@@ -57,7 +57,7 @@ describe('throttled query', () => {
   it('applies a longer interval only to the topic that is throttled', () => {
     const lanes = query(['members', 'a', 'states'], {
       topics: ['metrics'],
-      seldom: { metrics: 60_000 },
+      everyMsByTopic: { metrics: 60_000 },
       updatedAtMs: 5000,
     })
     const metrics = frame('metrics', 'a')

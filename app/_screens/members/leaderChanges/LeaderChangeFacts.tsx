@@ -4,7 +4,7 @@ import { electionsText, LeaderlessTime, LeaderMove } from './LeaderChangesList'
 
 const plannedText = { planned: 'Yes', unplanned: 'No', unknown: 'Unknown' } as const
 
-export function IncidentFacts({ change }: { change: LeaderChange }) {
+export function LeaderChangeFacts({ change }: { change: LeaderChange }) {
   return (
     <>
       <div className="incident-move">

@@ -13,13 +13,13 @@ import { Menu, MenuItem, MenuLabel } from '../Menu'
 import { StatusMark } from '../StatusMark'
 import { ClusterSwitcher } from './ClusterSwitcher'
 import { type NavSection, sectionPath, visibleSections } from './navSections'
-import { AlertCount, AllWorkloadsCount, WorkloadCount } from './RailCounts'
 import { recordingStatus } from './recordingStatus'
 import { SessionMenu } from './SessionMenu'
+import { AlertCount, AllWorkloadsCount, WorkloadCount } from './SidebarCounts'
 import { ThemeToggle } from './ThemeToggle'
 
 /** The contents of the sidebar. Below 640 px, they are shown in a drawer. */
-export function Rail({
+export function Sidebar({
   cluster,
   section,
   onGo,
