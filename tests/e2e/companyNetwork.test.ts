@@ -13,7 +13,7 @@ import { afterAll, afterEach, beforeAll, expect, it } from 'vitest'
 import { startHttpReceiver } from '../support/alerts/httpReceiver'
 import { launchBrowser, watchErrors } from '../support/browser/browser'
 import { startEtcd } from '../support/etcd/etcdServer'
-import { byRun, isLongRun } from '../support/longRun'
+import { isLongRun, shortOrLong } from '../support/longRun'
 import { type Certificates, makeCertificates } from '../support/network/certificates'
 import { freePorts } from '../support/network/freePorts'
 import { type IdentityProvider, startIdentityProvider } from '../support/network/identityProvider'
@@ -27,10 +27,10 @@ import { until } from '../support/until'
  * web UI for a sub-path and runs the demo. The short run takes the same steps at the root, with one etcd member.
  */
 
-const basePath = byRun('', '/etcdscope')
+const basePath = shortOrLong('', '/etcdscope')
 const projectDir = path.resolve(import.meta.dirname, '../..')
 const folder = mkdtempSync(path.join(tmpdir(), 'etcdscope-network-'))
-const checkout = byRun(projectDir, path.join(folder, 'checkout'))
+const checkout = shortOrLong(projectDir, path.join(folder, 'checkout'))
 const cleanups: (() => unknown)[] = [() => rmSync(folder, { recursive: true, force: true })]
 const shell = { PATH: process.env.PATH ?? '', HOME: process.env.HOME ?? '' }
 
@@ -76,12 +76,15 @@ beforeAll(async () => {
     await etcd.etcdctl('put', '/app/key', 'value')
     Object.assign(env, { ETCDCTL_ENDPOINTS: etcd.endpoints.join(','), ETCDSCOPE_CLUSTER: 'demo' })
   }
-  product = await startProgram(byRun([process.execPath, path.join(checkout, 'dist/etcdscope.js')], ['npm', 'start']), {
-    newcomer: { identity: {}, env: shell },
-    cwd: byRun(folder, checkout),
-    env: { ...env, ETCDSCOPE_BASE_PATH: basePath },
-    withinMs: 800_000,
-  })
+  product = await startProgram(
+    shortOrLong([process.execPath, path.join(checkout, 'dist/etcdscope.js')], ['npm', 'start']),
+    {
+      newcomer: { identity: {}, env: shell },
+      cwd: shortOrLong(folder, checkout),
+      env: { ...env, ETCDSCOPE_BASE_PATH: basePath },
+      withinMs: 800_000,
+    },
+  )
   const browser = await launchBrowser()
   cleanups.push(product.interrupt, () => browser.close())
   const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 1440, height: 900 } })
@@ -138,7 +141,7 @@ it('records etcd without the proxy, and streams the changes through nginx', asyn
   expect(JSON.parse(frame)).toHaveProperty('topic')
   await until('changes to be recorded', async () => {
     const { items } = await (await page.request.get(`${base}/api/v1/clusters`)).json()
-    return items[0]?.state === 'live' && Number(items[0].storedRevision) > byRun(1, 20)
+    return items[0]?.state === 'live' && Number(items[0].storedRevision) > shortOrLong(1, 20)
   })
   expect(proxy.requests().filter((line) => line.startsWith('CONNECT'))).toEqual([])
 })
@@ -159,7 +162,7 @@ it('keeps every link, request and download below the public URL', async () => {
     'Alerts',
     'Settings',
   ]
-  for (const name of byRun(['Settings'], pageNames)) {
+  for (const name of shortOrLong(['Settings'], pageNames)) {
     await sidebar().getByRole('link', { name }).first().click()
     await page.waitForURL(`${base}/c/demo/${name.toLowerCase()}`)
     await page.locator('main .panel').first().waitFor()

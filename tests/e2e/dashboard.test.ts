@@ -10,7 +10,7 @@ import { horizontalOverflow } from '../support/browser/horizontalOverflow'
 import { openTab } from '../support/browser/openTab'
 import { sharedTab } from '../support/browser/sharedTab'
 import { type EtcdCluster, startEtcd } from '../support/etcd/etcdServer'
-import { byRun, isLongRun } from '../support/longRun'
+import { isLongRun, shortOrLong } from '../support/longRun'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
@@ -57,7 +57,7 @@ const openPage = (path: string, scheme: 'dark' | 'light' = 'dark', width = 1440)
 
 const screens = [
   { path: '/', title: 'Overview', readyText: /3 of 3 members healthy/ },
-  ...byRun([], [{ path: '/clusters', title: 'Overview', readyText: /3 of 3 members healthy/ }]),
+  ...shortOrLong([], [{ path: '/clusters', title: 'Overview', readyText: /3 of 3 members healthy/ }]),
   { path: '/c/default/metrics', title: 'Metrics', readyText: /Disk sync duration/ },
   { path: '/c/default/members', title: 'Members', readyText: /3 of 3 members healthy, tolerates 1 failure/ },
   { path: '/c/default/revisions', title: 'Revisions', readyText: /changes\/s/ },

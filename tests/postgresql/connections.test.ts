@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { systemClock as clock } from '@/lib/core/clock'
 import { openCollectorStores, openReader, openServerStores, openWriter } from '@/lib/store'
 import { openForReading, openForWriting } from '@/lib/store/sql/engine/openDatabase'
-import { byRun } from '../support/longRun'
+import { shortOrLong } from '../support/longRun'
 import { freePorts } from '../support/network/freePorts'
 import { type PostgresServer, startPostgres } from '../support/postgresql/postgresServer'
 import { program } from '../support/processes/programs'
@@ -97,7 +97,7 @@ async function behindPgBouncer(mode: string): Promise<string> {
   return url
 }
 
-it.for(byRun(['transaction'], ['session', 'transaction']))(
+it.for(shortOrLong(['transaction'], ['session', 'transaction']))(
   'works behind PgBouncer in %s mode',
   { tags: ['pgbouncer'] },
   async (mode) => {

@@ -6,7 +6,7 @@ import { compareRecord } from '../simulation/support/compareRecord'
 import { beforeWrites, openSharedDatabase, runWorld, type SharedDatabase } from '../simulation/support/runWorld'
 import { runSchedule } from '../simulation/support/schedule'
 import { seededRandom } from '../support/generators/seededRandom'
-import { byRun } from '../support/longRun'
+import { shortOrLong } from '../support/longRun'
 import { startPostgres } from '../support/postgresql/postgresServer'
 
 /**
@@ -66,8 +66,8 @@ it('records the exact history through lost connections, a database crash and a f
   const ours = "FROM pg_stat_activity WHERE application_name = 'etcdscope' AND pid <> pg_backend_pid()"
   const cut = () => execSql(server.url, `SELECT pg_terminate_backend(pid, 5000) ${ours}`)
 
-  for (const seed of byRun([1], [1, 2, 3])) await runWithFaults(shelf, seed, [cut, cut])
-  for (const seed of byRun([4], [4, 5])) await runWithFaults(shelf, seed, [server.crash])
+  for (const seed of shortOrLong([1], [1, 2, 3])) await runWithFaults(shelf, seed, [cut, cut])
+  for (const seed of shortOrLong([4], [4, 5])) await runWithFaults(shelf, seed, [server.crash])
   const lag = () => {
     waitForSql(server.url, 'SELECT FROM pg_stat_replication WHERE replay_lsn >= pg_current_wal_flush_lsn()')
     execSql(standby.url, "ALTER SYSTEM SET primary_conninfo = ''")

@@ -3,7 +3,7 @@ import { clusterSnapshot } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import type { Member } from '@/lib/simulation'
 import { recordedCluster, recordedState } from '../support/history/readHistory'
-import { byRun } from '../support/longRun'
+import { shortOrLong } from '../support/longRun'
 import { openSharedDatabase, runWorld, type SharedDatabase, type World } from './support/runWorld'
 
 /** Tests members that misreport the cluster's data. The recorded history must be exact or show a gap. */
@@ -125,7 +125,7 @@ describe('one member has extra revisions', () => {
     { seed: 3_100_000, memberIndex: 2, everyMs: null },
     { seed: 3_100_002, memberIndex: 1, everyMs: 300 },
     { seed: 3_100_004, memberIndex: 0, everyMs: 10_000 },
-    ...byRun(
+    ...shortOrLong(
       [],
       [
         { seed: 3_100_001, memberIndex: 2, everyMs: 10_000 },
@@ -162,10 +162,10 @@ describe('one member has extra revisions', () => {
 
   it.each([
     { seed: 3_100_020, memberIndex: 1, afterMs: 0 },
-    ...byRun([], [{ seed: 3_100_021, memberIndex: 0, afterMs: 0 }]),
+    ...shortOrLong([], [{ seed: 3_100_021, memberIndex: 0, afterMs: 0 }]),
     // The third member stays up long enough for the majority to reveal which member diverged.
     { seed: 3_100_022, memberIndex: 0, afterMs: 4_500 },
-    ...byRun([], [{ seed: 3_100_023, memberIndex: 0, afterMs: 6_000 }]),
+    ...shortOrLong([], [{ seed: 3_100_023, memberIndex: 0, afterMs: 6_000 }]),
   ])(
     'keeps recording if two members differ and there is no majority (seed $seed)',
     async ({ seed, memberIndex, afterMs }) => {

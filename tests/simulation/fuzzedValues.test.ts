@@ -3,9 +3,9 @@ import { createDescriber } from '../../lib/applications'
 import { presentValue, printValue } from '../../lib/kubernetes'
 import { seededRandom } from '../support/generators/seededRandom'
 import { readRecordedHistory } from '../support/history/recordedHistory'
-import { byRun } from '../support/longRun'
+import { shortOrLong } from '../support/longRun'
 
-const inputs = byRun(8_000, 40_000)
+const inputs = shortOrLong(8_000, 40_000)
 const seed = 20_261_122
 
 // Only small values are used, because a mutation in a large one mostly hits text, which proves less.

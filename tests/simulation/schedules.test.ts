@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { byRun } from '../support/longRun'
+import { shortOrLong } from '../support/longRun'
 import { checkSeed } from './support/checkSeed'
 import { openSharedDatabase, type SharedDatabase } from './support/runWorld'
 
@@ -10,7 +10,7 @@ beforeAll(async () => {
 afterAll(() => database.close())
 
 /** `SIMULATION_SEED=17` runs one seed, and `17-40` runs a range. */
-const [from = '0', to = from] = process.env.SIMULATION_SEED?.split('-') ?? ['0', byRun('11', '999')]
+const [from = '0', to = from] = process.env.SIMULATION_SEED?.split('-') ?? ['0', shortOrLong('11', '999')]
 const seeds = Array.from({ length: Number(to) - Number(from) + 1 }, (_, i) => Number(from) + i)
 
 it.each(seeds)('records exactly what happened (seed %i)', async (seed) => {

@@ -2,7 +2,7 @@
 export const isLongRun = process.env.ETCDSCOPE_TEST_LONG === '1'
 
 /** Selects the value for `npm test` or for `npm run test:acceptance`. */
-export const byRun = <T>(short: T, long: T): T => (isLongRun ? long : short)
+export const shortOrLong = <T>(short: T, long: T): T => (isLongRun ? long : short)
 
 /** Prints progress or a report in the long run. `npm test` prints only failures. */
 export function report(text: string): void {

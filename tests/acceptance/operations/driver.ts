@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
 import { seededRandom } from '../../support/generators/seededRandom'
-import { byRun, report } from '../../support/longRun'
+import { report, shortOrLong } from '../../support/longRun'
 import { type Observer, startObserver } from './observer'
 import { hexId, type Node, TestCluster } from './testCluster'
 import { startWriter, type Writer } from './writer'
@@ -14,7 +14,7 @@ export interface Operation {
 }
 
 /** Returns `ms` in the long run, which tests reaction times. The short run allows 2 minutes, only to catch a hang. */
-export const timeLimit = (ms: number) => byRun(120_000, ms)
+export const timeLimit = (ms: number) => shortOrLong(120_000, ms)
 
 /** The product must stop reporting a failed member as healthy within this time. */
 const detectionMs = timeLimit(10_000)

@@ -12,7 +12,7 @@ export const foreignRule = 'etcdClusterIdMismatch'
 const pendingMs = 5_000
 
 /** A firing warning or critical alert, as the webhook received it. */
-export interface Page {
+export interface ReceivedAlert {
   readonly id: string
   readonly status: string
   readonly startsAt: string
@@ -65,8 +65,8 @@ export async function startObserver({ nodes, pki }: TestCluster) {
     cluster,
     members: () => items<Member>('clusters/prod/members'),
     leaderChanges: (fromMs: number) => items<LeaderChange>(`clusters/prod/leader-changes?from=${fromMs}`),
-    pages(): Page[] {
-      const alerts = receiver.requests.flatMap(({ body }) => (JSON.parse(body) as { alerts: Page[] }).alerts)
+    pages(): ReceivedAlert[] {
+      const alerts = receiver.requests.flatMap(({ body }) => (JSON.parse(body) as { alerts: ReceivedAlert[] }).alerts)
       const firing = alerts.filter(({ status }) => status === 'firing')
       return [...new Map(firing.map((page) => [`${page.id} ${page.labels.severity}`, page])).values()]
     },

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs'
 import type { Change, LeaderChange } from '@/lib/contract'
-import { byRun, report } from '../../support/longRun'
+import { report, shortOrLong } from '../../support/longRun'
 import { type Driver, timeLimit } from './driver'
-import { type Page, quorumRule } from './observer'
+import { quorumRule, type ReceivedAlert } from './observer'
 import { loseQuorum } from './operations'
 
 /** Compares the product's reports with the ground truth, as docs/development/acceptance-operations.md describes. */
@@ -20,7 +20,7 @@ const churnWindowMs = 15 * 60_000
  * An alert is still justified if it starts this long (one evaluation interval) after a fault has ended. The short run
  * needs no limit: its routine operations come before all faults, so no fault can excuse an alert during them.
  */
-const evaluationMs = byRun(Number.POSITIVE_INFINITY, 5_000)
+const evaluationMs = shortOrLong(Number.POSITIVE_INFINITY, 5_000)
 
 export async function score(driver: Driver) {
   const lostRevisions = await compareRevisions(driver)
@@ -114,7 +114,11 @@ function confusionMatrix(pairs: readonly { actual: string; reported: string }[])
   ]
 }
 
-function isJustified({ labels, startsAt, threshold }: Page, { log }: Driver, elections: readonly Election[]): boolean {
+function isJustified(
+  { labels, startsAt, threshold }: ReceivedAlert,
+  { log }: Driver,
+  elections: readonly Election[],
+): boolean {
   const atMs = Date.parse(startsAt)
   if (/Leader(Churn|Changes)/.test(labels.alertname)) {
     // An alert that escalates to critical keeps its earlier start time, so elections after that time count too.
@@ -129,7 +133,7 @@ function isJustified({ labels, startsAt, threshold }: Page, { log }: Driver, ele
     .some(({ operation }) => (labels.alertname === quorumRule ? operation === loseQuorum : !operation.routine))
 }
 
-const pageText = ({ startsAt, labels, annotations }: Page) =>
+const pageText = ({ startsAt, labels, annotations }: ReceivedAlert) =>
   `${startsAt} ${labels.severity} ${labels.alertname}: ${annotations.summary}`
 
 /** Checks that each revision is stored once, in a single epoch, and that each acknowledged write is at its revision. */

@@ -4,7 +4,7 @@ import type { RecordSource } from '../../../lib/collector/recording/recordSource
 import { createApiRecording } from '../../support/apiserver/apiRecording'
 import { clusterSettings } from '../../support/collector/collectorHarness'
 import { startWatch } from '../../support/etcd/watchSession'
-import type { Question, SituationRecording, SourceRecording } from '../../support/history/situationRecording'
+import type { ExplainCase, SituationRecording, SourceRecording } from '../../support/history/situationRecording'
 import { until } from '../../support/until'
 import { admissionSituations } from './admissionSituations'
 import { type Cluster, people, startCluster } from './cluster'
@@ -51,7 +51,7 @@ export async function recordSituations(
     collector.start()
     await caughtUp('start')
     const kubelets = await startKubelets(cluster, nodes, ending.signal)
-    const questions: Question[] = []
+    const questions: ExplainCase[] = []
     const writesTo: Stage['writesTo'] = (key, after) =>
       until(`a write to ${key}`, () => {
         const writes = etcd.events.filter((one) => one.modRevision > BigInt(after) && `${Buffer.from(one.key)}` === key)

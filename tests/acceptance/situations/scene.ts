@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { seededRandom } from '../../support/generators/seededRandom'
-import type { Question } from '../../support/history/situationRecording'
+import type { ExplainCase } from '../../support/history/situationRecording'
 import { until } from '../../support/until'
 import { type Cluster, people } from './cluster'
 import type { Kubelets } from './kubelets'
@@ -22,7 +22,7 @@ export interface Ref {
 export interface Stage {
   readonly cluster: Cluster
   readonly kubelets: Kubelets
-  readonly questions: Question[]
+  readonly questions: ExplainCase[]
   /** Aborts when all situations have ended. */
   readonly signal: AbortSignal
   /** Waits for etcd to report the writes to a key after a revision, and returns them. */
@@ -60,7 +60,7 @@ export class Scene {
   /** The user who makes the breaking change. */
   readonly culprit: string
   readonly #random: () => number
-  #cause: Question['cause'] = null
+  #cause: ExplainCase['cause'] = null
   #counter = 0
 
   constructor(namespace: string, stage: Stage, seed: number) {
@@ -223,7 +223,7 @@ export class Scene {
     )
   }
 
-  blame(user: string, changes: Question['cause']['changes']): void {
+  blame(user: string, changes: ExplainCase['cause']['changes']): void {
     this.#cause = { user, changes }
   }
 

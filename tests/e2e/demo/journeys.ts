@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import type { Locator, Page } from 'playwright-core'
 import { describe, expect, it } from 'vitest'
-import { byRun } from '../../support/longRun'
+import { shortOrLong } from '../../support/longRun'
 import { showPage } from './fixture'
 
 /** Each common task must take at most three clicks from the overview. */
@@ -41,7 +41,7 @@ const main = (page: Page) => page.locator('main')
 const shows = (page: Page, text: RegExp | string) => main(page).getByText(text).first().waitFor()
 
 /** The clusters for tests that need only history. `recorded` is an imported snapshot without leader or metrics. */
-const clusters = byRun(['recorded'], ['recorded', 'demo'])
+const clusters = shortOrLong(['recorded'], ['recorded', 'demo'])
 
 describe('a user, within three clicks,', () => {
   it.each(clusters)('finds who changed a ConfigMap of %s, and its previous value', async (cluster) => {

@@ -18,7 +18,7 @@ import { testClusterName } from '../../support/collector/collectorHarness'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { allChanges, recordedCluster } from '../../support/history/readHistory'
 import { type RecordedEvent, readRecordedHistory } from '../../support/history/recordedHistory'
-import { byRun, isLongRun } from '../../support/longRun'
+import { isLongRun, shortOrLong } from '../../support/longRun'
 import { until } from '../../support/until'
 
 /** Tests the API server source with watch streams that were captured from a real cluster and are replayed over HTTP. */
@@ -202,7 +202,7 @@ function comparableFields({
 }
 
 describe('an unreliable API server connection', () => {
-  it.each(byRun([1], [1, 2, 3]))(
+  it.each(shortOrLong([1], [1, 2, 3]))(
     'neither loses nor invents changes across disconnects, 410s, errors and stalls (seed %i)',
     async (seed) => {
       const random = seededRandom(seed)

@@ -8,7 +8,7 @@ import { createLiveEtcd } from '@/lib/runtime/liveEtcd'
 import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
 import { type EtcdVersion, etcdBinary } from '../../support/etcd/etcdBinaries'
 import { EtcdMember } from '../../support/etcd/etcdMember'
-import { headRevision, witnessEvents } from '../../support/etcd/etcdOracle'
+import { etcdctlEvents, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, type StartEtcdOptions, startEtcd } from '../../support/etcd/etcdServer'
 import { clientTls, clusterSettings } from '../../support/etcd/etcdSettings'
 import { startGrpcProxy } from '../../support/etcd/grpcProxy'
@@ -40,7 +40,7 @@ function watch(options: Parameters<typeof startWatch>[0]): WatchSession {
 async function expectComplete(session: WatchSession, cluster: EtcdCluster, version: EtcdVersion, after = 0n) {
   const head = await headRevision(cluster)
   await session.through(head)
-  const witnessed = await witnessEvents(cluster, (await etcdBinary(version)).etcdctl, after + 1n, head)
+  const witnessed = await etcdctlEvents(cluster, (await etcdBinary(version)).etcdctl, after + 1n, head)
   const received = asWitnessed(session.events).filter((event) => event.revision <= head)
   expect(firstDifference(received, witnessed)).toBeNull()
 }

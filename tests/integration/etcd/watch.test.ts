@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { connectMember } from '../../../lib/etcd'
 import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
-import { headRevision, type WitnessEvent, witnessEvents } from '../../support/etcd/etcdOracle'
+import { type EtcdctlEvent, etcdctlEvents, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { clusterSettings } from '../../support/etcd/etcdSettings'
 import { writeSeededLoad } from '../../support/etcd/seededLoad'
@@ -26,7 +26,7 @@ const smallSegments = {
 
 describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
   let cluster: EtcdCluster
-  let witnessed: WitnessEvent[]
+  let witnessed: EtcdctlEvent[]
   let head: bigint
 
   beforeAll(async () => {
@@ -38,7 +38,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     await writeSeededLoad(cluster.endpoints, { seed: seed + 1, operations: 1_400, leases: false })
     await writeManyAtOnce(cluster.endpoints)
     head = await headRevision(cluster)
-    witnessed = await witnessEvents(cluster, (await etcdBinary(version)).etcdctl, 1n, head)
+    witnessed = await etcdctlEvents(cluster, (await etcdBinary(version)).etcdctl, 1n, head)
   })
   afterAll(() => cluster?.stop())
 
@@ -125,7 +125,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
       await writing
       const end = await headRevision(cluster)
       await watch.through(end)
-      const expected = await witnessEvents(cluster, (await etcdBinary(version)).etcdctl, from + 1n, end)
+      const expected = await etcdctlEvents(cluster, (await etcdBinary(version)).etcdctl, from + 1n, end)
       expect(
         firstDifference(
           asWitnessed(watch.events).filter((event) => event.revision <= end),

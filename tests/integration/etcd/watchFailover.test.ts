@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { connectMember, linearizableRead } from '../../../lib/etcd'
 import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
-import { headRevision, witnessEvents } from '../../support/etcd/etcdOracle'
+import { etcdctlEvents, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { clusterSettings } from '../../support/etcd/etcdSettings'
 import { writeSeededLoad } from '../../support/etcd/seededLoad'
@@ -45,7 +45,7 @@ describe('member failure', () => {
       await leader.start()
       const head = await headRevision(cluster)
       await watch.through(head)
-      const witnessed = await witnessEvents(cluster, (await etcdBinary(version)).etcdctl, 1n, head)
+      const witnessed = await etcdctlEvents(cluster, (await etcdBinary(version)).etcdctl, 1n, head)
       const received = asWitnessed(watch.events).filter((event) => event.revision <= head)
       expect(firstDifference(received, witnessed)).toBeNull()
     })

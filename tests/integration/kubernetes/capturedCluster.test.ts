@@ -9,7 +9,7 @@ import { launchBrowser, watchErrors } from '../../support/browser/browser'
 import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/history/workloadDatabase'
 import { type ControlPlane, startControlPlane } from '../../support/kubernetes/controlPlane'
 import { documentedAccount } from '../../support/kubernetes/documentedAccount'
-import { byRun } from '../../support/longRun'
+import { shortOrLong } from '../../support/longRun'
 import { freePorts } from '../../support/network/freePorts'
 import { startProduct } from '../../support/product/product'
 import { runCli } from '../../support/product/runCli'
@@ -36,7 +36,7 @@ describe('an API server with the captured cluster', () => {
     await record?.close()
   })
 
-  it.each(byRun(['4500'], ['1500', '4500', '12000']))('accepts the export of revision %s', async (at) => {
+  it.each(shortOrLong(['4500'], ['1500', '4500', '12000']))('accepts the export of revision %s', async (at) => {
     const { out: file } = await runCli(['export', '/registry/', '--at', at], {
       env: { DATABASE_URL: record.databaseUrl },
     })

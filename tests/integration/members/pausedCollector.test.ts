@@ -13,12 +13,12 @@ import { openReader, type StoreReader } from '@/lib/store'
 import { bundleCollector } from '../../support/collector/collectorBundle'
 import { testClusterName } from '../../support/collector/collectorHarness'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
-import { byRun } from '../../support/longRun'
+import { shortOrLong } from '../../support/longRun'
 import { until } from '../../support/until'
 
 /** How long the collector is paused, as on a suspended or swapping machine. etcd stays healthy meanwhile. */
 const pauseMs = 8_000
-const rounds = byRun(1, 2)
+const rounds = shortOrLong(1, 2)
 /** The rules about members and leadership. The test removes their pending periods, so one wrong sample fires them. */
 const rules = [
   'etcdMembersDown',

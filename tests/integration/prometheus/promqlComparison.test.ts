@@ -20,7 +20,7 @@ import { PositionedError } from '../../../lib/promql/syntax'
 import { translatePromql } from '../../../lib/promql/translate'
 import { randomPromql } from '../../support/generators/randomPromql'
 import { seededRandom } from '../../support/generators/seededRandom'
-import { byRun } from '../../support/longRun'
+import { shortOrLong } from '../../support/longRun'
 import { freePorts } from '../../support/network/freePorts'
 import { program } from '../../support/processes/programs'
 import { startPrometheusProgram } from '../../support/prometheus/prometheusPrograms'
@@ -92,9 +92,9 @@ function agree(ours: Result, theirs: Result): boolean {
   )
 }
 
-it('gives the results of Prometheus for random expressions', { timeout: byRun(60_000, 600_000) }, async () => {
+it('gives the results of Prometheus for random expressions', { timeout: shortOrLong(60_000, 600_000) }, async () => {
   const scrapes = randomScrapes(1)
-  const expressions = Array.from({ length: byRun(300, 5_000) }, randomPromql(2))
+  const expressions = Array.from({ length: shortOrLong(300, 5_000) }, randomPromql(2))
   const history = new FakeHistory()
   const named = namedMetricsOf(expressions.map((expr) => ({ measure: { kind: 'promql', expr } })))
   history.series.push(...asStoredSeries(scrapes, named))
@@ -151,7 +151,7 @@ async function expectInPromtool(rules: object[], series: object[], alerts: objec
 it('fills templates as Prometheus does', async () => {
   const random = seededRandom(4)
   const values = [0, 1, 0.125, 2.5, 59.99, 1000, 1024, 86_400, 104_857_600, 1.5e9 + 0.25]
-  while (values.length < byRun(30, 300)) values.push((random() - 0.3) * 10 ** Math.floor(random() * 20 - 9))
+  while (values.length < shortOrLong(30, 300)) values.push((random() - 0.3) * 10 ** Math.floor(random() * 20 - 9))
   const actions = [
     ...['$value', '.Value', '$labels', '.Labels.instance', '$labels.absent', 'index $labels "instance"', '/* note */'],
     ...['humanize', 'humanize1024', 'humanizePercentage', 'humanizeDuration'].map((name) => `$value | ${name}`),
@@ -177,7 +177,7 @@ it('fills templates as Prometheus does', async () => {
 
 it('applies for and keep_firing_for as Prometheus does', async () => {
   const random = seededRandom(5)
-  const values = Array.from({ length: byRun(60, 600) }, () => Number(random() < 0.55))
+  const values = Array.from({ length: shortOrLong(60, 600) }, () => Number(random() < 0.55))
   const rules = [
     ['0s', '2m'],
     ['2m', '0s'],

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { residentMiB } from '../../bench/measure'
 import { type Fleet, startFleet } from '../../support/collector/fleet'
 import { recordedCluster } from '../../support/history/readHistory'
-import { byRun, isLongRun } from '../../support/longRun'
+import { isLongRun, shortOrLong } from '../../support/longRun'
 import { until } from '../../support/until'
 
 /** Tests collectors of one cluster on PostgreSQL with a slow server, clock skew and a pause inside a transaction. */
@@ -83,6 +83,6 @@ it('takes over from a collector that is paused in a transaction, and fences its 
   expect(await token()).toBe(taken)
   const cluster = await recordedCluster(fleet.reader, 'one')
   expect(cluster.gaps).toEqual([])
-  expect((await sql`SELECT count(*)::INT AS changes FROM change`)[0]).toEqual({ changes: byRun(2, 402) })
+  expect((await sql`SELECT count(*)::INT AS changes FROM change`)[0]).toEqual({ changes: shortOrLong(2, 402) })
   expect((await fleet.reader.verify(cluster)).firstBad).toBeNull()
 })

@@ -9,18 +9,18 @@ import { openReader } from '../../../lib/store'
 import { bundleCollector } from '../../support/collector/collectorBundle'
 import { testClusterName } from '../../support/collector/collectorHarness'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
-import { headRevision, witnessEvents } from '../../support/etcd/etcdOracle'
+import { etcdctlEvents, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { writeSeededLoad } from '../../support/etcd/seededLoad'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { recordedCluster, recordedEvents } from '../../support/history/readHistory'
-import { byRun } from '../../support/longRun'
+import { shortOrLong } from '../../support/longRun'
 import { until } from '../../support/until'
 
 /** A collector that is repeatedly killed with SIGKILL must neither lose nor duplicate changes. */
 
 const seed = 1_122
-const kills = byRun(4, 20)
+const kills = shortOrLong(4, 20)
 
 describe('a collector that is killed', () => {
   let etcd: EtcdCluster
@@ -76,7 +76,7 @@ describe('a collector that is killed', () => {
     const head = await headRevision(etcd)
     await until('the history to reach the head', async () => (await stored()) >= head)
     const { etcdctl } = await etcdBinary('3.5')
-    const witness = await witnessEvents(etcd, etcdctl, 1n, head)
+    const witness = await etcdctlEvents(etcd, etcdctl, 1n, head)
     const cluster = await recordedCluster(reader, testClusterName)
     const recorded = (await recordedEvents(reader, cluster, 1)).filter((e) => e.revision <= head)
     expect(recorded).toEqual(witness)

@@ -9,16 +9,16 @@ import {
 } from '../../support/collector/collectorHarness'
 import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
-import { headRevision, witnessEvents, witnessState } from '../../support/etcd/etcdOracle'
+import { etcdctlEvents, etcdctlState, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { writeSeededLoad } from '../../support/etcd/seededLoad'
 import { recordedCluster, recordedEvents, recordedState } from '../../support/history/readHistory'
-import { byRun } from '../../support/longRun'
+import { shortOrLong } from '../../support/longRun'
 
 /** Every event that etcdctl receives must be stored exactly once, in order and in complete revisions. */
 
 describeNewestEtcd('the history of etcd %s', (version) => {
-  describe.each(byRun<(1 | 3)[]>([3], [1, 3]))('with %i member(s)', (members) => {
+  describe.each(shortOrLong<(1 | 3)[]>([3], [1, 3]))('with %i member(s)', (members) => {
     const seed = 20_261_122 + members
     let etcd: EtcdCluster
     let harness: CollectorHarness
@@ -52,7 +52,7 @@ describeNewestEtcd('the history of etcd %s', (version) => {
     it(`contains every event exactly once and in order (seed ${seed})`, async () => {
       const { etcdctl } = await etcdBinary(version)
       const cluster = await recordedCluster(reader, testClusterName)
-      const witness = await witnessEvents(etcd, etcdctl, 1n, head)
+      const witness = await etcdctlEvents(etcd, etcdctl, 1n, head)
       const recorded = (await recordedEvents(reader, cluster, 1)).filter((e) => e.revision <= head)
       expect(witness.length).toBeGreaterThan(3_000)
       expect(recorded).toEqual(witness)
@@ -62,7 +62,7 @@ describeNewestEtcd('the history of etcd %s', (version) => {
     it('returns the same state as etcd at any revision', async () => {
       const cluster = await recordedCluster(reader, testClusterName)
       for (const revision of [2n, head / 3n, head / 2n, head - 1n, head]) {
-        expect(await recordedState(reader, cluster, 1, revision)).toEqual(await witnessState(etcd, revision))
+        expect(await recordedState(reader, cluster, 1, revision)).toEqual(await etcdctlState(etcd, revision))
       }
     })
 

@@ -9,7 +9,7 @@ import {
 } from '../../support/collector/collectorHarness'
 import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
 import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
-import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { etcdctlState, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { writeSeededLoad } from '../../support/etcd/seededLoad'
 import { allChanges, recordedCluster, recordedState } from '../../support/history/readHistory'
@@ -55,7 +55,7 @@ describeNewestEtcd('on etcd %s', (version) => {
     expect(cluster.epochs.length).toBe(1)
     expect(cluster.gaps.map((g) => [g.epoch, g.fromRevision, g.toRevision])).toEqual([[1, before + 1n, compacted]])
     for (const revision of [compacted, compacted + 1n, head]) {
-      expect(await recordedState(reader, cluster, 1, revision)).toEqual(await witnessState(etcd, revision))
+      expect(await recordedState(reader, cluster, 1, revision)).toEqual(await etcdctlState(etcd, revision))
     }
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
@@ -73,8 +73,8 @@ describeNewestEtcd('on etcd %s', (version) => {
     const reader = await harness.reader()
     const cluster = await recordedCluster(reader, testClusterName)
     expect(cluster.gaps.map((g) => [g.fromRevision, g.toRevision])).toEqual([[1n, compacted]])
-    expect(await recordedState(reader, cluster, 1, compacted)).toEqual(await witnessState(etcd, compacted))
-    expect(await recordedState(reader, cluster, 1, head)).toEqual(await witnessState(etcd, head))
+    expect(await recordedState(reader, cluster, 1, compacted)).toEqual(await etcdctlState(etcd, compacted))
+    expect(await recordedState(reader, cluster, 1, head)).toEqual(await etcdctlState(etcd, head))
   })
 
   it.each([
@@ -103,6 +103,6 @@ describeNewestEtcd('on etcd %s', (version) => {
     expect(cluster.epochs[0]?.storedRevision).toBe(before)
     const second = await allChanges(reader, cluster, 2)
     expect(second.at(-1)?.revision).toBe(saved + 1n)
-    expect(await recordedState(reader, cluster, 2, saved + 1n)).toEqual(await witnessState(etcd, saved + 1n))
+    expect(await recordedState(reader, cluster, 2, saved + 1n)).toEqual(await etcdctlState(etcd, saved + 1n))
   })
 })

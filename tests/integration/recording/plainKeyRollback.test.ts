@@ -13,7 +13,7 @@ import {
 } from '../../support/collector/collectorHarness'
 import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
 import { installedEtcd } from '../../support/etcd/etcdBinaries'
-import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { etcdctlState, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
@@ -47,7 +47,7 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
     return spawnSync('sh', ['-c', `${command} rollback`], { cwd: etcd.folder, env, encoding: 'utf8' })
   }
   const values = async (at?: bigint) =>
-    new Map([...(await witnessState(etcd, at ?? (await headRevision(etcd))))].map(([key, [value]]) => [key, value]))
+    new Map([...(await etcdctlState(etcd, at ?? (await headRevision(etcd))))].map(([key, [value]]) => [key, value]))
 
   it('restores every byte, deletes new keys, and fails after a later change', async () => {
     const everyByte = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))

@@ -9,7 +9,7 @@ import {
   testClusterName,
 } from '../../support/collector/collectorHarness'
 import { describeEachEtcd } from '../../support/etcd/describeEachEtcd'
-import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { etcdctlState, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { recordedCluster, recordedState } from '../../support/history/readHistory'
 import { until } from '../../support/until'
@@ -63,7 +63,7 @@ describeEachEtcd('the read-only role on etcd %s', (version) => {
     await harness.recorded(head)
     const reader = await harness.reader()
     const cluster = await recordedCluster(reader, testClusterName)
-    expect(await recordedState(reader, cluster, 1, head)).toEqual(await witnessState(etcd, head))
+    expect(await recordedState(reader, cluster, 1, head)).toEqual(await etcdctlState(etcd, head))
     await waitForSnapshot('a live state without lag', (now) => now.state === 'live' && now.lagMs === 0)
   })
 

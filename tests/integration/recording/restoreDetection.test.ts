@@ -8,7 +8,7 @@ import {
   createCollectorHarness,
   testClusterName,
 } from '../../support/collector/collectorHarness'
-import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { etcdctlState, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { recordedCluster, recordedState } from '../../support/history/readHistory'
 import { until } from '../../support/until'
@@ -74,7 +74,7 @@ describe('a snapshot restore with the same cluster ID while the collector is sto
     expect(first).toMatchObject({ epoch: 1, storedRevision: end })
     expect(second?.etcdClusterId).toBe(first?.etcdClusterId)
     expect(second?.reason).toMatch(/^restored from a backup: app\/\S+ was recorded with version \d+ at revision \d+/)
-    expect(await recordedState(reader, cluster, 2, head)).toEqual(await witnessState(etcd, head))
+    expect(await recordedState(reader, cluster, 2, head)).toEqual(await etcdctlState(etcd, head))
     expect(Buffer.from((await reader.valueAt(cluster, 1, Buffer.from('app/quiet'), end))?.value ?? []).toString()).toBe(
       'old past',
     )
@@ -118,6 +118,6 @@ it('starts no epoch for restarts, a member failure, or compactions at or past th
   const cluster = await recordedCluster(reader, testClusterName)
   expect(cluster.epochs.map(({ reason }) => reason)).toEqual([null])
   expect(cluster.gaps.map((gap) => [gap.fromRevision, gap.toRevision])).toEqual([[before + 1n, before + 3n]])
-  expect(await recordedState(reader, cluster, 1, head)).toEqual(await witnessState(etcd, head))
+  expect(await recordedState(reader, cluster, 1, head)).toEqual(await etcdctlState(etcd, head))
   expect((await recordedState(reader, cluster, 1, end + 1n)).has(Buffer.from('app/0').toString('base64'))).toBe(false)
 })

@@ -17,7 +17,7 @@ import {
   testClusterName,
 } from '../../support/collector/collectorHarness'
 import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
-import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { etcdctlState, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { allChanges, recordedCluster, recordedState } from '../../support/history/readHistory'
 import { startControlPlane } from '../../support/kubernetes/controlPlane'
@@ -108,7 +108,7 @@ describeNewestEtcd('a user limited to two prefixes on etcd %s', (version) => {
     await harness.start({ auth, scope: scoped({ include: ['/a/', '/b/'], exclude: ['/a/tmp/'] }) })
     await harness.recorded(head)
     const { reader, row } = await query(harness)
-    const expected = [...(await witnessState(etcd, head))].filter(([key]) => /^\/[ab]\/(?!tmp)/.test(decoded(key)))
+    const expected = [...(await etcdctlState(etcd, head))].filter(([key]) => /^\/[ab]\/(?!tmp)/.test(decoded(key)))
     expect(await recordedState(reader, row, 1, head)).toEqual(new Map(expected))
     expect(row.gaps).toHaveLength(1)
   })

@@ -14,12 +14,12 @@ import { databasePath, openForReading, openForWriting } from '../../../lib/store
 import { bundleCollector } from '../../support/collector/collectorBundle'
 import { type Fleet, startFleet } from '../../support/collector/fleet'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
-import { headRevision, witnessEvents } from '../../support/etcd/etcdOracle'
+import { etcdctlEvents, headRevision } from '../../support/etcd/etcdOracle'
 import { startEtcd } from '../../support/etcd/etcdServer'
 import { writeSeededLoad } from '../../support/etcd/seededLoad'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { recordedCluster, recordedEvents } from '../../support/history/readHistory'
-import { byRun } from '../../support/longRun'
+import { shortOrLong } from '../../support/longRun'
 import { startSwitchedProxy } from '../../support/network/switchedProxy'
 import { createDatabase, startPostgres } from '../../support/postgresql/postgresServer'
 import { until } from '../../support/until'
@@ -186,7 +186,7 @@ describe('failover to a standby that lacks the latest transactions', () => {
   it.each([
     ['a proxy that points to the primary', false],
     // In the short run, tests/postgresql/simulation.test.ts covers a URL with both hosts.
-    ...byRun([], [['a URL with both hosts', true]]),
+    ...shortOrLong([], [['a URL with both hosts', true]]),
   ])('records the lost revisions again, using %s', async (_, hasBothHosts) => {
     const server = await startPostgres()
     onTestFinished(() => server.dispose())
@@ -236,7 +236,7 @@ describe('failover to a standby that lacks the latest transactions', () => {
     const cluster = await recordedCluster(reader, 'one')
     const { etcdctl } = await etcdBinary('3.5')
     expect(cluster.gaps).toEqual([])
-    expect(await recordedEvents(reader, cluster, 1)).toEqual(await witnessEvents(etcd, etcdctl, 1n, head))
+    expect(await recordedEvents(reader, cluster, 1)).toEqual(await etcdctlEvents(etcd, etcdctl, 1n, head))
     expect((await reader.verify(cluster)).firstBad).toBeNull()
     // The message depends on what the collector was writing during the failover.
     expect(stderr.join('')).toMatch(/lost its latest transactions|switched to a different server/)

@@ -12,7 +12,7 @@ import { clusterSettings } from '../../support/collector/collectorHarness'
 import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
 import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
-import { headRevision, witnessState } from '../../support/etcd/etcdOracle'
+import { etcdctlState, headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { writeSeededLoad } from '../../support/etcd/seededLoad'
 import { allChanges, recordedCluster, recordedState } from '../../support/history/readHistory'
@@ -74,7 +74,7 @@ describeNewestEtcd('importing snapshots of etcd %s', (version) => {
     const compacted = await headRevision(etcd)
     await etcd.etcdctl('compaction', String(compacted))
     await writeSeededLoad(etcd.endpoints, { seed: 2, operations: 200, leases: false })
-    const [firstHead, firstState] = [await headRevision(etcd), await witnessState(etcd, await headRevision(etcd))]
+    const [firstHead, firstState] = [await headRevision(etcd), await etcdctlState(etcd, await headRevision(etcd))]
     const first = await snapshotOf(etcd, 'first')
     await writeSeededLoad(etcd.endpoints, { seed: 3, operations: 200, leases: false })
     const second = await snapshotOf(etcd, 'second')
@@ -83,7 +83,7 @@ describeNewestEtcd('importing snapshots of etcd %s', (version) => {
     const lost = await headRevision(etcd)
     await etcd.etcdctl('compaction', String(lost))
     await writeSeededLoad(etcd.endpoints, { seed: 5, operations: 100, leases: false })
-    const [thirdHead, thirdState] = [await headRevision(etcd), await witnessState(etcd, await headRevision(etcd))]
+    const [thirdHead, thirdState] = [await headRevision(etcd), await etcdctlState(etcd, await headRevision(etcd))]
     const third = await snapshotOf(etcd, 'third')
 
     expect(await importFile(first, version)).toEqual({ fromRevision: 1n, throughRevision: firstHead })

@@ -1,5 +1,5 @@
 import type { ClusterRow, GapRow, StoreReader } from '@/lib/store'
-import type { WitnessEvent } from '../../support/etcd/etcdOracle'
+import type { EtcdctlEvent } from '../../support/etcd/etcdOracle'
 import { allChanges, recordedCluster, recordedEvents, recordedState } from '../../support/history/readHistory'
 import type { GroundTruth, Incarnation } from './groundTruth'
 
@@ -79,7 +79,7 @@ function textOf(gap: GapRow): string {
   return `the gap ${gap.fromRevision} to ${gap.toRevision}`
 }
 
-function firstDifference(actual: readonly WitnessEvent[], expected: readonly WitnessEvent[]): string[] {
+function firstDifference(actual: readonly EtcdctlEvent[], expected: readonly EtcdctlEvent[]): string[] {
   for (let i = 0; i < Math.max(actual.length, expected.length); i++) {
     const [one, other] = [textOfEvent(actual[i]), textOfEvent(expected[i])]
     if (one !== other) return [`event ${i} is recorded as ${one}, and was ${other}`]
@@ -87,7 +87,7 @@ function firstDifference(actual: readonly WitnessEvent[], expected: readonly Wit
   return []
 }
 
-function textOfEvent(event: WitnessEvent | undefined): string {
+function textOfEvent(event: EtcdctlEvent | undefined): string {
   if (event === undefined) return 'nothing'
   const { revision, ordinal, type, key, value, createRevision, version, leaseId } = event
   const name = Buffer.from(key, 'base64').toString('latin1')

@@ -1,12 +1,12 @@
 import { hexOfId } from '@/lib/core/int64'
 import type { Commit, Election, Keyspace, Member, SimulatedEtcd } from '@/lib/simulation'
-import type { WitnessEvent } from '../../support/etcd/etcdOracle'
+import type { EtcdctlEvent } from '../../support/etcd/etcdOracle'
 
 /** What really happened in one life of the cluster, including compacted events. A restore starts a new incarnation. */
 export interface Incarnation {
   readonly clusterId: string
   /** All events in order. After a restore, they include the events in the backup, with their original revisions. */
-  readonly events: WitnessEvent[]
+  readonly events: EtcdctlEvent[]
   readonly compactions: bigint[]
   /** When each revision was written. Revisions that the recorder cannot date correctly are omitted. */
   readonly times: Map<bigint, number>
@@ -97,7 +97,7 @@ export class GroundTruth {
 }
 
 /** If a transaction deletes a key and puts it again, only the put counts, because the delete was never visible. */
-function eventsOf({ revision, events }: Commit): WitnessEvent[] {
+function eventsOf({ revision, events }: Commit): EtcdctlEvent[] {
   const lastByKey = new Map(events.map((event) => [Buffer.from(event.key).toString('base64'), event]))
   const changes = events.filter((event) => lastByKey.get(Buffer.from(event.key).toString('base64')) === event)
   return changes.map(({ type, key, value, createRevision, version, leaseId }, ordinal) => {

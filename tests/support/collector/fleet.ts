@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { openReader, type StoreReader } from '../../../lib/store'
 import { etcdBinary } from '../etcd/etcdBinaries'
-import { headRevision, type WitnessEvent, witnessEvents } from '../etcd/etcdOracle'
+import { type EtcdctlEvent, etcdctlEvents, headRevision } from '../etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../etcd/etcdServer'
 import { recordedCluster, recordedEvents } from '../history/readHistory'
 import { createDatabase, type PostgresServer, startPostgres } from '../postgresql/postgresServer'
@@ -27,7 +27,7 @@ export interface Fleet {
   dispose(): Promise<void>
 }
 
-type Comparison = { readonly name: string; readonly witnessed: WitnessEvent[]; readonly recorded: WitnessEvent[] }
+type Comparison = { readonly name: string; readonly witnessed: EtcdctlEvent[]; readonly recorded: EtcdctlEvent[] }
 
 export async function startFleet(names: readonly string[]): Promise<Fleet> {
   const server = await startPostgres()
@@ -87,7 +87,7 @@ export async function startFleetOn(databaseUrl: string, names: readonly string[]
         const cluster = await recordedCluster(reader, name)
         const head = await headRevision(etcd)
         const recorded = (await recordedEvents(reader, cluster, 1)).filter((event) => event.revision <= head)
-        found.push({ name, recorded, witnessed: await witnessEvents(etcd, etcdctl, 1n, head) })
+        found.push({ name, recorded, witnessed: await etcdctlEvents(etcd, etcdctl, 1n, head) })
       }
       return found
     },

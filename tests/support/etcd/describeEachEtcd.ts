@@ -1,5 +1,5 @@
 import { describe } from 'vitest'
-import { byRun } from '../longRun'
+import { shortOrLong } from '../longRun'
 import { type EtcdVersion, etcdTag, installedEtcd } from './etcdBinaries'
 
 /** The etcd versions that CI installs. If one is missing locally, its tests are reported as skipped. */
@@ -13,7 +13,7 @@ export function describeEachEtcd(name: string, define: (version: EtcdVersion) =>
 /** Defines a slow suite. `npm test` runs it on the newest installed etcd, and `npm run test:acceptance` on all. */
 export function describeNewestEtcd(name: string, define: (version: EtcdVersion) => void): void {
   const newest = [...installedEtcd().keys()].sort().at(-1) ?? '3.5'
-  describeVersions(byRun([newest], allVersions()), name, define)
+  describeVersions(shortOrLong([newest], allVersions()), name, define)
 }
 
 const allVersions = () => [...new Set([...expected, ...installedEtcd().keys()])]

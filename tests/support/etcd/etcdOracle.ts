@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline'
 import type { EtcdCluster } from './etcdServer'
 
 /** An event as reported by etcdctl, the independent reference that recorded history is compared with. */
-export interface WitnessEvent {
+export interface EtcdctlEvent {
   readonly revision: bigint
   readonly ordinal: number
   readonly type: 'put' | 'delete'
@@ -36,12 +36,12 @@ export async function headRevision(cluster: EtcdCluster): Promise<bigint> {
 }
 
 /** Returns every event from `fromRevision` to `through` from `etcdctl watch`. Keys and values are in base64. */
-export async function witnessEvents(
+export async function etcdctlEvents(
   cluster: EtcdCluster,
   etcdctl: string,
   fromRevision: bigint,
   through: bigint,
-): Promise<WitnessEvent[]> {
+): Promise<EtcdctlEvent[]> {
   // A marker event tells the loop when to stop. It is not part of the result.
   await cluster.etcdctl('put', 'witness/marker', 'end')
   const markerRevision = await headRevision(cluster)
@@ -50,7 +50,7 @@ export async function witnessEvents(
     [`--endpoints=${cluster.endpoints.join(',')}`, 'watch', '', '--prefix', `--rev=${fromRevision}`, '-w', 'json'],
     { env: { ...process.env, ETCDCTL_API: '3' }, stdio: ['ignore', 'pipe', 'ignore'] },
   )
-  const events: WitnessEvent[] = []
+  const events: EtcdctlEvent[] = []
   let revision = -1n
   let ordinal = 0
   try {
@@ -83,7 +83,7 @@ export async function witnessEvents(
 }
 
 /** Returns the keyspace at a revision from etcdctl, as a map from base64 key to [base64 value, mod_revision]. */
-export async function witnessState(cluster: EtcdCluster, revision: bigint): Promise<Map<string, [string, bigint]>> {
+export async function etcdctlState(cluster: EtcdCluster, revision: bigint): Promise<Map<string, [string, bigint]>> {
   const output = await cluster.etcdctl('get', '', '--prefix', `--rev=${revision}`, '-w', 'json')
   const parsed = JSON.parse(output) as { kvs?: { key: string; value?: string; mod_revision: number }[] }
   return new Map((parsed.kvs ?? []).map((kv) => [kv.key, [kv.value ?? '', BigInt(kv.mod_revision)]]))

@@ -8,7 +8,7 @@ import {
   watchKeyspace,
 } from '../../../lib/etcd'
 import { until } from '../until'
-import type { WitnessEvent } from './etcdOracle'
+import type { EtcdctlEvent } from './etcdOracle'
 
 /** A watch session that collects all items and events. */
 export interface WatchSession {
@@ -97,8 +97,8 @@ export function startWatch(options: WatchSessionOptions): WatchSession {
   }
 }
 
-/** Converts events to the format of `witnessEvents`, so that the two can be compared. */
-export function asWitnessed(events: readonly KeyEvent[]): WitnessEvent[] {
+/** Converts events to the format of `etcdctlEvents`, so that the two can be compared. */
+export function asWitnessed(events: readonly KeyEvent[]): EtcdctlEvent[] {
   let revision = -1n
   let ordinal = 0
   return events.map((event) => {
@@ -118,12 +118,12 @@ export function asWitnessed(events: readonly KeyEvent[]): WitnessEvent[] {
 }
 
 /** Describes the first difference in one line, or returns null. A plain comparison would print megabytes. */
-export function firstDifference(received: readonly WitnessEvent[], witnessed: readonly WitnessEvent[]): string | null {
-  const print = (event: WitnessEvent | undefined) =>
+export function firstDifference(received: readonly EtcdctlEvent[], witnessed: readonly EtcdctlEvent[]): string | null {
+  const print = (event: EtcdctlEvent | undefined) =>
     event
       ? `${event.revision}.${event.ordinal} ${event.type} ${event.key} v${event.version} ${event.value.length}`
       : 'nothing'
-  const text = (event: WitnessEvent | undefined) =>
+  const text = (event: EtcdctlEvent | undefined) =>
     event &&
     [
       event.revision,

@@ -26,7 +26,7 @@ export class FakeClock implements Clock {
   }
 
   /** Simulates a paused process. Time passes, but no `sleep` call resolves until the next `advance`. */
-  standStill(ms: number): void {
+  skipTime(ms: number): void {
     this.#nowMs += ms
   }
 

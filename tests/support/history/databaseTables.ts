@@ -24,14 +24,14 @@ const sqliteFunctions = `
     AS 'SELECT regexp_replace($1, ''("'' || substr($2, 3) || ''":)[0-9]+'', ''\\1'' || $3)';`
 
 /** Returns `db` limited to one cluster's schema if each cluster has its own, as on Citus. Otherwise returns `db`. */
-export const clusterPart = (db: Database, clusterId = 1): Database =>
+export const scopedToCluster = (db: Database, clusterId = 1): Database =>
   hasClusterSchemas(db) ? db.ofCluster(clusterId) : db
 
 /** Opens a path or a DATABASE_URL. The caller must close the result. */
 export function openTables(pathOrUrl: string, clusterId?: number): DatabaseTables {
   const root = openForWriting(databasePath(pathOrUrl))
   if (root.engine === 'postgresql') root.exec(sqliteFunctions)
-  const db = clusterPart(root, clusterId)
+  const db = scopedToCluster(root, clusterId)
   return {
     hasClusterSchemas: db !== root,
     cell: (sql, ...values) => db.prepare(sql).get(...values)?.[0],

@@ -1,5 +1,5 @@
 import type { ChangeRow, ClusterRow, StoreReader } from '../../../lib/store'
-import type { WitnessEvent } from '../etcd/etcdOracle'
+import type { EtcdctlEvent } from '../etcd/etcdOracle'
 
 /** Reads the complete history through the public reader, for comparison with etcdctl's results. */
 
@@ -23,9 +23,9 @@ export async function allChanges(reader: StoreReader, cluster: ClusterRow, epoch
   }
 }
 
-/** Returns the stored changes with their values, in the format of `witnessEvents`. */
-export async function recordedEvents(reader: StoreReader, cluster: ClusterRow, epoch: number): Promise<WitnessEvent[]> {
-  const events: WitnessEvent[] = []
+/** Returns the stored changes with their values, in the format of `etcdctlEvents`. */
+export async function recordedEvents(reader: StoreReader, cluster: ClusterRow, epoch: number): Promise<EtcdctlEvent[]> {
+  const events: EtcdctlEvent[] = []
   for (const row of await allChanges(reader, cluster, epoch)) {
     const stored = row.op === 'delete' ? null : await reader.valueAt(cluster, epoch, row.key, row.revision)
     events.push({

@@ -1,7 +1,7 @@
 import type { Explanation } from '../../../lib/contract'
 import { explain } from '../../../lib/query/explain/explain'
 import type { RecordedSituations } from './recordedSituations'
-import type { Question } from './situationRecording'
+import type { ExplainCase } from './situationRecording'
 
 /** Runs `explain` for each object and time in `questions`, and compares the root causes with the expected ones. */
 export async function scoreExplanations({ reader, cluster, questions, quietUntilMs: nowMs }: RecordedSituations) {
@@ -32,7 +32,7 @@ export async function scoreExplanations({ reader, cluster, questions, quietUntil
 }
 
 /** Whether the reported change is an expected one. Its author may be unknown, but must not be the wrong user. */
-function isRight({ key, revision, user }: Explanation['causes'][number], { cause }: Question): boolean {
+function isRight({ key, revision, user }: Explanation['causes'][number], { cause }: ExplainCase): boolean {
   if (cause === null || (user !== null && user !== cause.user)) return false
   return cause.changes.some((change) => change.key === key && change.revision === revision)
 }

@@ -6,7 +6,7 @@ import type { KeyspacePage } from '../../../lib/collector/recording/resync'
 /** The file that a run of tests/acceptance/situations leaves: Brotli-compressed JSON. */
 
 /** A test case for the `explain` query: an object, a time and the expected result. */
-export interface Question {
+export interface ExplainCase {
   readonly situation: string
   readonly key: string
   readonly atMs: number
@@ -28,7 +28,7 @@ export interface SituationRecording {
   readonly lastRevision: bigint
   /** The errors of situations that did not reach their symptom. */
   readonly failures: readonly string[]
-  readonly questions: readonly Question[]
+  readonly questions: readonly ExplainCase[]
   readonly sources: Readonly<Record<'etcd' | 'apiserver', SourceRecording>>
   /** Events as the API server logged them. */
   readonly audit: readonly object[]

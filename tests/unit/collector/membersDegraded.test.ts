@@ -74,7 +74,7 @@ it('does not blame a member for the time in which etcdscope was paused', async (
   world.readLatenciesMs.set(urlOf('c'), 20)
   for (let pause = 0; pause < 30; pause++) {
     await world.clock.advance(10)
-    world.clock.standStill(900)
+    world.clock.skipTime(900)
   }
   await world.clock.advance(100)
   expect(health()).toBe('healthy healthy healthy')

@@ -121,7 +121,7 @@ it('keeps a dead member unhealthy when etcdscope itself stalls', async () => {
   world.statuses.delete(urlOf('c'))
   await settled()
   everHealthy.clear()
-  world.clock.standStill(4_000)
+  world.clock.skipTime(4_000)
   await settled()
   expect([...everHealthy]).toEqual(['a', 'b'])
 })

@@ -58,7 +58,7 @@ describe('polling live members', () => {
     const observer = watchOf(world)
     await world.clock.advance(10_000)
     for (const pauseMs of [1_500, 4_000, 90_000, 3_600_000]) {
-      world.clock.standStill(pauseMs)
+      world.clock.skipTime(pauseMs)
       await world.clock.advance(7_000)
     }
     for (const id of memberIds) {
@@ -93,7 +93,7 @@ describe('polling live members', () => {
     for (const id of memberIds) world.delaysMs.set(urlOf(id), 300)
     const observer = watchOf(world)
     for (let i = 0; i < 120; i++) {
-      world.clock.standStill(700)
+      world.clock.skipTime(700)
       await world.clock.advance(50)
     }
     expect(memberIds.flatMap(observer.ups)).toEqual([1, 1, 1])

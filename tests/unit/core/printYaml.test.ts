@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { Document, parse } from 'yaml'
 import { printYaml, yamlLines } from '@/lib/core/text/printYaml'
-import { byRun } from '../../support/longRun'
+import { shortOrLong } from '../../support/longRun'
 
 const objects = 'tests/fixtures/kubernetes/objects.json.gz'
 
@@ -55,7 +55,7 @@ list:
     // Skips lists that contain a carriage return, because the yaml package folds such text over several lines.
     const plain = lists.filter((list) => !JSON.stringify(list).includes('\\r'))
     expect(plain.length).toBeGreaterThan(50)
-    for (const list of plain.filter((_list, index) => index % byRun(3, 1) === 0)) {
+    for (const list of plain.filter((_list, index) => index % shortOrLong(3, 1) === 0)) {
       const document = new Document(list, { version: '1.1', aliasDuplicateObjects: false })
       expect(printYaml(list)).toBe(document.toString({ lineWidth: 0 }))
     }

@@ -2,11 +2,11 @@ import { expect, it } from 'vitest'
 import { readFailuresMetric } from '@/lib/contract'
 import { faultRecordings, scrapedEvery } from '../../support/history/recordedFaults'
 import { scoreFaults } from '../../support/history/scoreFaults'
-import { byRun, isLongRun } from '../../support/longRun'
+import { isLongRun, shortOrLong } from '../../support/longRun'
 
 // The short run replays only the first seed, and omits the write flood, whose changes take seconds to store.
 it('names the causes of the recorded faults, and pages nobody for the harmless scenarios', async () => {
-  const recordings = byRun(
+  const recordings = shortOrLong(
     () => faultRecordings('-1.').filter(({ changes }) => changes.length < 10_000),
     faultRecordings,
   )()
@@ -22,7 +22,7 @@ it('names the causes of the recorded faults, and pages nobody for the harmless s
 
 it('blames nothing wrongly if members are scraped only every 15 seconds, as in a fleet', async () => {
   const some = () => ['rolling-restart-1', 'watcher-leak-1', 'damaged-wal-2'].flatMap((name) => faultRecordings(name))
-  const recordings = byRun(some, faultRecordings)()
+  const recordings = shortOrLong(some, faultRecordings)()
   const { withLogs, withoutLogs } = await scoreFaults(recordings.map((one) => scrapedEvery(15_000, one)))
   const report = `${withoutLogs.report}\n\n${withLogs.report}\n`
   if (isLongRun) process.stdout.write(report)

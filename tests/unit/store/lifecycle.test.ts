@@ -5,7 +5,7 @@ import { snapshotOf } from '@/lib/query/common/recordedSnapshot'
 import { openAccessStore, openOperatorWriter } from '@/lib/store'
 import { clusterTables, type OwnedTable } from '@/lib/store/sql/clusters/eraseClusters'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
-import { clusterPart, openTables } from '../../support/history/databaseTables'
+import { openTables, scopedToCluster } from '../../support/history/databaseTables'
 import { readRecordedHistory } from '../../support/history/recordedHistory'
 import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
 import { change, testRecord } from './recordFixture'
@@ -148,7 +148,7 @@ const namesIn = (tables: readonly OwnedTable[]): string[] =>
 it('lists every table that refers to a cluster among the tables to erase', async () => {
   const db = openForWriting(databasePath((await testRecord()).databaseUrl))
   onTestFinished(() => db.close())
-  const owned = [...new Set([db, clusterPart(db)])]
+  const owned = [...new Set([db, scopedToCluster(db)])]
     .flatMap((part) => part.tables())
     .filter(({ table }) => !table.startsWith('_'))
     .filter(({ columns }) => columns.some((name) => /^(cluster|epoch|key|series|alert)_id$/.test(name)))

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
 import { databasePath, openForReading } from '@/lib/store/sql/engine/openDatabase'
-import { clusterPart } from '../../support/history/databaseTables'
+import { scopedToCluster } from '../../support/history/databaseTables'
 import { testRecord } from './recordFixture'
 
 const kinds = { Int: 'integer', BigInt: 'integer', Float: 'real', String: 'text', Bytes: 'bytes', Boolean: 'boolean' }
@@ -28,7 +28,7 @@ const columnsSql = {
 it('creates exactly the columns of the Prisma schema with the migrations', async () => {
   const db = openForReading(databasePath((await testRecord()).databaseUrl))
   onTestFinished(() => db.close())
-  const columns = [db, clusterPart(db)]
+  const columns = [db, scopedToCluster(db)]
     .flatMap((part) => part.prepare(columnsSql[db.engine]).all())
     .filter(([table]) => !/^(_|sqlite_|citus_)/.test(String(table)))
     .map(([table, name, type, optional]) => {

@@ -4,7 +4,7 @@ import type { ChangeInput, GapInput, StoreWriter } from '@/lib/store'
 import { createDeriver, type Deriver } from '@/lib/workloads/deriver'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '../../support/history/workloadDatabase'
-import { byRun } from '../../support/longRun'
+import { shortOrLong } from '../../support/longRun'
 import { derivedRows } from './derivedRows'
 
 /** Changes and gaps that arrive behind the derivation cursor must produce the same rows as if they arrived in order. */
@@ -31,7 +31,7 @@ const gapOf = (from: bigint, to: bigint, changes: readonly ChangeInput[]): GapIn
   atMs: changes.findLast(({ revision }) => revision <= to)?.atMs ?? 0,
 })
 
-it.each(byRun([12], [1, 12, 14]))(
+it.each(shortOrLong([12], [1, 12, 14]))(
   'derives the same rows when streams arrive late in any order, with a full and a partial gap (seed %i)',
   async (seed) => {
     const random = seededRandom(seed)

@@ -4,11 +4,11 @@ import type { StoreWriter } from '@/lib/store'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
-import { byRun } from '../../support/longRun'
+import { shortOrLong } from '../../support/longRun'
 import { derivedRows } from './derivedRows'
 
 it('derives the same rows despite random restarts and failed writes', async () => {
-  const changes = recordedChanges().filter(({ revision }) => byRun(revision <= 3_000n, true))
+  const changes = recordedChanges().filter(({ revision }) => shortOrLong(revision <= 3_000n, true))
   const [uninterrupted, interrupted] = [await openWorkloadDatabase(), await openWorkloadDatabase()]
   try {
     await uninterrupted.append(changes)
@@ -19,7 +19,7 @@ it('derives the same rows despite random restarts and failed writes', async () =
     let failures = 0
     // Append in batches, so that the derivation also stops at the current end of the history.
     for (let at = 0; at < changes.length; ) {
-      let end = Math.min(changes.length, at + 1 + Math.floor(random() * byRun(1_000, 4_000)))
+      let end = Math.min(changes.length, at + 1 + Math.floor(random() * shortOrLong(1_000, 4_000)))
       while (end < changes.length && changes[end]?.revision === changes[end - 1]?.revision) end++
       await interrupted.append(changes.slice(at, end))
       at = end

@@ -325,7 +325,7 @@ describe('notification grouping', () => {
       }
       // Results are compared by the minute, so the polls in the middle of each minute are skipped.
       await fixture.clock.advance(4_000)
-      fixture.clock.standStill(minuteMs - 6_000)
+      fixture.clock.skipTime(minuteMs - 6_000)
       await fixture.clock.advance(2_000)
     }
     expect(fixture.summaries()).toEqual(expected)

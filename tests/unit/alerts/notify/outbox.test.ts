@@ -93,7 +93,7 @@ describe('the outbox', () => {
       await fixture.alert(`a${i}`, 'firing')
       // The message is due within 20 s. To save time, the clock then jumps over most of the minute's polls.
       await fixture.clock.advance(20_000)
-      fixture.clock.standStill(38_000)
+      fixture.clock.skipTime(38_000)
       await fixture.clock.advance(2_000)
     }
     expect(fixture.received).toHaveLength(60)

@@ -6,11 +6,11 @@ import { systemClock } from '@/lib/core/clock'
 import { type AlertInput, openAlertStore } from '@/lib/store'
 import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
 import { seededRandom } from '@/tests/support/generators/seededRandom'
-import { byRun } from '@/tests/support/longRun'
+import { shortOrLong } from '@/tests/support/longRun'
 import { until } from '@/tests/support/until'
 import { testRecord } from '../../store/recordFixture'
 
-const kills = byRun(1, 3)
+const kills = shortOrLong(1, 3)
 const alertsPerKill = 25
 
 interface Message {

@@ -5,7 +5,7 @@ import { signalsOf } from '@/lib/query/incidents/timeline/signals'
 import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { FaultRecording } from '../../../support/history/faultRecording'
 import { faultRecordings, replayFault } from '../../../support/history/recordedFaults'
-import { byRun } from '../../../support/longRun'
+import { shortOrLong } from '../../../support/longRun'
 import { at, type Model, openIncidentDatabase } from './modelCluster'
 
 const db = await openIncidentDatabase()
@@ -82,7 +82,7 @@ function withPrelude(recording: FaultRecording): FaultRecording {
   return { ...recording, changes: [], samples: [...prelude, ...samples.filter(({ atMs }) => atMs >= firstMs)] }
 }
 
-const recordings = byRun(
+const recordings = shortOrLong(
   () => ['watcher-leak-1', 'mass-lease-expiry-1'].flatMap((name) => faultRecordings(name)),
   faultRecordings,
 )()

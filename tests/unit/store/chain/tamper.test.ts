@@ -3,7 +3,7 @@ import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store'
 import { hashOf } from '@/lib/store/value/encoding'
 import { type DatabaseTables, openTables } from '../../../support/history/databaseTables'
-import { byRun } from '../../../support/longRun'
+import { shortOrLong } from '../../../support/longRun'
 import { bytes, change, type TestRecord, testRecord, text } from '../recordFixture'
 import { chainedHistory } from './chainedHistory'
 
@@ -52,7 +52,7 @@ describe(`the hash chain (seed ${seed})`, () => {
     expect(first.checkedChanges).toBe(rows)
   })
 
-  it.each(byRun([1], [1, 2, 3, 4, 5]))('verifies for a random history (seed %i)', async (other) => {
+  it.each(shortOrLong([1], [1, 2, 3, 4, 5]))('verifies for a random history (seed %i)', async (other) => {
     expect((await verified(await chainedHistory(other))).firstBad).toBeNull()
   })
 

@@ -2,7 +2,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { createWriter } from '@/lib/store/sql/writer'
-import { clusterPart, openTables } from '../../../support/history/databaseTables'
+import { openTables, scopedToCluster } from '../../../support/history/databaseTables'
 import { bytes, change, testRecord, text } from '../recordFixture'
 
 const everything = { order: 'asc', limit: 1000, after: null } as const
@@ -35,7 +35,7 @@ describe('append', () => {
 
   it('rolls back changes, counts, values and the cursor together when a write fails halfway', async () => {
     const { path, cluster, ownership, reader } = await testRecord()
-    const db = clusterPart(openForWriting(path))
+    const db = scopedToCluster(openForWriting(path))
     const writer = createWriter(db, path, systemClock)
     onTestFinished(() => writer.close())
     const batch = (...revisions: bigint[]) => ({

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { ChangeInput, DifferenceRow } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
-import { byRun } from '../../../support/longRun'
+import { shortOrLong } from '../../../support/longRun'
 import { type HistoryModel, historyModel } from '../historyModel'
 import { bytes, change, noEnd, type TestRecord, testRecord, text } from '../recordFixture'
 
-const seeds = byRun([3], [3, 20_261_122])
+const seeds = shortOrLong([3], [3, 20_261_122])
 const prefixes = ['', '/', '/registry/', '/registry/pods/shop/', '/app/', '/app/a/b/k1', '/none/']
 
 const end = (prefix: string) => (prefix === '' ? noEnd : bytes(`${prefix.slice(0, -1)}${next(prefix.at(-1) ?? '')}`))

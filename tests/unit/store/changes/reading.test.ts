@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import type { ChangeFilter, ChangeInput, ChangePosition, ChangeRow } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
-import { byRun } from '../../../support/longRun'
+import { shortOrLong } from '../../../support/longRun'
 import { type HistoryModel, historyModel } from '../historyModel'
 import { bytes, change, noEnd, type TestRecord, testRecord, text } from '../recordFixture'
 
-const seeds = byRun([1], [1, 20_240_607])
+const seeds = shortOrLong([1], [1, 20_240_607])
 
 async function recorded(seed: number, revisions = 300): Promise<TestRecord & { model: HistoryModel }> {
   const record = await testRecord()

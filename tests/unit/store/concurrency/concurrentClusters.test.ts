@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished } from 'vitest'
 import type { StoreReader } from '@/lib/store'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
-import { clusterPart } from '../../../support/history/databaseTables'
+import { scopedToCluster } from '../../../support/history/databaseTables'
 import { freshDatabase, noEnd, testRecord, text } from '../recordFixture'
 import { sharedChange } from './sharingModel'
 
@@ -60,7 +60,7 @@ it('keeps values, labels and IDs consistent when several processes write differe
 it('appends on retry after an older etcdscope version has used the next value IDs', async () => {
   const { databaseUrl, reader, cluster, append } = await testRecord()
   await append([sharedChange(1, 1n)])
-  const other = clusterPart(openForWriting(databasePath(databaseUrl)))
+  const other = scopedToCluster(openForWriting(databasePath(databaseUrl)))
   other.writeTransaction(() => {
     const next = Number(other.prepare('SELECT max(id) + 1 FROM value').get()?.[0])
     const insert = other.prepare('INSERT INTO value (id, hash, encoding, lookup, bytes) VALUES (?, ?, ?, ?, ?)')

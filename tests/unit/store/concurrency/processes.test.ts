@@ -8,12 +8,12 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter, type StoreReader } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
-import { byRun } from '../../../support/longRun'
+import { shortOrLong } from '../../../support/longRun'
 import { until } from '../../../support/until'
 import { bytes, temporaryFolder, text } from '../recordFixture'
 import { changesOfRevision } from './crashModel'
 
-const kills = byRun(2, 6)
+const kills = shortOrLong(2, 6)
 
 interface Child {
   readonly process: ChildProcessByStdio<null, Readable, null>

@@ -12,7 +12,7 @@ import { createStatements } from '@/lib/store/sql/engine/statements'
 import { createValueReader } from '@/lib/store/sql/values/valueReader'
 import { unpackSummaries } from '@/lib/store/summary/page'
 import { canary, hasCanary, planted } from '../../../support/generators/plantedCredentials'
-import { clusterPart } from '../../../support/history/databaseTables'
+import { scopedToCluster } from '../../../support/history/databaseTables'
 import { change, testRecord } from '../recordFixture'
 
 const fingerprintKey = Buffer.alloc(32, 7)
@@ -71,7 +71,7 @@ async function everythingRead(reader: Recorded['reader'], { cluster }: Recorded)
 function withDatabase<T>({ databaseUrl }: Recorded, work: (statements: ReturnType<typeof createStatements>) => T): T {
   const db = openForWriting(databasePath(databaseUrl))
   try {
-    return work(createStatements(clusterPart(db)))
+    return work(createStatements(scopedToCluster(db)))
   } finally {
     db.close()
   }

@@ -4,7 +4,7 @@ import { maxBigInt } from '@/lib/core/int64'
 import type { ChangeInput, Cutoffs } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { type DatabaseTables, openTables } from '../../../support/history/databaseTables'
-import { byRun } from '../../../support/longRun'
+import { shortOrLong } from '../../../support/longRun'
 import { chainedHistory } from '../chain/chainedHistory'
 import { type HistoryModel, historyModel } from '../historyModel'
 import { bytes, change, noEnd, type TestRecord, testRecord, text } from '../recordFixture'
@@ -51,7 +51,7 @@ const classOf = ({ significance }: ChangeInput) =>
       : 'configuration'
 
 describe('retention', () => {
-  it.each(byRun([11, 12], [11, 12, 13, 14, 15, 16]))(
+  it.each(shortOrLong([11, 12], [11, 12, 13, 14, 15, 16]))(
     'prunes only what the policy allows, and keeps every state from the horizon on (seed %i)',
     async (seed) => {
       const model = historyModel(seed, 400)
@@ -132,7 +132,7 @@ describe('retention', () => {
     expect((await verified(record)).firstBad).toBeNull()
   })
 
-  it.each(byRun([21], [21, 22, 23]))(
+  it.each(shortOrLong([21], [21, 22, 23]))(
     'returns either the correct state or NOT_COVERED, never a wrong state (seed %i)',
     async (seed) => {
       const model = historyModel(seed, 300)
