@@ -24,7 +24,7 @@ const heartbeatEveryMs = 2_000
 export function createShares(options: {
   /** The clusters are divided among the collectors that have the same list. */
   readonly list: () => ClusterList
-  readonly writer: Pick<StoreWriter, 'presentCollectors'>
+  readonly writer: Pick<StoreWriter, 'heartbeatCollector'>
   readonly owner: string
   readonly clock: Clock
   readonly failureLog: FailureLog
@@ -56,12 +56,12 @@ export function createShares(options: {
     async runHeartbeat(signal) {
       while (!signal.aborted) {
         await failureLog.run('failed to list the other collectors', async () => {
-          collectors = await writer.presentCollectors(owner, heartbeatTtlMs, clock.nowMs(), list().id)
+          collectors = await writer.heartbeatCollector(owner, heartbeatTtlMs, clock.nowMs(), list().id)
         })
         await nextTick(clock, heartbeatEveryMs, signal)
       }
       await failureLog.run('failed to deregister this collector', () =>
-        writer.presentCollectors(owner, 0, clock.nowMs(), list().id),
+        writer.heartbeatCollector(owner, 0, clock.nowMs(), list().id),
       )
     },
   }

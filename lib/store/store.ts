@@ -103,7 +103,7 @@ export interface LeaderChangeInput {
  * The current status of a cluster (state, leader, members, alarms and lag) as one JSON document. `lib/collector`
  * replaces it every second, and `lib/query` validates it with the schema in `lib/contract/snapshot`.
  */
-export interface SnapshotInput {
+export interface StatusDocumentInput {
   readonly state: CollectorState
   readonly document: unknown
   readonly atMs: number
@@ -140,11 +140,11 @@ export interface StoreWriter
    */
   matchesFingerprintKey(check: number): Promise<boolean>
   /** Registers this collector for `ttlMs`, and counts the collectors with the same list of clusters. Always 1 on SQLite. */
-  presentCollectors(owner: string, ttlMs: number, nowMs: number, listId?: string): Promise<number>
+  heartbeatCollector(owner: string, ttlMs: number, nowMs: number, listId?: string): Promise<number>
 
   cursor(cluster: ClusterRef): Promise<Cursor>
   /** Sets the etcd cluster ID of the current epoch, unless it already has one. */
-  nameEpoch(cluster: ClusterRef, ownership: Ownership, etcdClusterId: string): Promise<void>
+  setEpochClusterId(cluster: ClusterRef, ownership: Ownership, etcdClusterId: string): Promise<void>
   /** Starts the next epoch after etcd was restored or replaced. Returns its cursor, which is at revision 0. */
   openEpoch(
     cluster: ClusterRef,
@@ -217,7 +217,7 @@ export interface StoreWriter
   ruleDocuments(): Promise<unknown[]>
   /** The document of the last snapshot, not validated. Null if none was written. */
   snapshotDocument(cluster: ClusterRef): Promise<unknown>
-  writeSnapshot(cluster: ClusterRef, snapshot: SnapshotInput): Promise<void>
+  writeSnapshot(cluster: ClusterRef, snapshot: StatusDocumentInput): Promise<void>
   /** Rolls up raw samples and deletes expired ones. It is cheap enough to call every minute. */
   maintainSamples(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
   /** Adds search filters to summary pages that older releases wrote. Does nothing once all pages have one. */

@@ -10,7 +10,7 @@ import { createRegistrySql } from '@/lib/store/sql/citus/schemas'
 import { clusterTables } from '@/lib/store/sql/clusters/eraseClusters'
 import { findMigrations } from '@/lib/store/sql/engine/migrations'
 import { createDatabase, runSql, workersOf } from '../support/postgresql/postgresServer'
-import { bytes, change, temporaryFolder, text } from '../unit/store/recordFixture'
+import { bytes, change, temporaryFolder, text } from '../unit/store/testDatabase'
 import { usePostgresql } from './usePostgresql'
 
 /** Tests the layout for Citus, which has one schema per cluster. The tests run on Citus or on plain PostgreSQL. */

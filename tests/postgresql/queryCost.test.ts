@@ -6,7 +6,7 @@ import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter, type StoreReader } from '@/lib/store'
 import { openTables } from '../support/history/databaseTables'
 import { until } from '../support/until'
-import { bytes, change, noEnd, testRecord } from '../unit/store/recordFixture'
+import { bytes, change, noEnd, testDatabase } from '../unit/store/testDatabase'
 import { usePostgresql } from './usePostgresql'
 
 usePostgresql()
@@ -51,7 +51,7 @@ const between = (from: bigint, to: bigint) => ({ from: { epoch: 1, revision: fro
 
 describe('round trips', () => {
   it('reads hundreds of keys in a few round trips', async () => {
-    const { reader, writer, cluster, append } = await testRecord()
+    const { reader, writer, cluster, append } = await testDatabase()
     await append(rounds(3))
     const queries = {
       values: () => Promise.all(rounds(1).map(({ key }) => reader.valueAt(cluster, 1, key, 500n))),
@@ -74,7 +74,7 @@ describe('round trips', () => {
   })
 
   it('appends a batch in two round trips, and verifies and prunes in far fewer than one per change', async () => {
-    const { reader, writer, cluster, ownership, append } = await testRecord()
+    const { reader, writer, cluster, ownership, append } = await testDatabase()
     const all = rounds(4)
     await append(all.slice(0, keys))
     const each: number[] = []
@@ -97,7 +97,7 @@ describe('round trips', () => {
   })
 
   it('stores, reads and rolls up samples in far fewer round trips than series', async () => {
-    const { reader, writer, cluster } = await testRecord()
+    const { reader, writer, cluster } = await testDatabase()
     const atMs = allTime.toMs
     const samples = Array.from({ length: 300 }, (_, at) => ({
       metric: 'size',
@@ -117,13 +117,13 @@ describe('round trips', () => {
 })
 
 it('reads all objects of a revision that is larger than the page limit', async () => {
-  const { writer, cluster, append } = await testRecord()
+  const { writer, cluster, append } = await testDatabase()
   await append(rounds(1).map((one, ordinal) => ({ ...one, revision: 1n, createRevision: 1n, ordinal })))
   expect((await writer.objectChanges(cluster, 1, { after: 0n, through: 1n }, pods, 50)).rows).toHaveLength(keys)
 })
 
 it('uses indexes for a cluster that was added after the last ANALYZE', async () => {
-  const { writer, reader: first, databaseUrl, append } = await testRecord()
+  const { writer, reader: first, databaseUrl, append } = await testDatabase()
   const tables = openTables(databaseUrl)
   onTestFinished(tables.close)
   await append(rounds(10))
@@ -153,7 +153,7 @@ it('uses indexes for a cluster that was added after the last ANALYZE', async () 
 it.each(['before', 'after'])(
   'reads a few of many keys by index, with statistics from %s they were added',
   async (when) => {
-    const { writer, reader: first, cluster, ownership, databaseUrl, append } = await testRecord()
+    const { writer, reader: first, cluster, ownership, databaseUrl, append } = await testDatabase()
     const tables = openTables(databaseUrl)
     onTestFinished(tables.close)
     const numbered = (at: number) => bytes(`/app/${String(at).padStart(5, '0')}`)

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { openCollectorStores, openServerStores } from '../../lib/store'
 import { until } from '../support/until'
 import { put } from '../unit/api/recordedStore'
-import { freshDatabase } from '../unit/store/recordFixture'
+import { freshDatabase } from '../unit/store/testDatabase'
 import { usePostgresql } from './usePostgresql'
 
 usePostgresql()

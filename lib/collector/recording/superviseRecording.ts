@@ -126,7 +126,7 @@ async function resolveEpoch({ clusterId }: SourceContact, cursor: Cursor, contex
   if (cursor.etcdClusterId !== null) {
     return openEpoch(clusterId, `cluster id changed from ${cursor.etcdClusterId} to ${clusterId}`, context)
   }
-  await writer.nameEpoch(cluster, context.ownership(), clusterId)
+  await writer.setEpochClusterId(cluster, context.ownership(), clusterId)
   return writer.cursor(cluster)
 }
 

@@ -104,7 +104,8 @@ async function recordChanges(
   { commits, keyspace }: GeneratedWrites,
   { clusterId, fromMs, fingerprintKey }: { clusterId: string; fromMs: number; fingerprintKey: Uint8Array },
 ): Promise<void> {
-  if ((await writer.cursor(cluster)).etcdClusterId === null) await writer.nameEpoch(cluster, ownership, clusterId)
+  if ((await writer.cursor(cluster)).etcdClusterId === null)
+    await writer.setEpochClusterId(cluster, ownership, clusterId)
   else {
     const reason = 'the demo started over with new generated history'
     await writer.openEpoch(cluster, ownership, { etcdClusterId: clusterId, reason, atMs: fromMs })

@@ -1,7 +1,7 @@
 import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { isOwnerGone } from '../../core/system/ownerName'
-import type { ClusterRef, SnapshotInput, StoreWriter } from '../store'
+import type { ClusterRef, StatusDocumentInput, StoreWriter } from '../store'
 import { adoptHistory, epochEntry, namedBody } from './chain/chainActions'
 import { createChainWriter } from './chain/chainWriter'
 import { createKeyWriter } from './changes/keys'
@@ -225,7 +225,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         return statements.select(int('value')).from('upkeep WHERE name = ?').get(keyCheck) === check
       })
     },
-    async presentCollectors(owner, ttlMs, nowMs, listId = '') {
+    async heartbeatCollector(owner, ttlMs, nowMs, listId = '') {
       if (db.engine === 'sqlite') return 1
       return write(
         () => {
@@ -244,7 +244,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     release: async (cluster, ownership) => write(() => owners.release(cluster.id, ownership), cluster),
     cursor: async (cluster) => cursorOf(epochs.newest(cluster.id)),
 
-    nameEpoch: async (cluster, ownership, etcdClusterId) =>
+    setEpochClusterId: async (cluster, ownership, etcdClusterId) =>
       write(() => {
         owners.check(cluster.id, ownership)
         const state = epochs.newest(cluster.id)
@@ -367,7 +367,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     chain.recordAction(cluster.id, { id: Number(lastInsertRowid), epoch }, 'epoch', entry)
   }
 
-  function writeSnapshot(cluster: ClusterRef, snapshot: SnapshotInput): void {
+  function writeSnapshot(cluster: ClusterRef, snapshot: StatusDocumentInput): void {
     statements
       .upsert('snapshot', 'cluster_id', 'state, document, at_ms')
       .run(cluster.id, snapshot.state, JSON.stringify(snapshot.document), snapshot.atMs)

@@ -46,7 +46,7 @@ function writerOf(remote: RemoteWriter, isShared: boolean): StoreWriter {
   return {
     ...remote,
     // Collectors do not divide the clusters of an SQLite database, so no heartbeat is needed.
-    presentCollectors: isShared ? remote.presentCollectors : async () => 1,
+    heartbeatCollector: isShared ? remote.heartbeatCollector : async () => 1,
     retain: (cluster, { ownership, cutoffs, pause, signal }) =>
       remote.retain(cluster, ownership(), cutoffs, pause, signal),
     sweepValues: ({ pause, signal, cluster }) => remote.sweepValues(pause, signal, cluster),

@@ -25,9 +25,9 @@ export interface StoreCall extends CallTarget {
   readonly id: number
   readonly args: Uint8Array
   /** The index of the argument that is an AbortSignal, or -1. */
-  readonly signalAt: number
+  readonly signalIndex: number
   /** The index of the argument that is an asynchronous function, or -1. Its result is ignored. */
-  readonly callbackAt: number
+  readonly callbackIndex: number
 }
 
 export type Request =

@@ -76,14 +76,14 @@ export type RemoteWriter = Omit<ThreadWriter, 'objectsAt'>
 // biome-ignore format: One name per line would make the table hard to scan.
 export const writerMethods = methodTable<RemoteWriter>('writer')({
   lease: [
-    'renew', 'presentCollectors',
+    'renew', 'heartbeatCollector',
   ],
   status: [
     'cursor', 'observeMembers', 'recordLeaderChange', 'newestLeader', 'writeSamples', 'writeSnapshot',
     'snapshotDocument', 'ruleDocuments',
   ],
   cluster: [
-    'acquire', 'release', 'nameEpoch', 'openEpoch', 'changeScope', 'append', 'appendResync', 'finishResync', 'liveKeys',
+    'acquire', 'release', 'setEpochClusterId', 'openEpoch', 'changeScope', 'append', 'appendResync', 'finishResync', 'liveKeys',
     'lastChanged', 'newest', 'resourceCursors', 'saveResourceCursors', 'saveApiResources', 'retain', 'oldestOfClasses',
     'writeRetentionState', 'beginMetricImport', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',

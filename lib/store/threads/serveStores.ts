@@ -53,15 +53,15 @@ function servePort(port: MessagePort, open: Open, closeAll: () => Promise<void>)
   const callbacks = new Map<number, () => void>()
   const send = batched<Reply>((replies, transferred) => port.postMessage(replies, transferred))
 
-  async function run({ id, method, signalAt, callbackAt, actor, ...call }: StoreCall): Promise<unknown> {
+  async function run({ id, method, signalIndex, callbackIndex, actor, ...call }: StoreCall): Promise<unknown> {
     const args: unknown[] = deserialize(call.args)
-    if (signalAt >= 0) {
+    if (signalIndex >= 0) {
       const abort = new AbortController()
       aborts.set(id, abort)
-      args[signalAt] = abort.signal
+      args[signalIndex] = abort.signal
     }
-    if (callbackAt >= 0) {
-      args[callbackAt] = (value: unknown) =>
+    if (callbackIndex >= 0) {
+      args[callbackIndex] = (value: unknown) =>
         new Promise<void>((resume) => {
           callbacks.set(id, resume)
           send({ id, callback: serialize(value) })

@@ -42,8 +42,8 @@ export class StoreThread {
         ...target,
         id,
         args: serialize(args.map((arg) => (arg === signal || arg === callback ? undefined : arg))),
-        signalAt: signal ? args.indexOf(signal) : -1,
-        callbackAt: callback ? args.indexOf(callback) : -1,
+        signalIndex: signal ? args.indexOf(signal) : -1,
+        callbackIndex: callback ? args.indexOf(callback) : -1,
       })
       this.#waiting.set(id, { resolve, reject, callback })
       if (signal?.aborted) abort()

@@ -18,8 +18,8 @@ export async function openThreadWriter(options: WriterOptions) {
     // Read the clock here, because the call may have waited in a queue and the lease must start now.
     acquire: (cluster: ClusterRef, owner: string, ttlMs: number) => writer.acquire(cluster, owner, ttlMs, nowMs()),
     renew: (cluster: ClusterRef, held: Ownership, ttlMs: number) => writer.renew(cluster, held, ttlMs, nowMs()),
-    presentCollectors: (owner: string, ttlMs: number, _queuedMs: number, listId?: string) =>
-      writer.presentCollectors(owner, ttlMs, nowMs(), listId),
+    heartbeatCollector: (owner: string, ttlMs: number, _queuedMs: number, listId?: string) =>
+      writer.heartbeatCollector(owner, ttlMs, nowMs(), listId),
     retain: (cluster: ClusterRef, held: Ownership, cutoffs: Cutoffs, pause: Pause, signal: AbortSignal) =>
       writer.retain(cluster, { ownership: () => held, cutoffs, nowMs, pause, signal }),
     sweepValues: (pause: Pause, signal: AbortSignal, cluster?: ClusterRef) =>

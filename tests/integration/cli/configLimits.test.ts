@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { temporaryFolder } from '../../unit/store/recordFixture'
+import { temporaryFolder } from '../../unit/store/testDatabase'
 
 /** Runs the built CLI's `check-config` on `yaml`. The heap is limited to 384 MB to expose excessive memory use. */
 function check(yaml: string) {

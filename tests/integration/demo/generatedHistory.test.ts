@@ -11,7 +11,7 @@ import { openWriter } from '@/lib/store'
 import { createCollectorHarness } from '../../support/collector/collectorHarness'
 import { recordedCluster } from '../../support/history/readHistory'
 import { until } from '../../support/until'
-import { temporaryFolder } from '../../unit/store/recordFixture'
+import { temporaryFolder } from '../../unit/store/testDatabase'
 
 /** Tests a demo restart after a long pause, on simulated members. tests/e2e/demo tests a first start on real ones. */
 
@@ -22,7 +22,7 @@ it('generates a history in a new epoch, which the collector continues', async ()
   const { databaseUrl } = harness
   const writer = await openWriter({ databaseUrl, clock: { ...systemClock, nowMs: () => 0 } })
   const earlier = await writer.ensureCluster('demo', 'etcd', true)
-  await writer.nameEpoch(earlier, await writer.acquire(earlier, 'earlier run', 0, 0), 'abc')
+  await writer.setEpochClusterId(earlier, await writer.acquire(earlier, 'earlier run', 0, 0), 'abc')
   await writer.close()
 
   const demo = await startDemo({

@@ -9,7 +9,7 @@ import type { AlertRuleInput } from '../../../lib/contract'
 import { testRule } from '../../support/alerts/alertEngine'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { program } from '../../support/processes/programs'
-import { temporaryFolder } from '../../unit/store/recordFixture'
+import { temporaryFolder } from '../../unit/store/testDatabase'
 
 /** Checks and evaluates the exported rules with promtool, using series in etcd's format. */
 

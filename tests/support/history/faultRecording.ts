@@ -7,7 +7,7 @@ import {
   type MemberStateInput,
   openReader,
   type SampleInput,
-  type SnapshotInput,
+  type StatusDocumentInput,
 } from '../../../lib/store'
 
 /**
@@ -47,7 +47,7 @@ export interface FaultRecording {
   readonly states: readonly { atMs: number; pausedAfterMs: number; members: readonly MemberStateInput[] }[]
   readonly leaderChanges: readonly LeaderChangeInput[]
   /** The last status document. */
-  readonly snapshot: SnapshotInput
+  readonly snapshot: StatusDocumentInput
   /** The changes without their values. */
   readonly changes: readonly ChangeRow[]
 }

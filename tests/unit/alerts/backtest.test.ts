@@ -9,7 +9,7 @@ import { type AlertRuleInput, alertRuleInput } from '@/lib/contract'
 import type { StoreReader } from '@/lib/store'
 import { changeRow } from '../../support/fakes/fakeReader'
 import { seededRandom } from '../../support/generators/seededRandom'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 import { atMinute, cluster, FakeHistory, gib, memberLabels, minute, minuteOf, start } from './fakeHistory'
 
 const sizeRule: AlertRuleInput = alertRuleInput.parse({
@@ -231,7 +231,7 @@ describe('the live engine and the backtest', () => {
 })
 
 test('evaluates samples from SQLite like samples in memory', async () => {
-  const stored = await testRecord()
+  const stored = await testDatabase()
   const memory = new FakeHistory(60)
     .counter('etcd_server_proposals_failed_total', memberLabels('a'), (m) => (m > 20 && m <= 50 ? 12 : 0))
     .histogram('etcd_disk_wal_fsync_duration_seconds', memberLabels('a'), [0.01, 0.6, 2], (m) =>

@@ -4,7 +4,7 @@ import { AppError } from '@/lib/core/errors'
 import { ownerName } from '@/lib/core/system/ownerName'
 import type { AlertStore } from '@/lib/store'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
-import { change } from '../store/recordFixture'
+import { change } from '../store/testDatabase'
 import { engineHarness, intervalMs, rule } from './engineHarness'
 
 const down = [{ labels: { member: 'a' }, value: 0 }]

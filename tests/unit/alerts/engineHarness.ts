@@ -5,12 +5,12 @@ import type { ClusterView } from '@/lib/alerts/evaluation/view'
 import { type AlertRuleInput, alertRuleInput } from '@/lib/contract'
 import { type AlertStore, type OperatorWriter, openAlertStore, openOperatorWriter } from '@/lib/store'
 import { FakeClock } from '../../support/fakes/fakeClock'
-import { type TestRecord, testRecord } from '../store/recordFixture'
+import { type TestDatabase, testDatabase } from '../store/testDatabase'
 
 /** Runs alert engines on a real store. The test controls the clock and the measured values. */
 export interface EngineHarness {
   readonly clock: FakeClock
-  readonly record: TestRecord
+  readonly record: TestDatabase
   readonly store: AlertStore
   readonly operator: OperatorWriter
   /** The result for every `state` input (a computed value) that a rule reads. An Error makes the evaluation throw. */
@@ -57,7 +57,7 @@ export function rule(overrides: Record<string, unknown> = {}): AlertRuleInput {
 
 export async function engineHarness(otherClusters: readonly string[] = ['lab']): Promise<EngineHarness> {
   const clock = new FakeClock()
-  const record = await testRecord(clock)
+  const record = await testDatabase(clock)
   const databaseUrl = record.databaseUrl
   const store = await openAlertStore({ databaseUrl, clock })
   const operator = await openOperatorWriter({ databaseUrl, clock })

@@ -48,7 +48,7 @@ beforeAll(async () => {
     const cluster = await writer.ensureCluster(name, 'etcd', false)
     const ownership = await writer.acquire(cluster, 'test', 600_000, Date.now())
     if (!ownership) throw new Error('the lease of a new cluster was refused')
-    await writer.nameEpoch(cluster, ownership, 'cafe')
+    await writer.setEpochClusterId(cluster, ownership, 'cafe')
     await writer.append({ cluster, epoch: 1, ownership, changes: scenario, through: 12n })
   }
   const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })

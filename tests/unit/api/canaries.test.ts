@@ -10,7 +10,7 @@ import type { KeyEvent } from '@/lib/etcd'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 import { callRoute } from './routes'
 
 /** Unique strings that are planted in secret fields. None of them may appear anywhere after redaction. */
@@ -53,7 +53,7 @@ function expectNone(where: string, content: string): void {
 }
 
 it('never leaks a secret to stored values, database files, responses or exports, for any caller', async () => {
-  const record = await testRecord()
+  const record = await testDatabase()
   const redact = {
     keyPrefixes: ['app/tokens/*'],
     credentialConfigMaps: true,

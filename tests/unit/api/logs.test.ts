@@ -10,14 +10,14 @@ import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openAuditStore } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { recordedLog, slowReadLine, zapLine } from '../../support/history/recordedLogs'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 import { callRoute } from './routes'
 
 const range = { from: '2026-12-26T16:00:00Z', to: '2026-12-26T17:00:00Z' }
 const startMs = Date.parse(range.from)
 
 async function serve(scope?: object) {
-  const record = await testRecord()
+  const record = await testDatabase()
   const audit = await openAuditStore({ databaseUrl: record.databaseUrl, clock: systemClock })
   const operator = { as: () => operator }
   const settings = { databaseUrl: '', clusters: [{ name: 'prod', endpoints: [], scope }] }

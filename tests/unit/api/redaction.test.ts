@@ -9,7 +9,7 @@ import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 import { callRoute } from './routes'
 
 const definition = {
@@ -49,7 +49,7 @@ const redact = {
 }
 
 it("reports each rule's matching keys and clear-text versions, and warns if it matches nothing", async () => {
-  const { cluster, writer, reader, append, databaseUrl } = await testRecord()
+  const { cluster, writer, reader, append, databaseUrl } = await testDatabase()
   const settings = redactOf({ redact }, (...path) => path.join('.'))
   const fingerprintKey = Buffer.alloc(32, 7)
   const versions = new Map<string, { created: bigint; version: bigint }>()

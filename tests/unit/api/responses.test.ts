@@ -22,7 +22,7 @@ beforeAll(async () => {
   const ownership = await writer.acquire(prod, 'test', 600_000, Date.now())
   if (!ownership) throw new Error('the lease of a new cluster was refused')
   owner = ownership
-  await writer.nameEpoch(prod, owner, 'cafe')
+  await writer.setEpochClusterId(prod, owner, 'cafe')
   await writer.append({ cluster: prod, epoch: 1, ownership: owner, changes: scenario, through: 12n })
   await writer.observeMembers(prod, [{ memberId: 'a1', name: 'm1', state: 'leader', term: 3n }], startMs, 10_000)
   await writer.observeMembers(

@@ -4,7 +4,7 @@ import { systemClock } from '@/lib/core/clock'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openOperatorWriter } from '@/lib/store'
 import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
-import { bytes, change, type TestRecord, testRecord } from '../store/recordFixture'
+import { bytes, change, type TestDatabase, testDatabase } from '../store/testDatabase'
 import { callRoute } from './routes'
 
 const hourMs = 3_600_000
@@ -12,8 +12,8 @@ const asJson = { 'content-type': 'application/json' }
 const heartbeatKey = '/registry/leases/kube-node-lease/a'
 
 /** Serves a database with one configuration key, followed by two days of hourly heartbeats. */
-async function serveHistory(retention?: RetentionPolicy): Promise<TestRecord> {
-  const record = await testRecord()
+async function serveHistory(retention?: RetentionPolicy): Promise<TestDatabase> {
+  const record = await testDatabase()
   const nowMs = Date.now()
   await record.append([change({ revision: 2n, key: bytes('/app/config'), atMs: nowMs - 50 * hourMs })])
   for (let nth = 0; nth < 48; nth++) {
@@ -63,7 +63,7 @@ async function responseOf<N extends 'retention' | 'setRetention' | 'previewReten
 
 const oneDay: RetentionPolicy = { ...keepAll, heartbeatsMs: 24 * hourMs }
 
-async function prune(record: TestRecord): Promise<void> {
+async function prune(record: TestDatabase): Promise<void> {
   const cutoffs = { heartbeats: Date.now() - 24 * hourMs, events: null, status: null, configuration: null }
   const { ownership, cluster, writer } = record
   const done = await writer.retain(cluster, {

@@ -6,7 +6,7 @@ import { requestOf } from '@/lib/audit/requestOf'
 import { eventsIn } from '@/lib/audit/unwrap'
 import { systemClock } from '@/lib/core/clock'
 import { openAuditStore } from '@/lib/store'
-import { temporaryFolder, testRecord } from '../store/recordFixture'
+import { temporaryFolder, testDatabase } from '../store/testDatabase'
 
 const resourceId = (group: string, name: string) =>
   `/subscriptions/0/resourcegroups/${group}/providers/microsoft.containerservice/managedclusters/${name}`
@@ -40,7 +40,7 @@ it('tells a dry run from a real deletion in the AKSAudit table', () => {
 })
 
 it('imports one AKS cluster from a shared workspace', async () => {
-  const { reader, cluster, databaseUrl } = await testRecord()
+  const { reader, cluster, databaseUrl } = await testDatabase()
   const store = await openAuditStore({ databaseUrl, clock: systemClock })
   onTestFinished(() => store.close())
   const file = join(temporaryFolder(), 'rows.json')

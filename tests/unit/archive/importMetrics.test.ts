@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { importMetrics, type MetricImportOptions } from '@/lib/archive/importMetrics'
 import { systemClock } from '@/lib/core/clock'
 import { seededRandom } from '../../support/generators/seededRandom'
-import { type TestRecord, temporaryFolder, testRecord } from '../store/recordFixture'
+import { type TestDatabase, temporaryFolder, testDatabase } from '../store/testDatabase'
 
 const start = Date.UTC(2026, 0, 5)
 const scrapeMs = 15_000
@@ -77,7 +77,7 @@ const twoMembers: readonly MemberSamples[] = [
   },
 ]
 
-let record: TestRecord
+let record: TestDatabase
 let files = 0
 
 async function importText(text: string | Buffer, options: Partial<MetricImportOptions> = {}) {
@@ -118,7 +118,7 @@ describe('importMetrics', () => {
   test.each<Form>(['openmetrics', 'prometheus'])(
     'stores increases, gauges and bucket increases per member: %s',
     async (form) => {
-      record = await testRecord()
+      record = await testDatabase()
       const result = await importText(
         `# HELP x y\n${twoMembers.flatMap((member) => linesOf(form, member)).join('\n')}\n# EOF\n`,
       )
@@ -152,7 +152,7 @@ describe('importMetrics', () => {
     // The same samples an hour later fall into another time slice.
     const later = lines.map((text) => text.replace(/\d{13}$/, (ms) => String(Number(ms) + 3_600_000)))
     const text = [...lines, ...later].join('\n')
-    record = await testRecord()
+    record = await testDatabase()
     await importText(text)
     const expected = await stored()
     const random = seededRandom(7)
@@ -162,14 +162,14 @@ describe('importMetrics', () => {
       [gzipSync(text), {}],
       [shuffled.map(([, one]) => one).join('\n'), { samplesAtOnce: 50 }],
     ] as const) {
-      record = await testRecord()
+      record = await testDatabase()
       await importText(form, options)
       expect(await stored()).toEqual(expected)
     }
   })
 
   test('is idempotent', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const text = `${twoMembers.flatMap((member) => linesOf('openmetrics', member)).join('\n')}\n# EOF`
     await importText(text)
     const once = await stored()
@@ -178,7 +178,7 @@ describe('importMetrics', () => {
   })
 
   test('rejects a truncated file before writing anything', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const text = `${twoMembers.flatMap((member) => linesOf('openmetrics', member)).join('\n')}\n# EOF`
     for (const part of [0.3, 0.5, 0.7]) {
       const end = text.indexOf('\n', text.length * part)
@@ -191,7 +191,7 @@ describe('importMetrics', () => {
   })
 
   test('stores no increase across a counter reset or a process restart', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const reset: MemberSamples = {
       instance: 'a',
       puts: [100, 110, 4, 6, 9, 20],
@@ -221,7 +221,7 @@ describe('importMetrics', () => {
   })
 
   test('stores one increase across a short scrape gap, and none across a long one', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const gap = Array.from({ length: 40 }, (_, scrape) =>
       scrape === 0 || scrape === 3 || scrape === 39 ? scrape * 10 : null,
     )
@@ -230,7 +230,7 @@ describe('importMetrics', () => {
   })
 
   test('creates an archived cluster with member states', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const labels = target('a')
     const lines = [1, 1, 0, 1].flatMap((leads, scrape) => [
       line('prometheus', 'up', labels, scrape === 2 ? 0 : 1, scrape),
@@ -248,13 +248,13 @@ describe('importMetrics', () => {
   })
 
   test('accepts the metric name as a label, as in a TSDB dump', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     await importText(`{__name__="etcd_server_has_leader", instance="a", job="etcd"} 1 ${at(0)}`)
     expect(await samplesOf('etcd_server_has_leader', 'a')).toEqual([[0, 1, 0]])
   })
 
   test('identifies members by ID and names their peers', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const lines = [
       line('prometheus', 'etcd_server_id', `${target('a:1')},server_id="8e9e05c52164694d"`, 1, 0),
       line(
@@ -273,7 +273,7 @@ describe('importMetrics', () => {
   })
 
   test('skips and counts metrics that are not stored', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const lines = [
       line('prometheus', 'etcd_server_has_leader', target('a'), 1, 0),
       line('prometheus', 'up', target('a'), 1, 0),
@@ -288,7 +288,7 @@ describe('importMetrics', () => {
   })
 
   test('imports only up to the first collected sample of a watched cluster', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const own = {
       metric: 'etcdscope_raft_term',
       labels: { member: 'a', member_id: '1' },
@@ -305,7 +305,7 @@ describe('importMetrics', () => {
   })
 
   test('keeps imported samples during maintenance and rolls them up for charts', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     await importText(linesOf('prometheus', twoMembers[0] as MemberSamples).join('\n'))
     const before = await stored()
     await record.writer.maintainSamples(start + 40 * 86_400_000)
@@ -332,21 +332,21 @@ describe('importMetrics with real-world files', () => {
   const sizes = () => samplesOf(size, 'a')
 
   test('merges the samples of two Prometheus servers for one member', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const replicas = [0, 1, 2, 3].map((scrape) => one(scrape, scrape, `,prometheus_replica="p-${scrape % 2}"`))
     expect(await importText(replicas.join('\n'))).toMatchObject({ samples: 4 })
     expect(await sizes()).toEqual([0, 1, 2, 3].map((scrape) => [scrape, scrape, 0]))
   })
 
   test('drops target labels', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     await importText([one(1, 0, ',component="etcd",tier="x"'), one(2, 1)].join('\n'))
     expect((await stored())?.map(({ labels }) => labels)).toEqual([{ member: 'a', member_id: 'a' }])
     expect(await sizes()).toHaveLength(2)
   })
 
   test('rejects several clusters by name and imports the one that --match selects', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const text = [one(111, 0, ',cluster="prod"'), one(999, 0, ',cluster="test"')].join('\n')
     await expect(importText(text)).rejects.toThrow('cluster is prod, test. Choose one with --match cluster=prod')
     expect(await stored()).toBeNull()
@@ -357,7 +357,7 @@ describe('importMetrics with real-world files', () => {
   test.each(['clusterID', 'cluster_id', 'k8s_cluster_name', 'openshift_cluster', 'site', 'tenant', 'prometheus'])(
     'distinguishes two clusters at the same addresses by the label %s',
     async (label) => {
-      record = await testRecord()
+      record = await testDatabase()
       const lines = ['prod', 'test'].flatMap((cluster, id) => [
         line('prometheus', 'etcd_server_id', `${target('a')},server_id="bbb${id}",${label}="${cluster}"`, 1, 0),
         one(id, 0, `,${label}="${cluster}"`),
@@ -370,7 +370,7 @@ describe('importMetrics with real-world files', () => {
   )
 
   test('does not mistake a replaced member for another cluster', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const lines = [0, 1, 2, 3].flatMap((scrape) =>
       ['p-0', 'p-1'].map((replica) => {
         const id = `server_id="${scrape < 2 ? 'aaa' : 'bbb'}",prometheus_replica="${replica}"`
@@ -381,7 +381,7 @@ describe('importMetrics with real-world files', () => {
   })
 
   test('distinguishes two clusters at different addresses by their peers', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const memberOf = (cluster: string, own: string, peer: string) => {
       const labels = `instance="${own}",job="etcd",pod="etcd-${own}",region="${cluster}"`
       return [
@@ -412,13 +412,13 @@ describe('importMetrics with real-world files', () => {
       0,
     ],
   ])('imports %s', async (_what, text, native) => {
-    record = await testRecord()
+    record = await testDatabase()
     expect(await importText(text)).toMatchObject({ samples: 1, native })
     expect(await sizes()).toEqual([[0, 7, 0]])
   })
 
   test('imports a saved /metrics response with a given time and member', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const reading = { match: {}, instance: 'a', atMs: at(0) }
     await importText(`# TYPE ${size} gauge\n${size} 7e+00\n`, { reading })
     expect(await sizes()).toEqual([[0, 7, 0]])
@@ -429,7 +429,7 @@ describe('importMetrics with real-world files', () => {
     ['with a comment', '\n# EOF', false],
     ['with a line break', '\n', false],
   ])('imports only complete lines of a saved response that ends %s', async (_how, end, isWarned) => {
-    record = await testRecord()
+    record = await testDatabase()
     const log: string[] = []
     const reading = { match: {}, instance: 'a', atMs: at(0) }
     await importText(`${size} 7${end}`, { reading, log: (text) => log.push(text) })
@@ -450,7 +450,7 @@ describe('importMetrics with real-world files', () => {
     ],
     ['a time outside the range of Date', `${size}{instance="a"} 1 9e30`, 'is in the future'],
   ])('rejects %s with the cause', async (_what, text, cause) => {
-    record = await testRecord()
+    record = await testDatabase()
     await expect(importText(text)).rejects.toThrow(cause)
     expect(await stored()).toBeNull()
   })
@@ -478,13 +478,13 @@ describe('importMetrics with an invalid file', () => {
     ['no le label', `etcd_disk_wal_fsync_duration_seconds_bucket{instance="a"} 1 ${at(0)}`, 'no numeric le label'],
     ['binary data', '\u0000\u0001 not metrics', 'is no'],
   ])('rejects a line with %s and writes nothing', async (_, bad, message) => {
-    record = await testRecord()
+    record = await testDatabase()
     await expect(importText(`${good}\n${bad}\n`)).rejects.toThrow(message)
     expect(await stored()).toBeNull()
   })
 
   test('rejects a truncated gzip file', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     const text = Array.from({ length: 5_000 }, (_, scrape) =>
       line('prometheus', 'etcd_server_has_leader', target('a'), scrape % 7, scrape),
     ).join('\n')
@@ -493,7 +493,7 @@ describe('importMetrics with an invalid file', () => {
   })
 
   test('rejects a file without etcd member metrics', async () => {
-    record = await testRecord()
+    record = await testDatabase()
     await expect(importText(line('prometheus', 'up', target('a'), 1, 0))).rejects.toThrow('no etcd member metrics')
     expect(await stored()).toBeNull()
   })

@@ -5,7 +5,7 @@ import { type AuditRequest, openAuditStore, openReader, upgradeDatabase } from '
 import { configMapRequest } from '../../support/history/auditEvents'
 import { openTables } from '../../support/history/databaseTables'
 import { unpackDatabase } from '../../support/history/releasedDatabase'
-import { change, temporaryFolder, testRecord } from '../store/recordFixture'
+import { change, temporaryFolder, testDatabase } from '../store/testDatabase'
 
 const { signal } = new AbortController()
 const startMs = 1_700_000_000_000
@@ -39,7 +39,7 @@ it.each<[string, Step[]]>([
   ['newest first', [{ changes }, ...oneByOne(requests.toReversed())]],
   ['twice', [{ changes }, { requests: requests.slice(10) }, ...oneByOne(requests)]],
 ])('finds the same authors if requests arrive %s, with a restart after each step', async (_name, steps) => {
-  const { reader, cluster, databaseUrl, append } = await testRecord()
+  const { reader, cluster, databaseUrl, append } = await testDatabase()
   const store = await openAuditStore({ databaseUrl, clock: systemClock })
   onTestFinished(() => store.close())
   for (const step of steps) {

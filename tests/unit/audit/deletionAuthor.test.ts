@@ -4,7 +4,7 @@ import { systemClock } from '@/lib/core/clock'
 import { author } from '@/lib/query/audit/author'
 import { type ChangeInput, openAuditStore } from '@/lib/store'
 import { configMapRequest } from '../../support/history/auditEvents'
-import { change, testRecord } from '../store/recordFixture'
+import { change, testDatabase } from '../store/testDatabase'
 
 const kubelet = 'system:node:worker-1'
 const startMs = 1_700_000_000_000
@@ -14,7 +14,7 @@ type Request = readonly [user: string, verb: 'create' | 'delete', ...summaries: 
 
 /** Records the requests for one Pod, a minute apart, and returns the users who caused the last version. */
 async function usersBehindLastVersion(sent: readonly Request[]): Promise<(string | undefined)[]> {
-  const { reader, cluster, databaseUrl, append } = await testRecord()
+  const { reader, cluster, databaseUrl, append } = await testDatabase()
   const store = await openAuditStore({ databaseUrl, clock: systemClock })
   onTestFinished(() => store.close())
   const changes: ChangeInput[] = []

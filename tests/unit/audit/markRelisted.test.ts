@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { markRelisted } from '@/lib/audit/markRelisted'
-import { change } from '../store/recordFixture'
+import { change } from '../store/testDatabase'
 
 const gap = { epoch: 1, fromRevision: 10n, toRevision: 20n, reason: '', atMs: 0, beforeMs: null, afterMs: null }
 

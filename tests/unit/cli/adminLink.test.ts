@@ -4,7 +4,7 @@ import { systemClock } from '@/lib/core/clock'
 import { openOperatorWriter } from '@/lib/store'
 import { unpackDatabase } from '../../support/history/releasedDatabase'
 import { runCli } from '../../support/product/runCli'
-import { temporaryFolder } from '../store/recordFixture'
+import { temporaryFolder } from '../store/testDatabase'
 
 it('admin-link prints a single-use link that creates an admin', async () => {
   const { databaseUrl } = unpackDatabase('1', temporaryFolder())

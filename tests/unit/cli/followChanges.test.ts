@@ -4,7 +4,7 @@ import { openDatabaseSource } from '@/lib/cli/source/databaseSource'
 import type { Source } from '@/lib/cli/source/source'
 import { AppError } from '@/lib/core/errors'
 import { seededRandom } from '../../support/generators/seededRandom'
-import { change, testRecord } from '../store/recordFixture'
+import { change, testDatabase } from '../store/testDatabase'
 
 /** Wraps a source so that requests fail and the stream disconnects at random, as during server restarts. */
 function unreliable(source: Source, random: () => number): Source {
@@ -28,7 +28,7 @@ function unreliable(source: Source, random: () => number): Source {
 }
 
 it('yields each change once and in order across disconnections, errors and a cluster restore', async () => {
-  const record = await testRecord()
+  const record = await testDatabase()
   const { writer, cluster, ownership, databaseUrl, append } = record
   const write = async (from: number, to: number) => {
     for (let revision = from; revision <= to; revision++) {

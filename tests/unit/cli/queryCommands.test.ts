@@ -7,7 +7,7 @@ import { systemClock } from '@/lib/core/clock'
 import { openWriter } from '@/lib/store'
 import { unpackDatabase } from '../../support/history/releasedDatabase'
 import { runCli } from '../../support/product/runCli'
-import { change } from '../store/recordFixture'
+import { change } from '../store/testDatabase'
 
 /** Runs the query commands in this process against the recorded history of a Kubernetes cluster. */
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 import { describeEvents } from '@/lib/collector/recording/describeEvents'
 import type { KeyEvent } from '@/lib/etcd'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 
 const dayMs = 86_400_000
 const nowMs = Date.parse('2026-12-17T12:00:00Z')
@@ -59,7 +59,7 @@ it.each([
   )
   const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 1) })
   for (let size = 1; size <= events.length; size++) {
-    const { writer, cluster, reader, append } = await testRecord()
+    const { writer, cluster, reader, append } = await testDatabase()
     for (let from = 0; from < events.length; from += size) {
       const { lastAtMs } = await writer.cursor(cluster)
       const timing = { receivedAtMs: nowMs, lastAtMs, catchingUp: true, following: events.slice(from + size) }

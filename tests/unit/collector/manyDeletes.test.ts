@@ -2,10 +2,10 @@ import { expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 import { describeEvents } from '@/lib/collector/recording/describeEvents'
 import type { KeyEvent } from '@/lib/etcd'
-import { bytes, change, testRecord } from '../store/recordFixture'
+import { bytes, change, testDatabase } from '../store/testDatabase'
 
 it('loads the previous values of a mass delete in chunks, and classifies every key', async () => {
-  const { append, writer, cluster } = await testRecord()
+  const { append, writer, cluster } = await testDatabase()
   const keys = Array.from({ length: 1_001 }, (_, at) => bytes(`many/${at}`))
   await append(keys.map((key, ordinal) => change({ revision: 2n, ordinal, key, leaseId: BigInt(ordinal % 2) })))
   const chunkSizes: number[] = []

@@ -5,15 +5,15 @@ import type { ClusterSettings } from '@/lib/config/settings'
 import { keepAll, type RetentionPolicy } from '@/lib/contract'
 import { openOperatorWriter } from '@/lib/store'
 import { seededRandom } from '../../support/generators/seededRandom'
-import { bytes, change, type TestRecord, testRecord } from '../store/recordFixture'
+import { bytes, change, type TestDatabase, testDatabase } from '../store/testDatabase'
 
 const hourMs = 3_600_000
 const startMs = 1_800_000_000_000
 const policy = (given: Partial<RetentionPolicy>): RetentionPolicy => ({ ...keepAll, ...given })
 
 /** Creates 200 heartbeats of one key and 20 edits of another, over the last 100 hours. */
-async function hundredHours(): Promise<TestRecord> {
-  const record = await testRecord()
+async function hundredHours(): Promise<TestDatabase> {
+  const record = await testDatabase()
   for (let hour = 0; hour < 100; hour++) {
     const revision = BigInt(hour * 3) + 2n
     const atMs = startMs - (100 - hour) * hourMs
@@ -48,7 +48,7 @@ const settings = (given: Partial<ClusterSettings> = {}): ClusterSettings => ({
 })
 
 /** Runs the supervisor with a frozen clock until its first long sleep. */
-async function runSupervisorOnce(record: TestRecord, given: Partial<RetentionOptions> = {}): Promise<string[]> {
+async function runSupervisorOnce(record: TestDatabase, given: Partial<RetentionOptions> = {}): Promise<string[]> {
   const abort = new AbortController()
   const lines: string[] = []
   const clock = {
@@ -71,7 +71,7 @@ async function runSupervisorOnce(record: TestRecord, given: Partial<RetentionOpt
   return lines
 }
 
-async function setUiPolicy(record: TestRecord, uiPolicy: RetentionPolicy): Promise<void> {
+async function setUiPolicy(record: TestDatabase, uiPolicy: RetentionPolicy): Promise<void> {
   const operator = await openOperatorWriter({
     databaseUrl: record.databaseUrl,
     clock: { nowMs: () => 1, sleep: async () => {} },
@@ -80,7 +80,7 @@ async function setUiPolicy(record: TestRecord, uiPolicy: RetentionPolicy): Promi
   await operator.close()
 }
 
-const counts = async ({ reader, cluster }: TestRecord) => {
+const counts = async ({ reader, cluster }: TestDatabase) => {
   const cost = await reader.retentionCost(cluster, {
     heartbeats: null,
     events: null,

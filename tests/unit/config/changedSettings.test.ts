@@ -6,7 +6,7 @@ import { describeChanges, isSameSetting, reloadedSettings, settingsNeedingRestar
 import { withFileContents } from '@/lib/config/file/namedFile'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { runCli } from '../../support/product/runCli'
-import { temporaryFolder } from '../store/recordFixture'
+import { temporaryFolder } from '../store/testDatabase'
 
 let cwd = ''
 beforeEach(() => {

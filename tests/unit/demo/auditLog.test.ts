@@ -8,7 +8,7 @@ import { requestForWrite } from '@/lib/demo/audit/requestForWrite'
 import { createDirector } from '@/lib/demo/story/director'
 import { setupScript } from '@/lib/demo/story/script'
 import { createDemoWorld } from '../../support/fakes/demoWorld'
-import { temporaryFolder } from '../store/recordFixture'
+import { temporaryFolder } from '../store/testDatabase'
 
 describe('the demo’s audit log', () => {
   it('names the user of every object write, and includes read-only requests', async () => {

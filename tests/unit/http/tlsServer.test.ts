@@ -6,7 +6,7 @@ import { serverTls } from '@/lib/config/server/serverTls'
 import { createTlsServer } from '@/lib/http/tlsServer'
 import { makeCertificates } from '../../support/network/certificates'
 import { until } from '../../support/until'
-import { temporaryFolder } from '../store/recordFixture'
+import { temporaryFolder } from '../store/testDatabase'
 
 it('serves a renewed certificate without a restart, and keeps the old one while the files do not match', async () => {
   const folder = temporaryFolder()

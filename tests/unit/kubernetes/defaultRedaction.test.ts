@@ -9,7 +9,7 @@ import { restorePart } from '@/lib/query/changes/exportLines'
 import { canary, hasCanary, pemOf, planted, protobufOf } from '../../support/generators/plantedCredentials'
 import { bytesOf, seededRandom } from '../../support/generators/seededRandom'
 import { readRecordedHistory } from '../../support/history/recordedHistory'
-import { change } from '../store/recordFixture'
+import { change } from '../store/testDatabase'
 
 const fingerprintKey = Buffer.alloc(32, 7)
 type Rules = Parameters<typeof redactOf>[0]['redact']

@@ -11,7 +11,7 @@ import { withAddressMasking } from '@/lib/runtime/addressMasking'
 import { openAuditStore } from '@/lib/store'
 import { afterLogsMs, logFixture, parseLog, slowReadLine, zapLine } from '../../support/history/recordedLogs'
 import { until } from '../../support/until'
-import { temporaryFolder, testRecord } from '../store/recordFixture'
+import { temporaryFolder, testDatabase } from '../store/testDatabase'
 
 /** Polls and retries happen at once. Longer timers do not fire during a test. */
 const clock = { ...systemClock, sleep: (ms, signal) => systemClock.sleep(ms <= 5_005 ? 10 : ms, signal) }
@@ -19,7 +19,7 @@ const startMs = Date.now() - 60_000
 const line = (nth: number) => `${zapLine(startMs + nth, `line ${nth}`)}\n`
 
 async function setup() {
-  const { databaseUrl, reader } = await testRecord()
+  const { databaseUrl, reader } = await testDatabase()
   const cluster = await reader.cluster('prod')
   const store = await openAuditStore({ databaseUrl, clock: systemClock })
   onTestFinished(() => store.close())

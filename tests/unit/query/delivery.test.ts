@@ -4,7 +4,7 @@ import { belongsToApp } from '@/lib/kubernetes/restore/belongsToApp'
 import { gitops } from '@/lib/query/delivery/gitops'
 import { release } from '@/lib/query/delivery/release'
 import type { ChangeInput } from '@/lib/store'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 import { change, isoOf, timeOf } from '../workloads/testObjects'
 
 /** The inputs are what Argo CD, Argo Rollouts, Flux and Helm write. */
@@ -20,7 +20,7 @@ const menu = (revision: number, manager: string, metadata: object, parts: object
   change(revision, 'configmaps', object('ConfigMap', parts, metadata), 'x', { manager })
 
 async function scopeOf(changes: readonly ChangeInput[]) {
-  const { reader, append } = await testRecord()
+  const { reader, append } = await testDatabase()
   await append(changes)
   return { reader, nowMs: timeOf(100), version: 'test' }
 }

@@ -8,7 +8,7 @@ import { effects } from '@/lib/query/explain/effects'
 import { explain } from '@/lib/query/explain/explain'
 import { rollback } from '@/lib/query/restore/rollback'
 import { createDeriver } from '@/lib/workloads/deriver'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 import { change, deployment, node, pod, replicaSet, running, timeOf, waiting } from '../workloads/testObjects'
 
 /** Covers what the recordings of a real control plane do not: permissions, gaps, coincidences and rare rules. */
@@ -40,7 +40,7 @@ async function recorded(writes) {
     const fields = { createRevision: created.get(id), ...(isNew && { op: 'create' }), ...scope, ...more }
     return change(revision, resource, more?.op === 'delete' ? null : object, metadata.name, fields)
   })
-  const { cluster, writer, reader, ownership, append } = await testRecord()
+  const { cluster, writer, reader, ownership, append } = await testDatabase()
   await append(changes)
   const { signal } = new AbortController()
   await createDeriver({ cluster, writer, ownership: () => ownership, clock: systemClock, signal, log() {} }).catchUp()

@@ -4,7 +4,7 @@ import { listClusters } from '@/lib/query/service/clusters'
 import { health } from '@/lib/query/service/health'
 import { probeWrite, storeError } from '@/lib/store/sql/engine/openDatabase'
 import { clusterRow, emptyRecord, fakeReader } from '../../support/fakes/fakeReader'
-import { temporaryFolder } from '../store/recordFixture'
+import { temporaryFolder } from '../store/testDatabase'
 
 const full = storeError('/data/etcdscope.db', Object.assign(new Error('no space left'), { code: 'ENOSPC' }))
 const message = 'The disk that contains /data/etcdscope.db is full. Free up space or enlarge the volume.'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Scope } from '@/lib/query/common/scope'
 import { podConfig } from '@/lib/query/values/podConfig'
-import { change, testRecord } from '../store/recordFixture'
+import { change, testDatabase } from '../store/testDatabase'
 
 const atMs = (revision: number) => 1_700_000_000_000 + revision * 1000
 const [configKey, podKey] = ['/registry/configmaps/shop/settings', '/registry/pods/shop/web-1']
@@ -28,7 +28,7 @@ type Step = ['config', Buffer] | ['pod', Buffer] | ['delete']
 
 /** Records the steps as revisions 1, 2 and so on, one per second, and returns the podConfig response. */
 async function responseAfter(steps: readonly Step[], { configTime = {}, query = {} } = {}) {
-  const record = await testRecord()
+  const record = await testDatabase()
   let version = 0n
   await record.append(
     steps.map(([what, value], i) => {
@@ -55,7 +55,7 @@ async function responseAfter(steps: readonly Step[], { configTime = {}, query = 
 
 describe('podConfig', () => {
   it('examines each Pod once when it follows the cursor', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const names = ['a', 'b', 'c']
     const created = { op: 'create', resource: 'pods', namespace: 'shop', value: pod(0) } as const
     await record.append(

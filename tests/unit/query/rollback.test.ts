@@ -5,7 +5,7 @@ import { endpoints } from '@/lib/contract'
 import { exportKeys } from '@/lib/query/changes/export'
 import { rollback } from '@/lib/query/restore/rollback'
 import type { ChangeInput } from '@/lib/store'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 import { change, timeOf } from '../workloads/testObjects'
 
 const object = (apiVersion: string, kind: string, name: string, parts: object = {}, metadata: object = {}) => ({
@@ -46,7 +46,7 @@ const crdDeleted = [
 ]
 
 async function recorded(changes: readonly ChangeInput[], namespaces: string[] | null = null) {
-  const { reader, append } = await testRecord()
+  const { reader, append } = await testDatabase()
   await append(changes)
   const grant = { role: 'viewer', clusters: null, namespaces } as const
   const scope = { reader: limitedReader(reader, grant), nowMs: timeOf(100), version: 'test' }

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { startThread, superviseChild } from '@/lib/runtime/supervisedChild'
 import { FakeClock } from '../../support/fakes/fakeClock'
 import { until } from '../../support/until'
-import { temporaryFolder } from '../store/recordFixture'
+import { temporaryFolder } from '../store/testDatabase'
 
 it('restarts a thread that throws, sends it the configuration again, and stops it on request', async () => {
   const script = join(temporaryFolder(), 'thread.cjs')

@@ -8,7 +8,7 @@ import { watchStorage } from '@/lib/runtime/watchStorage'
 import { startHttpReceiver } from '../../support/alerts/httpReceiver'
 import { FakeClock } from '../../support/fakes/fakeClock'
 import { until } from '../../support/until'
-import { temporaryFolder } from '../store/recordFixture'
+import { temporaryFolder } from '../store/testDatabase'
 
 it('notifies a stored channel while the database that holds the channel cannot be read', async () => {
   const receiver = await startHttpReceiver()

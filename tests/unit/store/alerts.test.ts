@@ -1,14 +1,14 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { AlertInput, AlertStore, Ownership } from '@/lib/store'
 import { openAlertStore, openNotifyStore, openOperatorWriter } from '@/lib/store'
-import { type TestRecord, testRecord } from './recordFixture'
+import { type TestDatabase, testDatabase } from './testDatabase'
 
 const startMs = 1_800_000_000_000
 
 async function fixture() {
   let nowMs = startMs
   const clock = { nowMs: () => nowMs, sleep: async () => {} }
-  const record = await testRecord(clock)
+  const record = await testDatabase(clock)
   const store = await openAlertStore({ databaseUrl: record.databaseUrl, clock })
   const operator = await openOperatorWriter({ databaseUrl: record.databaseUrl, clock })
   onTestFinished(() => store.close())
@@ -19,7 +19,7 @@ async function fixture() {
   return { clock, record, store, operator, advance }
 }
 
-const alertOf = (record: TestRecord, given: Partial<AlertInput> = {}): AlertInput => ({
+const alertOf = (record: TestDatabase, given: Partial<AlertInput> = {}): AlertInput => ({
   id: 'f1-1',
   fingerprint: 'f1',
   ruleId: 'builtin-etcdNoLeader',

@@ -5,7 +5,7 @@ import { type AuditRequest, openAuditStore } from '@/lib/store'
 import { packRequests, unpackRequests } from '@/lib/store/audit/requestPage'
 import { openTables } from '../../support/history/databaseTables'
 import { readAuditRequests, readAuditText } from '../../support/history/recordedAudit'
-import { testRecord } from './recordFixture'
+import { testDatabase } from './testDatabase'
 
 let requests: AuditRequest[]
 beforeAll(() => {
@@ -13,7 +13,7 @@ beforeAll(() => {
 })
 
 async function setup() {
-  const record = await testRecord()
+  const record = await testDatabase()
   const store = await openAuditStore({ databaseUrl: record.databaseUrl, clock: systemClock })
   onTestFinished(() => store.close())
   return { ...record, store }

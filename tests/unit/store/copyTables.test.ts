@@ -4,12 +4,12 @@ import { openReader, openWriter } from '@/lib/store'
 import { copyTables } from '@/lib/store/sql/copyTables'
 import type { Database } from '@/lib/store/sql/engine/database'
 import { databasePath, openForReading, openForWriting } from '@/lib/store/sql/engine/openDatabase'
-import { change, freshDatabase, type TestRecord, testRecord } from './recordFixture'
+import { change, freshDatabase, type TestDatabase, testDatabase } from './testDatabase'
 
 const many = 1_800
 
 /** Appends the same revisions to the test cluster and to a second cluster. */
-async function appendToBoth(record: TestRecord, from: number, to: number): Promise<void> {
+async function appendToBoth(record: TestDatabase, from: number, to: number): Promise<void> {
   const changes = Array.from({ length: to - from }, (_, at) => change({ revision: BigInt(from + at) }))
   await record.append(changes)
   const other = await record.writer.ensureCluster('other', 'etcd', false)
@@ -72,7 +72,7 @@ async function headsOf(databaseUrl: string) {
 }
 
 it('resumes an interrupted copy, even if the source has grown since', async () => {
-  const record = await testRecord()
+  const record = await testDatabase()
   await appendToBoth(record, 1, many)
   const target = await emptyDatabase()
   await expect(copied(record.databaseUrl, target, many + 700)).rejects.toThrow('the cable was pulled')
@@ -85,7 +85,7 @@ it('resumes an interrupted copy, even if the source has grown since', async () =
 })
 
 it('copies rows that were stored later under a previously reserved ID', async () => {
-  const record = await testRecord()
+  const record = await testDatabase()
   await appendToBoth(record, 1, many)
   const target = await emptyDatabase()
   await expect(copied(record.databaseUrl, target, many + 700)).rejects.toThrow('the cable was pulled')
@@ -98,7 +98,7 @@ it('copies rows that were stored later under a previously reserved ID', async ()
 })
 
 it('starts over if the source changed in any way other than by appends', async () => {
-  const record = await testRecord()
+  const record = await testDatabase()
   await appendToBoth(record, 1, many)
   const target = await emptyDatabase()
   await expect(copied(record.databaseUrl, target, many + 700)).rejects.toThrow('the cable was pulled')

@@ -1,6 +1,6 @@
 import type { ChangeInput } from '@/lib/store'
 import { seededRandom } from '../../support/generators/seededRandom'
-import { bytes, change, text } from './recordFixture'
+import { bytes, change, text } from './testDatabase'
 
 /** A seeded history of puts, deletes and re-creations, with an in-memory model of the expected read results. */
 export interface HistoryModel {

@@ -8,7 +8,7 @@ import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabas
 import { openTables, scopedToCluster } from '../../support/history/databaseTables'
 import { readRecordedHistory } from '../../support/history/recordedHistory'
 import { openWorkloadDatabase, recordedChanges } from '../../support/history/workloadDatabase'
-import { change, testRecord } from './recordFixture'
+import { change, testDatabase } from './testDatabase'
 
 const isPostgres = () => process.env.ETCDSCOPE_TEST_POSTGRESQL !== undefined
 const listOf = (...names: string[]) => clusterListOf(names.map((name) => ({ name })))
@@ -30,7 +30,7 @@ async function operatorOf({ databaseUrl }: { databaseUrl: string }) {
 }
 
 it('keeps the hash chain valid after a rename, and stops the collector that uses the old name', async () => {
-  const record = await testRecord()
+  const record = await testDatabase()
   const { writer, reader, cluster } = record
   const { operator, tables } = await operatorOf(record)
   await record.append([change({ revision: 1n })])
@@ -57,7 +57,7 @@ it('keeps the hash chain valid after a rename, and stops the collector that uses
 })
 
 it('updates grants, rules, silences and channels on a rename', async () => {
-  const record = await testRecord()
+  const record = await testDatabase()
   const { operator, tables, grant } = await operatorOf(record)
   await grant('ci', ['prod', 'dev'])
   const user = { id: 'u', name: 'bob', subject: null, password: null, createdMs: 0, seenMs: null }
@@ -89,7 +89,7 @@ it('updates grants, rules, silences and channels on a rename', async () => {
 })
 
 it('rejects a rename if the name is taken or would give someone access', async () => {
-  const record = await testRecord()
+  const record = await testDatabase()
   const { operator, grant } = await operatorOf(record)
   await record.writer.ensureCluster('dev', 'etcd', false)
   await grant('ci', ['eu'])
@@ -102,7 +102,7 @@ it('rejects a rename if the name is taken or would give someone access', async (
 })
 
 it('archives a cluster that leaves the configuration, but not a cluster of another PostgreSQL instance', async () => {
-  const { writer, reader } = await testRecord()
+  const { writer, reader } = await testDatabase()
   for (const name of ['a', 'b', 'c']) await writer.ensureCluster(name, 'etcd', false)
   const archived = async () => (await reader.clusters()).flatMap((row) => (row.archivedMs === null ? [] : row.name))
   const foreign = isPostgres() ? [] : ['prod']
@@ -133,8 +133,8 @@ it('reports a removed cluster as archived only if no other instance keeps record
 })
 
 it('counts only the collectors that have the same list of clusters', async () => {
-  const { writer } = await testRecord()
-  const count = (owner: string, listId: string) => writer.presentCollectors(owner, 60_000, Date.now(), listId)
+  const { writer } = await testDatabase()
+  const count = (owner: string, listId: string) => writer.heartbeatCollector(owner, 60_000, Date.now(), listId)
   expect([await count('a', 'one'), await count('b', 'two'), await count('c', 'one')]).toEqual([
     1,
     1,
@@ -146,7 +146,7 @@ const namesIn = (tables: readonly OwnedTable[]): string[] =>
   tables.flatMap(({ table, owns = [] }) => [table, ...namesIn(owns)])
 
 it('lists every table that refers to a cluster among the tables to erase', async () => {
-  const db = openForWriting(databasePath((await testRecord()).databaseUrl))
+  const db = openForWriting(databasePath((await testDatabase()).databaseUrl))
   onTestFinished(() => db.close())
   const owned = [...new Set([db, scopedToCluster(db)])]
     .flatMap((part) => part.tables())

@@ -2,13 +2,13 @@ import { expect, it, onTestFinished } from 'vitest'
 import { openAuditStore } from '@/lib/store'
 import { FakeClock } from '../../support/fakes/fakeClock'
 import { parseLog, recordedLog, slowReadLine, zapLine } from '../../support/history/recordedLogs'
-import { testRecord } from './recordFixture'
+import { testDatabase } from './testDatabase'
 
 const startMs = Date.parse('2026-12-26T16:00:00Z')
 const all = { fromMs: 0, toMs: 4e12, limit: 10_000 }
 
 async function setup() {
-  const { databaseUrl, reader, cluster } = await testRecord()
+  const { databaseUrl, reader, cluster } = await testDatabase()
   const clock = new FakeClock()
   const store = await openAuditStore({ databaseUrl, clock })
   onTestFinished(() => store.close())

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { LeaderChangeInput, MemberStateInput } from '@/lib/store'
 import { until } from '../../support/until'
-import { change, testRecord } from './recordFixture'
+import { change, testDatabase } from './testDatabase'
 
 const member = (memberId: string, state: MemberStateInput['state'], term: bigint | null = 3n): MemberStateInput => ({
   memberId,
@@ -24,7 +24,7 @@ const leaderChange = (term: bigint, toMemberId: string, atMs: number): LeaderCha
 
 describe('member state intervals', () => {
   it('extends an interval until the state or term changes, or polling pauses', async () => {
-    const { writer, reader, cluster } = await testRecord()
+    const { writer, reader, cluster } = await testDatabase()
     const observe = (atMs: number, ...members: MemberStateInput[]) =>
       writer.observeMembers(cluster, members, atMs, 5000)
     await observe(1000, member('1', 'leader'), member('2', 'follower'))
@@ -48,7 +48,7 @@ describe('member state intervals', () => {
 
 describe('leader changes', () => {
   it('records each change once per term and member, with every field', async () => {
-    const { writer, reader, cluster } = await testRecord()
+    const { writer, reader, cluster } = await testDatabase()
     const first = leaderChange(4n, 'a', 5000)
     await writer.recordLeaderChange(cluster, first)
     await writer.recordLeaderChange(cluster, { ...first, atMs: 6000 })
@@ -59,7 +59,7 @@ describe('leader changes', () => {
   })
 
   it('returns the leader with the highest term and when it was last seen', async () => {
-    const { writer, cluster } = await testRecord()
+    const { writer, cluster } = await testDatabase()
     expect(await writer.newestLeader(cluster)).toBeNull()
     await writer.observeMembers(cluster, [member('1', 'leader', 3n)], 1000, 5000)
     await writer.observeMembers(cluster, [member('1', 'leader', 3n)], 2000, 5000)
@@ -73,7 +73,7 @@ describe('leader changes', () => {
 
 describe('change counters', () => {
   it('advances the counter of each written topic, using one sequence for all topics', async () => {
-    const { writer, reader, cluster, append } = await testRecord()
+    const { writer, reader, cluster, append } = await testDatabase()
     const seqs = async () => Object.fromEntries((await reader.changeCounters()).map((one) => [one.topic, one]))
     const writes: [string, () => Promise<unknown>][] = [
       ['changes', () => append([change({ revision: 2n })])],
@@ -101,7 +101,7 @@ describe('change counters', () => {
   })
 
   it('does not advance for a duplicate leader change, an extended interval or a batch without changes', async () => {
-    const { writer, reader, cluster, append } = await testRecord()
+    const { writer, reader, cluster, append } = await testDatabase()
     await writer.recordLeaderChange(cluster, leaderChange(4n, 'a', 1))
     await writer.observeMembers(cluster, [member('1', 'leader')], 1000, 5000)
     await until('the writes to be announced', async () =>

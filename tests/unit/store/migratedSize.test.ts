@@ -8,7 +8,7 @@ import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter } from '@/lib/store'
 import { type DatabaseTables, openTables } from '../../support/history/databaseTables'
 import { readRecordedHistory } from '../../support/history/recordedHistory'
-import { temporaryFolder } from './recordFixture'
+import { temporaryFolder } from './testDatabase'
 
 /** The fixture has the first 600 changes of the recorded history, as stored before the "size" migration. */
 const stored = 600

@@ -6,7 +6,7 @@ import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter } from '@/lib/store'
 import { findMigrations, readMigrations } from '@/lib/store/sql/engine/migrations'
 import { openTables } from '../../support/history/databaseTables'
-import { temporaryFolder } from './recordFixture'
+import { temporaryFolder } from './testDatabase'
 
 const clock = systemClock
 const first = readMigrations(findMigrations('sqlite'))[0]

@@ -11,7 +11,7 @@ import { openAccessStore, openAuditStore, openReader, openWriter, upgradeDatabas
 import { openTables } from '../../support/history/databaseTables'
 import { parseLog, recordedLog } from '../../support/history/recordedLogs'
 import { releasedDatabases, unpackDatabase } from '../../support/history/releasedDatabase'
-import { change, temporaryFolder } from './recordFixture'
+import { change, temporaryFolder } from './testDatabase'
 
 /** The expected content of the fixture for database format 3. The fixtures of later formats build on it. */
 const third = {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, it, onTestFinished } from 'vitest'
 import { databasePath, openForReading } from '@/lib/store/sql/engine/openDatabase'
 import { scopedToCluster } from '../../support/history/databaseTables'
-import { testRecord } from './recordFixture'
+import { testDatabase } from './testDatabase'
 
 const kinds = { Int: 'integer', BigInt: 'integer', Float: 'real', String: 'text', Bytes: 'bytes', Boolean: 'boolean' }
 const sqlKinds = { int: 'integer', 'real|double': 'real', text: 'text', 'blob|bytea': 'bytes', bool: 'boolean' }
@@ -26,7 +26,7 @@ const columnsSql = {
 }
 
 it('creates exactly the columns of the Prisma schema with the migrations', async () => {
-  const db = openForReading(databasePath((await testRecord()).databaseUrl))
+  const db = openForReading(databasePath((await testDatabase()).databaseUrl))
   onTestFinished(() => db.close())
   const columns = [db, scopedToCluster(db)]
     .flatMap((part) => part.prepare(columnsSql[db.engine]).all())

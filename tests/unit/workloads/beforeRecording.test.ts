@@ -5,11 +5,11 @@ import { systemClock } from '@/lib/core/clock'
 import { workloads } from '@/lib/query/workloads/list'
 import { workloadSummary } from '@/lib/query/workloads/summary'
 import { createDeriver } from '@/lib/workloads/deriver'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 import { change, deployment, isoOf, timeOf } from './testObjects'
 
 it('does not date a problem, or count replicas, before the recording began', async () => {
-  const { writer, reader, cluster, ownership, append } = await testRecord()
+  const { writer, reader, cluster, ownership, append } = await testDatabase()
   const state = (revision: number, name: string, ready: number, more = {}) =>
     change(
       revision,

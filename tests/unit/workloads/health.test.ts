@@ -15,7 +15,7 @@ import { workload } from '@/lib/query/workloads/detail'
 import { workloads } from '@/lib/query/workloads/list'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { openTables } from '../../support/history/databaseTables'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 import { change, deployment, isoOf, pod, replicaSet, running, timeOf } from './testObjects'
 
 const resourceOf = ({ apiVersion, kind }) =>
@@ -33,7 +33,7 @@ const put = (revision: number, manifest, more = {}) =>
   change(revision, resourceOf(manifest), manifest, manifest.metadata.name, more)
 
 async function recorded(changes, healthRules = [], healthScripts = []) {
-  const record = await testRecord()
+  const record = await testDatabase()
   const { cluster, writer, reader, ownership } = record
   const signal = new AbortController().signal
   const derive = (rules = healthRules, through = writer, scripts = healthScripts) =>

@@ -3,7 +3,7 @@ import { systemClock } from '@/lib/core/clock'
 import type { DerivedBatch } from '@/lib/store'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { readFacts } from '@/lib/workloads/readFacts'
-import { testRecord } from '../store/recordFixture'
+import { testDatabase } from '../store/testDatabase'
 import { derivedRows } from './derivedRows'
 import { change, deployment, replicaSet, timeOf } from './testObjects'
 
@@ -17,7 +17,7 @@ const state = (revision: number, name: string, generation: number, ready: number
 
 /** Derives a history in which 1,200 Deployments appear during a gap. Returns the batches and the final rows. */
 async function deriveLargeGap(failsAt: (batch: DerivedBatch) => boolean) {
-  const { writer, cluster, ownership, append, databaseUrl } = await testRecord()
+  const { writer, cluster, ownership, append, databaseUrl } = await testDatabase()
   await append([state(1, 'kept', 1, 2), state(2, 'kept', 2, 1), state(3, 'deleted', 1, 2)])
   const listed = Array.from({ length: 1_200 }, (_, index) => state(7, `new-${index}`, 1, index % 3))
   const changes = [state(6, 'kept', 3, 2), ...listed, change(9, 'deployments', null, 'deleted')]

@@ -7,7 +7,7 @@ import type { AlertInput, Ownership, StoredPhase } from '@/lib/store'
 import { openAlertStore, openNotifyStore, openOperatorWriter } from '@/lib/store'
 import { FakeClock } from '@/tests/support/fakes/fakeClock'
 import { seededRandom } from '@/tests/support/generators/seededRandom'
-import { testRecord } from '../../store/recordFixture'
+import { testDatabase } from '../../store/testDatabase'
 
 export interface Received extends Delivery {
   readonly channel: string
@@ -22,7 +22,7 @@ export interface NotifyFixture {
   readonly responders: Map<string, (delivery: Delivery) => SendOutcome | Promise<SendOutcome>>
   readonly databaseUrl: string
   readonly operator: Awaited<ReturnType<typeof openOperatorWriter>>
-  readonly reader: Awaited<ReturnType<typeof testRecord>>['reader']
+  readonly reader: Awaited<ReturnType<typeof testDatabase>>['reader']
   /** Writes an alert and its transition. */
   alert(id: string, kind: StoredPhase, overrides?: Partial<AlertInput>): Promise<void>
   alerts(ids: readonly string[], kind: StoredPhase): Promise<void>
@@ -48,7 +48,7 @@ export async function notifyFixture(
 ): Promise<NotifyFixture> {
   const clock = new FakeClock()
   const startMs = clock.nowMs()
-  const record = await testRecord(clock)
+  const record = await testDatabase(clock)
   const { databaseUrl } = record
   // Prisma loads in real time, which the fake clock does not wait for.
   await record.reader.channels()

@@ -8,7 +8,7 @@ import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
 import { seededRandom } from '@/tests/support/generators/seededRandom'
 import { shortOrLong } from '@/tests/support/longRun'
 import { until } from '@/tests/support/until'
-import { testRecord } from '../../store/recordFixture'
+import { testDatabase } from '../../store/testDatabase'
 
 const kills = shortOrLong(1, 3)
 const alertsPerKill = 25
@@ -22,7 +22,7 @@ interface Message {
 describe('a notifier process', () => {
   it(`loses no message and resends only with the same key when killed while sending (kills: ${kills})`, async () => {
     const random = seededRandom(17)
-    const record = await testRecord()
+    const record = await testDatabase()
     const { databaseUrl, cluster } = record
     const store = await openAlertStore({ databaseUrl, clock: systemClock })
     onTestFinished(() => store.close())

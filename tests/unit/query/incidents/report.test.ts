@@ -4,11 +4,11 @@ import { html } from '@/lib/query/report/html'
 import { createMask } from '@/lib/query/report/maskNames'
 import { report } from '@/lib/query/report/report'
 import { faultRecordings, replayFault } from '../../../support/history/recordedFaults'
-import { testRecord } from '../../store/recordFixture'
+import { testDatabase } from '../../store/testDatabase'
 
 async function slowDisk() {
   const [recording] = faultRecordings('slow-follower-disk-1')
-  const { writer, reader } = await testRecord()
+  const { writer, reader } = await testDatabase()
   await replayFault(writer, recording)
   const { truth } = recording
   const scope = { reader, nowMs: truth.toMs, version: '1.2.3' }

@@ -3,7 +3,7 @@ import type { ChangeInput } from '@/lib/store'
 import { openWriter } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { historyModel } from '../historyModel'
-import { bytes, change, type TestRecord, testRecord } from '../recordFixture'
+import { bytes, change, type TestDatabase, testDatabase } from '../testDatabase'
 
 const clock = { ...(await import('@/lib/core/clock')).systemClock, nowMs: () => 1_700_000_000_000 }
 
@@ -11,11 +11,11 @@ const clock = { ...(await import('@/lib/core/clock')).systemClock, nowMs: () => 
  * Writes a seeded history that exercises the hash chain: appends, an empty batch, an etcd cluster ID, a gap, a resync
  * with a late change (below the cursor), a key whose resource changes, a restarted writer and a second epoch.
  */
-export async function chainedHistory(seed: number): Promise<TestRecord> {
-  const record = await testRecord(clock)
+export async function chainedHistory(seed: number): Promise<TestDatabase> {
+  const record = await testDatabase(clock)
   const random = seededRandom(seed)
   const { cluster, ownership, databaseUrl } = record
-  await record.writer.nameEpoch(cluster, ownership, 'aaaa')
+  await record.writer.setEpochClusterId(cluster, ownership, 'aaaa')
   const model = historyModel(seed, 120)
   await appendInBatches(record, model.changes, random)
   const at = model.last
@@ -41,7 +41,7 @@ export async function chainedHistory(seed: number): Promise<TestRecord> {
 }
 
 async function appendInBatches(
-  { writer, cluster, ownership }: TestRecord,
+  { writer, cluster, ownership }: TestDatabase,
   changes: readonly ChangeInput[],
   random: () => number,
   epoch = 1,

@@ -3,13 +3,13 @@ import { keepAll } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { openOperatorWriter } from '@/lib/store'
 import { openTables } from '../../../support/history/databaseTables'
-import { testRecord } from '../recordFixture'
+import { testDatabase } from '../testDatabase'
 
 const all = { role: 'viewer', clusters: null, namespaces: null } as const
 
 /** Creates, changes and deletes objects of each kind that the operator log covers, and returns the database. */
 async function changeAll() {
-  const record = await testRecord()
+  const record = await testDatabase()
   const writer = await openOperatorWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
   onTestFinished(() => writer.close())
   const operator = writer.as('ada')

@@ -4,19 +4,19 @@ import { openWriter } from '@/lib/store'
 import { hashOf } from '@/lib/store/value/encoding'
 import { type DatabaseTables, openTables } from '../../../support/history/databaseTables'
 import { shortOrLong } from '../../../support/longRun'
-import { bytes, change, type TestRecord, testRecord, text } from '../recordFixture'
+import { bytes, change, type TestDatabase, testDatabase, text } from '../testDatabase'
 import { chainedHistory } from './chainedHistory'
 
 const seed = 4_711
 
-function opened({ path }: TestRecord): DatabaseTables {
+function opened({ path }: TestDatabase): DatabaseTables {
   const db = openTables(path)
   onTestFinished(db.close)
   db.exec('PRAGMA foreign_keys = OFF')
   return db
 }
 
-const verified = (record: TestRecord, head?: string) => record.reader.verify(record.cluster, undefined, head)
+const verified = (record: TestDatabase, head?: string) => record.reader.verify(record.cluster, undefined, head)
 
 interface Row {
   revision: number
@@ -57,7 +57,7 @@ describe(`the hash chain (seed ${seed})`, () => {
   })
 
   it('verifies partly redacted values, whose length differs from that in etcd', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const redacted = { value: bytes('{"login":"redacted"}'), valueBytes: 400, fingerprint: new Uint8Array(16) }
     await record.append([change({ revision: 2n, ...redacted }), change({ revision: 3n })])
     expect(await verified(record)).toMatchObject({ firstBad: null, checkedChanges: 2 })
@@ -66,7 +66,7 @@ describe(`the hash chain (seed ${seed})`, () => {
   })
 
   it('contains a saved head until the history up to it is truncated', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     await record.append([change({ revision: 2n }), change({ revision: 3n })])
     const { head } = (await verified(record)).chain
     await record.append([change({ revision: 4n })])
@@ -95,7 +95,7 @@ describe(`the hash chain (seed ${seed})`, () => {
   })
 
   it('leaves no link when a write is rolled back', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     await record.append([change({ revision: 2n })])
     const before = (await verified(record)).chain
     await expect(record.append([change({ revision: 2n })])).rejects.toThrow(/already stored/)
@@ -105,7 +105,7 @@ describe(`the hash chain (seed ${seed})`, () => {
   })
 
   it('splits a batch into links of about 2,000 changes at revision boundaries', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const many = Array.from({ length: 5_001 }, (_, n) =>
       change({ revision: BigInt(n >> 1) + 2n, ordinal: n & 1, key: bytes(`k${n}`), value: bytes('v') }),
     )

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { ActivityBy, ChangeInput } from '@/lib/store'
 import { historyModel } from '../historyModel'
-import { testRecord, text } from '../recordFixture'
+import { testDatabase, text } from '../testDatabase'
 
 const labelOf: Record<ActivityBy, (one: ChangeInput) => string> = {
   resource: (one) => one.resource ?? '',
@@ -16,7 +16,7 @@ const sums = (points: [number, number][]) => points.reduce((sum, [, value]) => s
 
 describe('activity', () => {
   it.each(dimensions)('counts by %s correctly, both from the rollup and from the changes', async (by) => {
-    const { append, reader, cluster } = await testRecord()
+    const { append, reader, cluster } = await testDatabase()
     const model = historyModel(5, 300)
     const half = model.changes.findIndex((one) => one.revision > model.last / 2n)
     await append(model.changes.slice(0, half))
@@ -41,7 +41,7 @@ describe('activity', () => {
   })
 
   it('lists the busiest labels first and sums the others under null', async () => {
-    const { append, reader, cluster } = await testRecord()
+    const { append, reader, cluster } = await testDatabase()
     const model = historyModel(6, 200)
     await append(model.changes)
     const query = { metric: 'changes', by: 'key', fromMs: 0, toMs: 2e12, stepMs: 86_400_000 } as const
@@ -55,7 +55,7 @@ describe('activity', () => {
   })
 
   it('reports the top writers with their number of insignificant changes', async () => {
-    const { append, reader, cluster } = await testRecord()
+    const { append, reader, cluster } = await testDatabase()
     const model = historyModel(8, 300)
     await append(model.changes)
     for (const by of ['resource', 'namespace', 'manager', 'key'] as const) {
@@ -72,7 +72,7 @@ describe('activity', () => {
   })
 
   it('labels a key that is not UTF-8 with its base64 encoding', async () => {
-    const { append, reader, cluster } = await testRecord()
+    const { append, reader, cluster } = await testDatabase()
     const model = historyModel(9, 1)
     const key = Uint8Array.of(0xff, 0xfe)
     await append(model.changes.slice(0, 1).map((one) => ({ ...one, key })))

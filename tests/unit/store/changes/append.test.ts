@@ -3,13 +3,13 @@ import { systemClock } from '@/lib/core/clock'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { createWriter } from '@/lib/store/sql/writer'
 import { openTables, scopedToCluster } from '../../../support/history/databaseTables'
-import { bytes, change, testRecord, text } from '../recordFixture'
+import { bytes, change, testDatabase, text } from '../testDatabase'
 
 const everything = { order: 'asc', limit: 1000, after: null } as const
 
 describe('append', () => {
   it('rejects a revision that is already stored, and changes nothing', async () => {
-    const { append, reader, cluster, writer } = await testRecord()
+    const { append, reader, cluster, writer } = await testDatabase()
     await append([change({ revision: 2n }), change({ revision: 3n })])
     await expect(append([change({ revision: 3n })])).rejects.toMatchObject({ code: 'INTERNAL' })
     await expect(append([change({ revision: 2n }), change({ revision: 4n })])).rejects.toThrow(/already stored/)
@@ -28,13 +28,13 @@ describe('append', () => {
       /changes twice in revision 2/,
     ],
   ])('rejects %s', async (_, changes, through, message) => {
-    const { append, reader, cluster } = await testRecord()
+    const { append, reader, cluster } = await testDatabase()
     await expect(append(changes, through)).rejects.toThrow(message)
     expect(await reader.changes(cluster, {}, everything)).toEqual([])
   })
 
   it('rolls back changes, counts, values and the cursor together when a write fails halfway', async () => {
-    const { path, cluster, ownership, reader } = await testRecord()
+    const { path, cluster, ownership, reader } = await testDatabase()
     const db = scopedToCluster(openForWriting(path))
     const writer = createWriter(db, path, systemClock)
     onTestFinished(() => writer.close())
@@ -68,14 +68,14 @@ describe('append', () => {
   })
 
   it('advances the cursor without changes, but never moves it backwards', async () => {
-    const { append, writer, cluster } = await testRecord()
+    const { append, writer, cluster } = await testDatabase()
     await append([], 40n)
     expect((await writer.cursor(cluster)).revision).toBe(40n)
     await expect(append([], 39n)).rejects.toThrow(/before the cursor/)
   })
 
   it('never lets times decrease within an epoch', async () => {
-    const { append, reader, writer, cluster } = await testRecord()
+    const { append, reader, writer, cluster } = await testDatabase()
     await append([change({ revision: 2n, atMs: 5000 }), change({ revision: 3n, atMs: 4000 })])
     await append([change({ revision: 4n, atMs: 4500 }), change({ revision: 5n, atMs: 6000 })])
     expect((await reader.changes(cluster, {}, everything)).map((c) => c.atMs)).toEqual([5000, 5000, 5000, 6000])
@@ -83,7 +83,7 @@ describe('append', () => {
   })
 
   it('stores revisions, versions and lease IDs beyond 2^53 exactly', async () => {
-    const { append, reader, cluster } = await testRecord()
+    const { append, reader, cluster } = await testDatabase()
     const huge = 9_223_372_036_854_775_800n
     await append([
       change({ revision: huge, createRevision: huge - 1n, version: huge - 2n, leaseId: huge - 3n, atMs: 5 }),
@@ -100,7 +100,7 @@ describe('append', () => {
 })
 
 it('rejects a batch that expects a higher cursor than the database has, so that no revision is skipped', async () => {
-  const { writer, cluster, ownership, append } = await testRecord()
+  const { writer, cluster, ownership, append } = await testDatabase()
   await append([change({ revision: 2n })], 5n)
   const next = { cluster, epoch: 1, ownership, changes: [change({ revision: 9n })], through: 9n }
   await expect(writer.append({ ...next, after: 8n })).rejects.toMatchObject({ code: 'UNREACHABLE' })
@@ -111,14 +111,14 @@ it('rejects a batch that expects a higher cursor than the database has, so that 
 
 describe('ownership', () => {
   it('rejects every write of a collector whose lease was taken over', async () => {
-    const { writer, cluster, ownership, append } = await testRecord()
+    const { writer, cluster, ownership, append } = await testDatabase()
     const nowMs = Date.now()
     expect(await writer.acquire(cluster, 'other', 1000, nowMs)).toBeNull()
     const taken = await writer.acquire(cluster, 'other', 1000, nowMs + 4_000_000)
     expect(taken?.token).toBeGreaterThan(ownership.token)
     await expect(append([change({ revision: 2n })])).rejects.toMatchObject({ code: 'NOT_OWNER' })
     const refused = [
-      writer.nameEpoch(cluster, ownership, 'abc'),
+      writer.setEpochClusterId(cluster, ownership, 'abc'),
       writer.openEpoch(cluster, ownership, { etcdClusterId: 'abc', reason: 'x', atMs: 1 }),
       writer.appendResync({ cluster, epoch: 1, ownership, changes: [] }),
       writer.finishResync(cluster, 1, ownership, { through: 9n, gap: null }),
@@ -127,7 +127,7 @@ describe('ownership', () => {
   })
 
   it('keeps the token on renewal, and increments it after a release', async () => {
-    const { writer, cluster, ownership, append } = await testRecord()
+    const { writer, cluster, ownership, append } = await testDatabase()
     expect(await writer.acquire(cluster, 'test', 1000, Date.now())).toEqual(ownership)
     await writer.release(cluster, ownership)
     await expect(append([change({ revision: 2n })])).rejects.toMatchObject({ code: 'NOT_OWNER' })
@@ -140,9 +140,9 @@ describe('ownership', () => {
 
 describe('epochs', () => {
   it('stores the same key and revision separately in each epoch', async () => {
-    const { writer, reader, cluster, ownership, append } = await testRecord()
-    await writer.nameEpoch(cluster, ownership, 'aaaa')
-    await writer.nameEpoch(cluster, ownership, 'bbbb')
+    const { writer, reader, cluster, ownership, append } = await testDatabase()
+    await writer.setEpochClusterId(cluster, ownership, 'aaaa')
+    await writer.setEpochClusterId(cluster, ownership, 'bbbb')
     await append([change({ revision: 2n, key: bytes('k'), value: bytes('old') })], 10n)
     const next = await writer.openEpoch(cluster, ownership, { etcdClusterId: 'cccc', reason: 'restored', atMs: 77 })
     expect(next).toEqual({ epoch: 2, revision: 0n, etcdClusterId: 'cccc', lastAtMs: null })
@@ -168,7 +168,7 @@ describe('epochs', () => {
 
 describe('values', () => {
   it('stores equal values of different keys only once', async () => {
-    const { append, path } = await testRecord()
+    const { append, path } = await testDatabase()
     const value = bytes(JSON.stringify({ config: 'the same for all '.repeat(20) }))
     const others = (n: bigint) => bytes(`${'something else entirely '.repeat(8)}${n}`)
     const puts = Array.from({ length: 40 }, (_, n) => BigInt(n) + 2n)

@@ -3,7 +3,7 @@ import type { ChangeInput, DifferenceRow } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { shortOrLong } from '../../../support/longRun'
 import { type HistoryModel, historyModel } from '../historyModel'
-import { bytes, change, noEnd, type TestRecord, testRecord, text } from '../recordFixture'
+import { bytes, change, noEnd, type TestDatabase, testDatabase, text } from '../testDatabase'
 
 const seeds = shortOrLong([3], [3, 20_261_122])
 const prefixes = ['', '/', '/registry/', '/registry/pods/shop/', '/app/', '/app/a/b/k1', '/none/']
@@ -14,7 +14,7 @@ const rangeOf = (prefix: string) => ({ from: bytes(prefix), to: end(prefix) })
 
 type Probe = { from: bigint; to: bigint; prefix: string; limit: number; epochs?: [number, number] }
 
-async function allOf({ reader, cluster }: TestRecord, { from, to, prefix, limit, epochs = [1, 1] }: Probe) {
+async function allOf({ reader, cluster }: TestDatabase, { from, to, prefix, limit, epochs = [1, 1] }: Probe) {
   const rows: DifferenceRow[] = []
   const between = { from: { epoch: epochs[0], revision: from }, to: { epoch: epochs[1], revision: to } }
   for (let fromKey: Uint8Array | null = null; ; ) {
@@ -50,7 +50,7 @@ function facts({ before, after, single }: DifferenceRow): string {
 
 describe.each(seeds)('differences compared with an in-memory model (seed %i)', (seed) => {
   it('matches for any two revisions, direction, prefix and page size', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const model = historyModel(seed, 400)
     await record.append(model.changes)
     const random = seededRandom(seed + 1)
@@ -79,7 +79,7 @@ describe('differences', () => {
   const gone = (revision: bigint, key: string) => put(revision, key, '', { op: 'delete', value: null, version: 0n })
 
   it('omits keys that were reverted, rewritten with the same value, or created and deleted in between', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     await record.append([
       put(1n, 'back', 'a'),
       put(2n, 'recreated', 'r'),
@@ -103,7 +103,7 @@ describe('differences', () => {
   })
 
   it('compares redacted values by their fingerprints', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const secret = (revision: bigint, key: string, fingerprint: string) =>
       put(revision, key, '', { value: null, valueBytes: 9, fingerprint: bytes(fingerprint.padEnd(16)) })
     await record.append([
@@ -116,7 +116,7 @@ describe('differences', () => {
   })
 
   it('compares two epochs by content, regardless of revisions', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const { writer, cluster, ownership } = record
     await record.append([put(1n, 'kept', 'k'), put(2n, 'lost', 'l'), put(3n, 'moved', 'm')])
     await writer.openEpoch(cluster, ownership, { etcdClusterId: 'beef', reason: 'restored', atMs: 1_700_000_001_000 })

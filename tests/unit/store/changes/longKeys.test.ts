@@ -4,7 +4,7 @@ import { systemClock } from '@/lib/core/clock'
 import { type ChangeFilter, openReader, openWriter, type StoreReader } from '@/lib/store'
 import { copyDatabase } from '@/lib/store/sql/copyDatabase'
 import { openTables } from '../../../support/history/databaseTables'
-import { change, freshDatabase, noEnd, temporaryFolder, testRecord } from '../recordFixture'
+import { change, freshDatabase, noEnd, temporaryFolder, testDatabase } from '../testDatabase'
 
 /** Returns incompressible bytes, because PostgreSQL would compress other long keys until they fit an index entry. */
 const noise = (seed: string, length: number) => createHash('shake256', { outputLength: length }).update(seed).digest()
@@ -30,7 +30,7 @@ const firstPage = { limit: 100, afterKey: null }
 const oldestFirst = { order: 'asc', limit: 100, after: null } as const
 
 async function recorded() {
-  const record = await testRecord()
+  const record = await testDatabase()
   await record.append(keys.map((key, at) => change({ revision: BigInt(at + 1), key })))
   return record
 }
@@ -72,7 +72,7 @@ describe('keys that exceed the size of an index entry', () => {
   })
 
   it('lists them in order if more than one batch of them share a prefix', async (test) => {
-    const { reader, writer, cluster, append, databaseUrl } = await testRecord()
+    const { reader, writer, cluster, append, databaseUrl } = await testDatabase()
     const tables = openTables(databaseUrl)
     tables.close()
     test.skip(tables.hasClusterSchemas, 'Citus times out on this many long keys. See docs/operations/citus.md.')
@@ -84,7 +84,7 @@ describe('keys that exceed the size of an index entry', () => {
   })
 
   it('finds them by a text near their end', async () => {
-    const { reader, cluster, append } = await testRecord()
+    const { reader, cluster, append } = await testDatabase()
     const [plain, wanted] = ['', 'Needle'].map((end) => join('/', noise('text', 4_000).toString('hex'), end))
     await append([change({ revision: 1n, key: plain }), change({ revision: 2n, key: wanted })])
     expect(await reader.changes(cluster, { text: 'needle' }, oldestFirst)).toMatchObject([{ revision: 2n }])
@@ -92,7 +92,7 @@ describe('keys that exceed the size of an index entry', () => {
   })
 
   it('keeps their identity and their long labels after a restart', async () => {
-    const { reader, cluster, ownership, databaseUrl, append } = await testRecord()
+    const { reader, cluster, ownership, databaseUrl, append } = await testDatabase()
     const [resource = '', namespace = '', name = '', manager = ''] = [...'rnam'].map((seed) =>
       noise(seed, 4_000).toString('hex'),
     )

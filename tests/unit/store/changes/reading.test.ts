@@ -3,12 +3,12 @@ import type { ChangeFilter, ChangeInput, ChangePosition, ChangeRow } from '@/lib
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { shortOrLong } from '../../../support/longRun'
 import { type HistoryModel, historyModel } from '../historyModel'
-import { bytes, change, noEnd, type TestRecord, testRecord, text } from '../recordFixture'
+import { bytes, change, noEnd, type TestDatabase, testDatabase, text } from '../testDatabase'
 
 const seeds = shortOrLong([1], [1, 20_240_607])
 
-async function recorded(seed: number, revisions = 300): Promise<TestRecord & { model: HistoryModel }> {
-  const record = await testRecord()
+async function recorded(seed: number, revisions = 300): Promise<TestDatabase & { model: HistoryModel }> {
+  const record = await testDatabase()
   const model = historyModel(seed, revisions)
   const random = seededRandom(seed)
   let batch: ChangeInput[] = []
@@ -247,7 +247,7 @@ function keyFacts(row: {
   return { key: text(key), modRevision, createRevision, version, leaseId, valueBytes }
 }
 
-function treeFacts(item: Awaited<ReturnType<TestRecord['reader']['treeAt']>>[number]) {
+function treeFacts(item: Awaited<ReturnType<TestDatabase['reader']['treeAt']>>[number]) {
   if ('prefix' in item) return { prefix: text(item.prefix), count: item.count, valueBytes: item.valueBytes }
   return keyFacts(item)
 }
@@ -273,7 +273,7 @@ function treeModel(live: readonly ChangeInput[], prefix: string) {
 }
 
 it('finds no changes by user without an audit log', async () => {
-  const { reader, cluster, append } = await testRecord()
+  const { reader, cluster, append } = await testDatabase()
   await append([change({ revision: 1n })])
   expect(await reader.changes(cluster, { user: 'alice' }, { order: 'asc', limit: 1, after: null })).toEqual([])
 })

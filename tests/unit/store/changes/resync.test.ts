@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import type { ChangeInput } from '@/lib/store'
-import { bytes, change, noEnd, type TestRecord, testRecord, text } from '../recordFixture'
+import { bytes, change, noEnd, type TestDatabase, testDatabase, text } from '../testDatabase'
 
 const everything = { order: 'asc', limit: 1000, after: null } as const
 const gap = { fromRevision: 11n, toRevision: 30n, reason: 'compacted', atMs: 9000 }
 
 /** Creates a history in which the keys `a` and `b` exist, `c` is deleted, and the cursor is at revision 10. */
-async function beforeTheGap(): Promise<TestRecord> {
-  const record = await testRecord()
+async function beforeTheGap(): Promise<TestDatabase> {
+  const record = await testDatabase()
   await record.append(
     [
       change({ revision: 2n, key: bytes('a'), atMs: 1000 }),
@@ -24,12 +24,12 @@ const staged = (revision: bigint, key: string, given: Partial<ChangeInput> = {})
   change({ revision, key: bytes(key), origin: 'resync', atSource: 'bound', version: 4n, createRevision: 2n, ...given })
 const removed = (revision: bigint, key: string) => staged(revision, key, { op: 'delete', value: null, version: 0n })
 
-async function resync(record: TestRecord, changes: ChangeInput[]): Promise<number> {
+async function resync(record: TestDatabase, changes: ChangeInput[]): Promise<number> {
   const { writer, cluster, ownership } = record
   return (await writer.appendResync({ cluster, epoch: 1, ownership, changes })).appended
 }
 
-async function rows(record: TestRecord): Promise<string[]> {
+async function rows(record: TestDatabase): Promise<string[]> {
   const found = await record.reader.changes(record.cluster, {}, everything)
   return found.map((c) => `${c.revision}.${c.ordinal} ${c.op} ${text(c.key)} ${c.origin}`)
 }
@@ -162,7 +162,7 @@ describe('resync', () => {
       isEnded = true
     })
     await new Promise(setImmediate)
-    await record.writer.nameEpoch(record.cluster, record.ownership, 'cdf818194e3a8c32')
+    await record.writer.setEpochClusterId(record.cluster, record.ownership, 'cdf818194e3a8c32')
     expect(isEnded).toBe(false)
     expect(await rows(record)).toEqual(recordedBefore)
     await ending

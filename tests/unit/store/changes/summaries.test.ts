@@ -4,7 +4,7 @@ import { needleOf, packSummaries, unpackSummaries } from '@/lib/store/summary/pa
 import { filterBits, packFilter } from '@/lib/store/summary/textFilter'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { openTables } from '../../../support/history/databaseTables'
-import { bytes, change, noEnd, type TestRecord, testRecord } from '../recordFixture'
+import { bytes, change, noEnd, type TestDatabase, testDatabase } from '../testDatabase'
 
 const seed = 20
 
@@ -118,7 +118,7 @@ function matches(one: ChangeInput, filter: ChangeFilter): boolean {
   )
 }
 
-async function found({ reader, cluster }: TestRecord, filter: ChangeFilter, order: 'asc' | 'desc', limit: number) {
+async function found({ reader, cluster }: TestDatabase, filter: ChangeFilter, order: 'asc' | 'desc', limit: number) {
   const positions: string[] = []
   for (let after = null; ; ) {
     const page = await reader.changes(cluster, filter, { order, limit, after })
@@ -132,7 +132,7 @@ async function found({ reader, cluster }: TestRecord, filter: ChangeFilter, orde
 describe(`stored summaries (seed ${seed})`, () => {
   it('returns the summary of each change, packed into a page or not, and searches like a linear scan', async () => {
     const random = seededRandom(seed)
-    const record = await testRecord()
+    const record = await testDatabase()
     const changes = randomChanges(random, 4_000)
     for (let start = 0; start < changes.length; ) {
       let end = Math.min(changes.length, start + 1 + Math.floor(random() ** 3 * 900))
@@ -170,7 +170,7 @@ describe(`stored summaries (seed ${seed})`, () => {
   })
 
   it('writes the summaries of large transactions directly to searchable pages', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const changes = randomChanges(seededRandom(seed + 1), 8_000)
     const cut = changes.findIndex(({ ordinal }, at) => at >= 800 && ordinal === 0)
     await record.append(changes.slice(0, cut))
@@ -187,7 +187,7 @@ describe(`stored summaries (seed ${seed})`, () => {
   })
 
   it('finds the summary of a late change within a sealed page, without affecting the others', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const { writer, cluster, ownership, reader } = record
     const put = (revision: bigint) => change({ revision: revision * 2n, summary: `step ${revision}` })
     await record.append(Array.from({ length: 1_000 }, (_, at) => put(BigInt(at) + 1n)))
@@ -207,7 +207,7 @@ describe(`stored summaries (seed ${seed})`, () => {
   })
 
   it('seals the summaries of a long resync during the following appends', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const { writer, cluster, ownership } = record
     const staged = Array.from({ length: 5_000 }, (_, at) =>
       change({ revision: BigInt(at) + 2n, summary: `synced ${at}`, origin: 'resync' }),

@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import type { StoreReader } from '@/lib/store'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { scopedToCluster } from '../../../support/history/databaseTables'
-import { freshDatabase, noEnd, testRecord, text } from '../recordFixture'
+import { freshDatabase, noEnd, testDatabase, text } from '../testDatabase'
 import { sharedChange } from './sharingModel'
 
 const revisions = 250n
@@ -36,7 +36,7 @@ async function missedUpdates(reader: StoreReader, isOver: () => boolean): Promis
 }
 
 it('keeps values, labels and IDs consistent when several processes write different clusters at once', async () => {
-  const { databaseUrl, reader } = await testRecord()
+  const { databaseUrl, reader } = await testDatabase()
   const names = ['one', 'two', 'three']
   const processes = names.map((name, at) => startWriter(databaseUrl, name, at + 1))
   const ends = Promise.all(processes.map((each) => once(each, 'exit')))
@@ -58,7 +58,7 @@ it('keeps values, labels and IDs consistent when several processes write differe
 })
 
 it('appends on retry after an older etcdscope version has used the next value IDs', async () => {
-  const { databaseUrl, reader, cluster, append } = await testRecord()
+  const { databaseUrl, reader, cluster, append } = await testDatabase()
   await append([sharedChange(1, 1n)])
   const other = scopedToCluster(openForWriting(databasePath(databaseUrl)))
   other.writeTransaction(() => {

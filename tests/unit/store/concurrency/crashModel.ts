@@ -1,5 +1,5 @@
 import type { ChangeInput } from '@/lib/store'
-import { bytes, change } from '../recordFixture'
+import { bytes, change } from '../testDatabase'
 
 /** Returns one to five changes, always the same ones for a given revision. No key is written twice. */
 export function changesOfRevision(revision: bigint): ChangeInput[] {

@@ -10,7 +10,7 @@ import { openReader, openWriter, type StoreReader } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { shortOrLong } from '../../../support/longRun'
 import { until } from '../../../support/until'
-import { bytes, temporaryFolder, text } from '../recordFixture'
+import { bytes, temporaryFolder, text } from '../testDatabase'
 import { changesOfRevision } from './crashModel'
 
 const kills = shortOrLong(2, 6)

@@ -1,6 +1,6 @@
 import type { ChangeInput } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
-import { bytes, change } from '../recordFixture'
+import { bytes, change } from '../testDatabase'
 
 /** A few similar values, so that clusters share equal values and store deltas against each other's values. */
 const contents = Array.from({ length: 12 }, (_, at) => {

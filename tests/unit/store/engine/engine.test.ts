@@ -5,7 +5,7 @@ import { databaseErrorKindOf } from '@/lib/store/sql/engine/databaseError'
 import { PostgresError } from '@/lib/store/sql/engine/postgresql/postgresError'
 import { openSqlite } from '@/lib/store/sql/engine/sqlite'
 import { errorOf, failureOf } from '@/lib/store/threads/messages'
-import { temporaryFolder } from '../recordFixture'
+import { temporaryFolder } from '../testDatabase'
 
 function opened(path = join(temporaryFolder(), 'engine.db'), busyTimeoutMs = 0): Database {
   const db = openSqlite(path, { busyTimeoutMs })

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { rejectNetworkFileSystem } from '@/lib/store/sql/engine/networkFileSystem'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
-import { temporaryFolder } from '../recordFixture'
+import { temporaryFolder } from '../testDatabase'
 
 const cifs = 0xff534d42n
 

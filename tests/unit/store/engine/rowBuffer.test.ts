@@ -1,10 +1,10 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { scopedToCluster } from '../../../support/history/databaseTables'
-import { testRecord } from '../recordFixture'
+import { testDatabase } from '../testDatabase'
 
 async function opened() {
-  const db = scopedToCluster(openForWriting((await testRecord()).path))
+  const db = scopedToCluster(openForWriting((await testDatabase()).path))
   onTestFinished(() => db.close())
   const insert = db.inserter({ table: 'key', columns: ['id', 'cluster_id', 'key', 'name'] })
   const add = (id: number) => insert([id, 1, Buffer.from(`k${id}`), null])

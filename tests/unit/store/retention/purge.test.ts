@@ -13,7 +13,7 @@ import { createValueReader } from '@/lib/store/sql/values/valueReader'
 import { unpackSummaries } from '@/lib/store/summary/page'
 import { canary, hasCanary, planted } from '../../../support/generators/plantedCredentials'
 import { scopedToCluster } from '../../../support/history/databaseTables'
-import { change, testRecord } from '../recordFixture'
+import { change, testDatabase } from '../testDatabase'
 
 const fingerprintKey = Buffer.alloc(32, 7)
 const { signal } = new AbortController()
@@ -29,7 +29,7 @@ const text = 'The values resemble each other, so that they are stored as deltas.
  * themselves, but are stored as a delta against a value that has one.
  */
 async function unredactedHistory() {
-  const record = await testRecord()
+  const record = await testDatabase()
   const versions = new Map<string, { createRevision: bigint; version: bigint }>()
   let revision = 0n
   const put = (key: string, value: string | Buffer, summary: string) => {
@@ -134,7 +134,7 @@ it('hides credentials on read, and a purge stores exactly what was shown', async
 })
 
 it('finds no difference between a value from before a redaction rule and its redacted form', async () => {
-  const { reader, cluster, append } = await testRecord()
+  const { reader, cluster, append } = await testDatabase()
   const describer = createDescriber({ prefixes: [], redact, fingerprintKey })
   const version = (revision: bigint, key: string, text: string, isRedacted: boolean) => {
     const put = { key: Buffer.from(`/app/tokens/${key}`), value: Buffer.from(text) }

@@ -7,12 +7,12 @@ import { type DatabaseTables, openTables } from '../../../support/history/databa
 import { shortOrLong } from '../../../support/longRun'
 import { chainedHistory } from '../chain/chainedHistory'
 import { type HistoryModel, historyModel } from '../historyModel'
-import { bytes, change, noEnd, type TestRecord, testRecord, text } from '../recordFixture'
+import { bytes, change, noEnd, type TestDatabase, testDatabase, text } from '../testDatabase'
 
 const keepAll: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
 const noPause = async () => {}
 
-async function retain(record: TestRecord, cutoffs: Partial<Cutoffs>, cluster = record.cluster) {
+async function retain(record: TestDatabase, cutoffs: Partial<Cutoffs>, cluster = record.cluster) {
   const result = await record.writer.retain(cluster, {
     ownership: () => record.ownership,
     cutoffs: { ...keepAll, ...cutoffs },
@@ -23,16 +23,16 @@ async function retain(record: TestRecord, cutoffs: Partial<Cutoffs>, cluster = r
   return { ...result, ...(await record.writer.sweepValues({ pause: noPause, signal: new AbortController().signal })) }
 }
 
-const verified = (record: TestRecord) => record.reader.verify(record.cluster)
+const verified = (record: TestDatabase) => record.reader.verify(record.cluster)
 
-function opened({ path }: TestRecord): DatabaseTables {
+function opened({ path }: TestDatabase): DatabaseTables {
   const db = openTables(path)
   onTestFinished(db.close)
   return db
 }
 
-async function storeHistory(model: HistoryModel, random = seededRandom(7)): Promise<TestRecord> {
-  const record = await testRecord()
+async function storeHistory(model: HistoryModel, random = seededRandom(7)): Promise<TestDatabase> {
+  const record = await testDatabase()
   const { changes } = model
   for (let start = 0; start < changes.length; ) {
     let end = Math.min(changes.length, start + 1 + Math.floor(random() * 40))
@@ -102,7 +102,7 @@ describe('retention', () => {
   )
 
   it('removes the summaries of pruned changes and keeps all others', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const summaryOf = (at: number) => `${at % 3 === 0 ? 'kept' : 'removed'} step ${at}`
     const put = (at: number) =>
       change({
@@ -175,7 +175,7 @@ describe('retention', () => {
   })
 
   it('removes a deleted key entirely once all its changes are below the horizon', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const event = bytes('/registry/events/shop/web.1')
     const life = { key: event, resource: 'events', significance: 'heartbeat' as const, createRevision: 2n }
     await record.append([
@@ -223,7 +223,7 @@ describe('retention', () => {
 })
 
 describe('verification of pruned history', () => {
-  async function prunedHistory(): Promise<{ record: TestRecord; db: DatabaseTables }> {
+  async function prunedHistory(): Promise<{ record: TestDatabase; db: DatabaseTables }> {
     const model = historyModel(41, 400)
     const record = await storeHistory(model)
     const at = (share: number) => model.changes[Math.floor(share * model.changes.length)]?.atMs ?? 0
@@ -293,7 +293,7 @@ it.each([
   ['metadata', 'spec'],
   ['spec', 'metadata'],
 ] as const)('reports the oldest change of a class if a %s change precedes a %s change', async (first, second) => {
-  const record = await testRecord()
+  const record = await testDatabase()
   const changes = [first, second].map((significance, at) => change({ revision: BigInt(at + 2), significance }))
   await record.append(changes)
   expect((await record.reader.retentionCost(record.cluster, keepAll)).configuration.oldestMs).toBe(changes[0].atMs)

@@ -4,7 +4,7 @@ import { type Cutoffs, openWriter } from '@/lib/store'
 import { createBitset } from '@/lib/store/sql/retention/bitset'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { openTables } from '../../../support/history/databaseTables'
-import { bytes, change, noEnd, testRecord, text } from '../recordFixture'
+import { bytes, change, noEnd, testDatabase, text } from '../testDatabase'
 
 const keepAll: Cutoffs = { heartbeats: null, events: null, status: null, configuration: null }
 const noPause = async () => {}
@@ -21,7 +21,7 @@ describe('value sweeps', () => {
     'keeps the values that another process stores during and after a sweep (seed %i)',
     async (seed) => {
       const random = seededRandom(seed)
-      const record = await testRecord()
+      const record = await testDatabase()
       const sweeper = await openWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
       onTestFinished(() => sweeper.close())
       const expected = new Map<bigint, string>()
@@ -70,7 +70,7 @@ describe('value sweeps', () => {
   )
 
   it('reports about as much freed space as the deleted values took', async (test) => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const tables = openTables(record.databaseUrl)
     tables.close()
     test.skip(tables.hasClusterSchemas, 'Free space is not estimated on Citus.')
@@ -102,7 +102,7 @@ describe('value sweeps', () => {
   })
 
   it('runs in one process at a time', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const other = await openWriter({ databaseUrl: record.databaseUrl, clock: systemClock })
     onTestFinished(() => other.close())
     const put = (at: bigint) =>
@@ -139,7 +139,7 @@ describe('value sweeps', () => {
 
 describe('a key that another process pruned', () => {
   it('is stored again when the first writer takes the cluster back and writes it', async () => {
-    const { writer, reader, cluster, ownership, databaseUrl, append } = await testRecord()
+    const { writer, reader, cluster, ownership, databaseUrl, append } = await testDatabase()
     const other = await openWriter({ databaseUrl, clock: systemClock })
     onTestFinished(() => other.close())
     const signal = new AbortController().signal

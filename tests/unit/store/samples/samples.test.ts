@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import type { SampleInput, SeriesPoints } from '@/lib/store'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { openTables } from '../../../support/history/databaseTables'
-import { type TestRecord, testRecord } from '../recordFixture'
+import { type TestDatabase, testDatabase } from '../testDatabase'
 
-type Agg = Parameters<TestRecord['reader']['series']>[1]['agg']
+type Agg = Parameters<TestDatabase['reader']['series']>[1]['agg']
 
 const minute = 60_000
 const hour = 60 * minute
@@ -31,7 +31,14 @@ const histogram = (counts: number[], sum: number): SampleInput => ({
   histogram: { bounds, counts, sum },
 })
 
-async function read(record: TestRecord, metric: string, agg: Agg, stepMs: number, fromMs = start, toMs = start + hour) {
+async function read(
+  record: TestDatabase,
+  metric: string,
+  agg: Agg,
+  stepMs: number,
+  fromMs = start,
+  toMs = start + hour,
+) {
   const series = await record.reader.series(record.cluster, { metric, agg, stepMs, fromMs, toMs })
   return series.flatMap((one: SeriesPoints) => one.points)
 }
@@ -44,7 +51,7 @@ describe('series', () => {
     ['last', [5, 7]],
     ['sum', [9, 7]],
   ])('aggregates a gauge with %s', async (agg, expected) => {
-    const record = await testRecord()
+    const record = await testDatabase()
     for (const [at, value] of [
       [0, 1],
       [5000, 3],
@@ -61,7 +68,7 @@ describe('series', () => {
   })
 
   it('computes the rate of a counter over its span, and omits buckets without one', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     await record.writer.writeSamples(record.cluster, start, [counter(0, 0)])
     await record.writer.writeSamples(record.cluster, start + 10_000, [counter(50, 5000)])
     await record.writer.writeSamples(record.cluster, start + 15_000, [counter(100, 10_000)])
@@ -73,7 +80,7 @@ describe('series', () => {
   })
 
   it('computes the quantiles, rate and mean of a histogram from the increases in each time bucket', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     await record.writer.writeSamples(record.cluster, start, [histogram([90, 10, 0, 0], 0.12)])
     await record.writer.writeSamples(record.cluster, start + 5000, [histogram([0, 90, 10, 0], 0.5)])
     await record.writer.writeSamples(record.cluster, start + 10_000, [histogram([0, 0, 0, 0], 0)])
@@ -87,7 +94,7 @@ describe('series', () => {
   })
 
   it('separates members, joins a histogram whose bounds changed, and rejects an unsuitable aggregation', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     const other = { member: 'm2', member_id: '2' }
     await record.writer.writeSamples(record.cluster, start, [gauge(1), { ...gauge(2), labels: other }])
     await record.writer.writeSamples(record.cluster, start, [histogram([1, 0, 0, 0], 1)])
@@ -123,7 +130,7 @@ describe('rollups', () => {
     ['fsync', ['p50', 'p90', 'p99', 'rate', 'avg']],
   ]
 
-  async function results(record: TestRecord, stepMs: number, fromMs: number, toMs: number) {
+  async function results(record: TestDatabase, stepMs: number, fromMs: number, toMs: number) {
     const all: Record<string, (readonly [number, number])[]> = {}
     for (const [metric, aggs] of queries) {
       for (const agg of aggs) all[`${metric} ${agg}`] = await read(record, metric, agg, stepMs, fromMs, toMs)
@@ -134,8 +141,8 @@ describe('rollups', () => {
   const rounded = (all: Awaited<ReturnType<typeof results>>) =>
     JSON.parse(JSON.stringify(all, (_, value) => (typeof value === 'number' ? Number(value.toPrecision(10)) : value)))
 
-  async function scrapedFor(durationMs: number): Promise<TestRecord> {
-    const record = await testRecord()
+  async function scrapedFor(durationMs: number): Promise<TestDatabase> {
+    const record = await testDatabase()
     const random = seededRandom(11)
     for (let at = 0; at < durationMs; at += 20_000) {
       // Scraping pauses for several minutes here, and the rollups must not fill that gap.
@@ -184,13 +191,13 @@ describe('rollups', () => {
 
 describe('sample pages', () => {
   const metrics = ['db', 'ops', 'fsync']
-  const everything = async (record: TestRecord) =>
+  const everything = async (record: TestDatabase) =>
     (await record.reader.samples(record.cluster, { metrics, afterMs: start - 1, toMs: start + day })).map(
       ({ metric, samples }) => [metric, samples],
     )
 
-  async function scraped(): Promise<TestRecord> {
-    const record = await testRecord()
+  async function scraped(): Promise<TestDatabase> {
+    const record = await testDatabase()
     const random = seededRandom(5)
     for (let at = 0; at < 5 * hour; at += 30_000) {
       const counts = bounds.map(() => Math.floor(random() * 50))
@@ -224,13 +231,13 @@ describe('sample pages', () => {
 })
 
 describe('reading exact samples', () => {
-  const samplesOf = async (record: TestRecord, afterMs: number, toMs: number) =>
+  const samplesOf = async (record: TestDatabase, afterMs: number, toMs: number) =>
     (await record.reader.samples(record.cluster, { metrics: ['db', 'ops', 'fsync'], afterMs, toMs })).map(
       ({ metric, samples }) => [metric, samples],
     )
 
   it('returns the samples of the requested metrics in (afterMs, toMs]', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     for (const at of [0, 5_000, 10_000]) {
       const other: SampleInput = { ...gauge(1), metric: 'other' }
       await record.writer.writeSamples(record.cluster, start + at, [gauge(at), counter(at), other])
@@ -243,7 +250,7 @@ describe('reading exact samples', () => {
   })
 
   it('replaces expired raw samples with rollups at their bucket end, without duplicates at the boundary', async () => {
-    const record = await testRecord()
+    const record = await testDatabase()
     for (let at = 0; at < 4 * minute; at += 20_000) {
       await record.writer.writeSamples(record.cluster, start + at, [gauge(at / 1000), histogram([1, 0, 0, 1], 0.5)])
     }

@@ -1,10 +1,10 @@
 import { expect, it, onTestFinished } from 'vitest'
 import { quotaForecast } from '@/lib/query/members/quota'
 import { openServerStores } from '@/lib/store'
-import { testRecord } from '../recordFixture'
+import { testDatabase } from '../testDatabase'
 
 it('answers a request that shares a cached read with a request that was closed', async () => {
-  const { databaseUrl } = await testRecord()
+  const { databaseUrl } = await testDatabase()
   const { reader, cancellable, close } = await openServerStores({ databaseUrl })
   onTestFinished(close)
   const row = await reader.cluster('prod')

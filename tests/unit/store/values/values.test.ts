@@ -3,7 +3,7 @@ import { decodeValue, encodeValue, hashOf } from '@/lib/store/value/encoding'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { openTables } from '../../../support/history/databaseTables'
 import { readRecordedHistory } from '../../../support/history/recordedHistory'
-import { bytes, change, testRecord } from '../recordFixture'
+import { bytes, change, testDatabase } from '../testDatabase'
 
 const random = seededRandom(7)
 const noise = (length: number) => Uint8Array.from({ length }, () => Math.floor(random() * 256))
@@ -38,7 +38,7 @@ describe('encoding', () => {
 
 describe('stored values', () => {
   it('decodes a value with a chain of thousands of sources', async () => {
-    const { append, reader, cluster, path } = await testRecord()
+    const { append, reader, cluster, path } = await testDatabase()
     const version = (id: number) => Buffer.concat([prose(300), bytes(String(id))])
     const last = 3_000
     const stored = change({ revision: 2n, value: version(last) })
@@ -58,7 +58,7 @@ describe('stored values', () => {
   })
 
   it('round-trips every shape as a first, later and recurring version', async () => {
-    const { append, reader, cluster } = await testRecord()
+    const { append, reader, cluster } = await testDatabase()
     const order = [...shapes, ...shapes.toReversed(), ...shapes]
     for (const [index, [, value]] of order.entries()) {
       const revision = BigInt(index) + 2n
@@ -72,7 +72,7 @@ describe('stored values', () => {
   })
 
   it('needs at most 97 rows to decode a value, even if its key changes hundreds of times', async () => {
-    const { append, path } = await testRecord()
+    const { append, path } = await testDatabase()
     const versions = Array.from({ length: 300 }, (_, n) =>
       change({
         revision: BigInt(n) + 2n,
@@ -105,7 +105,7 @@ describe('stored values', () => {
   })
 
   it('reports a corrupt value with its revision, both on read and in verification', async () => {
-    const { append, reader, cluster, path } = await testRecord()
+    const { append, reader, cluster, path } = await testDatabase()
     await append([change({ revision: 2n, key: bytes('k'), value: prose(400) })])
     const db = openTables(path)
     onTestFinished(db.close)
@@ -115,7 +115,7 @@ describe('stored values', () => {
   })
 
   it('stores only the fingerprint and length of a redacted value', async () => {
-    const { append, reader, writer, cluster } = await testRecord()
+    const { append, reader, writer, cluster } = await testDatabase()
     const fingerprint = Buffer.from('0123456789abcdef')
     await append([change({ revision: 2n, key: bytes('s'), value: null, fingerprint, valueBytes: 77 })])
     expect(await reader.valueAt(cluster, 1, bytes('s'), 2n)).toMatchObject({ value: null, fingerprint, valueBytes: 77 })
@@ -123,7 +123,7 @@ describe('stored values', () => {
   })
 
   it('stores a recorded Kubernetes history in less than a tenth of its size, and decodes all of it', async () => {
-    const { append, reader, cluster, path } = await testRecord()
+    const { append, reader, cluster, path } = await testDatabase()
     const events = readRecordedHistory().slice(0, 4000)
     let ordinal = 0
     const changes = events.map((event, at) => {

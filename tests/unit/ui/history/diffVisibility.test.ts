@@ -7,7 +7,7 @@ import { presentValue } from '@/lib/kubernetes/decode/presentValue'
 import { diff } from '@/lib/query/values/diff'
 import { seededRandom } from '../../../support/generators/seededRandom'
 import { readRecordedLists } from '../../../support/history/recordedHistory'
-import { change, testRecord } from '../../store/recordFixture'
+import { change, testDatabase } from '../../store/testDatabase'
 
 /** Edits real objects at random. The line diff and the list of fields must both show each edit. */
 
@@ -100,7 +100,7 @@ function editedPairs(): [Json, Json][] {
 }
 
 it('shows every differing field that the server does not manage', async () => {
-  const { reader, cluster, append } = await testRecord()
+  const { reader, cluster, append } = await testDatabase()
   const key = Buffer.from('/registry/things/x')
   const pairs = editedPairs().map((pair) => pair.map((object) => Buffer.from(JSON.stringify(object))))
   await append(

@@ -8,7 +8,7 @@ import { openReader, openWriter } from '@/lib/store'
 import { emptyDatabase } from '../../support/history/emptyDatabase'
 
 /** A temporary database with one leased cluster. It is deleted when the test ends. */
-export interface TestRecord {
+export interface TestDatabase {
   readonly writer: StoreWriter
   readonly reader: StoreReader
   readonly cluster: ClusterRef
@@ -28,7 +28,7 @@ export function temporaryFolder(): string {
 /** An empty database that is deleted when the test ends. */
 export const freshDatabase = (): Promise<string> => emptyDatabase(temporaryFolder())
 
-export async function testRecord(clock: Clock = systemClock): Promise<TestRecord> {
+export async function testDatabase(clock: Clock = systemClock): Promise<TestDatabase> {
   const databaseUrl = await freshDatabase()
   const path = databaseUrl.replace(/^file:/, '')
   const writer = await openWriter({ databaseUrl, clock })
