@@ -10,14 +10,14 @@ import { AppError } from '../../core/errors'
 import type { KeyspacePage } from '../ingest/storePage'
 
 /** A resource and the prefix of its etcd keys. */
-export interface KeyRange {
+export interface ResourcePrefix {
   readonly keyPrefix: string
   readonly resource: ApiResource
 }
 
 /** Lists each range at the revision `pinned`, and yields its objects as pages of an etcd keyspace. */
 export async function* apiPages(
-  ranges: readonly KeyRange[],
+  ranges: readonly ResourcePrefix[],
   pinned: bigint,
   read: { readonly client: ApiClient; readonly limits: ApiLimits; readonly signal: AbortSignal },
 ): AsyncGenerator<KeyspacePage> {

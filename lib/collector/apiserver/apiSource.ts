@@ -19,7 +19,7 @@ import type { ClusterRef, Cursor, Ownership, StoreWriter } from '../../store'
 import type { SessionItem } from '../recording/recorder'
 import type { KeyspaceSnapshot, RecordSource } from '../recording/recordSource'
 import { type ApiInventory, clusterIdOf, takeInventory, versionOf } from './apiInventory'
-import { apiPages, type KeyRange, prefixEnd } from './apiPages'
+import { apiPages, prefixEnd, type ResourcePrefix } from './apiPages'
 import type { ApiView } from './apiView'
 import { sessionItems } from './sessionItems'
 
@@ -94,8 +94,8 @@ function vanished(saved: ReadonlyMap<string, bigint>, { served, unknownGroups }:
 function initialSnapshot(shared: Shared, found: ApiInventory, epoch: number, signal: AbortSignal): KeyspaceSnapshot {
   const { readable, head } = found
   const { writer, cluster, client, limits, settings } = shared
-  const ranges: KeyRange[] = readable.map((resource) => ({ keyPrefix: prefixOf(settings, resource), resource }))
-  const start = ({ keyPrefix, resource }: KeyRange) => Buffer.from(namespacedPrefix(keyPrefix, resource))
+  const ranges: ResourcePrefix[] = readable.map((resource) => ({ keyPrefix: prefixOf(settings, resource), resource }))
+  const start = ({ keyPrefix, resource }: ResourcePrefix) => Buffer.from(namespacedPrefix(keyPrefix, resource))
   ranges.sort((a, b) => Buffer.compare(start(a), start(b)))
   const cursors = new Map(readable.map((resource) => [resourceName(resource), head]))
   return {

@@ -32,7 +32,7 @@ export async function releaseRevisions(scope: Scope, cluster: ClusterRow, only?:
     writes.push(row)
     open.set(id, writes)
   }
-  const byOf = await authorsOf(
+  const authorOf = await authorsOf(
     scope,
     cluster,
     lifetimes.flatMap((writes) => writes.slice(0, 1)),
@@ -63,7 +63,7 @@ export async function releaseRevisions(scope: Scope, cluster: ClusterRow, only?:
       endedAt: ended === undefined ? null : timeOf(ended.atMs),
       deleted,
       manager: complete ? first.manager : null,
-      by: complete ? byOf(first) : undefined,
+      by: complete ? authorOf(first) : undefined,
     }
   })
   return { items: items.reverse(), truncated: rows.length === maxWrites }

@@ -44,11 +44,11 @@ export async function findIncidents(
     }
     const found = withIds(all.filter(isWanted), cacheOf(scope.reader, cluster).issuedIds).reverse().slice(0, limit)
     const items: Incident[] = []
-    for (const trouble of found) {
+    for (const incident of found) {
       const causes = await Promise.all(
-        trouble.causes.slice(0, maxCauses).map((one) => withWriter(scope.reader, cluster, one)),
+        incident.causes.slice(0, maxCauses).map((one) => withWriter(scope.reader, cluster, one)),
       )
-      items.push(incidentOf({ ...trouble, causes }, analysis, read.toMs >= nowMs && isOpen(trouble)))
+      items.push(incidentOf({ ...incident, causes }, analysis, read.toMs >= nowMs && isOpen(incident)))
     }
     return items
   }
@@ -62,29 +62,29 @@ export async function openIncidents(scope: AnalysisScope, cluster: ClusterRef): 
   )
 }
 
-function incidentOf(trouble: IncidentGroup & { id: string }, analysis: Analysis, isOpen: boolean): Incident {
-  const symptoms = strongest(trouble.symptoms)
-  const effects = trouble.effects.filter(
+function incidentOf(incident: IncidentGroup & { id: string }, analysis: Analysis, isOpen: boolean): Incident {
+  const symptoms = strongest(incident.symptoms)
+  const effects = incident.effects.filter(
     ({ score, detector }) => score >= convincingScore && detector.kind !== 'member-down',
   )
   const observations = [...symptoms.map(({ text }) => text), ...effects.map(effectText)].slice(0, maxObservations)
-  const causes = trouble.causes.filter(({ score }) => score >= minScore).map(causeOf)
+  const causes = incident.causes.filter(({ score }) => score >= minScore).map(causeOf)
   const isExplained = (causes[0]?.score ?? 0) >= convincingScore
-  const impact = impactOf(trouble, symptoms, analysis)
+  const impact = impactOf(incident, symptoms, analysis)
   const ranked = isExplained
     ? causes.filter(({ score }) => score >= convincingScore)
     : [unknownCause(impact.members, observations), ...causes]
   return {
-    id: trouble.id,
-    from: timeOf(trouble.fromMs),
-    to: isOpen ? null : timeOf(trouble.toMs),
-    severity: trouble.severity,
+    id: incident.id,
+    from: timeOf(incident.fromMs),
+    to: isOpen ? null : timeOf(incident.toMs),
+    severity: incident.severity,
     title: ranked[0]?.title ?? '',
     impact,
     causes: ranked,
     observations,
     leaderChanges: analysis.leaderChanges
-      .filter(({ atMs }) => contains(widened(trouble, 5_000), atMs))
+      .filter(({ atMs }) => contains(widened(incident, 5_000), atMs))
       .sort((a, b) => a.atMs - b.atMs)
       .map(leaderChangeItem),
   }
@@ -134,17 +134,17 @@ function unknownCause(members: readonly string[], observations: readonly string[
   }
 }
 
-function impactOf(trouble: IncidentGroup, symptoms: readonly Symptom[], { observed }: Analysis): Incident['impact'] {
-  const watched = observed.filter((span) => overlaps(span, trouble))
+function impactOf(incident: IncidentGroup, symptoms: readonly Symptom[], { observed }: Analysis): Incident['impact'] {
+  const watched = observed.filter((span) => overlaps(span, incident))
   const all = [...new Set(watched.flatMap(({ members }) => members))].sort()
-  const blocking = trouble.causes.find(({ opens, detector }) => opens === 'critical' && detector.isChronic)
+  const blocking = incident.causes.find(({ opens, detector }) => opens === 'critical' && detector.isChronic)
   if (blocking !== undefined) return { level: 'unavailable', members: all, summary: 'The cluster rejects writes.' }
   // Ignore symptoms that are much shorter than the longest, such as a brief delay on another member in an election.
   const longestMs = Math.max(0, ...symptoms.map(lengthOf))
   const main = symptoms.filter((one) => lengthOf(one) * 3 >= longestMs || one.kind === 'quorum')
   const [first] = main
   if (first === undefined) {
-    const [unprobed] = trouble.causes.flatMap(({ score, members, detector }) =>
+    const [unprobed] = incident.causes.flatMap(({ score, members, detector }) =>
       score >= convincingScore ? (detector.unprobedImpact?.(listText(members)) ?? []) : [],
     )
     if (unprobed !== undefined) {

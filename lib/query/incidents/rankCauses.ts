@@ -27,15 +27,15 @@ export function isEffect(finding: DetectorFinding, all: readonly DetectorFinding
  * Returns the best finding for each kind and set of members, most likely first. A cause comes before its effects and
  * lasts about as long as they do, so late and brief findings rank lower.
  */
-export function rankCauses(findings: readonly DetectorFinding[], trouble: Span): DetectorFinding[] {
+export function rankCauses(findings: readonly DetectorFinding[], incident: Span): DetectorFinding[] {
   const keyOf = ({ detector, members }: DetectorFinding) => `${detector.kind} ${members}`
   const rankOf = (finding: DetectorFinding) => {
     if (finding.score < convincingScore) return finding.score - 1
     if (finding.score >= decisiveScore) return finding.score + 1
     const same = findings.filter((other) => keyOf(other) === keyOf(finding))
-    const coveredMs = same.reduce((sum, one) => sum + Math.max(0, sharedMs(one, trouble)), 0)
-    const coverage = Math.min(1, (coveredMs + 10_000) / (lengthOf(trouble) + 10_000))
-    const isLate = same.every(({ fromMs }) => fromMs > trouble.fromMs + effectLagMs / 2)
+    const coveredMs = same.reduce((sum, one) => sum + Math.max(0, sharedMs(one, incident)), 0)
+    const coverage = Math.min(1, (coveredMs + 10_000) / (lengthOf(incident) + 10_000))
+    const isLate = same.every(({ fromMs }) => fromMs > incident.fromMs + effectLagMs / 2)
     return finding.score + 0.3 * coverage - (isLate ? 0.1 : 0) - (finding.opens === null ? 0.1 : 0)
   }
   const best = new Map<string, DetectorFinding>()

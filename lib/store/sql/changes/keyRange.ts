@@ -31,7 +31,7 @@ export function keysWithin({ dialect }: Statements, clusterId: number, from: Uin
   const sql = `cluster_id = ? AND ${dialect.keyAtLeast} ${isBounded ? `AND ${dialect.keyBelow}` : ''}`
   return { from, to, sql, values: isBounded ? [clusterId, from, to] : [clusterId, from] }
 }
-export type KeyRange = ReturnType<typeof keysWithin>
+export type KeyRangeSql = ReturnType<typeof keysWithin>
 
 export const byKey = (a: { key: Uint8Array }, b: { key: Uint8Array }) => Buffer.compare(a.key, b.key)
 

@@ -5,7 +5,7 @@ import type { Statements } from '../../engine/statements'
 import { createYielder } from '../../engine/yielder'
 import type { ReadParts } from '../changeColumns'
 import { changeColumns, changeOfRow, type StoredChange, withSummaries } from '../changeColumns'
-import { type KeyRange, keyBatches, NO_END } from '../keyRange'
+import { type KeyRangeSql, keyBatches, NO_END } from '../keyRange'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
 import { searchChanges } from './textSearch'
 
@@ -76,7 +76,7 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     return ids
   }
 
-  function selectKeys(sql: FilterSql, range: Pick<KeyRange, 'sql' | 'values'>): number[] | null {
+  function selectKeys(sql: FilterSql, range: Pick<KeyRangeSql, 'sql' | 'values'>): number[] | null {
     const rows = statements
       .select(int('k.id'))
       .from(`key AS k WHERE ${range.sql} ${sql.key.sql} LIMIT ${maxMergedKeys + 1}`)

@@ -4,7 +4,7 @@ import { blob, int, int64, type RowOf } from '../../engine/columns'
 import { unknownSql } from '../../retention/prunedState'
 import type { ReadParts } from '../changeColumns'
 import { changeColumns, changeOfKeyAt, changeOfRow, revisionOfKeyAt, withSummaries } from '../changeColumns'
-import { type KeyRange, keyBatches, keysWithin } from '../keyRange'
+import { type KeyRangeSql, keyBatches, keysWithin } from '../keyRange'
 
 /**
  * Compares the keyspace at two revisions. Keys that may differ (candidates) are found by scanning either the keys in
@@ -111,7 +111,7 @@ export function createCompareReader(
   }
 
   /** Finds candidates from the changes, in key order. Returns null if scanning the keys is cheaper or required. */
-  function candidatesByChange(range: KeyRange, from: Side, to: Side): Candidate[] | null {
+  function candidatesByChange(range: KeyRangeSql, from: Side, to: Side): Candidate[] | null {
     if (from.epochId !== to.epochId || from.isPruned || to.isPruned) return null
     const window = [from.epochId, minBigInt(from.revision, to.revision), maxBigInt(from.revision, to.revision)]
     const inWindow = 'epoch_id = ? AND revision > ? AND revision <= ?'
@@ -132,7 +132,7 @@ export function createCompareReader(
   }
 
   /** Finds the keys of one batch whose newest change differs between the two revisions. */
-  function candidatesByKey(range: KeyRange, from: Side, to: Side): Candidate[] {
+  function candidatesByKey(range: KeyRangeSql, from: Side, to: Side): Candidate[] {
     const newestAt = revisionOfKeyAt(dialect)
     // Revision numbers of different epochs cannot be compared.
     const changed =

@@ -6,7 +6,7 @@ import { blob, type Column, columnOf, flag, int, int64, mapped, ofTable } from '
 import { unknownSql } from '../../retention/prunedState'
 import type { ReadParts } from '../changeColumns'
 import { changeOfKeyAt, leaseColumn } from '../changeColumns'
-import { byKey, justAfter, type KeyRange, keyBatches, keysWithin, NO_END, prefixEnd } from '../keyRange'
+import { byKey, justAfter, type KeyRangeSql, keyBatches, keysWithin, NO_END, prefixEnd } from '../keyRange'
 import { describeKey, keyColumns } from '../keys'
 import { NO_LABEL } from '../write/activityWriter'
 
@@ -45,7 +45,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
   /** Returns up to `limit` live keys from the start of each range. Either all ranges have an end, or none has. */
   function liveRows(
     { bounds, revision }: { bounds: EpochBounds; revision: bigint },
-    ranges: readonly KeyRange[],
+    ranges: readonly KeyRangeSql[],
     limit: number,
     namespaceSql: string,
   ): KeyAtRow[][] {
@@ -72,7 +72,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
   function groupedRows(
     epochId: number,
     revision: bigint,
-    batch: KeyRange,
+    batch: KeyRangeSql,
     skipped: number,
     delimiter: number,
     namespaceSql: string,
