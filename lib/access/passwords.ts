@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { LinkInput, SignInInput } from '../contract'
 import type { Clock } from '../core/clock'
-import { AppError } from '../core/errors'
+import { AppError, badRequest } from '../core/errors'
 import type { AccessStore, OperatorWriter, UserRow } from '../store'
 import { hashPassword, verifyPassword } from './passwordHash'
 import { hashOfSecret } from './secret'
@@ -77,7 +77,7 @@ export function createPasswords(options: {
       }
       const { user } = found
       if (!(await check(user, { name: user.name, password: current }, request))) {
-        throw new AppError('BAD_REQUEST', 'The current password is incorrect.', { subject: 'current' })
+        throw badRequest('current', 'The current password is incorrect.')
       }
       const changed = { ...user, password: await hashPassword(password) }
       await operator.as(user.name).saveUser(changed)

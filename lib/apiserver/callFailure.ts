@@ -1,4 +1,4 @@
-import { AppError, errorMessage } from '../core/errors'
+import { AppError, errorMessage, systemErrorCode } from '../core/errors'
 
 /** Converts request failures to errors with a short, actionable message. */
 
@@ -16,7 +16,7 @@ const tlsReasons: Readonly<Record<string, string>> = {
 
 export function transportFailure(server: string, error: unknown): AppError {
   if (error instanceof AppError) return error
-  const code = error instanceof Error && 'code' in error ? String(error.code) : ''
+  const code = systemErrorCode(error, '')
   if (tlsCodes.test(code)) {
     const reason = tlsReasons[code] ?? `the TLS handshake failed (${code})`
     return new AppError('TLS', `The apiserver ${server} is not trusted: ${reason}.`, { cause: error })

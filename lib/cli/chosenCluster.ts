@@ -1,6 +1,6 @@
 import { nearestName } from '../config/file/nearestName'
 import type { Cluster } from '../contract'
-import { AppError } from '../core/errors'
+import { AppError, badRequest } from '../core/errors'
 import type { CommandSpec } from './command'
 import type { Source } from './source/source'
 
@@ -16,9 +16,7 @@ export async function chosenCluster(source: Source, named: string | undefined): 
   if (only === undefined) throw new AppError('NOT_FOUND', 'No cluster has been recorded yet.')
   if (named === undefined) {
     if (another === undefined) return only
-    throw new AppError('BAD_REQUEST', `There are several clusters. Add --cluster with one of ${names.join(', ')}.`, {
-      subject: '--cluster',
-    })
+    throw badRequest('--cluster', `There are several clusters. Add --cluster with one of ${names.join(', ')}.`)
   }
   const chosen = clusters.find(({ name }) => name === named)
   if (chosen !== undefined) return chosen

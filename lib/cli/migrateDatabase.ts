@@ -1,6 +1,6 @@
 import { dirname } from 'node:path'
 import { displayDatabaseUrl, resolveDatabaseUrl } from '../config/server/databaseUrl'
-import { AppError } from '../core/errors'
+import { AppError, badRequest } from '../core/errors'
 import { openReader, type StoreReader } from '../store'
 import { copyInChildProcess, keyFilesIn } from './backup'
 import type { Terminal } from './terminal/terminal'
@@ -24,17 +24,12 @@ export async function migrateDatabase(options: {
   const { requireExistingDatabase } = await import('./source/requireExistingDatabase')
   const { settings } = readSettings(env)
   const directories = { cwd: process.cwd(), dataDir: settings.dataDir }
-  if (options.to === undefined)
-    throw new AppError('BAD_REQUEST', '--to is required. Set it to the target database.', { subject: 'to' })
+  if (options.to === undefined) throw badRequest('to', '--to is required. Set it to the target database.')
   const from = options.from === undefined ? settings : resolveDatabaseUrl('--from', options.from, directories)
   const to = resolveDatabaseUrl('--to', options.to, directories)
   requireExistingDatabase(from.databaseUrl)
   if (from.databaseUrl === to.databaseUrl) {
-    throw new AppError(
-      'BAD_REQUEST',
-      `${displayDatabaseUrl(to.databaseUrl)} is both the source and the target database.`,
-      { subject: 'to' },
-    )
+    throw badRequest('to', `${displayDatabaseUrl(to.databaseUrl)} is both the source and the target database.`)
   }
   try {
     terminal.progress(`Copying to ${displayDatabaseUrl(to.databaseUrl)} …`)

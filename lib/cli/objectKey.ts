@@ -1,5 +1,5 @@
 import type { Change } from '../contract'
-import { AppError } from '../core/errors'
+import { badRequest } from '../core/errors'
 import { shortNameOf } from '../kubernetes/decode/typedResource'
 import type { CommandSpec } from './command'
 import type { Source } from './source/source'
@@ -41,7 +41,7 @@ export async function resolveKey(
   const namespaces = [...new Set(items.map((item) => item.namespace ?? ''))].sort()
   if (namespaces.length === 1) return keyNameOf(found)
   const message = `${input} exists in several namespaces. Add -n with one of ${namespaces.slice(0, 10).join(', ')}.`
-  throw new AppError('BAD_REQUEST', message, { subject: 'KEY' })
+  throw badRequest('KEY', message)
 }
 
 export function keyNameOf({ key, keyBase64 }: Pick<Change, 'key' | 'keyBase64'>): KeyName {

@@ -1,7 +1,7 @@
 import { parseArgs } from 'node:util'
 import { listOf } from '../config/environment'
 import { nearestName } from '../config/file/nearestName'
-import { AppError } from '../core/errors'
+import { type AppError, badRequest } from '../core/errors'
 import type { Command, CommandSpec, OptionSpec } from './command'
 
 export type ParsedCommandLine =
@@ -132,7 +132,7 @@ function quoted(word: string): string {
 }
 
 function usageError(message: string, subject: string): AppError {
-  return new AppError('BAD_REQUEST', message, { subject })
+  return badRequest(subject, message)
 }
 
 function toParseArgsOptions(options: Readonly<Record<string, OptionSpec>>) {

@@ -62,3 +62,10 @@ export function errorMessage(error: unknown): string {
   if (error instanceof Error) return error.message
   return String(error)
 }
+
+/** Rejects a request because of one field or parameter, which `subject` names. */
+export const badRequest = (subject: string, message: string) => new AppError('BAD_REQUEST', message, { subject })
+
+/** Returns the code of a Node.js error, such as `ENOENT`, or `fallback` if it has none. */
+export const systemErrorCode = (error: unknown, fallback = 'unknown error'): string =>
+  error instanceof Error && 'code' in error ? String(error.code) : fallback

@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { Socket } from 'node:net'
 import { RateLimiterMemory } from 'rate-limiter-flexible'
 import type { Problem } from '../contract'
-import { AppError } from '../core/errors'
+import { badRequest } from '../core/errors'
 import type { HostPolicy } from './hostPolicy'
 import { type Limits, limits as ordinaryLimits } from './limits'
 import { methodProblem, problemOf, requestProblem, retryAfterOf } from './problem'
@@ -98,9 +98,7 @@ function isDecodable(target: string): boolean {
 }
 
 function invalidPathProblem(): Problem {
-  return problemOf(
-    new AppError('BAD_REQUEST', 'The path contains percent-encoding that is not valid UTF-8.', { subject: 'path' }),
-  )
+  return problemOf(badRequest('path', 'The path contains percent-encoding that is not valid UTF-8.'))
 }
 
 function fail(response: ServerResponse, error: unknown): void {

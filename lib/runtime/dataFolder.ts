@@ -3,7 +3,7 @@ import { linkSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path'
 import type { SecretKeys } from '../alerts/notify/channels/sealedSecrets'
 import type { Settings } from '../config/settings'
-import { AppError } from '../core/errors'
+import { AppError, systemErrorCode } from '../core/errors'
 
 /**
  * Creates the data directory if necessary and checks that it is writable. Its contents are as confidential as the
@@ -73,7 +73,7 @@ function loadKey(dataDir: string, name: string): Buffer {
     // Linking is atomic and fails if the file exists, so the first of two concurrent processes wins.
     linkSync(temporaryPath, path)
   } catch (error) {
-    if (codeOf(error) !== 'EEXIST') throw unwritable(dataDir, error)
+    if (systemErrorCode(error) !== 'EEXIST') throw unwritable(dataDir, error)
   } finally {
     rmSync(temporaryPath, { force: true })
   }
@@ -84,7 +84,7 @@ function readIfExists(path: string, dataDir: string): Buffer | null {
   try {
     return readFileSync(path)
   } catch (error) {
-    if (codeOf(error) === 'ENOENT') return null
+    if (systemErrorCode(error) === 'ENOENT') return null
     throw unwritable(dataDir, error)
   }
 }
@@ -101,11 +101,7 @@ function checkKeyLength(key: Buffer, path: string): Buffer {
 function unwritable(dataDir: string, error: unknown): AppError {
   return new AppError(
     'STORE_UNWRITABLE',
-    `The data directory ${dataDir} is not writable (${codeOf(error)}). Make it writable or set DATABASE_URL to another location.`,
+    `The data directory ${dataDir} is not writable (${systemErrorCode(error)}). Make it writable or set DATABASE_URL to another location.`,
     { subject: 'DATABASE_URL', cause: error },
   )
-}
-
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : 'unknown error'
 }

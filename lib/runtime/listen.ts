@@ -1,5 +1,5 @@
 import type { Server } from 'node:http'
-import { AppError } from '../core/errors'
+import { AppError, systemErrorCode } from '../core/errors'
 
 /** The number of consecutive ports to try if the default port is taken. */
 const portsToTry = 20
@@ -20,13 +20,13 @@ export async function listen(
       return await listenOn(server, address.host, address.port + offset)
     } catch (error) {
       failure = error
-      if (address.host === '::' && noIpv6Codes.includes(codeOf(error))) {
+      if (address.host === '::' && noIpv6Codes.includes(systemErrorCode(error))) {
         return listen(server, { ...address, host: '0.0.0.0' })
       }
-      if (codeOf(error) !== 'EADDRINUSE') break
+      if (systemErrorCode(error) !== 'EADDRINUSE') break
     }
   }
-  throw listenError(address, attempts, codeOf(failure))
+  throw listenError(address, attempts, systemErrorCode(failure))
 }
 
 function listenOn(server: Server, host: string, port: number): Promise<number> {
@@ -54,8 +54,4 @@ function listenError(address: { host: string; port: number }, attempts: number, 
   return new AppError('BAD_SETTING', messages[code] ?? `Cannot listen on HOST ${host} and PORT ${port} (${code}).`, {
     subject: 'PORT',
   })
-}
-
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : 'unknown error'
 }

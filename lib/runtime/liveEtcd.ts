@@ -4,7 +4,7 @@ import { etcdctlCluster } from '../config/clusters/etcdctlCluster'
 import type { ClusterSettings } from '../config/settings'
 import type { ConnectionInput, EtcdLeasesResponse, EtcdUsersResponse } from '../contract'
 import type { Clock } from '../core/clock'
-import { AppError, type ErrorCode, errorMessage } from '../core/errors'
+import { AppError, badRequest, type ErrorCode, errorMessage } from '../core/errors'
 import {
   checkEndpoints,
   connectMember,
@@ -97,7 +97,7 @@ export function createLiveEtcd(
       const settings = input.cluster === undefined ? clusterFromInput(input) : settingsOf(input.cluster)
       if (settings === undefined || (settings.endpoints.length === 0 && !settings.kubernetes && !settings.prometheus)) {
         const message = `This instance has no endpoints configured for ${JSON.stringify(input.cluster)}.`
-        throw new AppError('BAD_REQUEST', message, { subject: 'cluster' })
+        throw badRequest('cluster', message)
       }
       const endpoints = await checkEndpoints(settings, clock)
       const working = endpoints.filter(({ steps }) => steps.every(({ outcome }) => outcome !== 'failed'))
@@ -160,7 +160,7 @@ const variables = {
 function clusterFromInput(input: ConnectionInput): ClusterSettings | undefined {
   // Without an endpoint, `etcdctlCluster` would default to localhost.
   if (!input.endpoints?.trim()) {
-    throw new AppError('BAD_REQUEST', 'Enter an endpoint as host:port or a URL.', { subject: 'endpoints' })
+    throw badRequest('endpoints', 'Enter an endpoint as host:port or a URL.')
   }
   const fields = Object.entries(variables) as [keyof typeof variables, string][]
   const env = Object.fromEntries(fields.map(([field, variable]) => [variable, input[field]]))

@@ -1,4 +1,4 @@
-import { AppError } from '@/lib/core/errors'
+import { AppError, badRequest } from '@/lib/core/errors'
 import type { HostPolicy } from '@/lib/http/hostPolicy'
 
 const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
@@ -19,9 +19,7 @@ export function checkWrite(method: string, headers: Headers, names: HostPolicy):
   if (origin !== null && !names.isOwnOrigin(origin, headers.get('host'))) throw crossOriginError()
   const type = headers.get('content-type')
   if (type !== null && !/^application\/json(\s*;|$)/i.test(type)) {
-    throw new AppError('BAD_REQUEST', 'The request body must be JSON. Send Content-Type: application/json.', {
-      subject: 'content-type',
-    })
+    throw badRequest('content-type', 'The request body must be JSON. Send Content-Type: application/json.')
   }
 }
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { ApiToken, InputOf, ResponseOf } from '../../contract'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { readAge } from '../../core/parse/quantity'
 import { readTime } from '../../core/parse/readTime'
 import type { TokenRow } from '../../store'
@@ -61,8 +61,4 @@ function itemOf({ hash: _hash, createdMs, endsMs, usedMs, ...rest }: TokenRow): 
   const timeOrNull = (ms: number | null) => (ms === null ? null : new Date(ms).toISOString())
   const createdAt = new Date(createdMs).toISOString()
   return { ...rest, createdAt, expiresAt: timeOrNull(endsMs), usedAt: timeOrNull(usedMs) }
-}
-
-function badRequest(field: string, message: string): AppError {
-  return new AppError('BAD_REQUEST', message, { subject: field })
 }

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { InputOf, ResponseOf, User } from '../../contract'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import type { SessionRow, UserRow } from '../../store'
 import { createSignInLink } from '../signInLink'
 import type { AccessScope } from './accessScope'
@@ -100,8 +100,4 @@ function itemOf(row: UserRow, sessions: readonly SessionRow[]): User {
         return { since: timeOf(sinceMs), usedAt: timeOf(usedMs), address, agent }
       }),
   }
-}
-
-function badRequest(field: string, message: string): AppError {
-  return new AppError('BAD_REQUEST', message, { subject: field })
 }

@@ -1,6 +1,6 @@
 import type { AlertRuleInput, BacktestResponse, Severity } from '../../contract'
 import { backtestPointsLimit } from '../../contract'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import type { ClusterRef, StoreReader } from '../../store'
 import { openClusterView } from './clusterView'
 import { evaluate } from './evaluate'
@@ -48,7 +48,7 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
   const evaluations = Math.max(0, (lastMs - firstMs) / intervalMs + 1)
   if (evaluations > backtestPointsLimit) {
     const message = `The range needs ${evaluations} evaluations, but the limit is ${backtestPointsLimit}. Use a shorter range or a longer interval.`
-    throw new AppError('BAD_REQUEST', message, { subject: 'intervalMs' })
+    throw badRequest('intervalMs', message)
   }
   const prepared = prepareRule(rule)
   const view = openClusterView(reader, cluster, { aheadMs: Math.min(maxPrefetchMs, intervalMs * prefetchEvaluations) })

@@ -1,6 +1,6 @@
 import type { ChangeSelector } from '../../contract'
 import { isApplicationResource } from '../../core/cluster/resourceLabel'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import type { ChangeRow } from '../../store'
 import { type Labels, labelsKey, type Measured } from './measured'
 
@@ -53,10 +53,9 @@ export class ChangeTally {
   at(nowMs: number): readonly Measured[] {
     this.#advance(nowMs)
     if (this.#entries.length > tallyLimit) {
-      throw new AppError(
-        'BAD_REQUEST',
+      throw badRequest(
+        'measure',
         `More than ${tallyLimit} changes match within the window. Add a filter or shorten the window.`,
-        { subject: 'measure' },
       )
     }
     const found = [...this.#counts.values()].map(({ labels, count, details }) => ({ labels, value: count, details }))

@@ -1,4 +1,4 @@
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import type { Expression, RangeCall } from '../../promql/expression'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
 import { metricEquivalents } from '../rules/metricEquivalents'
@@ -30,9 +30,7 @@ export function evaluate(expression: Expression, view: MetricView): readonly Mea
   const values = vectorOf(expression, view)
   const limit = expression.op === 'state' ? stateSeriesLimit : seriesLimit
   if (values.length > limit) {
-    throw new AppError('BAD_REQUEST', `The measure returns ${values.length} series, but the limit is ${limit}.`, {
-      subject: 'measure',
-    })
+    throw badRequest('measure', `The measure returns ${values.length} series, but the limit is ${limit}.`)
   }
   return values
 }

@@ -1,4 +1,4 @@
-import { AppError } from '../../core/errors'
+import { type AppError, badRequest } from '../../core/errors'
 import type { Aggregation, BinaryOperation, VectorMatching } from '../../promql/expression'
 import { arithmeticOperators, comparisonOperators } from '../../promql/operators'
 import { type Labels, labelsKey, type Measured } from './measured'
@@ -156,14 +156,13 @@ function matched(
 /** Throws BAD_REQUEST if two series have the same labels. */
 export function distinct(values: readonly Measured[]): readonly Measured[] {
   if (new Set(values.map(({ labels }) => labelsKey(labels))).size === values.length) return values
-  throw new AppError('BAD_REQUEST', 'Several series have the same labels after relabelling.', { subject: 'measure' })
+  throw badRequest('measure', 'Several series have the same labels after relabelling.')
 }
 
 function manyToMany(side: string, key: string): AppError {
-  return new AppError(
-    'BAD_REQUEST',
+  return badRequest(
+    'measure',
     `Several series on the ${side} side have the same matching labels (${key}). Match on more labels, or aggregate first.`,
-    { subject: 'measure' },
   )
 }
 

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { AlertRule, AlertRuleInput, InputOf, ResponseOf } from '../../contract'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../query/common/instant'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
@@ -112,7 +112,7 @@ async function validateRule(scope: Scope, rule: AlertRuleInput): Promise<void> {
 }
 
 function badRule(message: string, field: string): AppError {
-  return new AppError('BAD_REQUEST', message, { subject: field })
+  return badRequest(field, message)
 }
 
 async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {

@@ -7,7 +7,7 @@ import {
   missingField,
   type ResponseOf,
 } from '../../contract'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../query/common/instant'
 import type { WriteScope } from '../../query/common/scope'
 import type { ChannelHealthRow } from '../../store'
@@ -177,8 +177,4 @@ function healthOf(
     failed,
     nextTryAt: waiting > 0 ? timeOrNull(row?.nextTryMs ?? null) : null,
   }
-}
-
-function badRequest(field: string, message: string): AppError {
-  return new AppError('BAD_REQUEST', message, { subject: field })
 }

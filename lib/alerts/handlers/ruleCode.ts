@@ -4,7 +4,7 @@ import { z } from 'zod'
 import { problemsText, type ReadRules, rulesOfFile } from '../../config/alerts/prometheusRules'
 import { parseYaml } from '../../config/file/configFile'
 import { type AlertRuleInput, alertRuleInput, type InputOf, type ResponseOf } from '../../contract'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { printYaml } from '../../core/text/printYaml'
 import { withUniqueNames } from '../../promql/ruleGroups'
 import type { Scope, WriteScope } from '../../query/common/scope'
@@ -83,27 +83,27 @@ function parseRules(text: string, clusters: readonly LabelledCluster[]): AlertRu
   const read = ruleCode.safeParse(value)
   if (!read.success) {
     // Several YAML documents are a parse error here, but valid in a Prometheus rule file, which is tried next.
-    if (fault !== null && !/^---/m.test(text)) throw badRequest(`Invalid YAML at ${fault.at}: ${fault.reason}.`)
+    if (fault !== null && !/^---/m.test(text)) throw invalidYaml(`Invalid YAML at ${fault.at}: ${fault.reason}.`)
     const found = rulesOfFile('File', text)
     if (found !== null) return checkedPrometheusRules(found, clusters)
-    throw badRequest('The YAML must be a Prometheus rule file or a PrometheusRule, or contain an alerts.rules list.')
+    throw invalidYaml('The YAML must be a Prometheus rule file or a PrometheusRule, or contain an alerts.rules list.')
   }
   const { length } = read.data.alerts.rules
-  if (length > maxRules) throw badRequest(`alerts.rules has ${length} rules. The maximum is ${maxRules}.`)
+  if (length > maxRules) throw invalidYaml(`alerts.rules has ${length} rules. The maximum is ${maxRules}.`)
   const rules = read.data.alerts.rules.map((raw, index) => {
     if (countValues(raw) > maxValuesPerRule)
-      throw badRequest(`alerts.rules[${index}] has more than ${maxValuesPerRule} values.`)
+      throw invalidYaml(`alerts.rules[${index}] has more than ${maxValuesPerRule} values.`)
     const rule = alertRuleInput.safeParse(raw)
     if (rule.success) return rule.data
     const [issue] = rule.error.issues
     const { data } = named.safeParse(raw)
     const name = data === undefined ? '' : ` (${data.name})`
-    throw badRequest(
+    throw invalidYaml(
       `alerts.rules[${index}]${name} is invalid at ${issue?.path.join('.') || 'the top level'}: ${issue?.message}.`,
     )
   })
   const duplicate = rules.find(({ name }, index) => rules.findIndex((one) => one.name === name) !== index)
-  if (duplicate !== undefined) throw badRequest(`alerts.rules has two rules named ${duplicate.name}.`)
+  if (duplicate !== undefined) throw invalidYaml(`alerts.rules has two rules named ${duplicate.name}.`)
   return rules
 }
 
@@ -112,7 +112,7 @@ function checkedPrometheusRules(
   { rules, problems }: ReadRules,
   clusters: readonly LabelledCluster[],
 ): AlertRuleInput[] {
-  if (rules.length > maxRules) throw badRequest(`The file has ${rules.length} rules. The maximum is ${maxRules}.`)
+  if (rules.length > maxRules) throw invalidYaml(`The file has ${rules.length} rules. The maximum is ${maxRules}.`)
   for (const { rule, at } of rules) {
     try {
       checkRule(rule, new Set(), clusters)
@@ -121,7 +121,7 @@ function checkedPrometheusRules(
       problems.push(`${at}.${error.message.replace(/^measure\./, '')}`)
     }
   }
-  if (problems.length > 0) throw badRequest(problemsText(problems))
+  if (problems.length > 0) throw invalidYaml(problemsText(problems))
   return withUniqueNames(rules).map(({ rule }) => rule)
 }
 
@@ -137,9 +137,9 @@ function checkImportable(
   clusters: ReadonlySet<string>,
 ): void {
   if (existing?.source === 'settings')
-    throw badRequest(`${rule.name} is defined in the configuration file and can only be changed there.`)
+    throw invalidYaml(`${rule.name} is defined in the configuration file and can only be changed there.`)
   const unknown = rule.clusters.find((name) => !clusters.has(name))
-  if (unknown !== undefined) throw badRequest(`${rule.name} refers to the unknown cluster ${unknown}.`)
+  if (unknown !== undefined) throw invalidYaml(`${rule.name} refers to the unknown cluster ${unknown}.`)
 }
 
-const badRequest = (message: string) => new AppError('BAD_REQUEST', message, { subject: 'yaml' })
+const invalidYaml = (message: string) => badRequest('yaml', message)

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { isSilenceShown } from '../../access'
 import type { InputOf, ResponseOf, Silence, SilenceInput } from '../../contract'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { readDuration } from '../../core/parse/quantity'
 import { parseInstant, timeOf } from '../../query/common/instant'
 import type { Scope, WriteScope } from '../../query/common/scope'
@@ -122,8 +122,4 @@ async function itemsOf(scope: Scope, rows: readonly SilenceRow[]): Promise<Silen
     state: row.endsMs <= nowMs ? 'expired' : row.startsMs > nowMs ? 'pending' : 'active',
     matched: isActive(row, nowMs) ? firing.filter(compileMatchers(row.matchers)).length : 0,
   }))
-}
-
-function badRequest(field: string, message: string): AppError {
-  return new AppError('BAD_REQUEST', message, { subject: field })
 }

@@ -1,3 +1,4 @@
+import { systemErrorCode } from '../../core/errors'
 import { ProxyFailure } from '../../core/outbound/proxyFor'
 
 /** The result of one delivery attempt. `detail` is shown to users, and contains no secret or secret URL. */
@@ -50,6 +51,6 @@ const reasons: Readonly<Record<string, string>> = {
 export function describeConnectionError(error: unknown): string {
   if (error instanceof ProxyFailure) return error.message
   const inner = error instanceof AggregateError ? error.errors[0] : error
-  const code = inner instanceof Error && 'code' in inner ? String(inner.code) : ''
+  const code = systemErrorCode(inner, '')
   return reasons[code] ?? (code === '' ? 'the connection failed' : `the connection failed (${code})`)
 }

@@ -1,6 +1,6 @@
 import { type AlertExpression, type AlertRuleInput, expressionDepthLimit } from '../../contract'
 import { thresholdProblem } from '../../contract/alerts/thresholdProblem'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { regexError } from '../../core/parse/linearRegex'
 import { metricKind } from '../../promql/exposedMetrics'
 import { compileTemplate } from '../../promql/goTemplate'
@@ -43,7 +43,7 @@ export function checkRule(
 const isQuantile = (agg: string) => /^p\d\d$/.test(agg)
 
 function reject(subject: string, reason: string): never {
-  throw new AppError('BAD_REQUEST', `${subject}: ${reason}.`, { subject })
+  throw badRequest(subject, `${subject}: ${reason}.`)
 }
 
 function checkText(subject: string, text: string, check: (text: string) => unknown): void {

@@ -3,7 +3,7 @@ import { pipeline, type Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { z } from 'zod'
 import type { PrometheusSettings } from '../../config/settings'
-import { AppError, errorMessage } from '../../core/errors'
+import { AppError, errorMessage, systemErrorCode } from '../../core/errors'
 import { ProxyFailure, proxyFor } from '../../core/outbound/proxyFor'
 import { sendRequest } from '../../core/outbound/sendRequest'
 
@@ -121,7 +121,7 @@ const codeTexts: readonly (readonly [RegExp, string])[] = [
 function connectionProblem(error: unknown): string {
   if (error instanceof RangeError) return error.message
   if (error instanceof ProxyFailure) return `cannot be reached: ${errorMessage(error)}`
-  const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error'
+  const code = systemErrorCode(error)
   return codeTexts.find(([pattern]) => pattern.test(code))?.[1] ?? `cannot be reached (${code})`
 }
 

@@ -1,6 +1,6 @@
 import { existsSync, realpathSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { exactNumber, formatBytes } from '../../format/units'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
@@ -59,10 +59,9 @@ function checkTarget(to: string, sourcePath: string, force: boolean): void {
     throw new AppError('NOT_FOUND', `The directory ${dirname(to)} does not exist.`, { subject: 'FILE' })
   if (!existsSync(to)) return
   if (existsSync(sourcePath) && realpathSync(to) === realpathSync(sourcePath)) {
-    throw new AppError('BAD_REQUEST', `${to} is the source database. Choose another file.`, { subject: 'FILE' })
+    throw badRequest('FILE', `${to} is the source database. Choose another file.`)
   }
-  if (!force)
-    throw new AppError('BAD_REQUEST', `${to} already exists. Use --force to overwrite it.`, { subject: 'FILE' })
+  if (!force) throw badRequest('FILE', `${to} already exists. Use --force to overwrite it.`)
 }
 
 /** The internal command that `backup` and `migrate-store` run in a child process. */

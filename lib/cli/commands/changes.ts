@@ -1,5 +1,5 @@
 import type { Change } from '../../contract'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
@@ -73,8 +73,7 @@ export const changes = queryCommand(
     const print = (items: readonly Change[]) =>
       terminal.write(asJson ? items.map((item) => `${visibleJson(item)}\n`).join('') : table.lines(items))
 
-    if (follow && values.to !== undefined)
-      throw new AppError('BAD_REQUEST', '--follow cannot be used with --to.', { subject: '--to' })
+    if (follow && values.to !== undefined) throw badRequest('--to', '--follow cannot be used with --to.')
 
     const range = { from: parseTimeOption(values.from, 'from'), to: parseTimeOption(values.to, 'to') }
     if (isAllClusters) {

@@ -1,4 +1,4 @@
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { plural } from '../../format/units'
 import { command } from '../command'
 import { visibleText } from '../terminal/visibleText'
@@ -30,7 +30,7 @@ export const checkConfig = command(
     const { context } = readEnvironment(env)
     const path = file ?? readText(context.variables, 'ETCDSCOPE_CONFIG')
     if (path === null) {
-      throw new AppError('BAD_REQUEST', 'FILE is missing. Name a file, or set ETCDSCOPE_CONFIG.', { subject: 'FILE' })
+      throw badRequest('FILE', 'FILE is missing. Name a file, or set ETCDSCOPE_CONFIG.')
     }
     // Read the file first, so that an error names the argument and not ETCDSCOPE_CONFIG, which the user did not set.
     if (file !== undefined) readTextFile({ subject: 'The argument', path }, context.cwd)

@@ -1,5 +1,5 @@
 import type { CompareItem } from '../../contract'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { allPages } from '../pages'
@@ -40,7 +40,7 @@ export const compare = queryCommand(
   },
   async ({ prefix, from, to, cluster, with: other }, { source, terminal, asJson }) => {
     if (from === undefined && other === undefined) {
-      throw new AppError('BAD_REQUEST', 'compare requires --from or --with.', { subject: '--from' })
+      throw badRequest('--from', 'compare requires --from or --with.')
     }
     const { name } = await chosenCluster(source, cluster)
     const parameters = {

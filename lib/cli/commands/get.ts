@@ -1,5 +1,5 @@
 import type { ResponseOf } from '../../contract'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { managedFieldsOption, withoutManagedFields } from '../managedFields'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
@@ -32,7 +32,7 @@ export const get = queryCommand(
   async ({ key, at, namespace, cluster, raw, ...more }, { source, terminal, asJson, printJson }) => {
     if (raw && terminal.columns !== null) {
       const message = '--raw output can contain terminal control characters. Redirect it to a file or a pipe.'
-      throw new AppError('BAD_REQUEST', message, { subject: '--raw' })
+      throw badRequest('--raw', message)
     }
     const { name } = await chosenCluster(source, cluster)
     const response = await source.request('value', {

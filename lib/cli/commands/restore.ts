@@ -1,6 +1,6 @@
 import { closeSync, existsSync, openSync, readSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { exactNumber } from '../../format/units'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
@@ -22,9 +22,7 @@ export const restore = command(
       if (!existsSync(from)) throw new AppError('NOT_FOUND', `The file ${from} does not exist.`, { subject: 'FILE' })
       const decompressor = decompressorFor(from)
       if (decompressor !== null)
-        throw new AppError('BAD_REQUEST', `${from} is compressed. Decompress it with ${decompressor} first.`, {
-          subject: 'FILE',
-        })
+        throw badRequest('FILE', `${from} is compressed. Decompress it with ${decompressor} first.`)
       const { prepareDataFolder } = await import('../../runtime/dataFolder')
       const { readSettings } = await import('../../runtime/readSettings')
       const { copyKeys, keyFilesIn } = await import('../backup')

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyName, keyArgument, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
@@ -37,10 +37,10 @@ export const rollback = queryCommand(
     ],
   },
   async ({ key, undo, at, namespace, app, cluster, ...more }, { source, terminal, asJson, printJson }) => {
-    if (undo !== undefined && at !== undefined) throw usage('Specify either --undo or --at, not both.', '--undo')
+    if (undo !== undefined && at !== undefined) throw badRequest('--undo', 'Specify either --undo or --at, not both.')
     if (key === undefined && (namespace === undefined || at === undefined))
-      throw usage('Specify KEY, or --namespace and --at.', 'KEY')
-    if (key !== undefined && app !== undefined) throw usage('Specify either KEY or --app, not both.', '--app')
+      throw badRequest('KEY', 'Specify KEY, or --namespace and --at.')
+    if (key !== undefined && app !== undefined) throw badRequest('--app', 'Specify either KEY or --app, not both.')
     const { name } = await chosenCluster(source, cluster)
     const keyName = key === undefined ? null : await resolveKey(source, name, key, namespace)
     const point =
@@ -62,8 +62,6 @@ export const rollback = queryCommand(
     else await terminal.write(visibleLines(`\n${commands.join('\n')}\n`))
   },
 )
-
-const usage = (message: string, subject: string) => new AppError('BAD_REQUEST', message, { subject })
 
 async function latestEdit(source: Source, cluster: string, keyName: KeyName) {
   const { items } = await source.request('changes', { cluster, ...keyName, significance: 'spec', limit: 1 })

@@ -1,5 +1,5 @@
 import { readText } from '../../config/environment'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { readSettings } from '../../runtime/readSettings'
 import type { CommandContext } from '../command'
 import { version } from '../version'
@@ -25,7 +25,7 @@ export async function openSource(
   const { signal } = abort
   if (url === null && apiToken !== null && enforcesToken) {
     const message = 'A token restricts access only through a server. Set ETCDSCOPE_URL or --server.'
-    throw new AppError('BAD_REQUEST', message, { subject: '--server' })
+    throw badRequest('--server', message)
   }
   if (url === null) {
     const { openDatabaseSource } = await import('./databaseSource')
@@ -39,5 +39,5 @@ export async function openSource(
 function baseUrlOf(input: string): string {
   const url = /^https?:\/\//i.test(input) ? input : `http://${input}`
   if (URL.canParse(url) && new URL(url).search === '') return url.replace(/\/+$/, '')
-  throw new AppError('BAD_REQUEST', '--server must be a URL such as http://localhost:4380.', { subject: '--server' })
+  throw badRequest('--server', '--server must be a URL such as http://localhost:4380.')
 }

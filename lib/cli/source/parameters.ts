@@ -1,6 +1,6 @@
 import type { z } from 'zod'
 import { endpoints, type InputOf } from '../../contract'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import type { Download, Parameters, QueryEndpoint } from './source'
 
 type Checkable = QueryEndpoint | Download
@@ -19,5 +19,5 @@ export function checkedInput<N extends Checkable>(name: N, parameters: Parameter
   if (parsed.success) return parsed.data as InputOf<N>
   const issue = parsed.error.issues[0]
   const option = String(issue?.path[0] ?? '')
-  throw new AppError('BAD_REQUEST', `Invalid ${option}: ${issue?.message ?? 'not valid'}.`, { subject: option })
+  throw badRequest(option, `Invalid ${option}: ${issue?.message ?? 'not valid'}.`)
 }

@@ -1,4 +1,4 @@
-import { AppError } from '../../core/errors'
+import { AppError, systemErrorCode } from '../../core/errors'
 import { badSetting } from '../badSetting'
 import type { ClusterSettings, Settings } from '../settings'
 
@@ -33,7 +33,7 @@ async function discoverCluster(cluster: ClusterSettings, resolveSrv: ResolveSrv)
       try {
         return await resolveSrv(service)
       } catch (error) {
-        failures.push(error instanceof Error && 'code' in error ? String(error.code) : 'no response')
+        failures.push(systemErrorCode(error, 'no response'))
         return []
       }
     }),

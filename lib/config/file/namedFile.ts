@@ -2,6 +2,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { systemErrorCode } from '../../core/errors'
 import { unquoted } from '../../core/json/jsonPath'
 import { decodeText } from '../../core/text/decodeText'
 import { badSetting } from '../badSetting'
@@ -122,6 +123,6 @@ const reasons: Readonly<Record<string, string>> = {
 
 /** Describes a file system error without the path. */
 function reasonOf(error: unknown): string {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error'
+  const code = systemErrorCode(error)
   return reasons[code] ?? code
 }

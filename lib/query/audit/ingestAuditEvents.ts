@@ -2,7 +2,7 @@ import { hasTooManyValues, maxValues, parsedOrNull } from '../../audit/json'
 import { requestOf } from '../../audit/requestOf'
 import { eventsIn, sourceClusterOf } from '../../audit/unwrap'
 import type { ResponseOf } from '../../contract'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import type { AuditStore, ClusterRef } from '../../store'
 
 /** Stores the audit events of one webhook request. Rejects with BAD_REQUEST if it contains none. */
@@ -16,12 +16,10 @@ export async function ingestAuditEvents(
     const message = hasTooManyValues(text)
       ? `The request body has more than ${maxValues.toLocaleString('en-US')} JSON values. Send smaller batches.`
       : 'The request body contains no audit events. Send an audit.k8s.io EventList.'
-    throw new AppError('BAD_REQUEST', message, { subject: 'body' })
+    throw badRequest('body', message)
   }
   if (new Set(events.map(sourceClusterOf)).size > 1) {
-    throw new AppError('BAD_REQUEST', 'The request body contains audit events from several clusters.', {
-      subject: 'body',
-    })
+    throw badRequest('body', 'The request body contains audit events from several clusters.')
   }
   if (store === undefined) throw new AppError('UNSUPPORTED', 'This server does not accept audit events.')
   return store.append(

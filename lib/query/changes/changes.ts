@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
@@ -52,7 +52,7 @@ type MutableFilter = { -readonly [K in keyof ChangeFilter]: ChangeFilter[K] }
 function filterOf(input: FilterParams, nowMs: number): MutableFilter {
   const key = keyIfGiven(input)
   if (key && input.prefix !== undefined) {
-    throw new AppError('BAD_REQUEST', 'Specify either key or prefix, not both.', { subject: 'prefix' })
+    throw badRequest('prefix', 'Specify either key or prefix, not both.')
   }
   const filter: MutableFilter = {}
   if (key) filter.key = key

@@ -1,5 +1,5 @@
 import type { InputOf } from '../../contract'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import type { ClusterRow } from '../../store/store'
 import { keyIfGiven, keyRange, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
 import { scopeNotice } from '../common/recordedScope'
@@ -51,7 +51,7 @@ export async function exportKeys(scope: Scope, input: InputOf<'export'>): Promis
 
 async function exportTransaction(scope: Scope, cluster: ClusterRow, input: InputOf<'export'>): Promise<Export> {
   if (cluster.source !== 'etcd' || input.namespace !== undefined || input.app !== undefined) {
-    throw badRequest('The txn formats are for plain keys. Use yaml for Kubernetes objects.', 'format')
+    throw badRequest('format', 'The txn formats are for plain keys. Use yaml for Kubernetes objects.')
   }
   const key = onlyKey(input)
   const range = key === null ? prefixRange(prefixOf(input)) : keyRange(key)
@@ -78,17 +78,17 @@ const hasPrefixIn = (input: Selection) => input.prefix !== undefined || input.pr
 
 function onlyKey(input: Selection): Uint8Array | null {
   const key = keyIfGiven(input)
-  if (key !== null && hasPrefixIn(input)) throw badRequest('Specify either key or prefix, not both.', 'prefix')
+  if (key !== null && hasPrefixIn(input)) throw badRequest('prefix', 'Specify either key or prefix, not both.')
   return key
 }
 
 export async function exportSourceOf(scope: Scope, cluster: ClusterRow, input: Selection): Promise<Source> {
   const key = onlyKey(input)
   if (input.namespace !== undefined && (key !== null || hasPrefixIn(input))) {
-    throw badRequest('namespace cannot be combined with key or prefix.', 'namespace')
+    throw badRequest('namespace', 'namespace cannot be combined with key or prefix.')
   }
   if (input.app !== undefined && input.namespace === undefined) {
-    throw badRequest('namespace is required when app is specified.', 'namespace')
+    throw badRequest('namespace', 'namespace is required when app is specified.')
   }
   if (key === null) {
     const prefix = prefixOf(input)
@@ -109,8 +109,6 @@ export async function exportSourceOf(scope: Scope, cluster: ClusterRow, input: S
   }
   return { cluster, point: { epoch, revision }, selections: [], row, app: null, what: nameOf(key) }
 }
-
-const badRequest = (message: string, subject: string) => new AppError('BAD_REQUEST', message, { subject })
 
 async function* ndjsonPieces(scope: Scope, source: Source): AsyncGenerator<string> {
   if (source.row !== null) yield ndjsonLine(source.row)

@@ -1,4 +1,4 @@
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { readDuration } from '../../core/parse/quantity'
 import { readTime } from '../../core/parse/readTime'
 
@@ -8,14 +8,14 @@ import { readTime } from '../../core/parse/readTime'
 export function parseInstant(text: string, nowMs: number, parameter: string): number {
   const read = readTime(text, { nowMs, zone: 'utc', isEnd: parameter === 'to' || parameter === 'endsAt' })
   if ('value' in read) return read.value
-  throw new AppError('BAD_REQUEST', `${parameter} ${read.fault}.`, { subject: parameter })
+  throw badRequest(parameter, `${parameter} ${read.fault}.`)
 }
 
 /** Throws BAD_REQUEST unless `from` is before `to`. */
 export function parseRange(range: { from: string; to: string }, nowMs: number): { fromMs: number; toMs: number } {
   const fromMs = parseInstant(range.from, nowMs, 'from')
   const toMs = parseInstant(range.to, nowMs, 'to')
-  if (fromMs >= toMs) throw new AppError('BAD_REQUEST', 'from must be before to.', { subject: 'from' })
+  if (fromMs >= toMs) throw badRequest('from', 'from must be before to.')
   return { fromMs, toMs }
 }
 
@@ -24,7 +24,7 @@ export function parseDurationMs(text: string, parameter: string): number {
   const read = readDuration(/^\d{1,12}$/.test(text) ? `${text}ms` : text)
   const fault = 'fault' in read ? read.fault : read.value > 0 ? null : 'must be greater than zero'
   if ('value' in read && fault === null) return read.value
-  throw new AppError('BAD_REQUEST', `${parameter} ${fault}.`, { subject: parameter })
+  throw badRequest(parameter, `${parameter} ${fault}.`)
 }
 
 /** Formats a time as RFC 3339 in UTC, with milliseconds. */

@@ -1,4 +1,4 @@
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 
 /** Keys are bytes. The API represents them as text if they are valid UTF-8, and as base64 otherwise. */
 
@@ -26,21 +26,18 @@ export function keyFieldsOf(key: Uint8Array): { key: string } | { keyBase64: str
 /** Returns the key of a request. Throws BAD_REQUEST unless exactly one of `key` and `keyBase64` is set. */
 export function keyOf(input: { key?: string | undefined; keyBase64?: string | undefined }): Uint8Array {
   const key = keyIfGiven(input)
-  if (!key)
-    throw new AppError('BAD_REQUEST', 'key is missing. Specify key, or keyBase64 for a binary key.', {
-      subject: 'key',
-    })
+  if (!key) throw badRequest('key', 'key is missing. Specify key, or keyBase64 for a binary key.')
   return key
 }
 
 export function keyIfGiven(input: { key?: string | undefined; keyBase64?: string | undefined }): Uint8Array | null {
   if (input.key !== undefined && input.keyBase64 !== undefined) {
-    throw new AppError('BAD_REQUEST', 'Specify either key or keyBase64, not both.', { subject: 'keyBase64' })
+    throw badRequest('keyBase64', 'Specify either key or keyBase64, not both.')
   }
   if (input.key !== undefined) return bytesOfText(input.key)
   if (input.keyBase64 === undefined) return null
   if (!/^[A-Za-z0-9+/_-]+={0,2}$/.test(input.keyBase64)) {
-    throw new AppError('BAD_REQUEST', 'keyBase64 is not valid base64.', { subject: 'keyBase64' })
+    throw badRequest('keyBase64', 'keyBase64 is not valid base64.')
   }
   return new Uint8Array(Buffer.from(input.keyBase64, 'base64'))
 }
@@ -78,7 +75,7 @@ export function prefixRange(prefix: string | Uint8Array): KeyRange {
 export function prefixOf(input: { prefix?: string | undefined; prefixBase64?: string | undefined }): Uint8Array {
   if (input.prefixBase64 === undefined) return bytesOfText(input.prefix ?? '')
   if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(input.prefixBase64)) {
-    throw new AppError('BAD_REQUEST', 'prefixBase64 is not valid base64.', { subject: 'prefixBase64' })
+    throw badRequest('prefixBase64', 'prefixBase64 is not valid base64.')
   }
   return new Uint8Array(Buffer.from(input.prefixBase64, 'base64'))
 }

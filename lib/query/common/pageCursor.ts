@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 
 /**
  * A page cursor is a base64url-encoded JSON tuple that starts with the kind of list. Cursors are validated like any
@@ -19,11 +19,7 @@ export function readCursor<T>(text: string | undefined, kind: string, shape: z.Z
   const parsed = z.tuple([z.literal(kind)], z.unknown()).safeParse(jsonOf(text))
   const position = parsed.success ? shape.safeParse(parsed.data.slice(1)) : parsed
   if (!position.success) {
-    throw new AppError(
-      'BAD_REQUEST',
-      'cursor is not valid for this list. Use the cursor returned with the previous page.',
-      { subject: 'cursor' },
-    )
+    throw badRequest('cursor', 'cursor is not valid for this list. Use the cursor returned with the previous page.')
   }
   return position.data as T
 }

@@ -1,5 +1,5 @@
 import { earlierScope } from '../../core/cluster/recordingScope'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
 import type { ClusterRow, EpochRow } from '../../store/store'
 import { type CoveredStateRange, stateCoverage, withGapsOf } from './coverage'
@@ -75,7 +75,7 @@ export async function resolveCoveredPoint(...input: Parameters<typeof resolvePoi
 
 function epochOf(row: ClusterRow, wanted: number | undefined): EpochRow {
   const found = wanted === undefined ? row.epochs.at(-1) : row.epochs.find((e) => e.epoch === wanted)
-  if (!found) throw new AppError('BAD_REQUEST', `This cluster has no epoch ${wanted}.`, { subject: 'epoch' })
+  if (!found) throw badRequest('epoch', `This cluster has no epoch ${wanted}.`)
   return found
 }
 

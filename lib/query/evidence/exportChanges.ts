@@ -1,6 +1,6 @@
 import { markRelisted } from '../../audit/markRelisted'
 import { type InputOf, presets } from '../../contract'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
 import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
@@ -22,7 +22,7 @@ const concurrentValues = 16
 export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'>): Promise<Export> {
   const { cluster: name, format, from, to, ...filters } = input
   if (filters.preset !== undefined && filters.resource?.length) {
-    throw new AppError('BAD_REQUEST', 'Specify either preset or resource, not both.', { subject: 'preset' })
+    throw badRequest('preset', 'Specify either preset or resource, not both.')
   }
   const cluster = await clusterOf(scope, name)
   const resource = filters.preset === undefined ? filters.resource : [...presets[filters.preset].resources]

@@ -1,7 +1,7 @@
 import { hasTooManyValues, maxValues } from '../../audit/json'
 import type { InputOf, ResponseOf } from '../../contract'
 import { logMemberName } from '../../contract/clusters/etcdLog'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { createLogIngest } from '../../logs/logIngest'
 import { isJsonObject, jsonObjectOf } from '../../logs/parse/wrappers'
 import type { LogWriter } from '../../store'
@@ -10,7 +10,7 @@ import { logTargetOf } from './logTarget'
 
 const maxMembers = 15
 const maxRecords = 200_000
-const badBody = (message: string) => new AppError('BAD_REQUEST', message, { subject: 'body' })
+const badBody = (message: string) => badRequest('body', message)
 
 /** Stores one batch from a log shipper. `body` is a JSON array of records, or one record or raw line per line. */
 export async function sendLogs(

@@ -1,6 +1,6 @@
 import type { InputOf, Metric, ResponseOf, SeriesResponse } from '../../contract'
 import { aggregationsOf, describeMetric, metricCatalogue } from '../../contract'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import type { ClusterRef, SeriesPoints } from '../../store/store'
 import { parseRange } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
@@ -39,11 +39,7 @@ export async function series(scope: Scope, input: InputOf<'series'>): Promise<Re
   const metric = await metricOf(scope, cluster, input.metric)
   const agg = input.agg ?? aggregationsOf[metric.kind][0] ?? 'last'
   if (metric.known && !aggregationsOf[metric.kind].includes(agg)) {
-    throw new AppError(
-      'BAD_REQUEST',
-      `agg of a ${metric.kind} must be one of ${aggregationsOf[metric.kind].join(', ')}.`,
-      { subject: 'agg' },
-    )
+    throw badRequest('agg', `agg of a ${metric.kind} must be one of ${aggregationsOf[metric.kind].join(', ')}.`)
   }
   const query = { metric: input.metric, agg, matches, byMember: input.by === 'member', ...grid }
   const read = metric.known ? await scope.reader.series(cluster, query) : []
@@ -81,10 +77,9 @@ async function metricOf(scope: Scope, cluster: Awaited<ReturnType<typeof cluster
   if (recorded) return { ...recorded, known: true }
   const listed = metricCatalogue.get(name)
   if (listed) return { ...describeMetric(name, listed.kind), known: false }
-  throw new AppError(
-    'BAD_REQUEST',
+  throw badRequest(
+    'metric',
     `metric ${JSON.stringify(name)} is not recorded. The metrics endpoint lists the recorded metrics.`,
-    { subject: 'metric' },
   )
 }
 

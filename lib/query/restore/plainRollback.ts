@@ -1,6 +1,6 @@
 import { typeOf } from '../../applications/describePlain'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { isKubernetesProtobuf } from '../../kubernetes/decode/decodeObject'
 import type { ClusterRow, DifferenceRow, RevisionAt, ValueRow } from '../../store/store'
 import { recognizeVersions } from '../applications/withoutNoise'
@@ -54,9 +54,7 @@ export async function planRollback(
       else writes.push({ key, value: earlier?.value ?? null, modRevision: now?.revision ?? 0n })
       bytes += reason === null ? (earlier?.valueBytes ?? 0) : 0
       if (bytes > limits.bytes || writes.length + leftOut.length > limits.keys) {
-        throw new AppError('BAD_REQUEST', 'The rollback has more than 20,000 keys or 64 MiB. Choose a longer prefix.', {
-          subject: 'prefix',
-        })
+        throw badRequest('prefix', 'The rollback has more than 20,000 keys or 64 MiB. Choose a longer prefix.')
       }
     }
     fromKey = page.nextKey

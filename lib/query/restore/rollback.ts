@@ -1,5 +1,5 @@
 import type { InputOf, RollbackResponse } from '../../contract'
-import { AppError } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { printYaml } from '../../core/text/printYaml'
 import { shellQuote } from '../../format/shellQuote'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
@@ -37,7 +37,7 @@ export async function rollback(scope: Scope, input: Input): Promise<RollbackResp
 
 async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: bigint): Promise<RollbackResponse> {
   const key = keyIfGiven(input)
-  if (key === null) throw new AppError('BAD_REQUEST', 'key is required when undo is specified.', { subject: 'key' })
+  if (key === null) throw badRequest('key', 'key is required when undo is specified.')
   const epoch = input.epoch ?? cluster.epochs.at(-1)?.epoch ?? 1
   const latestUpTo = async (toRevision: bigint) =>
     (await scope.reader.changes(cluster, { key, epoch, toRevision }, { order: 'desc', limit: 1, after: null }))[0]
@@ -140,7 +140,7 @@ async function restore(
   const target = isExtended ? { ...source, selections: [keyRange(alsoKey), ...source.selections] } : source
   if (target.row?.value != null && target.row.name === null && recordedObject(target.row) === null) {
     const message = 'This key is not a Kubernetes object. Export it in the txn format instead.'
-    throw new AppError('BAD_REQUEST', message, { subject: 'key' })
+    throw badRequest('key', message)
   }
   const { text, changed, unchanged, notes, toFillIn, definitions } = await readFile(scope, target)
   const listed = changed.slice(0, maxObjects)

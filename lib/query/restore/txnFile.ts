@@ -1,4 +1,4 @@
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import { comment } from '../changes/exportLines'
 import type { RollbackPlan, RollbackWrite } from './plainRollback'
 
@@ -56,7 +56,7 @@ export function txnFile(plan: RollbackPlan, heading: readonly string[]): string 
   const batches = batchesOf(plan.writes)
   if (batches.length > 1) {
     const message = `The rollback of ${plan.writes.length} keys exceeds etcd's limit of 128 operations or 1.5 MiB in one transaction. Use the format txn-script, which runs ${batches.length} transactions.`
-    throw new AppError('BAD_REQUEST', message, { subject: 'format' })
+    throw badRequest('format', message)
   }
   const usage = 'apply with: etcdctl txn < FILE   (it prints FAILURE and changes nothing if a key has changed since)'
   return transaction(plan.writes, plan.writes) + notes(plan, [...heading, usage])

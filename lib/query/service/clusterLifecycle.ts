@@ -1,18 +1,17 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import type { ClusterRow } from '../../store'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type WriteScope } from '../common/scope'
 
 /** Renames, archives and deletes a cluster (ADR 0029). */
 
-const badRequest = (message: string, subject: string) => new AppError('BAD_REQUEST', message, { subject })
 const isConfigured = ({ configured }: WriteScope, name: string) => configured?.clusters.includes(name) ?? false
 const isArchived = ({ nowMs }: WriteScope, row: ClusterRow) => snapshotOf(row, nowMs)?.document.state === 'archived'
 
 function checkNotConfigured(scope: WriteScope, { name }: ClusterRow): void {
   if (!isConfigured(scope, name)) return
-  throw badRequest(`Cluster "${name}" is still configured. Remove it from the configuration first.`, 'cluster')
+  throw badRequest('cluster', `Cluster "${name}" is still configured. Remove it from the configuration first.`)
 }
 
 export async function renameCluster(
@@ -20,8 +19,8 @@ export async function renameCluster(
   { cluster, body: { name } }: InputOf<'renameCluster'>,
 ): Promise<ResponseOf<'renameCluster'>> {
   const row = await clusterOf(scope, cluster)
-  if (name === row.name) throw badRequest(`The cluster is already named "${name}".`, 'name')
-  if (row.demo && isConfigured(scope, row.name)) throw badRequest('The running demo cannot be renamed.', 'cluster')
+  if (name === row.name) throw badRequest('name', `The cluster is already named "${name}".`)
+  if (row.demo && isConfigured(scope, row.name)) throw badRequest('cluster', 'The running demo cannot be renamed.')
   const context = { isArchived: isArchived(scope, row), groups: scope.configured?.groups ?? [] }
   return { name, notes: await scope.operator.renameCluster(row, name, context) }
 }
@@ -42,7 +41,7 @@ export async function deleteCluster(
 ): Promise<ResponseOf<'deleteCluster'>> {
   const row = await clusterOf(scope, cluster)
   if (confirm.trim() !== row.name)
-    throw badRequest(`confirm must be "${row.name}". Deleting cannot be undone.`, 'confirm')
+    throw badRequest('confirm', `confirm must be "${row.name}". Deleting cannot be undone.`)
   checkNotConfigured(scope, row)
   return { name: row.name, notes: await scope.operator.deleteCluster(row) }
 }

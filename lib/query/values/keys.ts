@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { InputOf, KeyItem, ResponseOf } from '../../contract'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import type { KeyAtRow } from '../../store/store'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
 import { digits, pageFrom, readCursor, writeCursor } from '../common/pageCursor'
@@ -36,7 +36,7 @@ export async function keys(scope: Scope, input: InputOf<'keys'>): Promise<Respon
 
 function delimiterByte(delimiter: string): number {
   const code = delimiter.charCodeAt(0)
-  if (code > 0x7f) throw new AppError('BAD_REQUEST', 'delimiter must be one ASCII character.', { subject: 'delimiter' })
+  if (code > 0x7f) throw badRequest('delimiter', 'delimiter must be one ASCII character.')
   return code
 }
 

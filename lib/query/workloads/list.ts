@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { InputOf, ResponseOf, WorkloadHealth, WorkloadStatus } from '../../contract'
 import { healthStatuses } from '../../core/cluster/healthRule'
 import { workloadSorts } from '../../core/cluster/workloadOrder'
-import { AppError } from '../../core/errors'
+import { badRequest } from '../../core/errors'
 import type { TrackedQuery } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { parseInstant, timeOf } from '../common/instant'
@@ -84,9 +84,7 @@ function statusesOf(values: readonly string[] = []): readonly WorkloadStatus[] {
     const known = statuses.find((status) => status.toLowerCase() === value.toLowerCase())
     if (known !== undefined) return [known]
     const names = [...statuses, 'notCurrent'].join(', ')
-    throw new AppError('BAD_REQUEST', `status: ${JSON.stringify(value)} is not valid. Use one of ${names}.`, {
-      subject: 'status',
-    })
+    throw badRequest('status', `status: ${JSON.stringify(value)} is not valid. Use one of ${names}.`)
   })
 }
 
@@ -96,6 +94,6 @@ function healthsOf(values: readonly string[] = []): readonly WorkloadHealth[] {
     const known = healthStatuses.find((health) => health.toLowerCase() === value.trim().toLowerCase())
     if (known !== undefined) return known
     const message = `health: ${JSON.stringify(value)} is not valid. Use one of ${healthStatuses.join(', ')}.`
-    throw new AppError('BAD_REQUEST', message, { subject: 'health' })
+    throw badRequest('health', message)
   })
 }

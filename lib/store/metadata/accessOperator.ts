@@ -1,4 +1,4 @@
-import { AppError } from '@/lib/core/errors'
+import { badRequest } from '@/lib/core/errors'
 import type { AccessOperator, UserRow } from '../interfaces/access'
 import { findLocalUser, findUser, storedGrant, withGrant } from './accessRows'
 import { type Models, nameTaken } from './client'
@@ -61,7 +61,7 @@ export function createAccessOperator({ read, change }: LoggedChanges): AccessOpe
       if (link === null) return null
       const owner = await read((db) => findUser(db, { id: link.userId ?? '' }))
       const user = owner === null ? newUser : { ...owner, password }
-      if (user === null) throw new AppError('BAD_REQUEST', 'name is missing.', { subject: 'name' })
+      if (user === null) throw badRequest('name', 'name is missing.')
       return change(userSubject(user.id, 'a new password, by link'), async (db) => {
         // Two requests can use the link at the same time. Only the one that deletes it may set the password.
         if ((await db.signInLink.deleteMany({ where })).count === 0) return null

@@ -1,5 +1,5 @@
 import type { SqlDriverAdapter } from '@prisma/driver-adapter-utils'
-import { AppError } from '@/lib/core/errors'
+import { AppError, badRequest } from '@/lib/core/errors'
 import { traced } from '@/lib/core/tracing'
 import type { Prisma, PrismaClient } from '../generated/sqlite/client'
 import { METADATA_SCOPE } from '../sql/engine/database'
@@ -113,6 +113,4 @@ export function withTimes<Row extends object>(row: Row): WithTimes<Row> {
 }
 
 export const nameTaken = (what: string, name: string) =>
-  new AppError('BAD_REQUEST', `${what} named ${JSON.stringify(name)} already exists. Choose another name.`, {
-    subject: 'name',
-  })
+  badRequest('name', `${what} named ${JSON.stringify(name)} already exists. Choose another name.`)

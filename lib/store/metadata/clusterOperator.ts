@@ -1,4 +1,4 @@
-import { AppError } from '@/lib/core/errors'
+import { AppError, badRequest } from '@/lib/core/errors'
 import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { ClusterOperator } from '../interfaces/clusterLifecycle'
 import type { ClusterRef } from '../interfaces/identity'
@@ -16,8 +16,6 @@ const clusterSubject = (id: number, note?: string): LoggedObject => ({
     return cluster && { id, name: cluster.name }
   },
 })
-
-const badRequest = (message: string, subject: string) => new AppError('BAD_REQUEST', message, { subject })
 
 async function checkExists(db: Models, { id, name }: ClusterRef) {
   const row = await db.cluster.findFirst({ where: { id, name } })
@@ -46,8 +44,8 @@ async function checkUnused(db: Models, engine: Engine, cluster: ClusterRef, nowM
   const user = leases.find(({ owner }) => !isOwnerGone(owner))
   if (user === undefined) return
   throw badRequest(
-    `Cluster "${cluster.name}" is in use by ${user.owner}. Remove it from the configuration of every instance, and try again in a few seconds.`,
     'cluster',
+    `Cluster "${cluster.name}" is in use by ${user.owner}. Remove it from the configuration of every instance, and try again in a few seconds.`,
   )
 }
 
@@ -74,8 +72,8 @@ export function createClusterOperator({ change, clock, engine }: LoggedChanges):
         const gaining = await grantsNaming(db, groups, name, oldName)
         if (gaining.length > 0) {
           throw badRequest(
-            `The rename would give ${gaining.join(', ')} access to this cluster's history. Remove "${name}" from their clusters, or add "${oldName}".`,
             'name',
+            `The rename would give ${gaining.join(', ')} access to this cluster's history. Remove "${name}" from their clusters, or add "${oldName}".`,
           )
         }
         const configuredName = isArchived ? name : (renamedFrom ?? oldName)

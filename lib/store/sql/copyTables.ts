@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import { AppError } from '../../core/errors'
+import { type AppError, badRequest } from '../../core/errors'
 import { codeOf, linkCodes } from '../codes'
 import type { Cell, Database, Row } from './engine/database'
 
@@ -21,9 +21,7 @@ const marker = 'copying'
 type Table = ReturnType<Database['tables']>[number]
 
 export function notEmptyError(name: string): AppError {
-  return new AppError('BAD_REQUEST', `${name} already contains etcdscope data. Specify an empty database.`, {
-    subject: 'to',
-  })
+  return badRequest('to', `${name} already contains etcdscope data. Specify an empty database.`)
 }
 
 /** `copyRest` copies the tables missing from `to.tables()`, in the same snapshot. With it, a copy cannot be resumed. */

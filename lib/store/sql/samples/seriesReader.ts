@@ -1,4 +1,4 @@
-import { AppError } from '@/lib/core/errors'
+import { badRequest } from '@/lib/core/errors'
 import { kindCodes } from '../../codes'
 import type { StoredSample, StoredSeries } from '../../interfaces/samples'
 import { decodeHistogram } from '../../samples/histogram'
@@ -232,9 +232,7 @@ function sampleOf(row: SampleRow, level: SampleLevel, kind: SampleKind): StoredS
 
 function checkAggregation(metric: string, kind: SampleKind, agg: Agg): void {
   if (aggsOf[kind].includes(agg)) return
-  throw new AppError('BAD_REQUEST', `${metric} is a ${kind}: agg must be one of ${aggsOf[kind].join(', ')}.`, {
-    subject: 'agg',
-  })
+  throw badRequest('agg', `${metric} is a ${kind}: agg must be one of ${aggsOf[kind].join(', ')}.`)
 }
 
 function seriesPoints(labelsText: string, points: Map<number, number>): SeriesPoints {

@@ -1,7 +1,7 @@
 import { readText } from '@/app/api/_http/parseBody'
 import { jsonResponse } from '@/app/api/_http/responses'
 import { on, onRaw, routesOf } from '@/app/api/_http/routeOf'
-import { AppError } from '@/lib/core/errors'
+import { badRequest } from '@/lib/core/errors'
 import { auditBatchBytes } from '@/lib/http/rejectedBatches'
 import { logLines } from '@/lib/query/logs/logLines'
 import { sendLogs } from '@/lib/query/logs/sendLogs'
@@ -13,7 +13,7 @@ export const { GET, POST, PUT, PATCH, DELETE } = routesOf({
   POST: onRaw('sendLogs', async (context, input, request) => {
     if ((request.headers.get('content-encoding') ?? 'identity') !== 'identity') {
       const message = 'Compressed requests are not supported. Turn off compression in the log shipper.'
-      throw new AppError('BAD_REQUEST', message, { subject: 'content-encoding' })
+      throw badRequest('content-encoding', message)
     }
     return jsonResponse(
       await sendLogs(scopeOf(context), context.audit, input, await readText(request, auditBatchBytes)),
