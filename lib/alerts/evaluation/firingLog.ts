@@ -1,6 +1,6 @@
 import type { AlertRuleInput, BacktestResponse } from '../../contract'
-import { labelsKey } from './measured'
 import type { AlertState, AlertTransition, RuleState } from './ruleState'
+import { alertKey } from './stateMachine'
 
 /** A firing is the period from when an alert fires until it resolves. `FiringLog` collects those of a backtest. */
 
@@ -26,7 +26,7 @@ export class FiringLog {
 
   record(state: RuleState, steps: readonly AlertTransition[]): void {
     for (const { kind, alert, atMs } of steps) {
-      const key = keyOf(alert)
+      const key = alertKey(alert)
       if (kind === 'firing') this.#open.set(key, { alert, firedMs: atMs })
       if (kind !== 'resolved') continue
       const firedMs = this.#open.get(key)?.firedMs ?? alert.firedMs ?? atMs
@@ -34,7 +34,7 @@ export class FiringLog {
       if (atMs >= this.#range.fromMs) this.#ended.push({ alert, firedMs, endMs: atMs })
     }
     for (const alert of state.alerts) {
-      const key = keyOf(alert)
+      const key = alertKey(alert)
       const open = this.#open.get(key)
       if (open !== undefined) this.#open.set(key, { alert, firedMs: open.firedMs })
     }
@@ -86,8 +86,4 @@ export class FiringLog {
       activeFrom: new Date(alert.activeMs).toISOString(),
     }
   }
-}
-
-function keyOf({ severity, labels }: AlertState): string {
-  return `${severity} ${labelsKey(labels)}`
 }

@@ -89,7 +89,7 @@ function mostSevereFirst({ thresholds }: RuleCondition): RuleCondition['threshol
   return sorted
 }
 
-function alertKey({ severity, labels }: Pick<AlertState, 'severity' | 'labels'>): string {
+export function alertKey({ severity, labels }: Pick<AlertState, 'severity' | 'labels'>): string {
   return `${severity} ${labelsKey(labels)}`
 }
 

@@ -1,4 +1,5 @@
 import protobuf from 'protobufjs/minimal.js'
+import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { fieldsOf, messageOfKind, resolveType, ruleOf } from '../../kubernetes/decode/tables'
 
 /**
@@ -47,7 +48,7 @@ function writeMessage(writer: protobuf.Writer, message: string, value: unknown):
     customEncoder(writer, value)
     return
   }
-  if (!isFields(value)) throw new TypeError(`${message} needs an object`)
+  if (!isJsonObject(value)) throw new TypeError(`${message} needs an object`)
   for (const { name, field, rule, type } of layoutOf(message)) {
     if (rule.inline === true) {
       if (hasFieldOf(type, value)) writeOne(writer, field.id, type, value)
@@ -70,7 +71,7 @@ function hasFieldOf(message: string, value: Fields): boolean {
 }
 
 function writeMap(writer: protobuf.Writer, id: number, type: string, value: unknown): void {
-  if (!isFields(value)) throw new TypeError('a map needs an object')
+  if (!isJsonObject(value)) throw new TypeError('a map needs an object')
   for (const [key, item] of Object.entries(value)) {
     writer.uint32(tag(id, 2)).fork()
     writer.uint32(tag(1, 2)).string(key)
@@ -122,8 +123,4 @@ function writeTime(writer: protobuf.Writer, value: unknown): void {
 
 function tag(id: number, wireType: number): number {
   return (id << 3) | wireType
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

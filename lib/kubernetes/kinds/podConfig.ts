@@ -1,5 +1,7 @@
 /** Lists the ConfigMaps and Secrets that a Pod's containers use, how they use them, and when each container started. */
-import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+
+import type { JsonObject } from '../decode/decodeObject'
+import { objectAt, objectsAt } from './fields'
 
 export type ConfigKind = 'ConfigMap' | 'Secret'
 export type ConfigMethod = 'env' | 'envFrom' | 'volume' | 'subPath' | 'imagePullSecrets'
@@ -17,19 +19,19 @@ export interface ConfigUse {
 
 /** Only running containers are included. */
 export function configUsesOf(pod: JsonObject): ConfigUse[] {
-  const [spec, status] = [objectIn(pod, 'spec'), objectIn(pod, 'status')]
+  const [spec, status] = [objectAt(pod, 'spec'), objectAt(pod, 'status')]
   const statuses = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'].flatMap((list) =>
-    objectsIn(status, list),
+    objectsAt(status, list),
   )
   const startedAt = new Map<string, string>()
   for (const one of statuses) {
-    const running = objectIn(objectIn(one, 'state'), 'running')
+    const running = objectAt(objectAt(one, 'state'), 'running')
     if (typeof one.name === 'string' && typeof running.startedAt === 'string')
       startedAt.set(one.name, running.startedAt)
   }
-  const volumes = new Map(objectsIn(spec, 'volumes').map((volume) => [String(volume.name), sourcesOf(volume)]))
-  const pull = objectsIn(spec, 'imagePullSecrets').flatMap((one) => refOf('Secret', one.name))
-  const containers = ['containers', 'initContainers', 'ephemeralContainers'].flatMap((list) => objectsIn(spec, list))
+  const volumes = new Map(objectsAt(spec, 'volumes').map((volume) => [String(volume.name), sourcesOf(volume)]))
+  const pull = objectsAt(spec, 'imagePullSecrets').flatMap((one) => refOf('Secret', one.name))
+  const containers = ['containers', 'initContainers', 'ephemeralContainers'].flatMap((list) => objectsAt(spec, list))
   return containers.flatMap((container) => {
     const name = String(container.name)
     const since = startedAt.get(name)
@@ -61,17 +63,17 @@ function mergeUses(uses: readonly Use[]): Use[] {
 }
 
 function envOf(container: JsonObject): Use[] {
-  const single = objectsIn(container, 'env').flatMap((one) => {
-    const from = objectIn(one, 'valueFrom')
+  const single = objectsAt(container, 'env').flatMap((one) => {
+    const from = objectAt(one, 'valueFrom')
     return [
-      ...entryOf('ConfigMap', objectIn(from, 'configMapKeyRef')),
-      ...entryOf('Secret', objectIn(from, 'secretKeyRef')),
+      ...entryOf('ConfigMap', objectAt(from, 'configMapKeyRef')),
+      ...entryOf('Secret', objectAt(from, 'secretKeyRef')),
     ]
   })
-  const bulk = objectsIn(container, 'envFrom').flatMap((one) =>
+  const bulk = objectsAt(container, 'envFrom').flatMap((one) =>
     [
-      ...refOf('ConfigMap', objectIn(one, 'configMapRef').name),
-      ...refOf('Secret', objectIn(one, 'secretRef').name),
+      ...refOf('ConfigMap', objectAt(one, 'configMapRef').name),
+      ...refOf('Secret', objectAt(one, 'secretRef').name),
     ].map((ref) => ({ ...ref, way: 'envFrom' as const, keys: null })),
   )
   return [...single, ...bulk]
@@ -83,7 +85,7 @@ function entryOf(kind: ConfigKind, { name, key }: JsonObject): Use[] {
 
 /** A file mounted with subPath is never refreshed. A mounted volume is refreshed within a minute or two. */
 function mountsOf(container: JsonObject, volumes: ReadonlyMap<string, readonly Source[]>): Use[] {
-  return objectsIn(container, 'volumeMounts').flatMap((mount) => {
+  return objectsAt(container, 'volumeMounts').flatMap((mount) => {
     const pinned = [mount.subPath, mount.subPathExpr].some((path) => typeof path === 'string' && path !== '')
     const way: ConfigMethod = pinned ? 'subPath' : 'volume'
     const file = typeof mount.subPath === 'string' && mount.subPath !== '' ? mount.subPath : null
@@ -105,31 +107,21 @@ function keysOf(items: readonly JsonObject[], file: string | null): readonly str
 }
 
 function sourcesOf(volume: JsonObject): Source[] {
-  const projected = objectsIn(objectIn(volume, 'projected'), 'sources')
+  const projected = objectsAt(objectAt(volume, 'projected'), 'sources')
   return [
-    ...sourceOf('ConfigMap', objectIn(volume, 'configMap')),
-    ...sourceOf('Secret', objectIn(volume, 'secret')),
+    ...sourceOf('ConfigMap', objectAt(volume, 'configMap')),
+    ...sourceOf('Secret', objectAt(volume, 'secret')),
     ...projected.flatMap((source) => [
-      ...sourceOf('ConfigMap', objectIn(source, 'configMap')),
-      ...sourceOf('Secret', objectIn(source, 'secret')),
+      ...sourceOf('ConfigMap', objectAt(source, 'configMap')),
+      ...sourceOf('Secret', objectAt(source, 'secret')),
     ]),
   ]
 }
 
 function sourceOf(kind: ConfigKind, part: JsonObject): Source[] {
-  return refOf(kind, part.name ?? part.secretName).map((ref) => ({ ...ref, items: objectsIn(part, 'items') }))
+  return refOf(kind, part.name ?? part.secretName).map((ref) => ({ ...ref, items: objectsAt(part, 'items') }))
 }
 
 function refOf(kind: ConfigKind, name: unknown): Ref[] {
   return typeof name === 'string' && name !== '' ? [{ kind, name }] : []
-}
-
-function objectIn(parent: JsonObject, name: string): JsonObject {
-  const value = parent[name]
-  return isJsonObject(value) ? value : {}
-}
-
-function objectsIn(parent: JsonObject, name: string): JsonObject[] {
-  const value = parent[name]
-  return Array.isArray(value) ? value.filter(isJsonObject) : []
 }

@@ -1,4 +1,5 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff'
+import { textLines } from './blameText'
 
 /** A line diff can take quadratic time and blocks the event loop. Beyond these limits, `plainDiff` is used. */
 const diffTimeoutMs = 150
@@ -26,8 +27,8 @@ export function unifiedDiff(before: string, after: string, sides: Sides): string
 
 /** Produces one hunk between the common prefix and suffix, in linear time. It is correct but not minimal. */
 export function plainDiff(before: string, after: string, sides: Sides): string {
-  const old = linesOf(before)
-  const now = linesOf(after)
+  const old = textLines(before)
+  const now = textLines(after)
   const shorter = Math.min(old.length, now.length)
   let head = 0
   while (head < shorter && old[head] === now[head]) head += 1
@@ -59,10 +60,4 @@ function headerOf({ name, version }: DiffSide): string {
 /** The format requires an empty side to start at line 0. */
 function hunkStart(start: number, count: number): number {
   return count === 0 ? start : start + 1
-}
-
-function linesOf(text: string): string[] {
-  const lines = text.split('\n')
-  if (lines.at(-1) === '') lines.pop()
-  return lines
 }
