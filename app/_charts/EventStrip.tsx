@@ -13,7 +13,7 @@ export interface StripRow {
     readonly isPlanned?: boolean
   }[]
   /** A summary of the marks, shown at the right end. */
-  readonly words: string
+  readonly description: string
 }
 
 /** A timeline of sparse events, with one row per subject. */
@@ -24,7 +24,7 @@ export function EventStrip({ rows, span, isLive }: { rows: readonly StripRow[]; 
   const ticks = roundTimes(span, 3).times.filter((ms) => !isLive || span.toMs - ms > lengthMs * 0.25)
   return (
     <div className="strip">
-      {rows.map(({ id, name, href, marks, words }) => (
+      {rows.map(({ id, name, href, marks, description }) => (
         <div key={id} className="strip-row">
           {href === undefined ? (
             <b title={name}>{name}</b>
@@ -33,12 +33,12 @@ export function EventStrip({ rows, span, isLive }: { rows: readonly StripRow[]; 
               {name}
             </a>
           )}
-          <div className="strip-line" role="img" aria-label={`${name}: ${words}`}>
+          <div className="strip-line" role="img" aria-label={`${name}: ${description}`}>
             {marks.map(({ ms, title, isPlanned = false }) => (
               <i key={`${ms} ${title}`} data-planned={isPlanned} title={title} style={{ left: leftOf(ms) }} />
             ))}
           </div>
-          <span title={words}>{words}</span>
+          <span title={description}>{description}</span>
         </div>
       ))}
       <div className="strip-row strip-ticks" aria-hidden="true">

@@ -7,7 +7,7 @@ import { Icon } from './Icon'
 
 export interface FilterDimension {
   readonly id: string
-  readonly words: string
+  readonly label: string
   /** Renders the value selector of this dimension. `done` closes the menu. */
   readonly body: (done: () => void) => ReactNode
 }
@@ -41,9 +41,9 @@ export function FilterMenu({ dimensions }: { dimensions: readonly FilterDimensio
             <Command label="Filter by">
               <Command.Input placeholder="Filter by" autoFocus />
               <Command.List>
-                {dimensions.map(({ id, words }) => (
-                  <Command.Item key={id} value={words} className="menu-item" onSelect={() => setChosen(id)}>
-                    {words}
+                {dimensions.map(({ id, label }) => (
+                  <Command.Item key={id} value={label} className="menu-item" onSelect={() => setChosen(id)}>
+                    {label}
                     <span className="menu-check">
                       <Icon name="right" size={14} />
                     </span>
@@ -60,7 +60,7 @@ export function FilterMenu({ dimensions }: { dimensions: readonly FilterDimensio
 
 export interface FilterValuesProps {
   /** The name of the dimension, such as "namespace". */
-  readonly words: string
+  readonly label: string
   readonly chosen: readonly string[]
   readonly onChange: (chosen: readonly string[]) => void
   readonly values: readonly { readonly value: string; readonly note?: string }[]
@@ -73,15 +73,15 @@ interface OfferedValue {
 }
 
 /** A list of values that stays open, so that several can be selected. */
-export function FilterValues({ words, chosen, onChange, values, loading = false }: FilterValuesProps) {
+export function FilterValues({ label, chosen, onChange, values, loading = false }: FilterValuesProps) {
   // Selected values stay listed even if they no longer occur in the range, so that they can be deselected.
   const rows: readonly OfferedValue[] = [
     ...chosen.filter((one) => !values.some(({ value }) => value === one)).map((value) => ({ value })),
     ...values,
   ]
   return (
-    <Command label={words}>
-      <Command.Input placeholder={`Which ${words}`} autoFocus />
+    <Command label={label}>
+      <Command.Input placeholder={`Which ${label}`} autoFocus />
       <Command.List>
         <Command.Empty className="menu-label">{loading ? 'Reading' : 'None in this range'}</Command.Empty>
         {rows.map((row) => {

@@ -27,7 +27,7 @@ export function CompareScope({ cluster, namespace, app, onNamespace, onApp }: Co
         }}
       />
     )
-    return <FilterMenu dimensions={[{ id: 'namespace', words: 'namespace', body }]} />
+    return <FilterMenu dimensions={[{ id: 'namespace', label: 'namespace', body }]} />
   }
   return (
     <Chips>
@@ -51,7 +51,7 @@ function Namespaces({ cluster, onChoose }: { cluster: string; onChoose: (namespa
   )
   return (
     <FilterValues
-      words="namespace"
+      label="namespace"
       chosen={[]}
       onChange={([chosen]) => chosen !== undefined && onChoose(chosen)}
       values={values}

@@ -25,7 +25,7 @@ export function MembersHeadline({
         <>
           {leader !== null && (
             <>
-              Leader <span className="mono">{leader.name}</span> {leader.words}.{' '}
+              Leader <span className="mono">{leader.name}</span> {leader.text}.{' '}
             </>
           )}
           {notes.map((note) => `${note}. `)}

@@ -11,7 +11,7 @@ export interface MembersSummary {
   readonly tone: StatusTone
   readonly sentence: string
   /** The current leader, or null if there is none or it is unknown. */
-  readonly leader: { readonly name: string; readonly words: string } | null
+  readonly leader: { readonly name: string; readonly text: string } | null
   /** Additional sentences, without a final period. */
   readonly notes: readonly string[]
 }
@@ -72,10 +72,10 @@ function describeLeader({ cluster, changes, nowMs }: MembersSummaryInput): Membe
   const term = cluster.raftTerm === null ? '' : `, term ${cluster.raftTerm}`
   const { name, memberId } = cluster.leader
   const since = leaderSince(cluster, changes ?? [])
-  if (since === null) return { name: name || memberId, words: `since before the collector started${term}` }
+  if (since === null) return { name: name || memberId, text: `since before the collector started${term}` }
   const sinceMs = Date.parse(since)
   const clock = formatTimestamp(sinceMs, nowMs)
-  return { name: name || memberId, words: `since ${clock}, ${formatSpan(Math.max(0, nowMs - sinceMs))}${term}` }
+  return { name: name || memberId, text: `since ${clock}, ${formatSpan(Math.max(0, nowMs - sinceMs))}${term}` }
 }
 
 function notesOf({ members, changes, rangeLabel, nowMs }: MembersSummaryInput): readonly string[] {

@@ -42,10 +42,10 @@ export function ClusterBar({ clusters, attentionCount }: ClusterBarProps) {
         <FilterMenu
           dimensions={labels.map(({ name, values }) => ({
             id: name,
-            words: name,
+            label: name,
             body: () => (
               <FilterValues
-                words={name}
+                label={name}
                 chosen={selectedLabelValues(name, labelFilters)}
                 onChange={(chosen) => setLabelFilters(withLabelValues(labelFilters, name, chosen))}
                 values={values.map(({ value, count }) => ({ value, note: formatCount(count) }))}

@@ -135,7 +135,7 @@ function Workloads({ cluster, workloads }: { cluster: string; workloads: Overvie
   const search = useSharedSearch()
   if (workloads === undefined) return <LoadingValue />
   if (workloads === null || workloads.healthCounts.total === 0) return null
-  const { tone, label: words, detail } = workloadsStatus(workloads)
+  const { tone, label, detail } = workloadsStatus(workloads)
   const isHealthy = tone === 'ok' || tone === null
   return (
     <a
@@ -146,13 +146,13 @@ function Workloads({ cluster, workloads }: { cluster: string; workloads: Overvie
         isHealthy || tone === 'unknown' ? {} : { health: 'Degraded,Progressing' },
         search,
       )}
-      title={isHealthy ? words : undefined}
+      title={isHealthy ? label : undefined}
     >
       {isHealthy ? (
         <span className="dim">{formatCount(workloads.healthCounts.Healthy)} converged</span>
       ) : (
         <>
-          <Status tone={tone}>{words}</Status>
+          <Status tone={tone}>{label}</Status>
           <small className="clusters-indent">{detail}</small>
         </>
       )}

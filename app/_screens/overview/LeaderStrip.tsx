@@ -46,7 +46,7 @@ export function LeaderStrip({ clusters, changesOf, nowMs }: LeaderStripProps) {
     name: cluster.name,
     href: screenHref(cluster.name, 'members', { range: '24h' }),
     marks: leaderChangeMarks(changesOf(cluster.name) ?? []),
-    words: labelOf(cluster),
+    description: labelOf(cluster),
   }))
   return (
     <Panel title="Leader changes" note={'24 h'}>

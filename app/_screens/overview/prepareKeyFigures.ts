@@ -27,14 +27,14 @@ export function prepareKeyFigures(
   pending: readonly Pick<Alert, 'severity'>[] = [],
   nodes?: WorkloadsResponse,
 ) {
-  const { tone, label: words, detail } = clusterHealth(cluster, nowMs)
+  const { tone, label, detail } = clusterHealth(cluster, nowMs)
   // If the history is unavailable, show only that. The other figures are unknown, and no rules are evaluated.
-  if (cluster.historyUnavailable) return [{ title: 'Recording', screen: 'members', tone, value: words, detail }]
+  if (cluster.historyUnavailable) return [{ title: 'Recording', screen: 'members', tone, value: label, detail }]
   if (cluster.source === 'apiserver') {
     const nodesFigure = nodes === undefined ? loading : nodesStatus(nodes, cluster.state === 'live')
     // Omit values that cannot be read. If a missing permission is the reason, a separate note on the screen says so.
     return [
-      { title: 'Control plane', screen: 'metrics', tone, value: words, detail },
+      { title: 'Control plane', screen: 'metrics', tone, value: label, detail },
       ...(nodes?.counts.total === 0 ? [] : [{ title: 'Nodes', screen: 'members', ...nodesFigure }]),
       { title: 'Workloads', screen: 'workloads', ...workloads(cluster, facts) },
       ...(cluster.dbSizeBytes === null
@@ -44,7 +44,7 @@ export function prepareKeyFigures(
     ]
   }
   return [
-    { title: 'etcd health', screen: 'members', tone, value: words, detail },
+    { title: 'etcd health', screen: 'members', tone, value: label, detail },
     { title: 'Leader changes in range', screen: 'members', ...leaderChanges(cluster, facts, nowMs) },
     cluster.contents.kubernetes === false
       ? { title: 'Applications', screen: 'workloads', ...converged(cluster, applications) }
@@ -75,11 +75,11 @@ function workloads({ state }: Cluster, facts: ClusterFacts): Figure {
   if (facts.workloads === undefined) return loading
   if (facts.workloads === null) return unknown('Nothing is recorded yet')
   if (facts.workloads.derivedThrough === '0') return unknown('Not computed yet')
-  const { tone, label: words, detail } = workloadsStatus(facts.workloads)
+  const { tone, label, detail } = workloadsStatus(facts.workloads)
   if (tone === null) return { tone: 'unknown', value: 'None', detail: 'No Kubernetes workloads were found' }
   return state === 'live'
-    ? { tone, value: words, detail }
-    : { tone: 'unknown', value: words, detail: 'Last recorded state' }
+    ? { tone, value: label, detail }
+    : { tone: 'unknown', value: label, detail: 'Last recorded state' }
 }
 
 function converged({ state }: Cluster, applications: readonly Application[] | undefined): Figure {
@@ -91,11 +91,11 @@ function converged({ state }: Cluster, applications: readonly Application[] | un
 function database(cluster: Cluster, nowMs: number): Figure {
   const { dbSizeBytes, quotaBytes } = cluster
   if (dbSizeBytes === null) return unknown('')
-  const { tone, label: words } = quotaStatus(cluster, nowMs)
+  const { tone, label } = quotaStatus(cluster, nowMs)
   return {
     tone: tone === 'neutral' ? (quotaBytes === null ? 'unknown' : 'ok') : tone,
     value: `${formatBytes(dbSizeBytes)}${quotaBytes === null ? '' : ` of ${formatBytes(quotaBytes)}`}`,
-    detail: words,
+    detail: label,
   }
 }
 

@@ -150,7 +150,7 @@ function groupColumns(by: 'namespace' | 'kind'): readonly Column<WorkloadGroup>[
       cell: ({ outcomes }) => <Outcomes outcomes={outcomes} isBrief />,
       text: ({ outcomes }) =>
         outcomeParts(outcomes)
-          .map(({ words }) => words)
+          .map(({ label }) => label)
           .join(', '),
       width: 'minmax(180px, 2.2fr)',
     },
@@ -174,17 +174,17 @@ function Outcomes({ outcomes, isBrief = false }: { outcomes: WorkloadGroup['outc
   const parts = outcomeParts(outcomes)
   if (parts.length === 0) return <span className="dim">no rollouts</span>
   return (
-    <span className="outcomes" title={parts.map(({ words }) => words).join(', ')}>
-      {parts.map(({ outcome, count, words }) => (
+    <span className="outcomes" title={parts.map(({ label }) => label).join(', ')}>
+      {parts.map(({ outcome, count, label }) => (
         <span key={outcome}>
           <StatusMark tone={outcomeLabels[outcome].tone} size={8} />
           {isBrief ? (
             <>
               <span aria-hidden="true">{formatCount(count)}</span>
-              <span className="visually-hidden">{words}</span>
+              <span className="visually-hidden">{label}</span>
             </>
           ) : (
-            words
+            label
           )}
         </span>
       ))}

@@ -31,7 +31,7 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
   ]
   const fixed = (name: ListFilter, values: readonly string[]) => (
     <FilterValues
-      words={name}
+      label={name}
       chosen={filters.lists[name]}
       onChange={(chosen) => setList(name, chosen)}
       values={values.map((value) => ({ value }))}
@@ -58,12 +58,12 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
         dimensions={[
           {
             id: 'namespace',
-            words: 'namespace',
+            label: 'namespace',
             body: () => <CountedValues {...{ cluster, actions }} name="namespace" />,
           },
-          { id: 'kind', words: 'kind', body: () => <CountedValues {...{ cluster, actions }} name="kind" /> },
-          { id: 'health', words: 'health', body: () => fixed('health', healthStatuses) },
-          { id: 'status', words: 'kstatus', body: () => fixed('status', statuses) },
+          { id: 'kind', label: 'kind', body: () => <CountedValues {...{ cluster, actions }} name="kind" /> },
+          { id: 'health', label: 'health', body: () => fixed('health', healthStatuses) },
+          { id: 'status', label: 'kstatus', body: () => fixed('status', statuses) },
         ]}
       />
       {active.length + (filters.q === '' ? 0 : 1) > 1 && (
@@ -89,7 +89,7 @@ function CountedValues({ cluster, actions, name }: CountedValuesProps) {
     .sort((a, b) => a.value.localeCompare(b.value))
   return (
     <FilterValues
-      words={name}
+      label={name}
       chosen={actions.filters.lists[name]}
       onChange={(chosen) => actions.setList(name, chosen)}
       values={values}

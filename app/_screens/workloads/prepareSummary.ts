@@ -16,13 +16,13 @@ export const outcomeOrder: readonly RolloutOutcome[] = [
 export interface OutcomePart {
   readonly outcome: RolloutOutcome
   readonly count: number
-  readonly words: string
+  readonly label: string
 }
 
 export function outcomeParts(outcomes: WorkloadGroup['outcomes']): readonly OutcomePart[] {
   return outcomeOrder.flatMap((outcome) => {
     const count = outcomes[outcome]
-    return count === 0 ? [] : [{ outcome, count, words: `${count} ${outcomeLabels[outcome].words}` }]
+    return count === 0 ? [] : [{ outcome, count, label: `${count} ${outcomeLabels[outcome].label}` }]
   })
 }
 

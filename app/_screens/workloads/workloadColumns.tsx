@@ -286,8 +286,8 @@ function RolloutCell({ item }: CellProps) {
   const { endMs } = useRangeEnd()
   const rollout = item.lastRollout
   if (rollout === null) return <span className="dim">none</span>
-  const { tone, words } = outcomeLabels[rollout.outcome]
-  const took = rollout.convergedMs === null ? words : formatDuration(rollout.convergedMs)
+  const { tone, label } = outcomeLabels[rollout.outcome]
+  const took = rollout.convergedMs === null ? label : formatDuration(rollout.convergedMs)
   const usual = item.usualConvergeMs === null ? undefined : `Usually ${formatDuration(item.usualConvergeMs)}`
   return (
     <>

@@ -62,13 +62,13 @@ export const insightLabels: Readonly<Record<InsightKind, string>> = {
   HealthCheckFailed: 'Health check failed',
 }
 
-export const outcomeLabels: Readonly<Record<RolloutOutcome, { readonly tone: StatusTone; readonly words: string }>> = {
-  'in-progress': { tone: 'progress', words: 'running' },
-  converged: { tone: 'ok', words: 'converged' },
-  superseded: { tone: 'info', words: 'superseded' },
-  failed: { tone: 'critical', words: 'failed' },
-  'rolled-back': { tone: 'warn', words: 'rolled back' },
-  deleted: { tone: 'info', words: 'deleted' },
+export const outcomeLabels: Readonly<Record<RolloutOutcome, { readonly tone: StatusTone; readonly label: string }>> = {
+  'in-progress': { tone: 'progress', label: 'running' },
+  converged: { tone: 'ok', label: 'converged' },
+  superseded: { tone: 'info', label: 'superseded' },
+  failed: { tone: 'critical', label: 'failed' },
+  'rolled-back': { tone: 'warn', label: 'rolled back' },
+  deleted: { tone: 'info', label: 'deleted' },
 }
 
 export interface WorkloadReplicas {

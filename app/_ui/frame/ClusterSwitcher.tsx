@@ -23,7 +23,7 @@ const toMenuEntries = (clusters: readonly Cluster[]) =>
   clusters.map((one) => ({
     name: one.name,
     note: one.state === 'archived' ? 'archived' : one.version,
-    words: sourceLabel(one),
+    description: sourceLabel(one),
   }))
 
 export function ClusterSwitcher({ cluster, section }: { cluster: string | null; section: NavSection | null }) {
@@ -34,7 +34,8 @@ export function ClusterSwitcher({ cluster, section }: { cluster: string | null; 
   const mayConnect = useDenialReason('checkConnection') === null
   const first = cluster ?? clusters[0]?.name
   const title = cluster ?? 'All clusters'
-  const note = cluster === null ? (data === undefined ? ' ' : plural(data.length, 'cluster')) : (chosen?.words ?? ' ')
+  const note =
+    cluster === null ? (data === undefined ? ' ' : plural(data.length, 'cluster')) : (chosen?.description ?? ' ')
   const target = section ?? navSections[0]
   return (
     <Menu

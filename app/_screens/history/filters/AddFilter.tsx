@@ -54,7 +54,7 @@ export function AddFilter({ cluster, actions }: { cluster: string | null; action
     <FilterMenu
       dimensions={offeredFilters
         .filter((name) => hasKubernetes || !kubernetesFilters.includes(name))
-        .map((name) => ({ id: name, words: filterLabels[name], body: (done) => body(name, done) }))}
+        .map((name) => ({ id: name, label: filterLabels[name], body: (done) => body(name, done) }))}
     />
   )
 }
@@ -79,7 +79,7 @@ interface ValuesProps {
 function Values({ name, actions, values, loading = false }: ValuesProps) {
   return (
     <FilterValues
-      words={filterLabels[name]}
+      label={filterLabels[name]}
       chosen={actions.filters.lists[name]}
       onChange={(chosen) => actions.setList(name, chosen)}
       values={values}

@@ -41,10 +41,10 @@ export function FilterBar({
         value={filters.q}
         onChange={actions.setQuery}
       />
-      {active.map(({ filter, words, value }) => (
+      {active.map(({ filter, label, value }) => (
         <FilterChip
           key={filter}
-          name={words}
+          name={label}
           value={value}
           onRemove={() =>
             listFilters.some((one) => one === filter) ? actions.setList(filter, []) : actions.setText(filter, '')

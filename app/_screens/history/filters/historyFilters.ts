@@ -122,7 +122,7 @@ export function requestParams(filters: HistoryFilters): Query<'changes'> {
 
 export interface ActiveFilter {
   readonly filter: FilterName
-  readonly words: string
+  readonly label: string
   readonly value: string
 }
 
@@ -145,7 +145,7 @@ export function activeFilters({ lists, texts }: HistoryFilters): readonly Active
     ...listFilters.map((filter) => ({ filter, value: lists[filter].join(' or ') })),
     ...textFilters.map((filter) => ({ filter, value: texts[filter] })),
   ]
-  return chips.filter(({ value }) => value !== '').map((chip) => ({ ...chip, words: filterLabels[chip.filter] }))
+  return chips.filter(({ value }) => value !== '').map((chip) => ({ ...chip, label: filterLabels[chip.filter] }))
 }
 
 /** The URL update that removes every filter. */

@@ -65,7 +65,7 @@ function EventDescription({ cluster, one }: { cluster: string; one: NearbyEvent 
   if (one.kind !== 'change') {
     return (
       <span>
-        <b className="mono">{one.name}</b> {one.words}
+        <b className="mono">{one.name}</b> {one.text}
       </span>
     )
   }

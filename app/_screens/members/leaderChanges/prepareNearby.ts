@@ -9,7 +9,7 @@ export type NearbyEvent =
       readonly id: string
       readonly atMs: number
       readonly name: string
-      readonly words: string
+      readonly text: string
     }
 
 export interface NearbyInput {
@@ -50,8 +50,8 @@ function outages(states: readonly MemberState[]): readonly NearbyEvent[] {
   }
   return found.map(({ first: { memberId, name, from }, lastMs, backMs }) => {
     const atMs = Date.parse(from)
-    const words = `stopped responding, ${recoveryText(atMs, lastMs, backMs)}`
-    return { kind: 'member', id: `down-${memberId}-${atMs}`, atMs, name: name || memberId, words }
+    const text = `stopped responding, ${recoveryText(atMs, lastMs, backMs)}`
+    return { kind: 'member', id: `down-${memberId}-${atMs}`, atMs, name: name || memberId, text }
   })
 }
 
@@ -67,7 +67,7 @@ function defragmentations(response: SeriesResponse | undefined): readonly Nearby
     const name = labels.member ?? labels.member_id
     if (first === undefined || name === undefined) return []
     return [
-      { kind: 'defrag', id: `defrag-${name}-${first[0]}`, atMs: first[0], name, words: 'defragmented its database' },
+      { kind: 'defrag', id: `defrag-${name}-${first[0]}`, atMs: first[0], name, text: 'defragmented its database' },
     ]
   })
 }

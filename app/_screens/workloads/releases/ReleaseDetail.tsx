@@ -81,7 +81,7 @@ export function ReleaseDetail({ cluster, revision }: { cluster: string; revision
                 </div>
                 {rollout !== null && (
                   <span className="note-time">
-                    {outcomeLabels[rollout.outcome].words}
+                    {outcomeLabels[rollout.outcome].label}
                     {rollout.convergedMs !== null && <small>in {formatDuration(rollout.convergedMs)}</small>}
                   </span>
                 )}

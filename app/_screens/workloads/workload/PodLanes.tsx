@@ -71,9 +71,9 @@ export function PodLanes({ cluster, pods, total, workloadName, endMs, selectedMa
                   title={segment.label}
                   style={{ left: `${segment.from * 100}%`, width: `${(segment.to - segment.from) * 100}%` }}
                 >
-                  {segment.words !== '' &&
-                    segment.words.length * CHAR_PX + LABEL_PADDING_PX <= (segment.to - segment.from) * width && (
-                      <em>{segment.words}</em>
+                  {segment.caption !== '' &&
+                    segment.caption.length * CHAR_PX + LABEL_PADDING_PX <= (segment.to - segment.from) * width && (
+                      <em>{segment.caption}</em>
                     )}
                 </div>
               ))}

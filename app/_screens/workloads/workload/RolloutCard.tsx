@@ -38,7 +38,7 @@ export function RolloutCard({ cluster, workload, rollout, endMs, onClose }: Roll
       <dl className="kv">
         <dt>Outcome</dt>
         <dd>
-          <Status tone={rolloutTone(rollout, endMs)}>{outcomeLabels[rollout.outcome].words}</Status>
+          <Status tone={rolloutTone(rollout, endMs)}>{outcomeLabels[rollout.outcome].label}</Status>
         </dd>
         <dt>Changed</dt>
         <dd>

@@ -112,7 +112,7 @@ function rolloutColumns({ cluster, key, rollouts, endMs }: ColumnsInput): readon
       head: 'Outcome',
       cell: (rollout) => (
         <Status tone={rolloutTone(rollout, endMs)}>
-          {rollout.outcome === 'in-progress' ? 'not converged' : outcomeLabels[rollout.outcome].words}
+          {rollout.outcome === 'in-progress' ? 'not converged' : outcomeLabels[rollout.outcome].label}
         </Status>
       ),
       text: ({ outcome }) => outcome,

@@ -44,7 +44,7 @@ export interface PodSegment {
   readonly to: number
   readonly phase: PodPhase
   /** The phase's reason, which is shown inside the bar if it fits. Empty if the pod is ready or there is no reason. */
-  readonly words: string
+  readonly caption: string
   readonly label: string
 }
 
@@ -104,14 +104,14 @@ function segmentsOf(pod: WorkloadPod, scale: XScale, widthPx: number, endMs: num
     const from = Math.max(0, scale.positionOf(fromMs))
     const to = Math.min(1, scale.positionOf(toMs))
     if (to < 0 || from > 1 || to < from) continue
-    const words = phase === 'ready' || reason === null ? '' : reason
+    const caption = phase === 'ready' || reason === null ? '' : reason
     const why = reason === null ? '' : `, ${reason}`
     const label = `${phaseLabels[phase]}${why}: ${formatClock(fromMs)}, for ${formatDuration(Math.max(0, toMs - fromMs))}`
     const last = segments[segments.length - 1]
     if (last !== undefined && (to - last.from) * widthPx < 1) {
       const worse = rank[phase] < rank[last.phase]
-      segments[segments.length - 1] = worse ? { from: last.from, to, phase, words, label } : { ...last, to }
-    } else segments.push({ from, to, phase, words, label })
+      segments[segments.length - 1] = worse ? { from: last.from, to, phase, caption, label } : { ...last, to }
+    } else segments.push({ from, to, phase, caption, label })
   }
   return segments
 }

@@ -65,8 +65,8 @@ export const ROLLOUT_MARK = 'rollout-'
 export function rolloutMarks(rollouts: readonly Rollout[]): readonly ChartMark[] {
   return rollouts.map((rollout) => {
     const ms = Date.parse(rollout.startedAt)
-    const { words } = outcomeLabels[rollout.outcome]
-    const took = rollout.convergedMs === null ? words : `${words} in ${formatDuration(rollout.convergedMs)}`
+    const { label } = outcomeLabels[rollout.outcome]
+    const took = rollout.convergedMs === null ? label : `${label} in ${formatDuration(rollout.convergedMs)}`
     return {
       id: `${ROLLOUT_MARK}${rollout.generation}`,
       ms,

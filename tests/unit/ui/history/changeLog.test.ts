@@ -48,7 +48,7 @@ describe('history filters in the URL', () => {
   })
 
   it('shows one chip per filter and joins list values with "or"', () => {
-    expect(activeFilters(filtersOf('namespace=shop,data&prefix=x')).map(({ words, value }) => [words, value])).toEqual([
+    expect(activeFilters(filtersOf('namespace=shop,data&prefix=x')).map(({ label, value }) => [label, value])).toEqual([
       ['namespace', 'shop or data'],
       ['prefix', 'x'],
     ])

@@ -114,22 +114,22 @@ describe('events around a leader change', () => {
     const found = prepareNearby({ changes: [changed], states, defrag })
     expect(found.map((one) => one.kind)).toEqual(['defrag', 'change', 'member'])
     expect(found[2]).toMatchObject({ name: 'etcd-a', atMs: NOW_MS + 10_000 })
-    expect(found[2]?.kind === 'member' && found[2].words).toMatch(
+    expect(found[2]?.kind === 'member' && found[2].text).toMatch(
       /^stopped responding, back at \d\d:\d\d:\d\d \(1 min\)$/,
     )
   })
 
   it('does not report a recovery while the member is still down', () => {
     const [outage] = prepareNearby({ changes: [], states: [memberState('a', 'down', 0, 30)], defrag: undefined })
-    expect(outage).toMatchObject({ words: expect.stringMatching(/^stopped responding, still down at/) })
+    expect(outage).toMatchObject({ text: expect.stringMatching(/^stopped responding, still down at/) })
   })
 
   it('does not count a gap in observation as recovery', () => {
     const down = [memberState('a', 'down', 0, 4), memberState('a', 'down', 12, 14)]
     const backAt = (seconds: number) =>
       prepareNearby({ changes: [], states: [...down, memberState('a', 'follower', seconds, 60)], defrag: undefined })
-    expect(backAt(15)).toMatchObject([{ words: expect.stringMatching(/back at .* \(15 s\)$/) }])
-    expect(backAt(40)).toMatchObject([{ words: expect.stringMatching(/recovered between .* \(not observed\)$/) }])
+    expect(backAt(15)).toMatchObject([{ text: expect.stringMatching(/back at .* \(15 s\)$/) }])
+    expect(backAt(40)).toMatchObject([{ text: expect.stringMatching(/recovered between .* \(not observed\)$/) }])
   })
 
   it('merges consecutive down states into one outage', () => {

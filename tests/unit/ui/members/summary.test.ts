@@ -223,12 +223,12 @@ describe('members summary', () => {
 
   it('names the leader, its start time and the term', () => {
     expect(summarize(threeMembers()).leader).toMatchObject({ name: 'etcd-b' })
-    expect(summarize(threeMembers()).leader?.words).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
+    expect(summarize(threeMembers()).leader?.text).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
   })
 
   describe('when the collector started after the leader', () => {
     const leader = { memberId: '1b', name: 'etcd-b', since: null }
-    const tenure = (changes: readonly LeaderChange[]) => summarize(threeMembers(), { leader }, changes).leader?.words
+    const tenure = (changes: readonly LeaderChange[]) => summarize(threeMembers(), { leader }, changes).leader?.text
 
     it('takes the start time from the recorded change to this term', () => {
       expect(tenure([leaderChange()])).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
@@ -257,11 +257,11 @@ describe('leader change counts', () => {
   const planned = leaderChange({ planned: true, classification: 'planned' })
   const unplanned = leaderChange()
   it.each([
-    { changes: [], words: 'No leader change seen in 6 h' },
-    { changes: [unplanned], words: '1 unplanned change in 6 h' },
-    { changes: [planned, planned], words: '2 planned changes in 6 h' },
-    { changes: [unplanned, planned, planned], words: '1 unplanned and 2 planned changes in 6 h' },
-  ])('formats "$words"', ({ changes, words: tenure }) => {
+    { changes: [], text: 'No leader change seen in 6 h' },
+    { changes: [unplanned], text: '1 unplanned change in 6 h' },
+    { changes: [planned, planned], text: '2 planned changes in 6 h' },
+    { changes: [unplanned, planned, planned], text: '1 unplanned and 2 planned changes in 6 h' },
+  ])('formats "$text"', ({ changes, text: tenure }) => {
     expect(formatLeaderChangeCounts(changes, '6 h')).toBe(tenure)
   })
 })

@@ -153,8 +153,8 @@ describe('cluster health', () => {
       'wrong CA',
     ],
     ['just started', { state: 'backfilling', quorum: quorum(0, 0) }, 'unknown', 'Members not seen yet', 'connecting'],
-  ])('describes the case: %s', (_, facts, tone, words, detail) => {
-    expect(clusterHealth(cluster(facts))).toEqual({ tone, label: words, detail })
+  ])('describes the case: %s', (_, facts, tone, label, detail) => {
+    expect(clusterHealth(cluster(facts))).toEqual({ tone, label, detail })
   })
 })
 
@@ -304,8 +304,8 @@ it.each<[string, Partial<Cluster>, string, string]>([
   ],
   ['switched off', { quotaBytes: null, noQuota: true }, 'neutral', 'no quota'],
   ['not reported', { quotaBytes: null }, 'neutral', 'quota unknown (default 2 GiB)'],
-])('describes the quota: %s', (_, facts, tone, words) => {
-  expect(quotaStatus(cluster(facts), now)).toEqual({ tone, label: words })
+])('describes the quota: %s', (_, facts, tone, label) => {
+  expect(quotaStatus(cluster(facts), now)).toEqual({ tone, label })
 })
 
 it('announces a long read of the keyspace, and the derivation of workloads after it', () => {

@@ -182,7 +182,7 @@ describe('pod lanes', () => {
       phaseInterval(4.998, 4.997, 'ready'),
     ]
     const [lane] = lanes([pod('a', { stretches: briefPhases })])
-    expect(lane?.segments.map(({ phase, words }) => [phase, words])).toEqual([['waiting', 'OOMKilled']])
+    expect(lane?.segments.map(({ phase, caption }) => [phase, caption])).toEqual([['waiting', 'OOMKilled']])
   })
 
   it.each([
@@ -235,8 +235,8 @@ describe('rollout duration', () => {
     [done(20_000, 0.4), 'faster than the usual 48 s'],
     [rollout('9', { ratio: null, usualMs: null }), null],
     [rollout('9', { ratio: 0.5, outcome: 'superseded' }), 'usually 48 s'],
-  ] as const)('describes the duration relative to the usual one', (one, words) => {
-    expect(compareWithUsual(one)).toBe(words)
+  ] as const)('describes the duration relative to the usual one', (one, text) => {
+    expect(compareWithUsual(one)).toBe(text)
   })
 
   it('marks the usual duration on the bar and flags an overflow', () => {
@@ -249,9 +249,9 @@ describe('rollout duration', () => {
   })
 
   it('summarizes all converged rollouts', () => {
-    const words = (count: number, p50Ms: number | null) =>
+    const text = (count: number, p50Ms: number | null) =>
       describeConvergeHistory({ count, p50Ms, p90Ms: p50Ms, p99Ms: p50Ms })
-    expect([words(0, null), words(1, 1850), words(6, 4000)]).toEqual([
+    expect([text(0, null), text(1, 1850), text(6, 4000)]).toEqual([
       'no completed rollouts',
       '1 completed rollout, in 1.85 s',
       '6 completed rollouts, median 4 s',
@@ -266,11 +266,11 @@ describe('rollout duration', () => {
 
   it('summarizes the failures of a rollout', () => {
     const failure = (reason: string) => ({ at: ago(0), revision: '1', object: 'Pod a', reason, message: null })
-    const words = (...reasons: string[]) => summarizeFailures({ failures: reasons.map(failure) })
-    expect(words()).toBeNull()
-    expect(words('OOMKilled')).toBe('OOMKilled')
-    expect(words('OOMKilled', 'OOMKilled')).toBe('OOMKilled, 2 times')
-    expect(words('OOMKilled', 'BackOff', 'Evicted')).toBe('OOMKilled and 2 more')
+    const text = (...reasons: string[]) => summarizeFailures({ failures: reasons.map(failure) })
+    expect(text()).toBeNull()
+    expect(text('OOMKilled')).toBe('OOMKilled')
+    expect(text('OOMKilled', 'OOMKilled')).toBe('OOMKilled, 2 times')
+    expect(text('OOMKilled', 'BackOff', 'Evicted')).toBe('OOMKilled and 2 more')
   })
 })
 

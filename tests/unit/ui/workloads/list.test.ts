@@ -238,8 +238,8 @@ describe('replica progress', () => {
     ['does not show an unknown count as zero', { ...base, kind: 'Job', available: null }, 'unknown of 6 succeeded'],
     ['shows only the actual count without a desired one', { ...base, desired: null }, '3 available'],
     ['returns null without counts', { ...base, desired: null, current: null, ready: null, available: null }, null],
-  ] as const)('%s', (_, counts, words) => {
-    expect(formatReplicaProgress(counts)).toBe(words)
+  ] as const)('%s', (_, counts, label) => {
+    expect(formatReplicaProgress(counts)).toBe(label)
   })
 
   it('is below target only if both counts are known and the actual one is lower', () => {
@@ -307,14 +307,14 @@ describe('workload summaries', () => {
     [{ count: 1, p50Ms: 31_000, p90Ms: 31_000, p99Ms: 31_000 }, '1 completed rollout, in 31 s'],
     [{ count: 9, p50Ms: 48_000, p90Ms: 72_000, p99Ms: 72_000 }, '9 completed rollouts, median 48 s'],
     [{ count: 41, p50Ms: 48_000, p90Ms: 72_000, p99Ms: 181_000 }, '41 completed rollouts, median 48 s, p90 1 min 12 s'],
-  ] as const)('describes the convergence times %o', (converge, words) => {
-    expect(describeConvergeTimes(converge)).toBe(words)
+  ] as const)('describes the convergence times %o', (converge, label) => {
+    expect(describeConvergeTimes(converge)).toBe(label)
   })
 
   const none = { 'in-progress': 0, converged: 0, superseded: 0, failed: 0, 'rolled-back': 0, deleted: 0 }
 
   it('lists the worst outcome first and omits zero counts', () => {
-    expect(outcomeParts({ ...none, converged: 4, failed: 1 }).map(({ words }) => words)).toEqual([
+    expect(outcomeParts({ ...none, converged: 4, failed: 1 }).map(({ label }) => label)).toEqual([
       '1 failed',
       '4 converged',
     ])
@@ -330,8 +330,8 @@ describe('workload summaries', () => {
       '2 of 2 not converged',
       '1 Degraded, 1 Progressing',
     ],
-  ] as const)('summarizes the workloads of a cluster for the overview', (list, tone, words, detail) => {
-    expect(workloadsStatus(list)).toEqual({ tone, label: words, detail })
+  ] as const)('summarizes the workloads of a cluster for the overview', (list, tone, label, detail) => {
+    expect(workloadsStatus(list)).toEqual({ tone, label, detail })
   })
 })
 
