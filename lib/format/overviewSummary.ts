@@ -7,7 +7,7 @@ import { formatTimestamp, plural } from './units'
 
 /** Builds the headline of the overview page from the most severe problems of all clusters. */
 
-export interface OverviewSummary {
+export interface HeadlineText {
   readonly tone: StatusTone
   readonly sentence: string
   readonly reasons: string
@@ -82,7 +82,7 @@ export function overviewSummary(
   all: readonly Cluster[],
   factsOf: (cluster: string) => ClusterFacts,
   nowMs: number,
-): OverviewSummary {
+): HeadlineText {
   const clusters = all.filter((cluster) => cluster.state !== 'archived')
   const summary = healthSummary(clusters, factsOf, nowMs)
   // The headline of a single healthy cluster already contains the overload notice.
@@ -104,7 +104,7 @@ function healthSummary(
   clusters: readonly Cluster[],
   factsOf: (cluster: string) => ClusterFacts,
   nowMs: number,
-): OverviewSummary {
+): HeadlineText {
   if (clusters.length === 0) return { tone: 'unknown', sentence: 'No cluster is watched', reasons: '' }
   const affected = clusters
     .map((cluster) => ({ cluster, reasons: attentionReasons(cluster, factsOf(cluster.name), nowMs) }))
@@ -140,7 +140,7 @@ function healthSummary(
 const maxNamedClusters = 4
 const severityRank = (reasons: readonly Reason[]) => (reasons.some(({ tone }) => tone === 'critical') ? 1 : 0)
 
-function healthySummary(clusters: readonly Cluster[], nowMs: number): OverviewSummary {
+function healthySummary(clusters: readonly Cluster[], nowMs: number): HeadlineText {
   const [only] = clusters
   if (clusters.length === 1 && only !== undefined) {
     const health = clusterHealth(only, nowMs)

@@ -1,6 +1,6 @@
 import { formatCount, formatRoundedDuration, formatTimestamp, plural } from '@/app/_client/format'
-import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Alert, Channel, Silence } from '@/lib/contract'
+import type { HeadlineText } from '@/lib/format/overviewSummary'
 import { highestSeverity, severitiesDescending, severityRank, severityTone, unsuppressed } from '@/lib/format/severity'
 
 /** Sorts by severity, then newest first. Alerts that are silenced or superseded by a more severe one come last. */
@@ -15,12 +15,6 @@ export function sortAlerts(alerts: readonly Alert[]): readonly Alert[] {
   )
 }
 
-export interface AlertsSummary {
-  readonly tone: StatusTone
-  readonly sentence: string
-  readonly reasons: string
-}
-
 export function alertsSummary(input: {
   readonly cluster: string
   readonly firing: readonly Alert[]
@@ -28,7 +22,7 @@ export function alertsSummary(input: {
   readonly silences: readonly Silence[]
   readonly channels: readonly Channel[] | undefined
   readonly nowMs: number
-}): AlertsSummary {
+}): HeadlineText {
   const { cluster, firing, pending, nowMs } = input
   const active = unsuppressed(firing)
   const notes = [...severityNotes(active, nowMs), ...silenceNotes(firing, input.silences, nowMs)]

@@ -2,7 +2,7 @@
 
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query'
 import { useEffect, useRef } from 'react'
-import { request } from '@/app/_client/api'
+import { type RangeParams, request } from '@/app/_client/api'
 import { ApiProblem } from '@/app/_client/apiProblem'
 import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { useCluster } from '@/app/_client/queries'
@@ -97,17 +97,12 @@ function continuousSince(cluster: Cluster | undefined): number | null {
   return cluster.epochs.length === 1 && cluster.gaps.length === 0 ? Date.parse(cluster.firstTime) : null
 }
 
-interface DefaultCompareTimes {
-  readonly from: string
-  readonly to: string
-}
-
 /**
  * Fills in the URL's comparison times if `from` is missing. `from` becomes the earliest recorded time in the page's
  * range, and `to` defaults to the end of the range. The URL updates asynchronously, so the hook returns the two times
  * until the URL has them. At any other time, it returns null.
  */
-export function useDefaultCompareTimes(cluster: string): DefaultCompareTimes | null {
+export function useDefaultCompareTimes(cluster: string): RangeParams | null {
   const [from] = useUrlParam('from')
   const { span, following } = useRange()
   const clusterQuery = useCluster(cluster)

@@ -4,6 +4,7 @@ import type { InsightKind, WorkloadItem, WorkloadsResponse } from '@/lib/contrac
 import { sectionOf, type WorkloadSection, workloadSections } from '@/lib/core/cluster/workloadOrder'
 import { notConverged, workloadsStatus } from '@/lib/format/clusterStatus'
 import { insightSeverity } from '@/lib/format/insightSeverity'
+import type { HeadlineText } from '@/lib/format/overviewSummary'
 import {
   healthForMs,
   healthTone,
@@ -42,12 +43,6 @@ export function prepareListRows({ items, sectionCounts, total }: WorkloadsRespon
 export const rowRank = (row: ListRow): number =>
   workloadSections.indexOf(row.group) * 2 + (row.kind === 'group' ? 0 : 1)
 
-export interface ListSummary {
-  readonly tone: StatusTone
-  readonly sentence: string
-  readonly reasons: string
-}
-
 /** The headline names at most this many workloads, worst first. */
 const MAX_NAMED = 3
 
@@ -61,7 +56,7 @@ export interface ListSummaryInput {
   readonly filtered: boolean
 }
 
-export function summarizeWorkloadList({ list, endMs, when, filtered }: ListSummaryInput): ListSummary {
+export function summarizeWorkloadList({ list, endMs, when, filtered }: ListSummaryInput): HeadlineText {
   const { healthCounts: counts, withInsight } = list
   const then = when === '' ? '' : ` ${when}`
   const are = when === '' ? 'are' : 'were'

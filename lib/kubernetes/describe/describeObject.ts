@@ -1,8 +1,9 @@
 /** Describes a change of a Kubernetes object. Pure except for a bounded cache of decoded objects. */
+
 import type { ChangeOp, Significance } from '../../contract/history/change'
 import { createBoundedCache } from '../../core/boundedCache'
 import { DecodedObjectCache, type DecodedValue } from '../decode/decodedObjectCache'
-import { bufferOf, type JsonObject } from '../decode/decodeObject'
+import { bufferOf, type JsonObject, kindOf } from '../decode/decodeObject'
 import { describeReencryption, encryptionOf, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { type ParsedKey, plainResourceOfText } from '../decode/parseKey'
 import { type ChangeToDescribe, type Described, opOf, rewrittenSummary } from './described'
@@ -148,10 +149,6 @@ class RecentWrites {
     this.#atMs.set(key, observedMs, key.length)
     return { observedMs, previousWriteMs: before !== null && observedMs - before < minQuietPeriodMs ? before : null }
   }
-}
-
-function kindOf(object: JsonObject): string {
-  return typeof object.kind === 'string' ? object.kind : ''
 }
 
 /** Summarises a value that cannot be decoded because it is encrypted, CBOR or corrupt. */

@@ -2,9 +2,10 @@
  * Summarises and classifies the net difference between two values of a key, across any number of writes.
  * describeObject.ts does the same for a single write.
  */
+
 import type { Significance } from '../../contract/history/change'
 import { decodeValue } from '../decode/decodedObjectCache'
-import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { isJsonObject, type JsonObject, kindOf } from '../decode/decodeObject'
 import { describeReencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { compareFingerprints, type ParsedFingerprint, readFingerprint } from '../redact/fingerprint'
 import { entriesSummary } from '../redact/secretEntries'
@@ -89,10 +90,6 @@ const storedForm = ({ encryption }: ParsedFingerprint) => ({ encryption, bytes: 
 
 function isAbsent({ value, fingerprint }: NetSide): boolean {
   return value === null && fingerprint === null
-}
-
-function kindOf(object: JsonObject): string {
-  return typeof object.kind === 'string' ? object.kind : ''
 }
 
 function uidOf({ metadata }: JsonObject): unknown {

@@ -1,5 +1,5 @@
 import { stringifyExactJson } from '../../core/json/exactJson'
-import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { isJsonObject, type JsonObject, metadataOf } from '../decode/decodeObject'
 import type { Difference } from './differences'
 import type { ObjectChange } from './objectChange'
 
@@ -34,10 +34,6 @@ export function evidenceOfOutsideWrite(
   return changedWithoutManager(old, now, change, timing)
     ? `no manager is entered for it, the newest at ${newestManagerTime(now)}`
     : null
-}
-
-function metadataOf(object: JsonObject): JsonObject {
-  return isJsonObject(object.metadata) ? object.metadata : {}
 }
 
 function isManaged(metadata: JsonObject): boolean {

@@ -3,7 +3,7 @@
  * User-defined fields are kept. Server-managed and harmful fields are removed, as docs/guides/rollback.md explains.
  */
 
-import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { isJsonObject, type JsonObject, metadataOf } from '../decode/decodeObject'
 import { managersOf } from '../describe/managedFields'
 import { isJob, volumeRemarks, withoutBinding } from './boundFields'
 import { immutableFieldsRemark } from './immutableFields'
@@ -68,10 +68,6 @@ export function restorableObject(recorded: JsonObject, live: JsonObject | null):
 function immutableRemarks(recorded: JsonObject, live: JsonObject | null): string[] {
   const remark = live === null ? null : immutableFieldsRemark(recorded, live)
   return remark === null ? [] : [remark]
-}
-
-function metadataOf(object: JsonObject): JsonObject {
-  return isJsonObject(object.metadata) ? object.metadata : {}
 }
 
 function userMetadata(metadata: JsonObject): JsonObject {

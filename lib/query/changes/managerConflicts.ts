@@ -8,6 +8,7 @@ import type { ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../s
 import { parseRange, timeOf } from '../common/instant'
 import { textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
+import type { Span } from '../incidents/timeline/span'
 import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
 
@@ -22,11 +23,6 @@ const minReversions = 4
 const existence = '(existence)'
 
 type Reader = Pick<StoreReader, 'changes' | 'valueAt'>
-
-interface Span {
-  readonly fromMs: number
-  readonly toMs: number
-}
 
 interface Write {
   readonly atMs: number

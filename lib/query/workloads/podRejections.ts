@@ -2,6 +2,7 @@ import type { StoredInsight, TrackedRow } from '../../store/interfaces/workloads
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { prefixRange } from '../common/keyBytes'
 import { mapInBatches } from '../common/mapInBatches'
+import type { ExplainPoint } from '../explain/objectHistory'
 import { eventOf, prefixOf } from './events'
 
 /**
@@ -17,24 +18,18 @@ const freshMs = 3_600_000
 const maxWorkloads = 50
 const maxEvents = 20
 
-interface Point {
-  readonly epoch: number
-  readonly revision: bigint
-  readonly atMs: number
-}
-
 /** Adds a `PodsRefused` insight to the workloads whose Pods are rejected. */
 export async function withPodRejections(
   reader: Pick<StoreReader, 'lastVersions'>,
   cluster: ClusterRow,
-  point: Point,
+  point: ExplainPoint,
   rows: readonly TrackedRow[],
 ): Promise<TrackedRow[]> {
   return addInsights(rows, await podRejections(reader, cluster, point, rows))
 }
 
 /** The `PodsRefused` insights of the whole cluster, by key ID. */
-export async function allPodRejections(reader: StoreReader, cluster: ClusterRow, point: Point) {
+export async function allPodRejections(reader: StoreReader, cluster: ClusterRow, point: ExplainPoint) {
   // Read extra rows, because the store's `lackPods` filter is broader than `lacksPods` and matches running Jobs.
   const filter = { kinds: eventOnlyKinds, that: 'lackPods', newest: 20 * maxWorkloads } as const
   const rows = await reader.trackedAt(cluster, point.epoch, point.revision, 'workload', filter)
@@ -44,7 +39,7 @@ export async function allPodRejections(reader: StoreReader, cluster: ClusterRow,
 async function podRejections(
   reader: Pick<StoreReader, 'lastVersions'>,
   cluster: ClusterRow,
-  { epoch, revision, atMs }: Point,
+  { epoch, revision, atMs }: ExplainPoint,
   rows: readonly TrackedRow[],
 ): Promise<Map<number, StoredInsight>> {
   const found = new Map<number, StoredInsight>()

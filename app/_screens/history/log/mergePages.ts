@@ -14,16 +14,11 @@ export interface ChangeLog {
   readonly nextCursor: string | null
 }
 
-interface Page {
-  readonly items: readonly LoggedChange[]
-  readonly nextCursor: string | null
-}
-
 /** A log with more items than this is reset to its newest page, which bounds memory in a tab left open for days. */
 export const MAX_ITEMS = 150_000
 
 /** Merges a refetched newest page into the log. If they do not overlap, the page replaces the log to avoid a hole. */
-export function mergeNewestPage(loaded: ChangeLog | undefined, head: Page): ChangeLog {
+export function mergeNewestPage(loaded: ChangeLog | undefined, head: ChangeLog): ChangeLog {
   const last = head.items[head.items.length - 1]
   if (loaded === undefined || last === undefined || head.nextCursor === null) return head
   const overlap = loaded.items.findIndex((item) => rowIdOf(item) === rowIdOf(last))
@@ -34,7 +29,7 @@ export function mergeNewestPage(loaded: ChangeLog | undefined, head: Page): Chan
 }
 
 /** Appends an older page that was fetched with the cursor `after`. Ignores it if the log's cursor has changed since. */
-export function appendOlderPage(loaded: ChangeLog, after: string, page: Page): ChangeLog {
+export function appendOlderPage(loaded: ChangeLog, after: string, page: ChangeLog): ChangeLog {
   if (loaded.nextCursor !== after) return loaded
   return { items: [...loaded.items, ...page.items], nextCursor: page.nextCursor }
 }

@@ -1,15 +1,10 @@
 import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
-import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Explanation, WorkloadResponse } from '@/lib/contract'
+import type { HeadlineText } from '@/lib/format/overviewSummary'
 import { shownMessage, shownReason } from '../shownReason'
 import { formatReplicaProgress, healthForMs, healthTone } from '../workloadLabels'
 
 /** The headline of one workload: its health, for how long, and its usual time to converge. */
-export interface WorkloadHeadline {
-  readonly tone: StatusTone
-  readonly sentence: string
-  readonly reasons: string
-}
 
 export interface WorkloadHeadlineInput {
   readonly workload: Pick<WorkloadResponse, 'current' | 'deletedAt'>
@@ -29,7 +24,7 @@ const joinSentences = (parts: readonly (string | null)[]): string =>
     .map((part) => (/[.!?]$/.test(part ?? '') ? part : `${part}.`))
     .join(' ')
 
-export function workloadHeadline({ workload, endMs, live, nowMs, symptom }: WorkloadHeadlineInput): WorkloadHeadline {
+export function workloadHeadline({ workload, endMs, live, nowMs, symptom }: WorkloadHeadlineInput): HeadlineText {
   const { current, deletedAt } = workload
   if (current === null) {
     const when = deletedAt === null ? '' : ` at ${formatTimestamp(Date.parse(deletedAt), nowMs)}`
