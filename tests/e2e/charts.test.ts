@@ -24,6 +24,12 @@ const window = { fromMs: 0, toMs: 0 }
 
 const api = async (path: string) => (await fetch(`${product.address}/api/v1/clusters/default/${path}`)).json()
 
+const untilScrapedAfter = (ms: number) =>
+  until('Prometheus to scrape every member', async () => {
+    const scraped = await prometheus.query(`timestamp(up) > ${ms / 1000}`, Date.now())
+    return scraped.size === 3
+  })
+
 beforeAll(async () => {
   etcd = await startEtcd({ version: '3.5', members: 3, args: ['--metrics=extensive'] })
   clients = etcd.endpoints.map((hosts) => new Etcd3({ hosts }))
@@ -53,7 +59,7 @@ beforeAll(async () => {
     toMs: (Math.ceil(Date.now() / ms) + 1) * ms,
   }))
   Object.assign(window, windows.sort((a, b) => a.toMs - b.toMs)[0])
-  await sleep(window.fromMs + 3_000 - Date.now())
+  await untilScrapedAfter(window.fromMs + 2_000)
   const statuses = await Promise.all(clients.map((client) => client.maintenance.status()))
   const leader = statuses.findIndex(({ leader, header }) => leader === header.member_id)
   const follower = (leader + 1) % 3
@@ -67,7 +73,7 @@ beforeAll(async () => {
     await client.get(`/load/${i % 50}`)
     await sleep(20)
   }
-  await sleep(window.toMs + 2_000 - Date.now())
+  await untilScrapedAfter(window.toMs + 1_000)
 })
 
 afterAll(async () => {
