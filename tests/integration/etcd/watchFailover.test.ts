@@ -181,8 +181,8 @@ describe('a slow consumer', () => {
       return Date.now() - settledAt.sinceMs > 1_500
     })
     // The member has 120 MB to send, but must stop once the buffers are full. The limit leaves room for the watch's
-    // queue, the 2 MiB messages that gRPC buffers, and two 8 MiB flow control windows.
-    expect(proxy.bytesDown).toBeLessThan(70_000_000)
+    // queue, the one 2 MiB message that gRPC buffers, and two 8 MiB flow control windows.
+    expect(proxy.bytesDown).toBeLessThan(32_000_000)
     release()
     await watch.through(head)
     expect(watch.events).toHaveLength(keys)

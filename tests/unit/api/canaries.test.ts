@@ -141,7 +141,8 @@ it('never leaks a secret to stored values, database files, responses or exports,
       const response = await callRoute(name, query)
       const label = `${name} ${JSON.stringify(query)} to ${caller.role}`
       // A caller who is limited to a namespace gets a 404 for keys that have no namespace.
-      expect(response.status, label).toBe(caller.namespaces !== null && response.status === 404 ? 404 : 200)
+      const isHidden = caller.namespaces !== null && query.key === '/app/tokens/one'
+      expect(response.status, label).toBe(isHidden ? 404 : 200)
       expectNone(label, await response.text())
     }
   }

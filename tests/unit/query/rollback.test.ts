@@ -1,11 +1,13 @@
-import { describe, expect, it } from 'vitest'
+import { readdirSync, statSync, writeFileSync } from 'node:fs'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { endpoints } from '@/lib/contract'
 import { exportKeys } from '@/lib/query/changes/export'
 import { rollback } from '@/lib/query/restore/rollback'
 import type { ChangeInput } from '@/lib/store'
-import { testDatabase } from '../store/testDatabase'
+import { runCli } from '../../support/product/runCli'
+import { temporaryFolder, testDatabase } from '../store/testDatabase'
 import { change, timeOf } from '../workloads/testObjects'
 
 const object = (apiVersion: string, kind: string, name: string, parts: object = {}, metadata: object = {}) => ({
@@ -198,4 +200,26 @@ describe('a tool that would undo the rollback', () => {
     const { prepare } = await recorded([web(1, 'a', metadata), web(2, 'b', metadata)])
     expect((await prepare({ key: webKey, at: '1' })).warnings).toEqual([])
   })
+})
+
+it('saves a manifest that is too large to inline, accepts a repeat, and does not overwrite an edited file', async () => {
+  const { append, databaseUrl } = await testDatabase()
+  const data = { text: 'a'.repeat(900_000) }
+  const names = ['a', 'b', 'c', 'd', 'e']
+  await append([
+    ...names.map((name, index) =>
+      change(index + 1, 'configmaps', object('v1', 'ConfigMap', name, { data }), name, created),
+    ),
+    change(6, 'configmaps', null, 'a'),
+  ])
+  const startFolder = process.cwd()
+  process.chdir(temporaryFolder())
+  onTestFinished(() => process.chdir(startFolder))
+  const run = () => runCli(['rollback', '-n', 'shop', '--at', '5'], { env: { DATABASE_URL: databaseUrl } })
+
+  expect([(await run()).code, (await run()).code]).toEqual([0, 0])
+  const [file] = readdirSync('.')
+  expect(statSync(file).size).toBeGreaterThan(4 * 1024 * 1024)
+  writeFileSync(file, 'edited')
+  expect((await run()).err).toContain('already exists with other content')
 })
