@@ -41,11 +41,13 @@ export type { SampleInput } from './interfaces/samples'
 
 /**
  * The history interface: what the collector writes and what queries read. README.md in this directory describes the
- * file format. Methods may be called concurrently, every write is one transaction, and int64 values are bigint.
+ * file format. Methods may be called concurrently, and int64 values are bigint. Each write is one transaction, except
+ * for long jobs such as retention and maintenance, which commit in batches.
  *
  * Both SQLite and PostgreSQL maintain these invariants:
  * - Each change is stored once, keyed by (cluster, epoch, revision, ordinal). A key changes at most once per revision.
- * - Complete revisions and the cursor commit together.
+ *   The ordinal is the change's position within its revision, because one etcd transaction can change several keys.
+ * - `append` commits all changes of a revision together with the cursor, which marks how far recording has got.
  * - Only retention (retention.ts) and a purge (purge.ts) modify changes, and both record that in the hash chain.
  * - Within an epoch, `atMs` never decreases as the revision increases, so a lookup by time is a binary search.
  */
@@ -75,7 +77,10 @@ export interface AppendBatch {
    * is rejected with UNREACHABLE and the missing revisions must be read again.
    */
   readonly after?: bigint
-  /** The cursor after this batch: the last change's revision, or the revision of a trusted progress notification. */
+  /**
+   * The cursor after this batch, usually the last change's revision. It is higher if a trusted progress notification of
+   * the watch showed that no further changes happened up to that revision.
+   */
   readonly through: bigint
 }
 
@@ -100,8 +105,10 @@ export interface LeaderChangeInput {
 }
 
 /**
- * The current status of a cluster (state, leader, members, alarms and lag) as one JSON document. `lib/collector`
- * replaces it every second, and `lib/query` validates it with the schema in `lib/contract/snapshot`.
+ * The current status of a cluster (state, leader, members, alarms and lag) as one JSON document. Methods and tables
+ * call it `snapshot`, but it is unrelated to etcd's snapshots. `lib/collector` normally replaces it every second, and
+ * less often when it is overloaded or records many clusters (ADR 0045). `lib/query` validates it with the schema in
+ * `lib/contract/clusters/snapshot.ts`.
  */
 export interface StatusDocumentInput {
   readonly state: CollectorState
@@ -121,8 +128,9 @@ export interface StoreWriter
   /** Finds or creates the cluster, whose first epoch is 1. Rejects with NOT_FOUND for the old name of a renamed cluster. */
   ensureCluster(name: string, source: 'etcd' | 'apiserver', demo: boolean): Promise<ClusterRef>
   /**
-   * Takes or renews the cluster's lease. Returns null while another owner's lease is valid. `isGone` can report that
-   * the owner's process on this machine has exited, so that its lease does not have to expire first.
+   * Takes or renews the cluster's lease, a database row that lets only one collector write the cluster's history.
+   * Returns null while another owner's lease is valid. If `isGone` reports that the other owner was a process on this
+   * machine and has exited, the lease is taken without waiting for it to expire.
    */
   acquire(
     cluster: ClusterRef,
@@ -135,11 +143,17 @@ export interface StoreWriter
   renew(cluster: ClusterRef, ownership: Ownership, ttlMs: number, nowMs: number): Promise<boolean>
   release(cluster: ClusterRef, ownership: Ownership): Promise<void>
   /**
-   * Whether this process has the same fingerprint key as the others on this database. `check` is derived from the key,
-   * and must equal the first `check` ever stored. Always true on SQLite, where the key file is kept with the database.
+   * Whether this process has the same fingerprint key as the other collectors on this database. That key is the secret
+   * with which redacted values are hashed, so a different key would make every Secret appear changed.
+   *
+   * `check` is a short hash of the key. The first call on a database stores it, and later calls compare theirs with the
+   * stored one. Always true on SQLite, where the key file is kept with the database.
    */
   matchesFingerprintKey(check: number): Promise<boolean>
-  /** Registers this collector for `ttlMs`, and counts the collectors with the same list of clusters. Always 1 on SQLite. */
+  /**
+   * Marks this collector as running for the next `ttlMs`. Returns the number of running collectors with the same
+   * `listId`, which identifies their list of clusters. Always 1 on SQLite.
+   */
   heartbeatCollector(owner: string, ttlMs: number, nowMs: number, listId?: string): Promise<number>
 
   cursor(cluster: ClusterRef): Promise<Cursor>
@@ -163,13 +177,19 @@ export interface StoreWriter
   append(batch: AppendBatch): Promise<AppendResult>
 
   /**
-   * Stores one page of a resync, which reads all keys again at one revision. The cursor does not move. Each key is
-   * stored at its own mod_revision, and a vanished key as a delete at the revision that was read. Existing rows are
-   * skipped, so an interrupted resync can run again. `atMs` is the object's own timestamp, or 0 if it has none.
-   * `finishResync` puts those times in order.
+   * Stores one page of a resync, which reads all keys again at one revision. The cursor does not move.
+   * - A key that exists is stored at its own mod_revision.
+   * - A key that has vanished is stored as a delete at the revision of the read.
+   * - Changes that are already stored are skipped, so an interrupted resync can run again.
+   *
+   * Set the `atMs` of each change in `batch.changes` to the timestamp found in the object, or to 0 if it has none.
+   * These times are provisional: `finishResync` corrects them.
    */
   appendResync(batch: Omit<AppendBatch, 'through'>): Promise<{ appended: number }>
-  /** Ends a resync. Computes its times, then records the gap and moves the cursor to `through` in one transaction. */
+  /**
+   * Ends a resync. Fills in and adjusts the times of its changes, so that they never decrease as the revision
+   * increases. One transaction then stores those times, records the gap and moves the cursor to `through`.
+   */
   finishResync(
     cluster: ClusterRef,
     epoch: number,
@@ -177,7 +197,10 @@ export interface StoreWriter
     end: { through: bigint; gap: GapInput | null },
   ): Promise<void>
 
-  /** The live keys in [fromKey, toKey) in key order, for a resync to compare. An empty `toKey` means no upper bound. */
+  /**
+   * The live (not deleted) keys in [fromKey, toKey), in key order. A resync compares them with the keys that it reads
+   * from the cluster. An empty `toKey` means no upper bound.
+   */
   liveKeys(
     cluster: ClusterRef,
     epoch: number,
@@ -185,11 +208,15 @@ export interface StoreWriter
     toKey: Uint8Array,
   ): Promise<{ key: Uint8Array; modRevision: bigint; createRevision: bigint; version: bigint }[]>
   /**
-   * The keys that changed last at or below the revision, newest first. Returns up to `count` live keys and up to
-   * `count` deleted keys, from the newest 500 changes.
+   * The most recently changed keys as of revision `through`, newest first. Scans the last 500 changes up to and
+   * including that revision, and keeps the newest change of each key. Returns up to `count` live keys and up to `count`
+   * deleted keys.
    */
   lastChanged(cluster: ClusterRef, epoch: number, through: bigint, count: number): Promise<LastChange[]>
-  /** The newest stored versions of these keys, for describing their next change. Omits missing and deleted keys. */
+  /**
+   * The newest stored version of each key. The collector compares an incoming change with it to describe what changed.
+   * Omits unknown and deleted keys.
+   */
   newest(cluster: ClusterRef, epoch: number, keys: readonly Uint8Array[]): Promise<KeyVersion[]>
 
   /**
@@ -213,14 +240,18 @@ export interface StoreWriter
     samples: readonly SampleInput[],
     shouldNotify?: boolean,
   ): Promise<void>
-  /** The stored alert rules, not validated. They name additional metrics to collect. */
+  /** The stored alert rules, not validated. The collector reads them to find additional metrics to collect. */
   ruleDocuments(): Promise<unknown[]>
-  /** The document of the last snapshot, not validated. Null if none was written. */
+  /** The status document that `writeSnapshot` last stored, not validated. Null if none was written. */
   snapshotDocument(cluster: ClusterRef): Promise<unknown>
   writeSnapshot(cluster: ClusterRef, snapshot: StatusDocumentInput): Promise<void>
   /** Rolls up raw samples and deletes expired ones. It is cheap enough to call every minute. */
   maintainSamples(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
-  /** Adds search filters to summary pages that older releases wrote. Does nothing once all pages have one. */
+  /**
+   * Adds the Bloom filters that older releases did not write. The one-line summaries of changes are stored in
+   * compressed blocks, called summary pages. A page's filter lets a text search skip the page if it cannot match. Does
+   * nothing once every page has a filter.
+   */
   maintainSummaries(): Promise<void>
   close(): Promise<void>
 }
@@ -238,7 +269,11 @@ export interface StoreReader
     WorkloadReader {
   readonly engine: 'sqlite' | 'postgresql'
   sizeBytes(): Promise<number>
-  /** Returns why the database cannot be written, such as a full disk, or null if it can. Performs a small write. */
+  /**
+   * Returns why the database cannot be written, such as a full disk, or null if it can. Performs a small test write.
+   * With `alsoCheck` set to 'locks', it also reports a lock with which another transaction blocks writes. That check
+   * waits up to 5 seconds for the lock, so request handlers must not use it.
+   */
   writeError(alsoCheck?: 'locks'): Promise<string | null>
   clusters(): Promise<ClusterRow[]>
   cluster(name: string): Promise<ClusterRow | null>
@@ -280,9 +315,12 @@ export interface StoreReader
   /** The value of a change that `differences` returned. Null for a delete and for a fully redacted value. */
   valueWritten(cluster: ClusterRef, change: ChangeRow): Promise<Uint8Array | null>
   /**
-   * The keys in [from, to) whose existence or content differs between two revisions, in key order. Changes in between
-   * are ignored if the content is equal. A page can end before its limit. It starts at `fromKey`, and the next page
-   * starts at `nextKey`, which is null at the end of the range.
+   * The keys in [from, to) whose existence or content differs between two revisions, in key order. A key that changed
+   * and then changed back is left out. If retention has pruned a key's state at either revision, its row is marked
+   * `unknown`.
+   *
+   * Pass the returned `nextKey` as `fromKey` to read the next page. Any page can have fewer than `limit` rows, so
+   * continue until `nextKey` is null.
    */
   differences(
     cluster: ClusterRef,
@@ -296,12 +334,18 @@ export interface StoreReader
     page: { limit: number; after: ChangePosition | null },
   ): Promise<ChangeRow[]>
 
-  /** Changes or bytes per time step, for the `top` largest groups of `by`. The rest are summed under the label null. */
+  /**
+   * Changes or bytes per time step, grouped by `by`, such as by namespace. Each of the `top` largest groups gets a
+   * series. The other groups are summed in one series whose label is null. `labels` is the total number of groups.
+   */
   activity(
     cluster: ClusterRef,
     query: { metric: 'changes' | 'bytes'; by: ActivityBy; fromMs: number; toMs: number; stepMs: number; top: number },
   ): Promise<{ series: { label: string | null; points: [number, number][] }[]; labels: number }>
-  /** The top writers: the labels with the most written bytes in the range. */
+  /**
+   * Groups the changes in the time range by `by`, and returns the groups with the most written bytes. `label` is the
+   * group's name. `meaningless` counts the group's changes whose significance is `heartbeat` or `none`.
+   */
   topWriters(
     cluster: ClusterRef,
     query: { by: Exclude<ActivityBy, 'op' | 'significance'>; fromMs: number; toMs: number; limit: number },
@@ -309,7 +353,7 @@ export interface StoreReader
 
   /**
    * Finds keys that match all terms. A key matches a term if it contains the lowercase text or belongs to one of the
-   * term's resources. Live keys are preferred, and then shorter ones. In a large cluster, not all matches are returned.
+   * term's resources. Live keys are preferred, and then shorter ones. If many keys match, only some are returned.
    */
   findKeys(
     cluster: ClusterRef,
@@ -318,8 +362,14 @@ export interface StoreReader
   ): Promise<FoundKey[]>
 
   /**
-   * Up to `limit` keys of each resource, among those with an object name. With `liveAt`, returns only keys that exist
-   * at that revision. It then skips keys with a namespace, and checks only the newest 20,000 keys of each resource.
+   * Up to `limit` keys of each resource. Only keys with an object name are returned, and deleted keys are included.
+   *
+   * `liveAt` restricts the result in three ways:
+   * - A key must exist at that revision.
+   * - A key must have no namespace. The option is for finding the keys of applications and of cluster-scoped objects,
+   *   and a key with a namespace is neither.
+   * - Only the newest 20,000 keys of each resource are checked. There can be far more, because applications create a
+   *   key each time they acquire a lock.
    */
   namedKeys(
     cluster: ClusterRef,
@@ -360,9 +410,13 @@ export interface StoreReader
   leaderChanges(cluster: ClusterRef, fromMs: number, toMs: number): Promise<LeaderChangeInput[]>
 
   /**
-   * Verifies a snapshot of a cluster's history. Every chain link must match the previous link and the stored changes,
-   * each key's versions must be consecutive outside gaps, and no change may be above the cursor. `knownHead` is a
-   * previously saved head in hex. If the chain still contains it, the history up to it was not truncated or rewritten.
+   * Verifies a cluster's history in one consistent read of the database:
+   * - Every link of the hash chain must match the previous link and the stored changes.
+   * - Each key's versions must be consecutive outside gaps.
+   * - No change may be above the cursor, except those of an unfinished resync.
+   *
+   * `knownHead` is an earlier result of `chainHead`, in hex. If the chain still contains that hash, the history up to
+   * that link was not truncated or rewritten.
    */
   verify(
     cluster: ClusterRef,
@@ -384,7 +438,11 @@ export interface StoreReader
    * commits of other processes. Returns a function that stops the calls.
    */
   onCommit(listener: (topics: readonly StreamTopic[]) => void): () => void
-  /** The change counter of each cluster and topic. All share one sequence, so the highest is a global cursor. */
+  /**
+   * The change counter (`seq`) of each cluster and topic, which rises when a commit changes the topic's data. All
+   * counters take their values from one sequence. A reader therefore only has to remember the highest `seq` that it has
+   * seen: any counter above that has changed since.
+   */
   changeCounters(): Promise<{ cluster: string; topic: StreamTopic; seq: number; cursor: string }[]>
   close(): Promise<void>
 }

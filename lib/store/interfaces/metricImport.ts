@@ -2,8 +2,8 @@ import type { ClusterRef } from './identity'
 import type { SampleInput } from './samples'
 
 /**
- * Imports historical metrics. Collected samples are rolled up and deleted after a day, but imported ones stay raw,
- * because backtests need the full resolution.
+ * Imports historical metrics. Raw samples are normally deleted when they are a day old, which leaves only their
+ * rollups. An import can choose to keep its raw samples, because backtests of alert rules need the full resolution.
  */
 
 /** The state of a member at one poll. */
@@ -20,7 +20,10 @@ export interface MemberStateInterval extends MemberStateInput {
 }
 
 export interface MetricImporter {
-  /** Call before importing. Raw samples up to `throughMs` are then kept permanently. */
+  /**
+   * Keeps all of the cluster's raw samples up to `throughMs` permanently. This is optional: call it before importing,
+   * or skip it to let the imported samples expire like collected ones.
+   */
   beginMetricImport(cluster: ClusterRef, throughMs: number): Promise<void>
   /** Writes scrapes, which must be in ascending order, in one transaction. Overwrites samples with the same time. */
   importSamples(

@@ -19,7 +19,10 @@ interface Store {
 }
 
 type Open = (name: StoreName) => Promise<Store>
-/** `open` returns another store of the same thread. */
+/**
+ * Creates one store, when the thread first needs it. If that store depends on another store of the same thread, the
+ * opener gets the other one by calling `open`.
+ */
 type Opener = (options: WriterOptions, open: Open) => Promise<Store>
 
 /** Runs in a thread. It opens stores on demand and runs their methods. */
