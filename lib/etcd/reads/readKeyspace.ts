@@ -31,9 +31,12 @@ export interface ReadKeyspaceOptions extends CallOptions {
 /** The first page is small, because values can be 1.5 MiB. Later pages adapt to the observed sizes. */
 const firstPageKeys = 32
 /**
- * A page has at most 1% of the remaining keys, clamped to these bounds. A limit is needed because the previous page can
- * mispredict value sizes, as when large Pods follow small Events. The limit grows with the keyspace because etcd counts
- * all remaining keys for every page.
+ * The cap on the keys in a page is 1% of the remaining keys, but never below `atLeast` or above `atMost`. For example,
+ * it is 1,000 with 20,000 keys left, and 5,000 with 500,000 left.
+ *
+ * A cap is needed because the previous page can mispredict value sizes, as when large Pods follow small Events. It
+ * grows with the keyspace because etcd walks all remaining keys to compute the `count` of every response. With larger
+ * pages, etcd repeats that walk less often.
  */
 const maxPageKeys = { atLeast: 1_000, atMost: 10_000 }
 
