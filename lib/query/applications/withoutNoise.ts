@@ -23,8 +23,9 @@ export function noiseOf(cluster: ClusterRow, versions: readonly (ValueRow | null
   return rule !== undefined && typeOf(rule) === 'configuration' ? (rule.noise ?? []) : []
 }
 
-export const withoutNoise = <Step extends { readonly path: string }>(noise: readonly string[], steps: Step[]): Step[] =>
-  steps.filter(({ path }) => !isNoisePath(path, noise))
+/** Removes the edits of `noise` fields from a diff. An `Edit` is one entry of the diff: a change at one field path. */
+export const withoutNoise = <Edit extends { readonly path: string }>(noise: readonly string[], edits: Edit[]): Edit[] =>
+  edits.filter(({ path }) => !isNoisePath(path, noise))
 
 /** Removes the top-level fields named in `noise` from the text of a JSON object. */
 export function withoutNoiseText(noise: readonly string[], value: PresentedValue): PresentedValue {

@@ -42,28 +42,32 @@ export async function releaseRevisions(scope: Scope, cluster: ClusterRow, only?:
     const [, name, version] = /^sh\.helm\.release\.v1\.(.+)\.v(\d{1,9})$/.exec(first?.name ?? '') ?? []
     if (first === undefined || name === undefined || (only !== undefined && name !== only.name)) return []
     const ended = writes.find((row) => !releaseStatusOf(row)?.startsWith('pending'))
-    // Before database format 6, a Secret's labels were not stored, so the end of those Helm operations is unknown.
-    const complete = first.op === 'create' && first.origin === 'watch' && releaseStatusOf(first) !== null
+    // The Helm operation was observed from its start only if the Secret's first recorded write:
+    // - is its creation, and not a later update;
+    // - came from the watch, because a resync shows only the state that it found;
+    // - has Helm's `status` label. Labels of Secrets were not stored before database format 6, so it is unknown how
+    //   an operation recorded in an older format ended.
+    const sawStart = first.op === 'create' && first.origin === 'watch' && releaseStatusOf(first) !== null
     // A failed `helm install --atomic` goes straight to `uninstalling`, so that status means it failed.
     const outcome =
       ended === undefined
         ? null
-        : complete && releaseStatusOf(ended) === 'uninstalling'
+        : sawStart && releaseStatusOf(ended) === 'uninstalling'
           ? 'failed'
           : releaseStatusOf(ended)
     const status = writes.map(releaseStatusOf).findLast((one) => one !== null) ?? null
     const deleted = writes.at(-1)?.op === 'delete'
     return {
-      ...{ namespace: first.namespace ?? '', name, version: Number(version), epoch: first.epoch, complete },
+      ...{ namespace: first.namespace ?? '', name, version: Number(version), epoch: first.epoch, complete: sawStart },
       status: deleted && status === 'uninstalling' ? 'uninstalled' : status,
-      outcome: outcome === 'superseded' && !complete ? null : outcome,
+      outcome: outcome === 'superseded' && !sawStart ? null : outcome,
       fromRevision: String(first.revision),
       toRevision: ended === undefined ? null : String(ended.revision),
       startedAt: timeOf(first.atMs),
       endedAt: ended === undefined ? null : timeOf(ended.atMs),
       deleted,
-      manager: complete ? first.manager : null,
-      by: complete ? authorOf(first) : undefined,
+      manager: sawStart ? first.manager : null,
+      by: sawStart ? authorOf(first) : undefined,
     }
   })
   return { items: items.reverse(), truncated: rows.length === maxWrites }
