@@ -20,7 +20,10 @@ const bindings = '/apis/rbac.authorization.k8s.io/v1/namespaces/audit/rolebindin
 /** Two users share a client, so that the field manager alone cannot tell them apart. */
 const agents = { alice: 'kubectl/v1.34.3', bob: 'kubectl/v1.34.3', robot: 'robot/v1', deployer: 'Helm/4' }
 
-/** Returns the URL of the object. A create request is posted to the collection, so the name is appended. */
+/**
+ * Returns the URL of the object that a request writes. A create request is posted to the collection, so the name is
+ * appended. A create with `generateName` has no name yet, so the result is the collection's URL.
+ */
 function targetOf(url: string, body?: { metadata?: { name?: string } }): string {
   const name = body?.metadata?.name
   return name === undefined || url.endsWith(`/${name}`) ? url : `${url}/${name}`
@@ -47,7 +50,10 @@ export class Driver {
     for (let i = 0; i < 30; i++) await this.#create()
   }
 
-  /** Whether another user wrote to the same object, or also used `generateName`, at about the same time. */
+  /**
+   * Whether another user sent a write with the same target URL within `contentionMs`. Creates with `generateName` in
+   * one collection all contend with each other, because their target is the collection's URL (see `targetOf`).
+   */
   isContended({ user, url, atMs }: Truth): boolean {
     return this.#sent.some((one) => one.user !== user && one.url === url && Math.abs(one.atMs - atMs) <= contentionMs)
   }

@@ -272,7 +272,7 @@ describe('matchLines', () => {
   })
 })
 
-it('keeps an attribution when older versions are compared', () => {
+it('attributes a field to its newest change, even if an older version changed it too', () => {
   const root = blameTree<number>({ a: 1, b: 2 })
   compareWithOlder(root, { a: 1, b: 2 }, { a: 0, b: 2 }, 3)
   compareWithOlder(root, { a: 0, b: 2 }, { a: 9, b: 9 }, 2)

@@ -140,7 +140,7 @@ describe('a workload', () => {
     expect(insights).toEqual(expected)
   })
 
-  it('includes a static Pod that a node owns', async () => {
+  it('can be a static Pod, although a Node owns it', async () => {
     const owner = { apiVersion: 'v1', kind: 'Node', name: 'cp-1', uid: 'uid-cp-1', controller: true }
     const etcd = kubeObject('Pod', 'etcd-cp-1', { spec: {}, status: running(true, 1) }, { ownerReferences: [owner] })
     const node = kubeObject('Node', 'cp-1', { status: { conditions: [{ type: 'Ready', status: 'True' }] } })
@@ -200,8 +200,8 @@ describe('a CronJob', () => {
       ],
       onTime,
     ],
-    ['is not late just after it is unblocked', 1_030, [[1, cronJob({}, ranAt(0), 1_000)]], onTime],
-    ['is late a minute after it is unblocked', 1_070, [[1, cronJob({}, ranAt(0), 1_000)]], late(1_060)],
+    ['is not late 30 s after an edit, despite a missed run', 1_030, [[1, cronJob({}, ranAt(0), 1_000)]], onTime],
+    ['is late if no run starts within 60 s of an edit', 1_070, [[1, cronJob({}, ranAt(0), 1_000)]], late(1_060)],
     [
       'reports an unknown time zone',
       10,
@@ -209,7 +209,7 @@ describe('a CronJob', () => {
       Array(2).fill('The time zone Europe/Belin is not known: no run begins'),
     ],
     [
-      'reports that the controller manager is not in UTC',
+      'warns about the time zone if it sets none and its last run does not match the schedule in UTC',
       90_000,
       [[1, cronJob({ schedule: '0 3 * * *', timeZone: undefined }, ranAt(3_600))]],
       ['The schedule 0 3 * * * is read in the time zone of the controller manager, which no object tells'],
@@ -340,7 +340,7 @@ describe('a stuck deletion', () => {
     return (await deletions(scope, { cluster: 'prod' } as never)).items
   }
 
-  it('is reported for a pod past its grace period, regardless of its owner', async () => {
+  it('is reported only for pods that outlast their grace period, with the node or finalizer at fault', async () => {
     const names = ['web-1-lost', 'web-1-held', 'web-1-slow', 'web-1-gone']
     await insightsOf([
       created(1, 'deployments', deployment('web', { generation: 1, replicas: 1, ready: 1 })),
