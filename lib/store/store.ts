@@ -106,7 +106,7 @@ export interface LeaderChangeInput {
 
 /**
  * The current status of a cluster (state, leader, members, alarms and lag) as one JSON document. Methods and tables
- * call it `snapshot`, but it is unrelated to etcd's snapshots. `lib/collector` normally replaces it every second, and
+ * call it `snapshot`, but it is unrelated to etcd's snapshots. `lib/collector` normally replaces it every 1 to 2 s, and
  * less often when it is overloaded or records many clusters (ADR 0045). `lib/query` validates it with the schema in
  * `lib/contract/clusters/snapshot.ts`.
  */
