@@ -40,9 +40,9 @@ function editedMs(object: JsonObject): number | null {
 /** Warns that late runs cannot be detected because the schedule's time zone is unknown. Null if it is known. */
 export function timeZoneWarning(cron: CronFacts): string | null {
   const { schedule, timeZone, lastScheduledMs } = cron
-  if (timeZone !== null) return isTimeZone(timeZone) ? null : `The time zone ${timeZone} is not known: no run begins`
+  if (timeZone !== null) return isTimeZone(timeZone) ? null : `The time zone ${timeZone} is unknown, so no Job starts`
   if (lastScheduledMs === null || isTimeZoneKnown(cron)) return null
-  return `The schedule ${schedule} is read in the time zone of the controller manager, which no object tells`
+  return `The schedule ${schedule} uses the time zone of the controller manager, which is unknown`
 }
 
 /**

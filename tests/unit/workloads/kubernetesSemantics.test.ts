@@ -206,13 +206,13 @@ describe('a CronJob', () => {
       'reports an unknown time zone',
       10,
       [[1, cronJob({ timeZone: 'Europe/Belin' }, {})]],
-      Array(2).fill('The time zone Europe/Belin is not known: no run begins'),
+      Array(2).fill('The time zone Europe/Belin is unknown, so no Job starts'),
     ],
     [
       'warns about the time zone if it sets none and its last run does not match the schedule in UTC',
       90_000,
       [[1, cronJob({ schedule: '0 3 * * *', timeZone: undefined }, ranAt(3_600))]],
-      ['The schedule 0 3 * * * is read in the time zone of the controller manager, which no object tells'],
+      ['The schedule 0 3 * * * uses the time zone of the controller manager, which is unknown'],
     ],
   ])('%s', async (_what, at, versions, expected) => {
     expect(await messageAt(at, ...versions)).toEqual(expected)
