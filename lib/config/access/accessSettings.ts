@@ -18,6 +18,7 @@ export interface OidcSettings {
 /** The headers in which a reverse proxy passes the authenticated user. */
 export interface ProxyIdentitySettings {
   readonly userHeader: string
+  /** Null if the proxy sends no groups. */
   readonly groupsHeader: string | null
   /** The header with the user's email address. The proxy must have verified that address. */
   readonly emailHeader?: string | undefined

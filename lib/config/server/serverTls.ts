@@ -4,6 +4,7 @@ import { localPath, type NamedFile } from '../file/namedFile'
 import { readTls } from '../file/tlsFiles'
 import type { TlsSettings } from '../settings'
 
+/** Returns null if the web server uses plain HTTP. */
 export function serverTls(
   env: Environment,
   config: ReadConfig | null,

@@ -1,5 +1,4 @@
 /** Describes a change of a Kubernetes object. Pure except for a bounded cache of decoded objects. */
-
 import type { ChangeOp, Significance } from '../../contract/history/change'
 import { createBoundedCache } from '../../core/boundedCache'
 import { DecodedObjectCache, type DecodedValue } from '../decode/decodedObjectCache'

@@ -2,7 +2,6 @@
  * Summarises and classifies the net difference between two values of a key, across any number of writes.
  * describeObject.ts does the same for a single write.
  */
-
 import type { Significance } from '../../contract/history/change'
 import { decodeValue } from '../decode/decodedObjectCache'
 import { isJsonObject, type JsonObject, kindOf } from '../decode/decodeObject'

@@ -1,5 +1,4 @@
 /** Lists the ConfigMaps and Secrets that a Pod's containers use, how they use them, and when each container started. */
-
 import type { JsonObject } from '../decode/decodeObject'
 import { objectAt, objectsAt } from './fields'
 

@@ -17,6 +17,7 @@ export interface ScrapedMember {
 }
 
 export interface MemberScrape extends Scrape {
+  /** The number of series that were dropped because of the limit. */
   readonly overLimit: number
   /** Negative if the quota is disabled. */
   readonly quotaBytes: number | null
