@@ -76,7 +76,7 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
     log(
       `Skipping samples from ${isoOf(range.toMs + 1)} onward because ${options.cluster} already has collected samples from that time.`,
     )
-  await writer.beginMetricImport(known, range.toMs)
+  await writer.keepRawSamples(known, range.toMs)
   const { lanes, samples } = await importSlices(options, { survey, held, members, cluster: known, toMs: range.toMs })
   if (archived) {
     const laneIntervals = lanes.flatMap((lane) => lane.intervals)
@@ -229,7 +229,7 @@ async function writeArchived(
     lagMs: null,
     eventsPerSecond: null,
   }
-  await writer.writeSnapshot(cluster, { state: document.state, document, atMs: clock.nowMs() })
+  await writer.writeStatusDocument(cluster, { state: document.state, document, atMs: clock.nowMs() })
 }
 
 const isoOf = (ms: number) => new Date(ms).toISOString()

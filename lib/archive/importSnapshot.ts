@@ -177,5 +177,5 @@ async function writeArchived(
     lagMs: null,
     eventsPerSecond: null,
   }
-  await writer.writeSnapshot(cluster, { state: document.state, document, atMs })
+  await writer.writeStatusDocument(cluster, { state: document.state, document, atMs })
 }

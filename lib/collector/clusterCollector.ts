@@ -257,7 +257,7 @@ function createSnapshotWriter(
       // ignores.
       const { reached, from } = document.prometheus?.backfill ?? {}
       const shouldNotify = signature !== written || document.backfill?.keys != null || reached !== from
-      await writer.writeSnapshot(cluster, { state: document.state, document, atMs: clock.nowMs(), shouldNotify })
+      await writer.writeStatusDocument(cluster, { state: document.state, document, atMs: clock.nowMs(), shouldNotify })
       written = signature
     },
   }

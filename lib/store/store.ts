@@ -242,9 +242,9 @@ export interface StoreWriter
   ): Promise<void>
   /** The stored alert rules, not validated. The collector reads them to find additional metrics to collect. */
   ruleDocuments(): Promise<unknown[]>
-  /** The status document that `writeSnapshot` last stored, not validated. Null if none was written. */
+  /** The status document that `writeStatusDocument` last stored, not validated. Null if none was written. */
   snapshotDocument(cluster: ClusterRef): Promise<unknown>
-  writeSnapshot(cluster: ClusterRef, snapshot: StatusDocumentInput): Promise<void>
+  writeStatusDocument(cluster: ClusterRef, snapshot: StatusDocumentInput): Promise<void>
   /** Rolls up raw samples and deletes expired ones. It is cheap enough to call every minute. */
   maintainSamples(nowMs: number): Promise<{ rolledUp: number; dropped: number }>
   /**

@@ -88,7 +88,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
     if (range.fromMs > clock.nowMs() - rolledUpAfterMs) {
       for (const { atMs, samples } of lists.flat()) await writer.writeSamples(cluster, atMs, samples)
     } else if (lists.length > 0) {
-      if (keep === 'newest') await writer.beginMetricImport(cluster, range.toMs)
+      if (keep === 'newest') await writer.keepRawSamples(cluster, range.toMs)
       for (const list of lists) {
         for (let first = 0; first < list.length; first += scrapesPerWrite) {
           signal.throwIfAborted()

@@ -24,7 +24,7 @@ export interface MetricImporter {
    * Keeps all of the cluster's raw samples up to `throughMs` permanently. This is optional: call it before importing,
    * or skip it to let the imported samples expire like collected ones.
    */
-  beginMetricImport(cluster: ClusterRef, throughMs: number): Promise<void>
+  keepRawSamples(cluster: ClusterRef, throughMs: number): Promise<void>
   /** Writes scrapes, which must be in ascending order, in one transaction. Overwrites samples with the same time. */
   importSamples(
     cluster: ClusterRef,

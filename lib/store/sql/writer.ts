@@ -316,7 +316,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     ruleDocuments: async () => statements.select(json('document')).from('alert_rule ORDER BY id').all(),
     snapshotDocument: async (cluster) =>
       statements.select(json('document')).from('snapshot WHERE cluster_id = ?').get(cluster.id) ?? null,
-    writeSnapshot: (cluster, snapshot) => writeStatus(() => writeSnapshot(cluster, snapshot), cluster),
+    writeStatusDocument: (cluster, snapshot) => writeStatus(() => writeStatusDocument(cluster, snapshot), cluster),
     maintainSamples: maintenance.maintain,
     async maintainSummaries() {
       while (write(() => addFilters(statements))) await new Promise(setImmediate)
@@ -367,7 +367,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     chain.recordAction(cluster.id, { id: Number(lastInsertRowid), epoch }, 'epoch', entry)
   }
 
-  function writeSnapshot(cluster: ClusterRef, snapshot: StatusDocumentInput): void {
+  function writeStatusDocument(cluster: ClusterRef, snapshot: StatusDocumentInput): void {
     statements
       .upsert('snapshot', 'cluster_id', 'state, document, at_ms')
       .run(cluster.id, snapshot.state, JSON.stringify(snapshot.document), snapshot.atMs)

@@ -79,13 +79,13 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
     'renew', 'heartbeatCollector',
   ],
   status: [
-    'cursor', 'observeMembers', 'recordLeaderChange', 'newestLeader', 'writeSamples', 'writeSnapshot',
+    'cursor', 'observeMembers', 'recordLeaderChange', 'newestLeader', 'writeSamples', 'writeStatusDocument',
     'snapshotDocument', 'ruleDocuments',
   ],
   cluster: [
     'acquire', 'release', 'setEpochClusterId', 'openEpoch', 'changeScope', 'append', 'appendResync', 'finishResync', 'liveKeys',
     'lastChanged', 'newest', 'resourceCursors', 'saveResourceCursors', 'saveApiResources', 'retain', 'oldestOfClasses',
-    'writeRetentionState', 'beginMetricImport', 'importSamples', 'importMemberStates', 'finishMetricImport',
+    'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
   ],
   general: [

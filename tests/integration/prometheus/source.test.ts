@@ -148,7 +148,7 @@ async function run(
     ),
     labels: {},
   })
-  await writer.writeSnapshot(cluster, { state: 'live', document, atMs: nowMs })
+  await writer.writeStatusDocument(cluster, { state: 'live', document, atMs: nowMs })
   return { status: document.prometheus, saved: JSON.stringify([document, log]) }
 }
 

@@ -182,7 +182,7 @@ describe('invalid imports', () => {
     expect((await reader.clusters()).map((row) => row.name)).toEqual([name])
 
     const watched = await writer.ensureCluster('watched', 'etcd', false)
-    await writer.writeSnapshot(watched, { state: 'live', document: { state: 'live' }, atMs: 1 })
+    await writer.writeStatusDocument(watched, { state: 'live', document: { state: 'live' }, atMs: 1 })
     await expect(importFile(newer, '3.5', 'watched')).rejects.toThrow('watched is a watched cluster')
   })
 })

@@ -52,7 +52,7 @@ export interface FaultRecording {
   readonly changes: readonly ChangeRow[]
 }
 
-export const journaledMethods = ['writeSamples', 'observeMembers', 'recordLeaderChange', 'writeSnapshot'] as const
+export const journaledMethods = ['writeSamples', 'observeMembers', 'recordLeaderChange', 'writeStatusDocument'] as const
 
 export function toJson(value: unknown): string {
   return JSON.stringify(value, function (this: Record<string, unknown>, name, replaced) {
@@ -96,7 +96,7 @@ export async function captureStored(databaseUrl: string, journal: string) {
     samples: argumentsOf('writeSamples').map(([atMs, samples]) => ({ atMs, samples })),
     states: argumentsOf('observeMembers').map(([members, atMs, pausedAfterMs]) => ({ atMs, pausedAfterMs, members })),
     leaderChanges: argumentsOf('recordLeaderChange').map(([change]) => change),
-    snapshot: argumentsOf('writeSnapshot').at(-1)?.[0] as never,
+    snapshot: argumentsOf('writeStatusDocument').at(-1)?.[0] as never,
     changes,
   } satisfies Omit<FaultRecording, 'truth' | 'logs'>
 }

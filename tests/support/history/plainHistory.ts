@@ -83,7 +83,7 @@ export async function recordPlain(events: readonly PlainEvent[], options: Record
     () => undefined,
   )
   const document = { ...snapshotOf(null, status, null), state: 'live', profiles }
-  await writer.writeSnapshot(cluster, { state: 'live', document, atMs: nowMs })
+  await writer.writeStatusDocument(cluster, { state: 'live', document, atMs: nowMs })
   await writer.close()
   const reader = await openReader({ databaseUrl })
   const rows = await reader.changes(cluster, {}, { order: 'asc', limit: 10_000, after: null })

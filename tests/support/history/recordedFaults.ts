@@ -32,7 +32,7 @@ export async function replayFault(
   if (ownership !== null && through !== undefined) {
     await writer.append({ cluster, epoch: 1, ownership, changes, through })
   }
-  if (throughMs >= snapshot.atMs) await writer.writeSnapshot(cluster, snapshot)
+  if (throughMs >= snapshot.atMs) await writer.writeStatusDocument(cluster, snapshot)
   return cluster
 }
 

@@ -81,7 +81,7 @@ export async function openSituations(source: SituationSource, recording = readRe
   const quietUntilMs = recording.endMs + quietMs
   const revision = String(recording.lastRevision)
   const document = { ...liveStatus, since: new Date(nowMs).toISOString(), revision, storedRevision: revision }
-  await writer.writeSnapshot(cluster, { state: 'live', document, atMs: quietUntilMs })
+  await writer.writeStatusDocument(cluster, { state: 'live', document, atMs: quietUntilMs })
 
   const store = await openAuditStore({ databaseUrl, clock })
   await store.append(

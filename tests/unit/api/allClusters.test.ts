@@ -98,7 +98,7 @@ beforeAll(async () => {
       ...{ raftTerm: null, revision: '60', compactRevision: null, storedRevision: '60', lagMs: 0, eventsPerSecond: 0 },
       ...{ healthy: true, members: [], alarms: [], endpoint: null, labels: labels[name] },
     }
-    await store.writer.writeSnapshot(cluster, { state: 'live', document, atMs: Date.now() })
+    await store.writer.writeStatusDocument(cluster, { state: 'live', document, atMs: Date.now() })
   }
   const dispose = provideServerContext({
     access: openToAll,

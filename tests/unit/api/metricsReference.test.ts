@@ -28,7 +28,7 @@ async function serveMetrics() {
     members: [member('a'), member('b'), member('c')],
     alarms: [],
   }
-  await writer.writeSnapshot(await writer.ensureCluster('prod', 'etcd', false), {
+  await writer.writeStatusDocument(await writer.ensureCluster('prod', 'etcd', false), {
     state: 'live',
     atMs: nowMs,
     document,

@@ -75,7 +75,7 @@ beforeAll(async () => {
 })
 // A collector snapshot goes stale after five seconds, so each test needs a fresh one.
 beforeEach(async () => {
-  await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now(), document: snapshot() })
+  await writer.writeStatusDocument(prod, { state: 'live', atMs: Date.now(), document: snapshot() })
 })
 
 afterAll(async () => {
@@ -166,25 +166,29 @@ describe('the cluster', () => {
   })
   it('stays live with a late snapshot if the collector is overloaded, and says so', async () => {
     const document = { ...snapshot(), overloaded: true }
-    await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now() - 20_000, document })
+    await writer.writeStatusDocument(prod, { state: 'live', atMs: Date.now() - 20_000, document })
     const response = await responseOf('cluster')
     expect(response).toMatchObject({ state: 'live', overloaded: true, leader: { name: 'm1' } })
     expect(clusterHealth(response).detail).toContain('etcdscope is overloaded')
     const collectors = [{ state: 'live', overloaded: true }]
     expect(await responseOf('health')).toMatchObject({ status: 'degraded', collectors })
-    await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now() - 61_000, document })
+    await writer.writeStatusDocument(prod, { state: 'live', atMs: Date.now() - 61_000, document })
     expect(await responseOf('cluster')).toMatchObject({ state: 'stopped' })
   })
   it('is stopped and has no leader if the snapshot is stale', async () => {
-    await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now() - 60_000, document: snapshot() })
+    await writer.writeStatusDocument(prod, { state: 'live', atMs: Date.now() - 60_000, document: snapshot() })
     const response = await responseOf('cluster')
     expect(response).toMatchObject({ state: 'stopped', leader: null, lagMs: null })
     expect(response.error).toContain('No collector has reported for 60 s')
     expect(await responseOf('health')).toMatchObject({ status: 'degraded', collectors: [{ state: 'stopped' }] })
     expect((await itemsOf('members')).every((member) => member.healthy === false)).toBe(true)
-    await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now(), document: { made: 'by another version' } })
+    await writer.writeStatusDocument(prod, {
+      state: 'live',
+      atMs: Date.now(),
+      document: { made: 'by another version' },
+    })
     expect((await responseOf('cluster')).error).toContain('cannot be read (at state)')
-    await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now(), document: snapshot() })
+    await writer.writeStatusDocument(prod, { state: 'live', atMs: Date.now(), document: snapshot() })
     expect(await responseOf('health')).toMatchObject({ status: 'ok', collectors: [{ lagRevisions: '0' }] })
   })
 })
@@ -403,7 +407,7 @@ describe('a write by the collector', () => {
   it('reaches an open stream', async () => {
     const body = (await callRoute('stream', { cluster: 'prod' })).body?.getReader()
     await body?.read()
-    await writer.writeSnapshot(prod, { state: 'live', atMs: Date.now(), document: snapshot() })
+    await writer.writeStatusDocument(prod, { state: 'live', atMs: Date.now(), document: snapshot() })
     const chunk = await body?.read()
     expect(new TextDecoder().decode(chunk?.value)).toContain('"cluster":"prod"')
     await body?.cancel()

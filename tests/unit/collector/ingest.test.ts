@@ -77,7 +77,7 @@ it('writes the cluster status before a large batch that came first', async () =>
   const status = { state: 'live', document: {}, atMs: 1 }
   await Promise.all([
     ingest.append(target, batchOf(largeValues)).then(() => finished.push('batch')),
-    database.writer.writeSnapshot(target.cluster, status).then(() => finished.push('status')),
+    database.writer.writeStatusDocument(target.cluster, status).then(() => finished.push('status')),
   ])
   expect(finished).toEqual(['status', 'batch'])
 })

@@ -117,7 +117,7 @@ describe('retention in the collector', () => {
     const record = await hundredHours()
     const recordedAt = (atMs: number) => {
       const document = { hasFileRetention: true, since: new Date(atMs).toISOString() }
-      return record.writer.writeSnapshot(record.cluster, { state: 'stopped', document, atMs })
+      return record.writer.writeStatusDocument(record.cluster, { state: 'stopped', document, atMs })
     }
     await setUiPolicy(record, policy({ heartbeatsMs: 24 * hourMs }))
     await recordedAt(2)

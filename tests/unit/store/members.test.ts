@@ -79,7 +79,7 @@ describe('change counters', () => {
       ['changes', () => append([change({ revision: 2n })])],
       ['members', () => writer.observeMembers(cluster, [member('1', 'leader')], 1000, 5000)],
       ['leader', () => writer.recordLeaderChange(cluster, leaderChange(4n, 'a', 1))],
-      ['state', () => writer.writeSnapshot(cluster, { state: 'live', document: { a: 1 }, atMs: 5 })],
+      ['state', () => writer.writeStatusDocument(cluster, { state: 'live', document: { a: 1 }, atMs: 5 })],
       [
         'metrics',
         () => writer.writeSamples(cluster, 1, [{ metric: 'm', labels: {}, kind: 'gauge', value: 1, spanMs: 0 }]),

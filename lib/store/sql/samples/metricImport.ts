@@ -25,7 +25,7 @@ export function createMetricImporter(parts: {
   )
   const deleteStates = statements.run('DELETE FROM member_state WHERE cluster_id = ? AND from_ms >= ? AND to_ms <= ?')
   return {
-    beginMetricImport: async (cluster, throughMs) => write(() => upkeep.keepRaw(cluster.id, throughMs)),
+    keepRawSamples: async (cluster, throughMs) => write(() => upkeep.keepRaw(cluster.id, throughMs)),
     importSamples: async (cluster, scrapes) =>
       write(() => {
         samples.writeAll(cluster.id, scrapes)

@@ -25,7 +25,7 @@ function countingReader({ hasRollups = true } = {}) {
 }
 
 async function rollUp(cluster: ClusterRef, fromMs: number, toMs: number) {
-  await db.writer.beginMetricImport(cluster, toMs + hourMs)
+  await db.writer.keepRawSamples(cluster, toMs + hourMs)
   await db.writer.finishMetricImport(cluster, { fromMs, toMs })
 }
 
