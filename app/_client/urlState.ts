@@ -221,3 +221,12 @@ export function zoomedOut(state: RangeState, nowMs: number): Partial<UrlState> {
   const wider = doubled(page, { fromMs: 0, toMs: Math.max(nowMs, page.toMs) })
   return wider === null ? {} : { range: { kind: 'absolute', ...wider } }
 }
+
+/** A hand-written URL may contain an invalid escape. Such text is returned unchanged. */
+export function decodeUrlPart(text: string): string {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return text
+  }
+}

@@ -2,7 +2,7 @@
 
 import { useSearchParams } from 'next/navigation'
 import { useCallback, useMemo } from 'react'
-import { parseUrlState, type UrlState, urlStateParams, withParams } from './urlState'
+import { decodeUrlPart, parseUrlState, type UrlState, urlStateParams, withParams } from './urlState'
 
 type HistoryMode = 'push' | 'replace'
 type ValueAndSetter<T> = readonly [T, (value: T, entry?: HistoryMode) => void]
@@ -46,7 +46,7 @@ export function useUrlParam(name: string): ValueAndSetter<string | null> {
 /** A comma-separated list in one URL parameter. Commas inside items are escaped. */
 export function useUrlList(name: string): ValueAndSetter<readonly string[]> {
   const [text, setText] = useUrlParam(name)
-  const items = useMemo(() => (text ? text.split(',').map(decodeURIComponentSafely) : []), [text])
+  const items = useMemo(() => (text ? text.split(',').map(decodeUrlPart) : []), [text])
   const set = useCallback(
     (next: readonly string[], entry: HistoryMode = 'push') =>
       setText(next.length === 0 ? null : next.map(escapeItem).join(','), entry),
@@ -56,15 +56,6 @@ export function useUrlList(name: string): ValueAndSetter<readonly string[]> {
 }
 
 const escapeItem = (item: string) => item.replaceAll('%', '%25').replaceAll(',', '%2C')
-
-/** An edited link may contain an invalid escape. Such text is used unchanged. */
-function decodeURIComponentSafely(text: string): string {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return text
-  }
-}
 
 /** The query string that is kept when navigating between screens. It has the time parameters, but no filters. */
 export function useSharedSearch(): string {

@@ -1,3 +1,4 @@
+import { decodeUrlPart } from '@/app/_client/urlState'
 import { withoutBasePath } from '@/lib/core/basePath'
 
 /** Maps full URL paths to the screens that cover all clusters. */
@@ -72,16 +73,7 @@ export function findScreen(requested: string): FoundScreen | null {
       pattern.every((part, i) => part === segments[i] || (part === '*' && segments[i]))
     if (!matches) continue
     const parts = segments.filter((_, i) => pattern[i] === '*')
-    return { path, cluster: decodeSegment(cluster), parts: parts.map(decodeSegment) }
+    return { path, cluster: decodeUrlPart(cluster), parts: parts.map(decodeUrlPart) }
   }
   return null
-}
-
-/** A hand-written URL may contain an invalid escape. Such a segment is used as it is. */
-function decodeSegment(part: string): string {
-  try {
-    return decodeURIComponent(part)
-  } catch {
-    return part
-  }
 }

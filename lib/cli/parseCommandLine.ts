@@ -63,12 +63,12 @@ function parseValues(args: readonly string[], spec: CommandSpec, commands: reado
   }
   const missing = names.slice(positionals.length).find(([, argument]) => argument.optional !== true)
   if (missing !== undefined) {
-    throw usageError(`${spec.name} requires ${missing[1].placeholder}. Usage: ${usageOf(spec)}`, missing[1].placeholder)
+    throw badRequest(missing[1].placeholder, `${spec.name} requires ${missing[1].placeholder}. Usage: ${usageOf(spec)}`)
   }
   const needed = Object.entries(options).find(([name, option]) => option.needed === true && !(name in given))
   if (needed !== undefined) {
     const shown = `--${needed[0]} ${needed[1].value}`
-    throw usageError(`${spec.name} requires ${shown}. Usage: ${usageOf(spec)}`, shown)
+    throw badRequest(shown, `${spec.name} requires ${shown}. Usage: ${usageOf(spec)}`)
   }
   return given
 }
@@ -81,13 +81,13 @@ function optionValue(
 ): string | boolean {
   if (option.value === undefined) {
     if (value === undefined) return true
-    throw usageError(`${rawName} does not take a value.`, rawName)
+    throw badRequest(rawName, `${rawName} does not take a value.`)
   }
   // In `--from --to now`, `--to` is not a value. A value may begin with a single dash, as in the time `-1h`.
   if (value === undefined || (!isInline && value.startsWith('--'))) {
-    throw usageError(`${rawName} needs a value: ${rawName} ${option.value}.`, rawName)
+    throw badRequest(rawName, `${rawName} needs a value: ${rawName} ${option.value}.`)
   }
-  if (option.form?.pattern.test(value) === false) throw usageError(`${rawName} ${option.form.message}.`, rawName)
+  if (option.form?.pattern.test(value) === false) throw badRequest(rawName, `${rawName} ${option.form.message}.`)
   return oneOf(option.choices, rawName, value)
 }
 
@@ -95,7 +95,7 @@ function oneOf(choices: readonly string[] | undefined, subject: string, value: s
   if (choices === undefined || choices.includes(value)) return value
   const suggestion = nearestName(value, choices)
   const hint = suggestion === null ? '.' : `. Did you mean "${suggestion}"?`
-  throw usageError(`${subject} must be ${listOf(choices)}, not ${quoted(value)}${hint}`, subject)
+  throw badRequest(subject, `${subject} must be ${listOf(choices)}, not ${quoted(value)}${hint}`)
 }
 
 /** Formats the usage line, such as `etcdscope history KEY [options]`. */
@@ -111,15 +111,15 @@ export function usageOf(spec: CommandSpec): string {
 function unknownArgument(word: string, commands: readonly Command[], spec?: CommandSpec): AppError {
   const known = commands.filter((command) => command.spec.hidden !== true).map((command) => command.spec.name)
   if (spec !== undefined && spec.name !== 'serve') {
-    return usageError(`Unexpected argument ${quoted(word)}. Usage: ${usageOf(spec)}`, word)
+    return badRequest(word, `Unexpected argument ${quoted(word)}. Usage: ${usageOf(spec)}`)
   }
-  return usageError(`Unknown command ${quoted(word)}. ${hintOf(word, known, 'etcdscope --help')}`, word)
+  return badRequest(word, `Unknown command ${quoted(word)}. ${hintOf(word, known, 'etcdscope --help')}`)
 }
 
 function unknownOption(rawName: string, spec: CommandSpec): AppError {
   const known = Object.keys(spec.options ?? {}).map((name) => `--${name}`)
   const list = spec.name === 'serve' ? 'etcdscope --help' : `etcdscope ${spec.name} --help`
-  return usageError(`Unknown option ${quoted(rawName)}. ${hintOf(rawName, known, list)}`, rawName)
+  return badRequest(rawName, `Unknown option ${quoted(rawName)}. ${hintOf(rawName, known, list)}`)
 }
 
 function hintOf(word: string, known: readonly string[], list: string): string {
@@ -129,10 +129,6 @@ function hintOf(word: string, known: readonly string[], list: string): string {
 
 function quoted(word: string): string {
   return JSON.stringify(word.slice(0, 80))
-}
-
-function usageError(message: string, subject: string): AppError {
-  return badRequest(subject, message)
 }
 
 function toParseArgsOptions(options: Readonly<Record<string, OptionSpec>>) {

@@ -6,8 +6,6 @@ import type { LeaseCalls } from './leases'
 export interface EtcdWriter extends WriteQueue, LeaseCalls {
   /** The number of queued writes. */
   readonly backlog: number
-  /** Resolves when all queued writes are done or the signal aborts. */
-  drained(): Promise<void>
   close(): void
 }
 
@@ -37,7 +35,7 @@ export function createEtcdWriter(options: {
     defaultCallOptions: () => ({ deadline: Date.now() + callTimeoutMs }),
   })
   const waiting: Write[] = []
-  let busy: Promise<void> | null = null
+  let isBusy = false
 
   const work = async () => {
     for (let write = waiting.shift(); write !== undefined && !signal.aborted; write = waiting.shift()) {
@@ -64,8 +62,10 @@ export function createEtcdWriter(options: {
   }
   const enqueue = (write: Write) => {
     waiting.push(write)
-    busy ??= work().finally(() => {
-      busy = null
+    if (isBusy) return
+    isBusy = true
+    void work().finally(() => {
+      isBusy = false
     })
   }
   return {
@@ -86,9 +86,6 @@ export function createEtcdWriter(options: {
     },
     async granted() {
       return (await client.leaseClient.leaseLeases()).leases.map(({ ID }) => ID)
-    },
-    async drained() {
-      while (busy !== null) await busy
     },
     close: () => client.close(),
   }

@@ -32,7 +32,7 @@ export async function alertRule(scope: Scope, input: InputOf<'alertRule'>): Prom
 
 export async function createAlertRule(scope: WriteScope, input: InputOf<'createAlertRule'>): Promise<AlertRule> {
   const rules = await loadEffectiveRules(scope)
-  if (rules.length >= rulesLimit) throw badRule(`The limit of ${rulesLimit} rules has been reached.`, 'body')
+  if (rules.length >= rulesLimit) throw badRequest('body', `The limit of ${rulesLimit} rules has been reached.`)
   rejectDuplicateName(input.body, rules, null)
   await validateRule(scope, input.body)
   const id = `rule-${randomUUID()}`
@@ -45,7 +45,7 @@ export async function changeAlertRule(scope: WriteScope, input: InputOf<'changeA
   rejectIfConfigured(rule)
   rejectDuplicateName(input.body, await loadEffectiveRules(scope), rule.id)
   if (rule.source === 'builtin' && input.body.name !== rule.rule.name) {
-    throw badRule('A built-in rule cannot be renamed. Create a new rule instead.', 'name')
+    throw badRequest('name', 'A built-in rule cannot be renamed. Create a new rule instead.')
   }
   await validateRule(scope, input.body)
   const { id } = rule
@@ -99,7 +99,7 @@ function rejectIfConfigured({ source }: EffectiveRule): void {
 
 function rejectDuplicateName(rule: AlertRuleInput, rules: readonly EffectiveRule[], ownId: string | null): void {
   if (rules.some((other) => other.id !== ownId && other.rule.name === rule.name)) {
-    throw badRule(`A rule named ${JSON.stringify(rule.name)} already exists.`, 'name')
+    throw badRequest('name', `A rule named ${JSON.stringify(rule.name)} already exists.`)
   }
 }
 
@@ -107,12 +107,8 @@ function rejectDuplicateName(rule: AlertRuleInput, rules: readonly EffectiveRule
 async function validateRule(scope: Scope, rule: AlertRuleInput): Promise<void> {
   const watched = new Set((await scope.reader.clusters()).map((cluster) => cluster.name))
   const unknown = rule.clusters.findIndex((name) => !watched.has(name))
-  if (unknown >= 0) throw badRule('clusters contains an unknown cluster.', `clusters.${unknown}`)
+  if (unknown >= 0) throw badRequest(`clusters.${unknown}`, 'clusters contains an unknown cluster.')
   checkRule(rule, await recordedMetrics(scope), await labelledClusters(scope))
-}
-
-function badRule(message: string, field: string): AppError {
-  return badRequest(field, message)
 }
 
 async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {

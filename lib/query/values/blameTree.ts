@@ -1,5 +1,6 @@
+import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { lineLimit, matchLines, textLines } from './blameText'
-import { element, identityOf, isFields, join, ownField } from './structuralDiff'
+import { element, identityOf, join, ownField } from './structuralDiff'
 
 /**
  * Tracks which version last changed each part of a value. That version is the part's `origin`. The newest version is
@@ -48,7 +49,7 @@ export function blameTree<Origin>(value: unknown, path = '', index = 0): BlameNo
 /** Empty maps and lists are leaves, so adding the first entry changes their kind. */
 function kindOf(value: unknown): BlameNode<unknown>['kind'] {
   if (Array.isArray(value)) return value.length === 0 ? 'leaf' : 'list'
-  return isFields(value) && Object.keys(value).length > 0 ? 'map' : 'leaf'
+  return isJsonObject(value) && Object.keys(value).length > 0 ? 'map' : 'leaf'
 }
 
 function childrenOf<Origin>(value: unknown, path: string): [string | number, BlameNode<Origin>][] {
@@ -59,7 +60,7 @@ function childrenOf<Origin>(value: unknown, path: string): [string | number, Bla
       blameTree(item, element(path, identity === null ? i : `${identity.name}=${identity.of(item)}`), i),
     ])
   }
-  const fields = isFields(value) ? Object.entries(value).filter(([, field]) => field !== undefined) : []
+  const fields = isJsonObject(value) ? Object.entries(value).filter(([, field]) => field !== undefined) : []
   return fields.map(([name, field]) => [name, blameTree(field, join(path, name))])
 }
 
@@ -83,7 +84,7 @@ export function compareWithOlder<Origin>(
   if (older === undefined || kindOf(older) !== node.kind) attributeRemaining(node, origin)
   else if (node.kind === 'leaf') compareLeaf(node, newer, older, origin)
   else if (Array.isArray(newer) && Array.isArray(older)) compareList(node, newer, older, origin)
-  else if (isFields(newer) && isFields(older)) {
+  else if (isJsonObject(newer) && isJsonObject(older)) {
     for (const [name, child] of node.children) {
       if (child.open) compareWithOlder(child, ownField(newer, String(name)), ownField(older, String(name)), origin)
     }

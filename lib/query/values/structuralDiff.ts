@@ -1,4 +1,5 @@
 import type { DiffResponse } from '../../contract'
+import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 
 type Step = DiffResponse['changes'][number]
 type Fields = Readonly<Record<string, unknown>>
@@ -28,7 +29,7 @@ function compare(before: unknown, after: unknown, path: string, steps: Steps): v
   if (before === undefined) steps.found.push({ path, op: 'add', after })
   else if (after === undefined) steps.found.push({ path, op: 'remove', before })
   else if (Array.isArray(before) && Array.isArray(after)) compareLists(before, after, path, steps)
-  else if (isFields(before) && isFields(after)) compareFields(before, after, path, steps)
+  else if (isJsonObject(before) && isJsonObject(after)) compareFields(before, after, path, steps)
   else steps.found.push({ path, op: 'replace', before, after })
 }
 
@@ -85,15 +86,11 @@ function unique(list: readonly unknown[], of: (item: unknown) => string | null):
 }
 
 function idOf(item: unknown, fields: readonly string[]): string | null {
-  if (!isFields(item)) return null
+  if (!isJsonObject(item)) return null
   const [first, ...rest] = fields.map((field) => ownField(item, field))
   if (typeof first !== 'string' && typeof first !== 'number') return null
   // Objects are replaced by '', because converting one to a string throws if it has a field named `toString`.
   return [first, ...rest.map((part) => (typeof part === 'object' ? '' : (part ?? '')))].join(',')
-}
-
-export function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 export function ownField(fields: Fields, name: string): unknown {
