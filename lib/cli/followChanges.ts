@@ -2,13 +2,8 @@ import type { Change, Cluster } from '../contract'
 import { systemClock } from '../core/clock'
 import { isTransient } from '../core/errors'
 import { createBackoff } from '../core/time/backoff'
+import type { RevisionAt } from '../store/interfaces/rows'
 import type { ChangeNotification, Parameters, Source } from './source/source'
-
-/** Everything up to this revision of this epoch has been seen. */
-interface Position {
-  readonly epoch: number
-  readonly revision: bigint
-}
 
 type Filter = Omit<Parameters<'changes'>, 'cluster' | 'order' | 'epoch' | 'fromRevision' | 'toRevision' | 'cursor'>
 
@@ -62,27 +57,27 @@ async function withRetries<T>(request: () => Promise<T>, signal: AbortSignal): P
   return null
 }
 
-async function fetchStoredPosition(source: Source, name: string, signal: AbortSignal): Promise<Position> {
+async function fetchStoredPosition(source: Source, name: string, signal: AbortSignal): Promise<RevisionAt> {
   const clusters = await withRetries(() => source.request('clusters', {}), signal)
   const found = clusters?.items.find((cluster) => cluster.name === name)
   return found === undefined ? { epoch: 0, revision: 0n } : positionOf(found)
 }
 
-function positionOf({ epoch, storedRevision }: Cluster): Position {
+function positionOf({ epoch, storedRevision }: Cluster): RevisionAt {
   return { epoch, revision: BigInt(storedRevision ?? 0) }
 }
 
-function positionAt({ epoch, revision }: Change): Position {
+function positionAt({ epoch, revision }: Change): RevisionAt {
   return { epoch, revision: BigInt(revision) }
 }
 
 /** Parses the `epoch:revision` cursor of a notification. Returns null if it has none. */
-function positionIn(notification: ChangeNotification | null): Position | null {
+function positionIn(notification: ChangeNotification | null): RevisionAt | null {
   const [, epoch, revision] = /^(\d+):(\d+)$/.exec(notification?.cursor ?? '') ?? []
   return epoch === undefined || revision === undefined ? null : { epoch: Number(epoch), revision: BigInt(revision) }
 }
 
-function later(a: Position, b: Position): Position {
+function later(a: RevisionAt, b: RevisionAt): RevisionAt {
   if (a.epoch !== b.epoch) return a.epoch > b.epoch ? a : b
   return a.revision > b.revision ? a : b
 }

@@ -12,7 +12,8 @@ import {
   scrapeMetrics,
 } from '../../etcd'
 import { connectionEnd } from '../../etcd/connection/connectionEnd'
-import type { MemberHeader, MemberSource, MemberStatus, MemberTransport, ScrapedFamily } from './memberTransport'
+import type { ResponseHeader } from '../../etcd/wire/header'
+import type { MemberSource, MemberStatus, MemberTransport, ScrapedFamily } from './memberTransport'
 import { clockOffset } from './metrics/derivedSeries'
 import { noNamedMetrics } from './metrics/namedMetrics'
 import { sparseFamilies, wantedFamilies } from './metrics/wantedMetrics'
@@ -70,7 +71,7 @@ class EtcdMemberSource implements MemberSource {
     return await this.#localCall(async (connection) => toMemberStatus(await connection.status({ deadlineMs })))
   }
 
-  async header(deadlineMs: number): Promise<MemberHeader> {
+  async header(deadlineMs: number): Promise<ResponseHeader> {
     // A gRPC proxy serves serializable reads from its cache long after etcd is gone. Revision -1 bypasses the cache.
     const fresh = { serializable: true, revision: -1n }
     return await this.#localCall(

@@ -1,18 +1,11 @@
 import type { ClusterMember, MetricFamily, MetricSeries } from '../../etcd'
 import type { ConnectionEnd } from '../../etcd/connection/connectionEnd'
+import type { ResponseHeader } from '../../etcd/wire/header'
 
 /** The etcd operations that the member watch needs, implemented in `etcdTransport.ts`. IDs are lower-case hex. */
 
-/** The fields of a response header, which are available to any user who can read a key. */
-export interface MemberHeader {
-  readonly clusterId: string
-  readonly memberId: string
-  readonly revision: bigint
-  readonly raftTerm: bigint
-}
-
 /** A member's status. A field is null if etcd does not disclose it to the configured user. */
-export interface MemberStatus extends MemberHeader {
+export interface MemberStatus extends ResponseHeader {
   readonly version: string | null
   readonly raftIndex: bigint | null
   /** 0 before etcd 3.4, which does not report it. */
@@ -44,11 +37,11 @@ export interface MemberSource {
   /** Rejects with PERMISSION_DENIED if Status requires the root role. */
   status(deadlineMs: number): Promise<MemberStatus>
   /** Returns the header of a serializable read, which involves no other member. */
-  header(deadlineMs: number): Promise<MemberHeader>
+  header(deadlineMs: number): Promise<ResponseHeader>
   /** Empty if a different cluster responds. */
   memberList(clusterId: string): Promise<readonly ListedMember[]>
   hashKv(revision: bigint, signal: AbortSignal): Promise<HashResult>
-  linearizableRead(deadlineMs: number): Promise<MemberHeader>
+  linearizableRead(deadlineMs: number): Promise<ResponseHeader>
   close(): void
 }
 

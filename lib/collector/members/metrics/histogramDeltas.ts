@@ -1,11 +1,12 @@
+import type { HistogramSample } from '../../../etcd/metrics/metricsText'
 import type { SampleInput } from '../../../store'
-import type { ScrapedHistogram, ScrapedSeries } from './scrape'
+import type { ScrapedSeries } from './scrape'
 
 /**
  * Returns the observations per bucket between two cumulative histograms of the same process. Quantiles are later
  * computed from these increases, never from the totals since the member started.
  */
-export function histogramDelta(previous: ScrapedHistogram | null, current: ScrapedHistogram): SampleInput['histogram'] {
+export function histogramDelta(previous: HistogramSample | null, current: HistogramSample): SampleInput['histogram'] {
   const before = previous ?? emptyLike(current)
   if (!sameBounds(before.bounds, current.bounds)) return undefined
   const sum = current.sum - before.sum
@@ -36,6 +37,6 @@ function sameBounds(a: readonly number[], b: readonly number[]): boolean {
   return a.length === b.length && a.every((bound, i) => bound === b[i])
 }
 
-function emptyLike(histogram: ScrapedHistogram): ScrapedHistogram {
+function emptyLike(histogram: HistogramSample): HistogramSample {
   return { bounds: histogram.bounds, cumulative: histogram.bounds.map(() => 0), sum: 0 }
 }

@@ -1,17 +1,10 @@
+import type { HistogramSample } from '../../../etcd/metrics/metricsText'
 import type { SampleInput } from '../../../store'
 
 /**
  * One scrape of one member, reduced to the stored series. Labels are complete, and counters and histograms are still
  * cumulative. {@link samplesBetween} converts two scrapes to samples.
  */
-
-export interface ScrapedHistogram {
-  /** Upper bounds, ascending; the last is `Infinity`. */
-  readonly bounds: readonly number[]
-  /** Cumulative: each count contains those of the lower bounds. */
-  readonly cumulative: readonly number[]
-  readonly sum: number
-}
 
 export interface ScrapedSeries {
   readonly metric: string
@@ -20,7 +13,7 @@ export interface ScrapedSeries {
   readonly labels: Readonly<Record<string, string>>
   /** The value of a gauge, the total of a counter, or the observation count of a histogram. */
   readonly value: number
-  readonly histogram?: ScrapedHistogram
+  readonly histogram?: HistogramSample
   /** The series is an index that is 0 until it is first set after a start. No increase is computed from 0. */
   readonly zeroIsUnset?: boolean
   /** The metric is only collected while a rule names it. */

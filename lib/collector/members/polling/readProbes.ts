@@ -1,7 +1,7 @@
 import { readFailuresMetric, readLatencyMetric, readProbesMetric } from '../../../contract'
 import { AppError } from '../../../core/errors'
+import type { ResponseHeader } from '../../../etcd/wire/header'
 import type { SampleInput } from '../../../store'
-import type { MemberHeader } from '../memberTransport'
 import { gauge } from '../metrics/scrape'
 import type { KnownMember } from './knownMembers'
 import { type MemberRoute, type MemberRoutes, membersBehind } from './memberRoutes'
@@ -26,7 +26,7 @@ export interface ProbedRead {
   /** Null if the read was rejected before its deadline, because that time is not a latency. */
   readonly latencyMs: number | null
   /** Missing if the read failed or was denied. */
-  readonly header?: MemberHeader | undefined
+  readonly header?: ResponseHeader | undefined
 }
 
 interface MemberProbe {
@@ -72,7 +72,7 @@ export class ReadProbes {
   }
 
   /** Probes one member now, and returns the response's header. Returns null as soon as the read is slow or fails. */
-  async readHeader(member: KnownMember): Promise<MemberHeader | null> {
+  async readHeader(member: KnownMember): Promise<ResponseHeader | null> {
     const [probe, route] = [this.#probes.get(member.id), this.#routeOf(member)]
     if (probe === undefined || probe.isPending || route === null) return null
     const done = new AbortController()
@@ -82,7 +82,7 @@ export class ReadProbes {
     return header ?? null
   }
 
-  async #read(probe: MemberProbe, route: MemberRoute): Promise<MemberHeader | null> {
+  async #read(probe: MemberProbe, route: MemberRoute): Promise<ResponseHeader | null> {
     probe.isPending = true
     probe.startedMs = this.#timing.nowMs()
     const read = await timedRead(route, this.#timing)
