@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
+import type { KeyspacePage } from '../../../lib/collector/ingest/storePage'
 import type { SessionItem } from '../../../lib/collector/recording/recorder'
-import type { KeyspacePage } from '../../../lib/collector/recording/resync'
 
 /** The file that a run of tests/acceptance/situations leaves: Brotli-compressed JSON. */
 
