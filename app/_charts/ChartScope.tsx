@@ -3,7 +3,7 @@
 import { createContext, type ReactNode, useCallback, useContext, useMemo, useState } from 'react'
 import { useCluster } from '../_client/queries'
 import { useRange } from '../_client/range'
-import { doubled, MIN_SPAN_MS, type Span } from '../_client/urlState'
+import { doubled, MIN_SPAN_MS, type TimeSpan } from '../_client/urlState'
 import { useRevisionsAt } from '../_client/useRevisions'
 import { historyGaps } from './prepareGaps'
 import type { ChartMark } from './prepareMarks'
@@ -24,7 +24,7 @@ export interface ChartScopeValue {
   readonly isOwn: boolean
   readonly isZoomed: boolean
   /** Null resets the zoom. */
-  readonly zoomTo: (span: Span | null) => void
+  readonly zoomTo: (span: TimeSpan | null) => void
   readonly zoomOut: () => void
 }
 
@@ -43,7 +43,7 @@ const ANCHORS = 12
 export interface ChartScopeProps {
   readonly cluster: string | null
   /** Defaults to the page's range. */
-  readonly span?: Span | undefined
+  readonly span?: TimeSpan | undefined
   readonly marks?: readonly ChartMark[] | undefined
   /** Defaults to the gaps in the cluster's history. */
   readonly gaps?: readonly ChartGap[] | undefined
@@ -53,11 +53,11 @@ export interface ChartScopeProps {
 export function ChartScope({ cluster, span: given, marks = noMarks, gaps, children }: ChartScopeProps) {
   const range = useRange()
   // If the scope has its own range, the zoom is kept here, so that zooming does not change the page's range.
-  const [ownZoom, setOwnZoom] = useState<Span | null>(null)
+  const [ownZoom, setOwnZoom] = useState<TimeSpan | null>(null)
   const isOwn = given !== undefined
   const span = isOwn ? (ownZoom ?? given) : range.span
   const zoomOwn = useCallback(
-    (to: Span | null) => setOwnZoom(to && { fromMs: to.fromMs, toMs: Math.max(to.toMs, to.fromMs + MIN_SPAN_MS) }),
+    (to: TimeSpan | null) => setOwnZoom(to && { fromMs: to.fromMs, toMs: Math.max(to.toMs, to.fromMs + MIN_SPAN_MS) }),
     [],
   )
   const zoomOutOwn = useCallback(() => setOwnZoom(given ? doubled(span, given) : null), [span, given])
@@ -81,7 +81,7 @@ export function ChartScope({ cluster, span: given, marks = noMarks, gaps, childr
  * Returns the anchors of the revision axis: round times, such as 14:00 and 14:10, each with its revision. If the span
  * reaches the present, the last anchor is the current time with `storedRevision`.
  */
-function useAnchors(cluster: string | null, span: Span, storedRevision: string | null): readonly Anchor[] {
+function useAnchors(cluster: string | null, span: TimeSpan, storedRevision: string | null): readonly Anchor[] {
   const { nowMs } = useRange()
   const { stepMs, times: moments } = roundTimes(span, ANCHORS)
   const anchorTimes = [(moments[0] ?? span.fromMs) - stepMs, ...moments]

@@ -1,5 +1,5 @@
 import { formatClockShort } from '@/app/_client/format'
-import type { Span } from '@/app/_client/urlState'
+import type { TimeSpan } from '@/app/_client/urlState'
 import { roundTimes } from './xScale'
 
 export interface StripRow {
@@ -17,7 +17,7 @@ export interface StripRow {
 }
 
 /** A timeline of sparse events, with one row per subject. */
-export function EventStrip({ rows, span, isLive }: { rows: readonly StripRow[]; span: Span; isLive: boolean }) {
+export function EventStrip({ rows, span, isLive }: { rows: readonly StripRow[]; span: TimeSpan; isLive: boolean }) {
   const lengthMs = span.toMs - span.fromMs
   const leftOf = (ms: number) => `${Math.min(100, Math.max(0, ((ms - span.fromMs) / lengthMs) * 100))}%`
   // In a live range, the last quarter is reserved for the "now" label.

@@ -1,5 +1,5 @@
 import { useMemo } from 'react'
-import type { Span } from '../_client/urlState'
+import type { TimeSpan } from '../_client/urlState'
 import type { ChartGap } from './prepareSeries'
 import { prepareSpark } from './prepareSpark'
 
@@ -9,7 +9,7 @@ export interface SparkProps {
   /** The accessible name. It should include the latest value. */
   readonly label: string
   readonly points: readonly (readonly [number, number | null])[]
-  readonly span: Span
+  readonly span: TimeSpan
   readonly gaps?: readonly ChartGap[] | undefined
   readonly heightPx?: number | undefined
 }

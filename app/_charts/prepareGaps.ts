@@ -2,14 +2,14 @@ import type { Cluster } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
 import { noDataSince } from '@/lib/format/clusterHealth'
 import { recordedSince } from '@/lib/format/clusterStatus'
-import type { Span } from '../_client/urlState'
+import type { TimeSpan } from '../_client/urlState'
 import type { ChartGap } from './prepareSeries'
 
 /**
  * Returns the parts of a span that history does not cover: recorded gaps, the time before recording began, and the time
  * since it stopped. A gap extends from the last revision before it to the first one after it.
  */
-export function historyGaps(cluster: Cluster | undefined, span: Span): readonly ChartGap[] {
+export function historyGaps(cluster: Cluster | undefined, span: TimeSpan): readonly ChartGap[] {
   if (cluster === undefined) return []
   const declared = gapsWithin(cluster).flatMap((gap): ChartGap[] => {
     const fromMs = gap.from === null ? span.fromMs : Date.parse(gap.from)
@@ -25,7 +25,7 @@ export function historyGaps(cluster: Cluster | undefined, span: Span): readonly 
  * If the cluster is archived, stopped or reconnecting, returns a gap from the start of that state to the end of the
  * span. Unless the cluster is archived, the gap may still be backfilled.
  */
-function openGap(cluster: Cluster, span: Span): readonly ChartGap[] {
+function openGap(cluster: Cluster, span: TimeSpan): readonly ChartGap[] {
   const fromMs = Math.max(span.fromMs, Date.parse(cluster.since))
   if (fromMs >= span.toMs) return []
   if (cluster.state === 'archived')
@@ -35,7 +35,7 @@ function openGap(cluster: Cluster, span: Span): readonly ChartGap[] {
   return [{ fromMs, toMs: span.toMs, reason }]
 }
 
-function gapBeforeHistory(cluster: Cluster, span: Span): readonly ChartGap[] {
+function gapBeforeHistory(cluster: Cluster, span: TimeSpan): readonly ChartGap[] {
   const since = recordedSince(cluster)
   if (since === null) return []
   const firstMs = Date.parse(since)

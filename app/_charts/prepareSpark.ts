@@ -1,4 +1,4 @@
-import type { Span } from '../_client/urlState'
+import type { TimeSpan } from '../_client/urlState'
 import type { ChartGap } from './prepareSeries'
 
 /** The SVG paths of a sparkline. They break where nothing was measured. */
@@ -11,7 +11,7 @@ const round = (n: number) => Math.round(n * 10) / 10
 
 export function prepareSpark(
   points: readonly (readonly [number, number | null])[],
-  span: Span,
+  span: TimeSpan,
   gaps: readonly ChartGap[],
   size: { readonly width: number; readonly height: number },
 ): SparkPaths {

@@ -1,5 +1,5 @@
 import { formatClock, formatClockShort, formatDay, zoneOffsetMs } from '../_client/format'
-import type { Axis, Span } from '../_client/urlState'
+import type { Axis, TimeSpan } from '../_client/urlState'
 
 /**
  * The x scale maps times to positions from 0 (left edge) to 1 (right edge) and back, by time or by revision. The
@@ -22,7 +22,7 @@ export interface XTick {
 
 export interface XScale {
   readonly axis: Axis
-  readonly span: Span
+  readonly span: TimeSpan
   /** The result is outside 0 to 1 for times outside the span. */
   readonly positionOf: (ms: number) => number
   readonly msAt: (position: number) => number
@@ -44,7 +44,10 @@ function stepFor(lengthMs: number, count: number): number {
 }
 
 /** Returns the round times within the span, at a step that divides it into at most `count` parts. */
-export function roundTimes(span: Span, count: number): { readonly stepMs: number; readonly times: readonly number[] } {
+export function roundTimes(
+  span: TimeSpan,
+  count: number,
+): { readonly stepMs: number; readonly times: readonly number[] } {
   const stepMs = stepFor(span.toMs - span.fromMs, count)
   // Steps of hours and days are aligned to the chosen time zone.
   const zoneMs = stepMs >= HOUR ? zoneOffsetMs(span.fromMs) : 0
@@ -61,7 +64,7 @@ export function tickLabel(ms: number, stepMs: number): string {
   return clock === '00:00' ? formatDay(ms) : clock
 }
 
-export function timeScale(span: Span): XScale {
+export function timeScale(span: TimeSpan): XScale {
   const length = Math.max(1, span.toMs - span.fromMs)
   const position = (ms: number) => (ms - span.fromMs) / length
   return {
@@ -80,7 +83,7 @@ export function timeScale(span: Span): XScale {
  * A scale that interpolates revisions linearly between anchors, so idle periods take no space. Returns null unless two
  * anchors have different revisions.
  */
-export function revisionScale(span: Span, anchors: readonly Anchor[]): XScale | null {
+export function revisionScale(span: TimeSpan, anchors: readonly Anchor[]): XScale | null {
   const known = [...anchors]
     .sort((a, b) => a.ms - b.ms)
     .filter((a, i, all) => i === 0 || a.ms > (all[i - 1]?.ms ?? -Infinity))

@@ -38,12 +38,14 @@ type ClientParams<SchemaInput, SchemaOutput> = Fields<{
 
 type BodyOf<E> = E extends { readonly body: infer B extends z.ZodType } ? { readonly body: z.input<B> } : unknown
 
-export type Query<N extends EndpointName> = ClientParams<
+export type QueryParams<N extends EndpointName> = ClientParams<
   z.input<Endpoints[N]['query']>,
   z.output<Endpoints[N]['query']>
 >
 /** The path parameters, query parameters and body of an endpoint. */
-export type Input<N extends EndpointName> = Fields<z.input<Endpoints[N]['params']>> & Query<N> & BodyOf<Endpoints[N]>
+export type Input<N extends EndpointName> = Fields<z.input<Endpoints[N]['params']>> &
+  QueryParams<N> &
+  BodyOf<Endpoints[N]>
 
 /** Returns the URL of an endpoint. Undefined and empty parameters are omitted, and lists are comma-separated. */
 export function endpointHref<N extends EndpointName>(name: N, input: Omit<Input<N>, 'body'>): string {

@@ -4,7 +4,7 @@ import { keepPreviousData, queryOptions, skipToken, useQuery, useQueryClient } f
 import { useCallback } from 'react'
 import type { BacktestInput, Cluster, KeyName, ResponseOf, RetentionPolicy } from '@/lib/contract'
 import { keyParams } from '@/lib/contract/plain'
-import { type Query, type RangeParams, request } from './api'
+import { type QueryParams, type RangeParams, request } from './api'
 import { keepAcrossRanges } from './keepAcrossRanges'
 
 // The query hooks of the UI. Keys have the form `[topic, cluster, name, params]`, so that stream frames can find their
@@ -13,8 +13,8 @@ import { keepAcrossRanges } from './keepAcrossRanges'
 
 /** Replaces the API's `step` with a bucket width in milliseconds, as used throughout the UI. */
 type WithStep<T> = Omit<T, 'step'> & RangeParams & { readonly stepMs?: number | undefined }
-export type SeriesParams = WithStep<Query<'series'>>
-export type ActivityParams = WithStep<Query<'activity'>>
+export type SeriesParams = WithStep<QueryParams<'series'>>
+export type ActivityParams = WithStep<QueryParams<'activity'>>
 export type ActivityBy = NonNullable<ActivityParams['by']>
 const stepOf = (stepMs: number | undefined) => ({ step: stepMs === undefined ? undefined : `${stepMs}ms` })
 
@@ -183,7 +183,7 @@ export const activityQuery = (cluster: string, { stepMs, ...params }: ActivityPa
 export const useActivity = (cluster: string, params: ActivityParams, { enabled = true }: QueryToggle = {}) =>
   useQuery({ ...activityQuery(cluster, params), enabled })
 
-export const useTopWriters = (cluster: string, params: Query<'ledger'>) =>
+export const useTopWriters = (cluster: string, params: QueryParams<'ledger'>) =>
   useQuery(
     keepAcrossRanges({
       queryKey: ['changes', cluster, 'ledger', params],
@@ -194,7 +194,7 @@ export const useTopWriters = (cluster: string, params: Query<'ledger'>) =>
 
 /** The minimum refetch interval of the growth query. It is long, because that query reads every key twice. */
 const GROWTH_MS = 30_000
-export const useGrowth = (cluster: string, params: Query<'growth'>) =>
+export const useGrowth = (cluster: string, params: QueryParams<'growth'>) =>
   useQuery(
     keepAcrossRanges({
       queryKey: ['changes', cluster, 'growth', params],
@@ -203,15 +203,15 @@ export const useGrowth = (cluster: string, params: Query<'growth'>) =>
     }),
   )
 
-export const changesQuery = (cluster: string, params: Query<'changes'>) =>
+export const changesQuery = (cluster: string, params: QueryParams<'changes'>) =>
   keepAcrossRanges({
     queryKey: ['changes', cluster, 'list', params] as const,
     queryFn: ({ signal }: { signal: AbortSignal }) => request('changes', { cluster, ...params }, signal),
   })
-export const useChanges = (cluster: string, params: Query<'changes'>, { enabled = true }: QueryToggle = {}) =>
+export const useChanges = (cluster: string, params: QueryParams<'changes'>, { enabled = true }: QueryToggle = {}) =>
   useQuery({ ...changesQuery(cluster, params), enabled })
 
-export const allChangesQuery = (params: Query<'allChanges'>) =>
+export const allChangesQuery = (params: QueryParams<'allChanges'>) =>
   keepAcrossRanges({
     queryKey: ['changes', '*', 'list', params] as const,
     queryFn: ({ signal }: { signal: AbortSignal }) => request('allChanges', params, signal),
@@ -237,7 +237,7 @@ export const valueQuery = (
     meta: { everyMs: EXPENSIVE_QUERY_MS },
   })
 
-export const useBlame = (cluster: string, params: Query<'blame'>, { enabled = true }: QueryToggle = {}) =>
+export const useBlame = (cluster: string, params: QueryParams<'blame'>, { enabled = true }: QueryToggle = {}) =>
   useQuery(
     keepAcrossRanges({
       queryKey: [topicOf(params.at), cluster, 'blame', params],
@@ -246,7 +246,7 @@ export const useBlame = (cluster: string, params: Query<'blame'>, { enabled = tr
     }),
   )
 
-export const useDiff = (cluster: string, params: Query<'diff'>, { enabled = true }: QueryToggle = {}) =>
+export const useDiff = (cluster: string, params: QueryParams<'diff'>, { enabled = true }: QueryToggle = {}) =>
   useQuery(
     keepAcrossRanges({
       queryKey: [topicOf(params.from, params.to), cluster, 'diff', params],
@@ -256,7 +256,7 @@ export const useDiff = (cluster: string, params: Query<'diff'>, { enabled = true
   )
 
 /** Without a limit, this reads every page. */
-async function readAlerts(params: Query<'alerts'>, signal: AbortSignal): Promise<ResponseOf<'alerts'>> {
+async function readAlerts(params: QueryParams<'alerts'>, signal: AbortSignal): Promise<ResponseOf<'alerts'>> {
   let response = await request('alerts', { limit: 1000, ...params }, signal)
   while (params.limit === undefined && response.nextCursor !== null) {
     const next = await request('alerts', { ...params, limit: 1000, cursor: response.nextCursor }, signal)
@@ -265,14 +265,14 @@ async function readAlerts(params: Query<'alerts'>, signal: AbortSignal): Promise
   return response
 }
 
-const alertsQuery = (params: Query<'alerts'>) =>
+const alertsQuery = (params: QueryParams<'alerts'>) =>
   keepAcrossRanges({
     queryKey: ['alerts', params.cluster ?? '*', 'alerts', params] as const,
     queryFn: ({ signal }: { signal: AbortSignal }) => readAlerts(params, signal),
   })
 
 export function useAlerts<T = ResponseOf<'alerts'>>(
-  params: Query<'alerts'>,
+  params: QueryParams<'alerts'>,
   select?: (all: ResponseOf<'alerts'>) => T,
 ) {
   const query = alertsQuery(params)
@@ -285,7 +285,7 @@ export function useAlerts<T = ResponseOf<'alerts'>>(
   })
 }
 
-export const useAlertEvents = (params: Query<'alertHistory'>) =>
+export const useAlertEvents = (params: QueryParams<'alertHistory'>) =>
   useQuery(
     keepAcrossRanges({
       queryKey: ['alerts', params.cluster ?? '*', 'events', params],

@@ -13,7 +13,7 @@ import {
   type Range,
   type RangeState,
   resolveSpans,
-  type Span,
+  type TimeSpan,
   zoomedOut,
 } from './urlState'
 import { useUrlState } from './useUrlState'
@@ -24,9 +24,9 @@ import { useUrlState } from './useUrlState'
  */
 export interface PageRange {
   /** The visible range, including the zoom. */
-  readonly span: Span
+  readonly span: TimeSpan
   /** The range without its zoom. */
-  readonly outer: Span
+  readonly outer: TimeSpan
   readonly axis: Axis
   /** True if the end of the range follows the current time. */
   readonly following: boolean
@@ -40,7 +40,7 @@ export interface PageRange {
   /** True if the user chose the range. Otherwise, it is the screen's default, and lists may extend beyond it. */
   readonly isChosen: boolean
   /** Zooms in and adds a browser history entry. Null resets the zoom. */
-  readonly zoomTo: (span: Span | null) => void
+  readonly zoomTo: (span: TimeSpan | null) => void
   readonly zoomOut: () => void
 }
 
@@ -81,7 +81,7 @@ export function useClock(everyMs: number, running = true): number {
   return nowMs
 }
 
-const absolute = (span: Span): RangeParams => ({
+const absolute = (span: TimeSpan): RangeParams => ({
   from: String(Math.round(span.fromMs)),
   to: String(Math.round(span.toMs)),
 })
@@ -122,7 +122,7 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
   // Tick often enough that a live chart moves by only one or two pixels.
   const nowMs = useClock(Math.min(60_000, Math.max(minTickMs, lengthMs / 450)), isCurrent)
   const zoomTo = useCallback(
-    (span: Span | null) => {
+    (span: TimeSpan | null) => {
       if (span === null) return update({ zoom: null })
       const fromMs = Math.round(Math.min(span.fromMs, span.toMs))
       const toMs = Math.round(Math.max(span.fromMs, span.toMs, fromMs + MIN_SPAN_MS))

@@ -14,7 +14,7 @@ export type Range =
   | { readonly kind: 'relative'; readonly duration: string }
   | { readonly kind: 'absolute'; readonly fromMs: number; readonly toMs: number }
 
-export interface Span {
+export interface TimeSpan {
   readonly fromMs: number
   readonly toMs: number
 }
@@ -23,7 +23,7 @@ export interface UrlState {
   /** The range that the user chose. If it is null, the screen's default applies. */
   readonly range: Range | null
   /** The zoomed-in span. The page shows it instead of the range until the zoom is reset. */
-  readonly zoom: Span | null
+  readonly zoom: TimeSpan | null
   readonly axis: Axis
   /** When a live page was paused, in epoch milliseconds. It is null while the page is live. */
   readonly pausedAtMs: number | null
@@ -64,11 +64,11 @@ function readTime(text: string): number | null {
   return Number.isFinite(ms) ? ms : null
 }
 
-function spanText(span: Span): string {
+function spanText(span: TimeSpan): string {
   return `${timeText(span.fromMs)}..${timeText(span.toMs)}`
 }
 
-function readSpan(text: string): Span | null {
+function readSpan(text: string): TimeSpan | null {
   const [from, to, more] = text.split('..')
   if (from === undefined || to === undefined || more !== undefined) return null
   const fromMs = readTime(from)
@@ -122,7 +122,7 @@ export function withParams(
 export type RangeState = UrlState & { readonly range: Range }
 
 /** The range without its zoom, and the range that the page shows. */
-export function resolveSpans(state: RangeState, nowMs: number): { readonly outer: Span; readonly page: Span } {
+export function resolveSpans(state: RangeState, nowMs: number): { readonly outer: TimeSpan; readonly page: TimeSpan } {
   const endMs = state.pausedAtMs ?? nowMs
   const outer =
     state.range.kind === 'absolute'
@@ -201,7 +201,7 @@ export function defaultRange(
 }
 
 /** Doubles a span around its centre, within `limit`. Returns null if the result would cover all of `limit`. */
-export function doubled({ fromMs, toMs }: Span, limit: Span): Span | null {
+export function doubled({ fromMs, toMs }: TimeSpan, limit: TimeSpan): TimeSpan | null {
   const lengthMs = 2 * (toMs - fromMs)
   if (lengthMs >= limit.toMs - limit.fromMs) return null
   const endMs = Math.round(Math.min(limit.toMs, toMs + lengthMs / 4))

@@ -3,7 +3,7 @@
 import { useInfiniteQuery } from '@tanstack/react-query'
 import { useEffect, useRef } from 'react'
 import type { ResponseOf } from '@/lib/contract'
-import { type Query, request } from './api'
+import { type QueryParams, request } from './api'
 import { keepAcrossRanges } from './keepAcrossRanges'
 
 const PODS_PER_PAGE = 500
@@ -23,7 +23,7 @@ const merge = ({ pages }: { pages: Page[] }): Page =>
   }))
 
 /** Loads the ConfigMap and Secret versions that Pods started with. `readsAll` lifts the limit of `AUTO_PAGES`. */
-export function usePodConfig(cluster: string, params: Query<'podConfig'>, readsAll = false) {
+export function usePodConfig(cluster: string, params: QueryParams<'podConfig'>, readsAll = false) {
   const pages = useRef(1)
   const query = useInfiniteQuery({
     ...keepAcrossRanges({ queryKey: ['changes', cluster, 'pod-config', params] }),

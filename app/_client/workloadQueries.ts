@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useRef } from 'react'
 import type { WorkloadName } from '@/lib/contract'
-import { type Query, type RangeParams, request } from './api'
+import { type QueryParams, type RangeParams, request } from './api'
 import { keepAcrossRanges } from './keepAcrossRanges'
 import { useCluster } from './queries'
 
@@ -16,7 +16,7 @@ const SLOW_REFETCH_MS = 10_000
 /** A list with more workloads than this uses the slow interval. */
 const LARGE_LIST_SIZE = 1000
 
-export const useWorkloads = (cluster: string, params: Query<'workloads'>, enabled = true) => {
+export const useWorkloads = (cluster: string, params: QueryParams<'workloads'>, enabled = true) => {
   const lastCount = useRef(0)
   const query = useQuery(
     keepAcrossRanges({
@@ -40,7 +40,7 @@ export const useWorkload = (cluster: string, which: WorkloadName, range: RangePa
     }),
   )
 
-export const useWorkloadSummary = (cluster: string, params: Query<'workloadSummary'>) =>
+export const useWorkloadSummary = (cluster: string, params: QueryParams<'workloadSummary'>) =>
   useQuery(
     keepAcrossRanges({
       queryKey: ['workloads', cluster, 'workload-summary', params],
@@ -59,7 +59,7 @@ export const useWorkloadCounts = (cluster: string) =>
   useQuery({ ...workloadCountsQuery(cluster), enabled: (useCluster(cluster).data?.coverage.length ?? 0) > 0 })
 
 /** Searches the current workloads by kind, namespace, name, reason and insights. */
-export const searchWorkloadsQuery = (cluster: string, params: Query<'workloads'>) => ({
+export const searchWorkloadsQuery = (cluster: string, params: QueryParams<'workloads'>) => ({
   queryKey: ['workloads', cluster, 'workloads-found', params] as const,
   queryFn: ({ signal }: { signal: AbortSignal }) => request('workloads', { cluster, ...params }, signal),
   meta: { everyMs: SLOW_REFETCH_MS },

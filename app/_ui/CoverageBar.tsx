@@ -1,8 +1,8 @@
 import type { ChartGap } from '../_charts/prepareSeries'
-import type { Span } from '../_client/urlState'
+import type { TimeSpan } from '../_client/urlState'
 
 /** Shows how much of a span is recorded. Gaps are hatched. */
-export function CoverageBar({ span, gaps, label }: { span: Span; gaps: readonly ChartGap[]; label: string }) {
+export function CoverageBar({ span, gaps, label }: { span: TimeSpan; gaps: readonly ChartGap[]; label: string }) {
   const length = Math.max(1, span.toMs - span.fromMs)
   return (
     <div className="coverage" role="img" aria-label={label} title={label}>

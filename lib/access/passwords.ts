@@ -5,7 +5,7 @@ import { AppError, badRequest } from '../core/errors'
 import type { AccessStore, OperatorWriter, UserRow } from '../store'
 import { hashPassword, verifyPassword } from './passwordHash'
 import { hashOfSecret } from './secret'
-import { addressOf, type Sessions } from './sessions'
+import { clientAddressOf, type Sessions } from './sessions'
 import { createSignInThrottle } from './signInThrottle'
 
 /** Password sign-in and password links for local users. Each method returns the response headers for the browser. */
@@ -32,7 +32,7 @@ export function createPasswords(options: {
   async function check(user: UserRow | null, input: SignInInput, request: Headers): Promise<boolean> {
     const attempt = {
       name: input.name.toLowerCase(),
-      address: addressOf(request),
+      address: clientAddressOf(request),
       isKnownBrowser: sessions.isKnownBrowser(user, request),
     }
     await throttle.take(attempt)

@@ -49,7 +49,7 @@ export function createSessions(options: {
         createdMs: nowMs,
         usedMs: nowMs,
         endsMs: nowMs + lifetimeMs,
-        address: addressOf(request),
+        address: clientAddressOf(request),
         agent: request.get('user-agent')?.slice(0, 300) ?? null,
       })
       const headers = new Headers()
@@ -88,7 +88,7 @@ export function createSessions(options: {
 }
 
 /** Returns the client's IP address. The server sets this header and discards untrusted values. */
-export function addressOf(request: Headers): string {
+export function clientAddressOf(request: Headers): string {
   return request.get('x-forwarded-for') ?? 'unknown'
 }
 

@@ -9,24 +9,24 @@ import { proxyFor } from '../core/outbound/proxyFor'
 import { sendRequest } from '../core/outbound/sendRequest'
 import { statusFailure, transportFailure } from './callFailure'
 import { type PluginCredential, runPlugin } from './execPlugin'
-import { type Login, loadLogin } from './kubeconfig'
+import { type KubeCredentials, loadLogin } from './kubeconfig'
 import type { ApiLimits } from './limits'
 import { type Json, parseJson } from './parseObject'
 
 /** A client for one API server. It sends only GET requests, so it changes nothing, whatever the credentials allow. */
 export interface ApiClient {
   /** Resolves when the headers arrive. The caller must read or destroy the body. Rejects unless the status is 200. */
-  open(path: string, query: Query, signal: AbortSignal, accept?: string): Promise<IncomingMessage>
+  open(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<IncomingMessage>
   /** Returns the body as text. Rejects if it exceeds the size limit. */
-  text(path: string, query: Query, signal: AbortSignal, accept?: string): Promise<string>
-  json(path: string, query: Query, signal: AbortSignal, accept?: string): Promise<Json>
+  text(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<string>
+  json(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<Json>
   /** Returns the text of `/metrics`. It is requested with compression, which makes it about twenty times smaller. */
   metrics(signal: AbortSignal): Promise<string>
   /** The server URL. Null until the credentials have been read. */
   server(): string | null
 }
 
-export type Query = Readonly<Record<string, string>>
+export type SearchParams = Readonly<Record<string, string>>
 
 /** A rejected request that may be retried after `afterMs`. */
 export class RetryLater extends AppError {
@@ -54,7 +54,7 @@ export interface ApiClientOptions {
 }
 
 export function createApiClient({ settings, clock, limits }: ApiClientOptions): ApiClient {
-  let login: Login | null = null
+  let login: KubeCredentials | null = null
   let cached: Credentials | null = null
   let reading: Promise<Credentials> | null = null
   let server: string | null = null
@@ -108,7 +108,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
     )
   }
 
-  async function open(path: string, query: Query, signal: AbortSignal, accept = 'application/json') {
+  async function open(path: string, query: SearchParams, signal: AbortSignal, accept = 'application/json') {
     for (let attempt = 1; ; attempt++) {
       const used = await credentials(signal)
       const response = await send(used, path, query, signal, accept)
@@ -130,7 +130,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
     login = null
   }
 
-  async function send(used: Credentials, path: string, query: Query, signal: AbortSignal, accept: string) {
+  async function send(used: Credentials, path: string, query: SearchParams, signal: AbortSignal, accept: string) {
     const url = new URL(used.server + path)
     for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value)
     const late = new AbortController()
@@ -151,7 +151,7 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
     }
   }
 
-  async function text(path: string, query: Query, signal: AbortSignal, accept?: string): Promise<string> {
+  async function text(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<string> {
     const response = await open(path, query, signal, accept)
     try {
       return await readBody(response, limits.responseBytes)

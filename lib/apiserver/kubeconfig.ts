@@ -7,7 +7,7 @@ import type { KubernetesSettings } from '../config/settings'
 import { type TlsIdentity, tlsIdentity } from '../core/outbound/tlsIdentity'
 import { isJson, type Json } from './parseObject'
 
-export interface Login {
+export interface KubeCredentials {
   readonly config: KubeConfig
   /** The credential plugin, if there is one. */
   readonly exec: Json | null
@@ -21,7 +21,7 @@ export interface Login {
  * Loads a cluster's credentials with the Kubernetes client library: certificates, tokens, token files, OIDC, proxies
  * and in-cluster accounts. They are reloaded whenever they are rejected, because files and plugin tokens rotate.
  */
-export async function loadLogin(settings: KubernetesSettings): Promise<Login> {
+export async function loadLogin(settings: KubernetesSettings): Promise<KubeCredentials> {
   // The library uses 70 MB, so it is loaded only if a cluster needs it.
   const { KubeConfig: Loaded } = await import('./credentialLibrary')
   const config = new Loaded()
@@ -38,7 +38,7 @@ export async function loadLogin(settings: KubernetesSettings): Promise<Login> {
 }
 
 /** Adds the settings that kubectl supports and the library ignores. */
-function completeLogin(config: KubeConfig, file: string, text: string): Login {
+function completeLogin(config: KubeConfig, file: string, text: string): KubeCredentials {
   const document = parse(text, { maxAliasCount: 50 }) as unknown
   const entries = isJson(document) && Array.isArray(document.users) ? document.users.filter(isJson) : []
   const current = config.getCurrentUser()
@@ -63,7 +63,7 @@ function completeLogin(config: KubeConfig, file: string, text: string): Login {
 }
 
 /** Builds the impersonation headers that the library omits. Without the groups, the user has fewer permissions. */
-function impersonationOf(entry: Json): Login['headers'] {
+function impersonationOf(entry: Json): KubeCredentials['headers'] {
   const groups = Array.isArray(entry['as-groups']) ? entry['as-groups'].map(String) : []
   const extra = isJson(entry['as-user-extra']) ? Object.entries(entry['as-user-extra']) : []
   return {

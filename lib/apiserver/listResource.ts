@@ -49,6 +49,6 @@ export async function* listResource(
 }
 
 /** Returns the head revision, from a list of at most one object. */
-export async function headOf(client: ApiClient, resource: ApiResource, signal: AbortSignal): Promise<bigint> {
+export async function readHeadRevision(client: ApiClient, resource: ApiResource, signal: AbortSignal): Promise<bigint> {
   return revisionOf(await client.json(pathOf(resource), { limit: '1' }, signal))
 }

@@ -25,9 +25,13 @@ export interface Profile extends Omit<ProfileInput, 'keys'> {
   readonly redaction?: readonly DefaultRule[]
   /** The application's leader key, relative to its root. Set it if a rule of another profile recognizes that key. */
   readonly leaderKey?: string
-  explain?(takeover: Takeover, keys: ApplicationKeys): Promise<Explanation>
+  explain?(takeover: Takeover, keys: ApplicationKeys): Promise<TakeoverExplanation>
   /** Finds leadership interruptions after `fromRevision` that did not change the leader key. */
-  interruptions?(keys: ApplicationKeys, fromRevision: bigint, toRevision: bigint): Promise<(Takeover & Explanation)[]>
+  interruptions?(
+    keys: ApplicationKeys,
+    fromRevision: bigint,
+    toRevision: bigint,
+  ): Promise<(Takeover & TakeoverExplanation)[]>
   assess?(keys: ApplicationKeys, revision: bigint): Promise<Check[]>
 }
 
@@ -51,12 +55,12 @@ export interface Takeover extends RecordedTime {
   readonly released: RecordedTime | null
 }
 
-export interface Explanation extends Pick<HolderChange, 'classification' | 'detail' | 'unavailableAtMostMs'> {
+export interface TakeoverExplanation extends Pick<HolderChange, 'classification' | 'detail' | 'unavailableAtMostMs'> {
   /** The time according to the application itself. */
   readonly atMs?: number | undefined
 }
 
-export interface Version extends RecordedTime {
+export interface KeyVersion extends RecordedTime {
   /** The key relative to the application's root. */
   readonly key: string
   readonly isDeleted: boolean
@@ -69,12 +73,12 @@ export interface Version extends RecordedTime {
 
 /** Reads the recorded keys of one application, by their names below its root. */
 export interface ApplicationKeys {
-  at(key: string, revision: bigint): Promise<Version | null>
-  under(prefix: string, revision: bigint): Promise<Version[]>
+  at(key: string, revision: bigint): Promise<KeyVersion | null>
+  under(prefix: string, revision: bigint): Promise<KeyVersion[]>
   /** Returns the next few versions after the revision. */
-  after(key: string, revision: bigint): Promise<Version[]>
+  after(key: string, revision: bigint): Promise<KeyVersion[]>
   /** Returns the latest updates after `fromRevision` that count as events, newest first. */
-  events(prefix: string, fromRevision: bigint, toRevision: bigint): Promise<Version[]>
+  events(prefix: string, fromRevision: bigint, toRevision: bigint): Promise<KeyVersion[]>
 }
 
 /** Follows a dotted path. */

@@ -9,7 +9,7 @@ export type LastLineHandler = (line: string) => readonly string[]
 
 const mebibyte = 1024 * 1024
 
-export interface LineOptions {
+export interface TextLineOptions {
   readonly openEnd?: LastLineHandler | undefined
   /** Skips longer lines instead of failing. */
   readonly skip?: { readonly longerThan: number; readonly onSkipped: () => void }
@@ -19,7 +19,7 @@ export interface LineOptions {
 export async function* textLines(
   file: string,
   signal: AbortSignal,
-  { openEnd = (line) => [line], skip }: LineOptions = {},
+  { openEnd = (line) => [line], skip }: TextLineOptions = {},
 ): AsyncGenerator<readonly string[]> {
   let rest = ''
   // The first two characters of `rest`. Reading them from `rest` would copy that whole string for every chunk.

@@ -1,6 +1,6 @@
 import type { Change } from '../contract'
 import { formatTimestamp, zoneOffsetMs } from '../format/units'
-import type { Column } from './terminal/table'
+import type { TerminalColumn } from './terminal/table'
 import type { Tone } from './terminal/terminal'
 
 const isUtc = [0, 6].every((month) => zoneOffsetMs(Date.UTC(new Date().getFullYear(), month)) === 0)
@@ -8,7 +8,7 @@ const isUtc = [0, 6].every((month) => zoneOffsetMs(Date.UTC(new Date().getFullYe
 /** Appends `(UTC)` or `(local)` to a header. A fixed offset would be wrong across a daylight saving time change. */
 export const timeHead = (head: string): string => `${head}(${isUtc ? 'UTC' : 'local'})`
 
-export const timeColumn: Column<{ readonly at: string }> = {
+export const timeColumn: TerminalColumn<{ readonly at: string }> = {
   head: timeHead('TIME'),
   text: ({ at }) => formatTimestamp(Date.parse(at), Date.now()),
 }

@@ -15,7 +15,7 @@ export const namespaceOption = {
   namespace: { short: 'n', value: 'NAME', help: 'the namespace of KIND/NAME' },
 } as const satisfies CommandSpec['options']
 
-export type KeyName = { readonly key: string } | { readonly keyBase64: string }
+export type KeyArgument = { readonly key: string } | { readonly keyBase64: string }
 
 /** The number of recent changes that are read to detect whether a name exists in several namespaces. */
 const recentLimit = 200
@@ -29,7 +29,7 @@ export async function resolveKey(
   cluster: string,
   input: string,
   namespace: string | undefined,
-): Promise<KeyName> {
+): Promise<KeyArgument> {
   const parts = input.split('/')
   const [resource = '', ...rest] = parts
   const name = rest.at(-1)
@@ -44,7 +44,7 @@ export async function resolveKey(
   throw badRequest('KEY', message)
 }
 
-export function keyNameOf({ key, keyBase64 }: Pick<Change, 'key' | 'keyBase64'>): KeyName {
+export function keyNameOf({ key, keyBase64 }: Pick<Change, 'key' | 'keyBase64'>): KeyArgument {
   return keyBase64 === undefined ? { key: key ?? '' } : { keyBase64 }
 }
 

@@ -10,7 +10,7 @@ import type { ClusterRef, Ownership, StoreWriter } from '../store'
 import { createApiSource } from './apiserver/apiSource'
 import { createApiView } from './apiserver/apiView'
 import { watchKinds } from './apiserver/watchKinds'
-import { watchStorage } from './apiserver/watchStorage'
+import { pollStorageMetrics } from './apiserver/watchStorage'
 import { type CollectorStatus, createCollectorStatus } from './collectorStatus'
 import { createCertificateSampler } from './etcd/certificateExpiry'
 import { createEtcdSource } from './etcd/etcdSource'
@@ -190,7 +190,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     .finally(() => ownedAbort.abort())
   const { kubernetes } = settings
   const kinds = kubernetes && watchKinds({ ...owned, kubernetes })
-  const storage = kubernetes && api && watchStorage({ ...owned, kubernetes, settings, view: api })
+  const storage = kubernetes && api && pollStorageMetrics({ ...owned, kubernetes, settings, view: api })
 
   try {
     let endpoint: string | null = null

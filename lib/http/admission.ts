@@ -1,5 +1,5 @@
 import { RateLimiterMemory } from 'rate-limiter-flexible'
-import type { Endpoint } from '../contract'
+import type { ApiEndpoint } from '../contract'
 import { ConcurrencyLimiter } from './concurrencyLimiter'
 import { type Limits, limits as ordinaryLimits } from './limits'
 import { consumeRateLimit } from './rateLimit'
@@ -7,7 +7,7 @@ import { consumeRateLimit } from './rateLimit'
 /** Rate and concurrency limits for authenticated callers. */
 export class Admission {
   readonly #rate: RateLimiterMemory
-  readonly #limiters: Readonly<Record<NonNullable<Endpoint['slotPool']>, ConcurrencyLimiter>>
+  readonly #limiters: Readonly<Record<NonNullable<ApiEndpoint['slotPool']>, ConcurrencyLimiter>>
 
   constructor(limits: Limits = ordinaryLimits) {
     this.#rate = new RateLimiterMemory({ points: limits.requestsPerUser, duration: 10 })
@@ -26,7 +26,7 @@ export class Admission {
   }
 
   /** Takes a slot and returns a function that releases it. Throws TOO_MANY_REQUESTS if no slot is free. */
-  acquire(kind: NonNullable<Endpoint['slotPool']>, caller: string): () => void {
+  acquire(kind: NonNullable<ApiEndpoint['slotPool']>, caller: string): () => void {
     return this.#limiters[kind].acquire(caller)
   }
 }

@@ -40,12 +40,12 @@ export function withAddressMasking<T extends Pick<AuditStore, 'append' | 'append
 }
 
 function maskAddress(address: string, rule: AddressRule): string[] {
-  const network = rule === 'network' ? networkOf(address) : null
+  const network = rule === 'network' ? maskedNetworkOf(address) : null
   return network === null ? [] : [network]
 }
 
 /** Returns the /24 or /48 network, which identifies a site but not a machine, or null for an invalid address. */
-export function networkOf(address: string): string | null {
+export function maskedNetworkOf(address: string): string | null {
   const [bare = ''] = address.split('%')
   const v4 = /^(?:::ffff:)?([\d.]+)$/i.exec(bare)?.[1] ?? ''
   if (isIPv4(v4)) return `${v4.slice(0, v4.lastIndexOf('.'))}.0/24`

@@ -11,7 +11,7 @@ import { errorMessage, isTransient } from '../core/errors'
 import type { Log } from '../core/log'
 import { timeOf } from '../query/common/instant'
 import { checkSettingsRules } from './checkSettingsRules'
-import { type FileVersions, versionsOf } from './fileVersions'
+import { type FileVersions, readFileVersions } from './fileVersions'
 import type { ConfigureMessage, SettingsInput } from './messages'
 
 type Context = Pick<SettingsInput, 'variables' | 'cwd' | 'defaultDatabase'>
@@ -95,7 +95,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
     let compared: FileVersions | null = null
     while (file !== null && !signal.aborted) {
       await clock.sleep(pollMs + files.size * pollMsPerFile, signal)
-      const current = await versionsOf([...files.keys()])
+      const current = await readFileVersions([...files.keys()])
       // The reload waits until two polls agree, because a file may still be being written.
       const isSettled = current.id === previous?.id
       previous = current

@@ -9,7 +9,7 @@ export interface FileVersions {
   match(contents: FileContents): Promise<boolean>
 }
 
-export async function versionsOf(paths: readonly string[]): Promise<FileVersions> {
+export async function readFileVersions(paths: readonly string[]): Promise<FileVersions> {
   const stats = await Promise.all(paths.map((path) => stat(path).catch(() => null)))
   return {
     id: JSON.stringify(stats.map((file) => file && [file.ino, file.size, file.mtimeMs, file.ctimeMs])),

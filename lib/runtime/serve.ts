@@ -24,7 +24,7 @@ import { demoMessageFor, untilDemoIsRecorded } from './demoStart'
 import { logRedactionWarnings } from './logRedactionWarnings'
 import type { AlertThreadData, ChildReport, ConfigureMessage } from './messages'
 import { reencryptSecrets } from './reencryptSecrets'
-import { addressLine, addressOf, clusterLine, dataLine, firstAdminLine, openWarning } from './startupLines'
+import { addressLine, clusterLine, dataLine, firstAdminLine, listenerUrl, openWarning } from './startupLines'
 import { type SupervisedChild, startProcess, startThread, superviseChild } from './supervisedChild'
 import { watchStorage } from './watchStorage'
 import { startWebServer } from './webServer'
@@ -42,7 +42,7 @@ export interface ServeOptions {
   readonly onFatal: (error: Error) => void
 }
 
-export interface Service {
+export interface RunningServer {
   /** Stops the web server, collector, demo and alert engine in order, within about 5 s. It is idempotent. */
   stop(): Promise<void>
   reload(): void
@@ -55,7 +55,7 @@ interface Demo {
 }
 
 /** Starts the components of the configured role in dependency order. */
-export async function serve(options: ServeOptions): Promise<Service> {
+export async function serve(options: ServeOptions): Promise<RunningServer> {
   const { configuration, clock, log } = options
   const { settings } = configuration
   const closers: (() => Promise<void>)[] = []
@@ -260,7 +260,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
     log(addressLine({ ...settings, port: web.port }))
     if (settings.access.signIn && !(await hasAdmin(accessStore))) {
       const { path } = await createSignInLink(operator, null, clock.nowMs())
-      log(firstAdminLine(settings.externalUrls[0] ?? addressOf({ ...settings, port: web.port }), path))
+      log(firstAdminLine(settings.externalUrls[0] ?? listenerUrl({ ...settings, port: web.port }), path))
     }
     if (!settings.access.signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')
     log(dataLine(settings))

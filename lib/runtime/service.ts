@@ -5,7 +5,7 @@ import { logFailure, logLine, openLog } from '../core/log'
 import { steadyClock } from '../core/time/steadyClock'
 import { openConfiguration } from './configuration'
 import { logEnvFile, readEnvironment } from './readSettings'
-import { type Service, serve } from './serve'
+import { type RunningServer, serve } from './serve'
 import { startTracing } from './startTracing'
 import { onStopSignals } from './stopSignals'
 import { tuneV8 } from './tuneV8'
@@ -41,8 +41,8 @@ async function runUntilStopped({ projectDir, version, role, dev }: ServiceOption
   Object.assign(process.env, { NODE_ENV: env.NODE_ENV, NEXT_TELEMETRY_DISABLED: '1' })
 
   const endTracing = await startTracing('web', process.env)
-  const shutDown = (running: Service) => running.stop().then(endTracing)
-  let service: Service | null = null
+  const shutDown = (running: RunningServer) => running.stop().then(endTracing)
+  let service: RunningServer | null = null
   let requestedExitCode: number | null = null
   const stop = (exitCode: number) => {
     if (requestedExitCode !== null) return

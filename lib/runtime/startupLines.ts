@@ -23,7 +23,7 @@ export function dataLine(settings: Settings): string {
 type Listener = Pick<Settings, 'host' | 'port' | 'tls'>
 
 export function addressLine(listener: Listener): string {
-  return `  address   ${addressOf(listener)}`
+  return `  address   ${listenerUrl(listener)}`
 }
 
 /** The startup line with the link that creates the first admin. `path` comes from lib/access. */
@@ -35,7 +35,7 @@ export function openWarning(): string {
   return '  warning   authentication is disabled by ETCDSCOPE_INSECURE=1. Any client that can connect has full access.'
 }
 
-export function addressOf({ host, port, tls }: Listener): string {
+export function listenerUrl({ host, port, tls }: Listener): string {
   const shown = host === '0.0.0.0' || host === '::' ? 'localhost' : host.includes(':') ? `[${host}]` : host
   return `${tls === null ? 'http' : 'https'}://${shown}:${port}`
 }

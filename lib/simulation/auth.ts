@@ -17,7 +17,7 @@ interface User {
 }
 
 /** The user name of the caller, or null without a token. */
-export type Caller = string | null
+export type EtcdUserName = string | null
 
 const read = 0
 const write = 1
@@ -64,24 +64,24 @@ export class Auth {
     this.#tokens.clear()
   }
 
-  callerOf(token: string | null): Caller {
+  callerOf(token: string | null): EtcdUserName {
     if (!this.isEnabled || token === null) return null
     const name = this.#tokens.get(token)
     if (name === undefined) throw etcdError('invalidToken')
     return name
   }
 
-  checkRoot(caller: Caller): void {
+  checkRoot(caller: EtcdUserName): void {
     if (!this.isEnabled) return
     if (caller === null) throw etcdError('userEmpty')
     if (!this.users.get(caller)?.roles.has('root')) throw etcdError('permissionDenied')
   }
 
-  checkRead(caller: Caller, key: Uint8Array, rangeEnd: Uint8Array): void {
+  checkRead(caller: EtcdUserName, key: Uint8Array, rangeEnd: Uint8Array): void {
     this.#check(caller, key, rangeEnd, read)
   }
 
-  checkWrite(caller: Caller, key: Uint8Array, rangeEnd: Uint8Array): void {
+  checkWrite(caller: EtcdUserName, key: Uint8Array, rangeEnd: Uint8Array): void {
     this.#check(caller, key, rangeEnd, write)
   }
 
@@ -97,7 +97,7 @@ export class Auth {
     return permissions ?? []
   }
 
-  #check(caller: Caller, key: Uint8Array, rangeEnd: Uint8Array, wanted: typeof read | typeof write): void {
+  #check(caller: EtcdUserName, key: Uint8Array, rangeEnd: Uint8Array, wanted: typeof read | typeof write): void {
     if (!this.isEnabled) return
     if (caller === null) throw etcdError('userEmpty')
     const roles = this.users.get(caller)?.roles ?? new Set()

@@ -3,7 +3,7 @@ import type { Clock } from '../core/clock'
 import { etcdError } from './etcdError'
 import type { Keyspace } from './keyspace'
 import { Leases } from './leases'
-import { type Applied, Member, type MemberConfig, type MemberState, type Outcome, type RaftEntry } from './member'
+import { type Applied, Member, type MemberConfig, type MemberData, type Outcome, type RaftEntry } from './member'
 
 /**
  * A simulated Raft cluster with one leader per term. It commits entries while it has a quorum, and holds an election
@@ -30,7 +30,7 @@ export interface SavedState {
 }
 
 /** The ground truth of an election, which tests compare with what was observed. */
-export interface Election {
+export interface SimulatedElection {
   readonly atMs: number
   readonly term: bigint
   readonly leaderId: bigint
@@ -51,7 +51,7 @@ export class Cluster {
   readonly clock: Clock
   readonly members: readonly Member[]
   readonly leases: Leases
-  readonly elections: Election[] = []
+  readonly elections: SimulatedElection[] = []
   id: bigint
   readonly #options: ClusterOptions
   readonly #ending = new AbortController()
@@ -96,7 +96,7 @@ export class Cluster {
   }
 
   /** Commits an entry and waits until `member` has applied it. Rejects with any error that `run` threw there. */
-  async propose<T>(member: Member, run: (state: MemberState) => Applied<T>): Promise<T> {
+  async propose<T>(member: Member, run: (state: MemberData) => Applied<T>): Promise<T> {
     await this.#waitForLeader(member)
     const outcome = await new Promise<Outcome>((resolve) => this.#commit(run, { member, resolve }))
     if ('error' in outcome) throw outcome.error

@@ -1,16 +1,21 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { hexOfId } from '../core/int64'
-import type { Node } from './services/node'
+import type { ServiceContext } from './services/node'
 
 /** The HTTP endpoints on etcd's client port: `/health`, `/version` and `/metrics`. */
 
-export function handleHttp(node: Node, startedMs: number, request: IncomingMessage, response: ServerResponse): void {
+export function handleHttp(
+  node: ServiceContext,
+  startedMs: number,
+  request: IncomingMessage,
+  response: ServerResponse,
+): void {
   const { status, type, body } = responseFor(request.url?.split('?')[0] ?? '', node, startedMs)
   response.writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(body) })
   response.end(body)
 }
 
-function responseFor(path: string, node: Node, startedMs: number) {
+function responseFor(path: string, node: ServiceContext, startedMs: number) {
   const { version, member } = node
   const json = 'application/json'
   if (path === '/metrics') {
@@ -28,7 +33,7 @@ function responseFor(path: string, node: Node, startedMs: number) {
   return { status: 404, type: 'text/plain; charset=utf-8', body: '404 page not found\n' }
 }
 
-function metricsText(node: Node, startedMs: number): string {
+function metricsText(node: ServiceContext, startedMs: number): string {
   const { cluster, member, watchers, version, quotaBytes } = node
   const { keyspace } = member.state
   const alive = [...keyspace.range(new Uint8Array(1), new Uint8Array(1))].length

@@ -7,7 +7,7 @@ import type { Keyspace } from './keyspace'
 import type { Member } from './member'
 import { MemberDisk } from './memberDisk'
 import { bind, type MemberServer, serve } from './memberServer'
-import type { Node } from './services/node'
+import type { ServiceContext } from './services/node'
 import { Watchers } from './watchers'
 
 /**
@@ -15,7 +15,7 @@ import { Watchers } from './watchers'
  * With a real clock it replaces etcd in the demo. With a simulated clock it drives the fault tests of the recorder.
  */
 
-export type { Election } from './cluster'
+export type { SimulatedElection } from './cluster'
 export { etcdError } from './etcdError'
 export { type Faults, grpcProxyFaults, noFaults } from './faults'
 export { type Commit, Keyspace, textOfKey } from './keyspace'
@@ -40,7 +40,7 @@ export interface SimulationOptions extends Omit<ClusterOptions, 'members'> {
   readonly fragmentBytes?: number
   /** The faults to inject for each member. Defaults to none. */
   readonly faultsOf?: (name: string) => Faults
-  readonly moreMetrics?: Node['moreMetrics']
+  readonly moreMetrics?: ServiceContext['moreMetrics']
 }
 
 export interface SimulatedEtcd {

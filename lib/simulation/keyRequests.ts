@@ -1,5 +1,5 @@
 import { etcdError } from './etcdError'
-import { type Commit, type Keyspace, type Transaction, textOfKey, type Version } from './keyspace'
+import { type Commit, type Keyspace, type MvccVersion, type Transaction, textOfKey } from './keyspace'
 import { decode, encode, type Init, type Message } from './wire/codec'
 import {
   type compare,
@@ -114,17 +114,17 @@ export function readRange(keyspace: Keyspace, request: RangeRequest): Init<typeo
 
 function withinRevisions(request: RangeRequest) {
   const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request
-  return ({ modRevision, createRevision }: Version) =>
+  return ({ modRevision, createRevision }: MvccVersion) =>
     modRevision >= minModRevision &&
     createRevision >= minCreateRevision &&
     (maxModRevision === 0n || modRevision <= maxModRevision) &&
     (maxCreateRevision === 0n || createRevision <= maxCreateRevision)
 }
 
-function sorted(kvs: Version[], { sortTarget, sortOrder }: RangeRequest): Version[] {
+function sorted(kvs: MvccVersion[], { sortTarget, sortOrder }: RangeRequest): MvccVersion[] {
   if (sortTarget === sortedBy.key) return sortOrder === descending ? kvs.reverse() : kvs
   const sign = sortOrder === descending ? -1 : 1
-  const order = (a: Version, b: Version) => {
+  const order = (a: MvccVersion, b: MvccVersion) => {
     if (sortTarget === sortedBy.value) return Buffer.compare(a.value, b.value)
     if (sortTarget === sortedBy.version) return signOf(a.version - b.version)
     if (sortTarget === sortedBy.create) return signOf(a.createRevision - b.createRevision)
@@ -229,7 +229,7 @@ function isSatisfied(keyspace: Keyspace, comparison: Compare): boolean {
   return found.every((version) => matches(comparison, version))
 }
 
-function matches(comparison: Compare, version: Version | null): boolean {
+function matches(comparison: Compare, version: MvccVersion | null): boolean {
   const { target, result } = comparison
   const difference =
     target === comparedBy.value

@@ -8,9 +8,9 @@ import { etcdError } from './etcdError'
  */
 
 /** One version of a key. A `delete` has neither a value nor a version number. */
-export type Version = KeyEvent
+export type MvccVersion = KeyEvent
 
-export interface Lease {
+export interface GrantedLease {
   readonly id: bigint
   readonly ttlSeconds: number
   readonly keys: ReadonlySet<string>
@@ -18,16 +18,16 @@ export interface Lease {
 
 export interface Commit {
   readonly revision: bigint
-  readonly events: readonly Version[]
+  readonly events: readonly MvccVersion[]
 }
 
 interface History {
   readonly key: Uint8Array
   /** In ascending order of revision. */
-  versions: Version[]
+  versions: MvccVersion[]
 }
 
-interface MutableLease extends Lease {
+interface MutableLease extends GrantedLease {
   readonly keys: Set<string>
 }
 
@@ -94,7 +94,7 @@ export class Keyspace {
   }
 
   /** Yields the live keys in [key, rangeEnd) in order, at `revision` or else at the current revision. */
-  *range(key: Uint8Array, rangeEnd: Uint8Array, revision: bigint | null = null): Generator<Version> {
+  *range(key: Uint8Array, rangeEnd: Uint8Array, revision: bigint | null = null): Generator<MvccVersion> {
     for (const text of this.#textsIn(key, rangeEnd)) {
       const version = this.#at(text, revision)
       if (version !== null && version.type === 'put') yield version
@@ -102,7 +102,7 @@ export class Keyspace {
   }
 
   /** Returns the key's current version, including the writes of a running transaction. */
-  newest(text: string): Version | null {
+  newest(text: string): MvccVersion | null {
     const version = this.#at(text, null)
     return version?.type === 'put' ? version : null
   }
@@ -124,7 +124,7 @@ export class Keyspace {
   /** Returns all retained history, oldest first, including older versions that were live at the compaction. */
   retainedCommits(): readonly Commit[] {
     const first = this.#commits[0]?.revision ?? this.revision + 1n
-    const older = new Map<bigint, Version[]>()
+    const older = new Map<bigint, MvccVersion[]>()
     for (const { versions } of this.#keys.values()) {
       for (const version of versions) {
         if (version.modRevision >= first) break
@@ -191,16 +191,16 @@ export class Keyspace {
     return commit
   }
 
-  lease(id: bigint): Lease | null {
+  lease(id: bigint): GrantedLease | null {
     return this.#leases.get(id) ?? null
   }
 
-  leases(): readonly Lease[] {
+  leases(): readonly GrantedLease[] {
     return [...this.#leases.values()]
   }
 
   /** Only for use by `Transaction` and `load`. */
-  add(text: string, version: Version): void {
+  add(text: string, version: MvccVersion): void {
     const before = this.newest(text)
     if (before !== null && before.leaseId !== 0n) this.#leases.get(before.leaseId)?.keys.delete(text)
     if (version.leaseId !== 0n) this.#leases.get(version.leaseId)?.keys.add(text)
@@ -226,7 +226,7 @@ export class Keyspace {
     for (let i = lowerBound(order, from); i < end; i++) yield order[i] ?? ''
   }
 
-  #at(text: string, revision: bigint | null): Version | null {
+  #at(text: string, revision: bigint | null): MvccVersion | null {
     const versions = this.#keys.get(text)?.versions
     if (versions === undefined) return null
     for (let i = versions.length - 1; i >= 0; i--) {
@@ -239,7 +239,7 @@ export class Keyspace {
 
 export class Transaction {
   readonly revision: bigint
-  readonly events: Version[] = []
+  readonly events: MvccVersion[] = []
   readonly #keyspace: Keyspace
 
   constructor(keyspace: Keyspace, revision: bigint) {
@@ -253,7 +253,7 @@ export class Transaction {
   }
 
   /** Returns the previous version. */
-  put(key: Uint8Array, value: Uint8Array, leaseId: bigint): Version | null {
+  put(key: Uint8Array, value: Uint8Array, leaseId: bigint): MvccVersion | null {
     if (leaseId !== 0n && this.#keyspace.lease(leaseId) === null) throw etcdError('leaseNotFound')
     const text = textOfKey(key)
     const before = this.#keyspace.newest(text)
@@ -264,7 +264,7 @@ export class Transaction {
   }
 
   /** Returns the previous version. If there is none, it returns null and writes nothing. */
-  delete(text: string): Version | null {
+  delete(text: string): MvccVersion | null {
     const before = this.#keyspace.newest(text)
     if (before === null) return null
     const { key } = before
@@ -273,13 +273,13 @@ export class Transaction {
     return before
   }
 
-  #add(text: string, version: Version): void {
+  #add(text: string, version: MvccVersion): void {
     this.#keyspace.add(text, version)
     this.events.push(version)
   }
 }
 
-function sizeOf(version: Version): number {
+function sizeOf(version: MvccVersion): number {
   return version.key.length + version.value.length + 40
 }
 

@@ -7,7 +7,7 @@ export interface RaftEntry {
   readonly term: bigint
   readonly committedMs: number
   /** Applies the entry to a member's state. It must be deterministic. An error that it throws goes to the proposer. */
-  readonly run: (state: MemberState) => Applied<unknown>
+  readonly run: (state: MemberData) => Applied<unknown>
   /** The member that received the request, and the callback for the result. */
   readonly proposer: { readonly member: Member; readonly resolve: (result: Outcome) => void } | null
 }
@@ -20,7 +20,7 @@ export interface Applied<T> {
 export type Outcome = { readonly response: unknown } | { readonly error: unknown }
 
 /** The replicated state. Alarms are keyed by `member id/type`. */
-export interface MemberState {
+export interface MemberData {
   readonly keyspace: Keyspace
   readonly alarms: Map<string, { readonly memberId: bigint; readonly type: number }>
 }
@@ -39,7 +39,7 @@ export interface MemberConfig {
 export class Member {
   readonly config: MemberConfig
   id: bigint
-  state: MemberState = { keyspace: new Keyspace(), alarms: new Map() }
+  state: MemberData = { keyspace: new Keyspace(), alarms: new Map() }
   /** 0n while it has no leader. */
   leaderId = 0n
   /** The term of the last applied entry. It appears in every response header. */
@@ -90,7 +90,7 @@ export class Member {
   }
 
   /** Replaces the state with a snapshot. As in etcd, the term is unchanged until the next entry. */
-  replaceState(state: MemberState, index: bigint): void {
+  replaceState(state: MemberData, index: bigint): void {
     for (const { proposer } of this.#queue)
       proposer?.resolve({ error: new Error('the entry was superseded by a snapshot') })
     this.#queue = []

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
 import type { SavedState } from './cluster'
-import { type Commit, Keyspace, type Version } from './keyspace'
+import { type Commit, Keyspace, type MvccVersion } from './keyspace'
 import type { Member, RaftEntry } from './member'
 import { decode, encode, type Init, type Message, many, one } from './wire/codec'
 import { event } from './wire/messages'
@@ -236,7 +236,7 @@ function eventOf(version: Commit['events'][number]): Init<typeof event> {
   return { type: version.type === 'put' ? 0 : 1, kv: version }
 }
 
-function versionOf({ type, kv }: Message<typeof event>): Version[] {
+function versionOf({ type, kv }: Message<typeof event>): MvccVersion[] {
   return kv === null ? [] : [{ ...kv, type: type === 0 ? 'put' : 'delete' }]
 }
 

@@ -6,7 +6,7 @@ import { authService } from './services/auth'
 import { keyValueService } from './services/keyValue'
 import { leaseService } from './services/lease'
 import { maintenanceService } from './services/maintenance'
-import type { Method, Node } from './services/node'
+import type { Method, ServiceContext } from './services/node'
 import { watchService } from './services/watch'
 
 /**
@@ -38,7 +38,7 @@ export function bind(port: number): Promise<{ readonly listener: Listener; reado
   })
 }
 
-export function serve(listener: Listener, node: Node, random: () => number): MemberServer {
+export function serve(listener: Listener, node: ServiceContext, random: () => number): MemberServer {
   let startedMs = node.cluster.clock.nowMs()
   const grpc = new Server({
     'grpc.max_receive_message_length': messageLimitBytes,

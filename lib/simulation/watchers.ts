@@ -1,6 +1,6 @@
 import type { Clock } from '../core/clock'
 import { contains } from './keyRequests'
-import { textOfKey, type Version } from './keyspace'
+import { type MvccVersion, textOfKey } from './keyspace'
 import type { Member } from './member'
 
 /**
@@ -14,7 +14,7 @@ export interface Watcher {
   /** 0n starts after the current revision. */
   readonly startRevision: bigint
   /** `revision` goes into the response header. While catching up, it is the newest revision, not the last event's. */
-  send(events: readonly Version[], revision: bigint): void
+  send(events: readonly MvccVersion[], revision: bigint): void
   compacted(compactRevision: bigint, revision: bigint): void
 }
 
@@ -97,7 +97,7 @@ export class Watchers {
       watcher.compacted(compactRevision, revision)
       return
     }
-    const events: Version[] = []
+    const events: MvccVersion[] = []
     let revisions = 0
     let reached = revision
     for (const commit of keyspace.commitsFrom(next)) {

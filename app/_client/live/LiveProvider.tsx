@@ -8,7 +8,7 @@ import { basePath } from '@/lib/core/basePath'
 import { useUrlState } from '../useUrlState'
 import { connectivity, useConnectivity } from './connectivity'
 import { mergeFrames, planRefresh, type ReceivedFrame, type WatchedQuery } from './refresh'
-import { type Channel, shareStream } from './sharedStream'
+import { shareStream, type TabChannel } from './sharedStream'
 
 /**
  * The minimum interval between refetches. A frame is the stream's message that something changed. The first frame after
@@ -130,7 +130,7 @@ function follow(client: QueryClient, onState: (state: 'open' | 'polling') => voi
         refetch()
       },
     },
-    { position, channel: channel as Channel | null },
+    { position, channel: channel as TabChannel | null },
   )
   const reconnect = () => stream.retryNow()
   window.addEventListener('online', reconnect)

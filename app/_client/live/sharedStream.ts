@@ -14,7 +14,7 @@ type Message =
   | { readonly kind: 'frame'; readonly frame: ChangedFrame }
   | { readonly kind: 'resync' }
 
-export interface Channel {
+export interface TabChannel {
   onmessage: ((event: { readonly data: Message }) => void) | null
   readonly postMessage: (message: Message) => void
   readonly close: () => void
@@ -24,7 +24,7 @@ export interface SharedStreamOptions {
   /** The ID of the latest frame when the page was rendered. */
   readonly position: string
   /** Null if the browser has no BroadcastChannel. Each tab then opens its own stream. */
-  readonly channel: Channel | null
+  readonly channel: TabChannel | null
   readonly open?: (events: StreamEvents, position: string) => OpenStream
 }
 

@@ -1,5 +1,5 @@
 import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
-import type { Span } from '@/app/_client/urlState'
+import type { TimeSpan } from '@/app/_client/urlState'
 import type { Alert, BacktestInput, BacktestResponse } from '@/lib/contract'
 
 /** Prepares an alert's chart, which is a backtest of its rule over the time before and during the alert. */
@@ -11,7 +11,7 @@ const LEAD_IN_SHARE = 0.6
 const POINTS = 120
 
 /** Returns the chart's time range in whole minutes, so that a live page reuses the same query for a minute. */
-export function chartSpan(alert: Pick<Alert, 'activeAt' | 'endsAt'>, nowMs: number): Span {
+export function chartSpan(alert: Pick<Alert, 'activeAt' | 'endsAt'>, nowMs: number): TimeSpan {
   const fromMs = Date.parse(alert.activeAt)
   const endMs = alert.endsAt === null ? nowMs : Math.min(nowMs, Date.parse(alert.endsAt) + 5 * 60_000)
   const toMs = Math.ceil(endMs / 60_000) * 60_000
@@ -19,7 +19,7 @@ export function chartSpan(alert: Pick<Alert, 'activeAt' | 'endsAt'>, nowMs: numb
   return { fromMs: toMs - Math.ceil(length / 60_000) * 60_000, toMs }
 }
 
-export function chartRequest(alert: Alert, span: Span): BacktestInput {
+export function chartRequest(alert: Alert, span: TimeSpan): BacktestInput {
   return {
     rule: alert.rule,
     cluster: alert.cluster,

@@ -22,7 +22,7 @@ import { sortMembers } from '../members/memberNames'
 import { MetricChart } from '../metrics/MetricChart'
 import { etcdFindings, windowBefore } from './etcdFindings'
 import { HolderLanes } from './HolderLanes'
-import { classifications, formatLeaderlessTime, type Takeover } from './prepareApplications'
+import { type ApplicationTakeover, classifications, formatLeaderlessTime } from './prepareApplications'
 import { useApplications } from './useApplications'
 import './applications.css'
 
@@ -33,7 +33,7 @@ export function TakeoverScreen({ cluster, parts: [epoch = '', revision = ''] }: 
   const [prefix] = useUrlParam('prefix')
   const query = useQuery({
     queryKey: ['moment', cluster, 'takeover', prefix, epoch, revision],
-    queryFn: async ({ signal }): Promise<Takeover | null> => {
+    queryFn: async ({ signal }): Promise<ApplicationTakeover | null> => {
       const filter = { cluster, prefix: prefix ?? '' }
       // The applications endpoint takes a time range, so look up the recorded time of the revision first.
       const revisionFilter = { epoch: Number(epoch), fromRevision: revision, toRevision: revision, limit: 1 }
@@ -65,7 +65,7 @@ export function TakeoverScreen({ cluster, parts: [epoch = '', revision = ''] }: 
   )
 }
 
-function TakeoverPage({ cluster, application, change }: Takeover & { cluster: string }) {
+function TakeoverPage({ cluster, application, change }: ApplicationTakeover & { cluster: string }) {
   const { nowMs, span } = useRange()
   const { prefix, name } = application
   const all = useApplications(cluster).data?.items

@@ -6,7 +6,7 @@ import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { Status } from '@/app/_ui/StatusMark'
 import { screenHref, takeoverHref } from '@/lib/contract/plain'
-import { classifications, formatLeaderlessTime, type Takeover } from './prepareApplications'
+import { type ApplicationTakeover, classifications, formatLeaderlessTime } from './prepareApplications'
 import './applications.css'
 
 export function TakeoversPanel({
@@ -15,7 +15,7 @@ export function TakeoversPanel({
   limit,
 }: {
   cluster: string
-  takeovers: readonly Takeover[]
+  takeovers: readonly ApplicationTakeover[]
   limit: number
 }) {
   const mayAlert = useDenialReason('createAlertRule') === null

@@ -34,13 +34,13 @@ export function holderLanes(items: readonly Application[]): LaneState[] {
   )
 }
 
-export interface Takeover {
+export interface ApplicationTakeover {
   readonly application: Application
   readonly change: HolderChange
 }
 
 /** Lists the leader changes of all applications, newest first. */
-export function takeoversOf(items: readonly Application[]): Takeover[] {
+export function takeoversOf(items: readonly Application[]): ApplicationTakeover[] {
   return items
     .filter(hasLeaderElection)
     .flatMap((application) => (application.leadership?.changes ?? []).map((change) => ({ application, change })))

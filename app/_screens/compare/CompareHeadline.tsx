@@ -5,13 +5,13 @@ import { useHasNoKeys } from '@/app/_client/useContents'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
 import { clusterOpLabels, formatCounts } from './prepareCompare'
-import type { Comparison } from './useComparison'
+import type { KeyComparison } from './useComparison'
 
 interface CompareHeadlineProps {
   readonly cluster: string
   /** The second cluster, which `to` refers to. Null when comparing within one cluster. */
   readonly other: string | null
-  readonly comparison: Comparison
+  readonly comparison: KeyComparison
 }
 
 /** Shows how many keys differ, and the exact revisions that were compared. */

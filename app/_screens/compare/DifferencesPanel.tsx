@@ -17,13 +17,13 @@ import { PrunedNote } from '../PrunedNote'
 import { ClusterDiffPanel } from './ClusterDiffPanel'
 import { compareColumns } from './compareColumns'
 import { itemHref, itemId } from './prepareCompare'
-import type { Comparison } from './useComparison'
+import type { KeyComparison } from './useComparison'
 
 interface DifferencesPanelProps {
   readonly cluster: string
   /** The second cluster, which `to` refers to. Null when comparing within one cluster. */
   readonly other: string | null
-  readonly comparison: Comparison
+  readonly comparison: KeyComparison
   readonly from: SelectedPoint
   readonly to: SelectedPoint
   readonly prefix: string
@@ -141,7 +141,7 @@ function Foot({
   hidden,
 }: {
   cluster: string
-  comparison: Comparison
+  comparison: KeyComparison
   hidden: number
 }) {
   return (

@@ -2,7 +2,7 @@
 
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { endpointHref, type Query, request } from '@/app/_client/api'
+import { endpointHref, type QueryParams, request } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
 import { download, saveFile } from '@/app/_ui/SaveButton'
 import { queryState } from '@/app/_ui/States'
@@ -15,7 +15,7 @@ import { Steps } from './Steps'
  * Shows the steps of a Kubernetes rollback. The response normally contains the file to download. If the file is too
  * large for that, it is downloaded from the export endpoint.
  */
-export function ManifestSteps({ cluster, what }: { cluster: string; what: Query<'rollback'> }) {
+export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryParams<'rollback'> }) {
   const query = useQuery({
     queryKey: ['moment', cluster, 'rollback', what],
     gcTime: 0,

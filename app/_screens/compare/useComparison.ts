@@ -22,7 +22,7 @@ const HISTORICAL_STALE_MS = 30_000
 /** A refetch reads all loaded pages again, so the refetch interval grows with the number of pages. */
 const REFRESH_MS_PER_PAGE = 2000
 
-export interface Comparison {
+export interface KeyComparison {
   readonly query: ReturnType<typeof useCompareQuery>
   /** All items loaded so far, including noise. */
   readonly items: readonly CompareItem[]
@@ -41,7 +41,7 @@ export interface CompareParams {
   readonly other?: string | undefined
 }
 
-export function useComparison(cluster: string, options: CompareParams & { readonly noise: boolean }): Comparison {
+export function useComparison(cluster: string, options: CompareParams & { readonly noise: boolean }): KeyComparison {
   const query = useCompareQuery(cluster, options)
   const items = query.data?.pages.flatMap((page) => page.items) ?? []
   const shown = options.noise ? items : items.filter((item) => !isNoise(item))

@@ -6,11 +6,11 @@ import { type Sort, sortText } from '@/app/_ui/table'
 import { byName } from './prepareTree'
 
 const columns = [
-  { id: 'name', head: 'Name', end: false },
-  { id: 'keys', head: 'Keys', end: true },
-  { id: 'bytes', head: 'Values', end: true },
-  { id: 'share', head: 'Share of prefix', end: false },
-  { id: 'revision', head: 'Revision', end: true },
+  { id: 'name', head: 'Name', descendingFirst: false },
+  { id: 'keys', head: 'Keys', descendingFirst: true },
+  { id: 'bytes', head: 'Values', descendingFirst: true },
+  { id: 'share', head: 'Share of prefix', descendingFirst: false },
+  { id: 'revision', head: 'Revision', descendingFirst: true },
 ] as const
 
 /** Column headers that sort the rows within each branch. */
@@ -19,9 +19,9 @@ export function TreeHeader({ sort }: { sort: Sort }) {
   return (
     // biome-ignore lint/a11y/useSemanticElements: a fieldset is for form controls
     <div className="key-tree-head" role="group" aria-label="Sort by">
-      {columns.map(({ id, head, end }) => {
+      {columns.map(({ id, head, descendingFirst }) => {
         const chosen = sort.column === id
-        const next: Sort = { column: id, descending: chosen ? !sort.descending : end }
+        const next: Sort = { column: id, descending: chosen ? !sort.descending : descendingFirst }
         const isDefault = next.column === byName.column && next.descending === byName.descending
         const direction = chosen ? (sort.descending ? 'descending' : 'ascending') : undefined
         return (

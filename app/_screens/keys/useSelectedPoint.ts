@@ -46,13 +46,13 @@ export function useSelectedPoint(cluster: string, name = 'at', fallback: string 
   }
 }
 
-export type Direction = 'back' | 'forward'
+export type StepDirection = 'back' | 'forward'
 
 /** Steps to the previous or next change under the prefix. Stepping past the newest change selects now. */
 export function useChangeStepper(cluster: string, selection: SelectedPoint, prefix: string) {
   const [note, setNote] = useState<string | null>(null)
   const [busy, setBusy] = useState(false)
-  const find = async (direction: Direction, revision: string): Promise<PointInTime | string> => {
+  const find = async (direction: StepDirection, revision: string): Promise<PointInTime | string> => {
     if (direction === 'forward') {
       const next = await changeFrom(cluster, String(BigInt(revision) + 1n), { prefix })
       return next === null ? now : { kind: 'revision', revision: next.revision }
@@ -62,7 +62,7 @@ export function useChangeStepper(cluster: string, selection: SelectedPoint, pref
       last === null ? null : await changeBefore(cluster, { toRevision: String(BigInt(last.revision) - 1n) }, { prefix })
     return before === null ? 'Nothing older is recorded' : { kind: 'revision', revision: before.revision }
   }
-  const step = async (direction: Direction) => {
+  const step = async (direction: StepDirection) => {
     if (selection.revision === null || busy) return
     setBusy(true)
     setNote(null)
@@ -76,5 +76,5 @@ export function useChangeStepper(cluster: string, selection: SelectedPoint, pref
       setBusy(false)
     }
   }
-  return { step: (direction: Direction) => void step(direction), note, busy }
+  return { step: (direction: StepDirection) => void step(direction), note, busy }
 }

@@ -1,6 +1,6 @@
 import type { LaneState } from '@/app/_charts/prepareLanes'
 import type { ChartGap } from '@/app/_charts/prepareSeries'
-import type { Span } from '@/app/_client/urlState'
+import type { TimeSpan } from '@/app/_client/urlState'
 import type { LeaderChange, MemberState, SeriesResponse } from '@/lib/contract'
 
 /** A timeline lane shows each member's recorded states. This file adds the unobserved and leaderless intervals. */
@@ -20,7 +20,7 @@ const MIN_STALL_GAP_MS = 5_000
 const MIN_STALL_SHARE = 0.2
 
 /** A pause of the collector process that lasted `forMs`. The span is the metric bucket in which it was reported. */
-interface Stall extends Span {
+interface Stall extends TimeSpan {
   readonly forMs: number
 }
 
@@ -30,7 +30,7 @@ interface Stall extends Span {
  */
 export function unobservedGaps(
   states: readonly MemberState[] | undefined,
-  span: Span,
+  span: TimeSpan,
   fetchedAtMs: number,
   stalls: readonly Stall[] = [],
 ): readonly ChartGap[] {

@@ -1,9 +1,9 @@
-import type { Query } from '@/app/_client/api'
+import type { QueryParams } from '@/app/_client/api'
 import { activeStreamsMetric } from '@/lib/contract/plain'
 import { memberMetrics, ROUND_TRIP_EVERY_MS, warnThresholdSeconds } from '../members/memberMetrics'
 
-export type MetricQuery = Pick<Query<'series'>, 'metric' | 'match'> & {
-  readonly agg: NonNullable<Query<'series'>['agg']>
+export type MetricQuery = Pick<QueryParams<'series'>, 'metric' | 'match'> & {
+  readonly agg: NonNullable<QueryParams<'series'>['agg']>
 }
 
 export interface MetricPanel {

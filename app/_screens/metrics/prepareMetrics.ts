@@ -1,5 +1,5 @@
 import { type ChartSeries, type StepPoint, seriesAppearance } from '@/app/_charts/prepareSeries'
-import type { Span } from '@/app/_client/urlState'
+import type { TimeSpan } from '@/app/_client/urlState'
 import type { SeriesResponse } from '@/lib/contract'
 import { memberName, type NamedMember, shortNames } from '../members/memberNames'
 import { bridgeShortGaps } from '../members/prepareMemberSeries'
@@ -31,7 +31,7 @@ export function labelledSeries(
 }
 
 /** Counts the leader changes in a sliding 24-hour window over the span. */
-export function electionsPerDay(changesMs: readonly number[], { fromMs, toMs }: Span): readonly StepPoint[] {
+export function electionsPerDay(changesMs: readonly number[], { fromMs, toMs }: TimeSpan): readonly StepPoint[] {
   const edges = changesMs.flatMap((ms) => [ms, ms + DAY_MS]).filter((ms) => ms > fromMs && ms <= toMs)
   return [fromMs, ...edges.sort((a, b) => a - b)].map((ms) => [
     ms,

@@ -11,7 +11,7 @@ import { goTo } from '@/app/_client/navigation'
 import { useActivity, useLeaderChanges, useMemberStates, useMembers, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
-import { type Span, urlStateParams } from '@/app/_client/urlState'
+import { type TimeSpan, urlStateParams } from '@/app/_client/urlState'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { useWorkloadSummary } from '@/app/_client/workloadQueries'
@@ -72,8 +72,8 @@ function useOpen(cluster: string) {
   const shared = useSharedSearch()
   const halfMs = Math.max(10_000, (span.toMs - span.fromMs) / 50)
   return {
-    around: (ms: number): Span => ({ fromMs: ms - halfMs, toMs: ms + halfMs }),
-    open: (screen: string, { fromMs, toMs }: Span, params = {}) => {
+    around: (ms: number): TimeSpan => ({ fromMs: ms - halfMs, toMs: ms + halfMs }),
+    open: (screen: string, { fromMs, toMs }: TimeSpan, params = {}) => {
       const { zoom } = urlStateParams({ ...state, zoom: { fromMs: Math.round(fromMs), toMs: Math.round(toMs) } })
       goTo(screenHref(cluster, screen, { zoom, ...params }, shared))
     },

@@ -16,7 +16,7 @@ import type { WorkloadGroup } from '@/lib/contract'
 import { notConverged } from '@/lib/format/clusterStatus'
 import { describeConvergeTimes, notCurrentSeries, outcomeParts } from './prepareSummary'
 import { useRangeEnd } from './useRangeEnd'
-import type { FilterActions } from './useWorkloadFilters'
+import type { WorkloadFilterActions } from './useWorkloadFilters'
 import { outcomeLabels } from './workloadLabels'
 
 const byOptions = [
@@ -25,7 +25,7 @@ const byOptions = [
 ] as const
 
 /** Shows unconverged workloads over time, rollout durations and outcomes, for the cluster and by namespace or kind. */
-export function SummaryPanel({ cluster, actions }: { cluster: string; actions: FilterActions }) {
+export function SummaryPanel({ cluster, actions }: { cluster: string; actions: WorkloadFilterActions }) {
   const { params, span, zoomTo } = useRange()
   const { endMs } = useRangeEnd()
   const [param, setParam] = useUrlParam('by')

@@ -10,12 +10,12 @@ import { Segmented } from '@/app/_ui/Segmented'
 import type { WorkloadsResponse } from '@/lib/contract'
 import { healthStatuses } from '@/lib/core/cluster/healthRule'
 import { notConverged } from '@/lib/format/clusterStatus'
-import type { FilterActions } from './useWorkloadFilters'
-import { activeFilters, type ListFilter, type PresetView, statuses, viewOf } from './workloadFilters'
+import type { WorkloadFilterActions } from './useWorkloadFilters'
+import { activeFilters, type PresetView, statuses, viewOf, type WorkloadListFilter } from './workloadFilters'
 
 interface FilterBarProps {
   readonly cluster: string
-  readonly actions: FilterActions
+  readonly actions: WorkloadFilterActions
   readonly list: WorkloadsResponse | undefined
 }
 
@@ -29,7 +29,7 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
     { value: 'notConverged', label: `Not converged${count(notConvergedCount)}` },
     { value: 'insight', label: `With findings${count(list?.withInsight)}` },
   ]
-  const fixed = (name: ListFilter, values: readonly string[]) => (
+  const fixed = (name: WorkloadListFilter, values: readonly string[]) => (
     <FilterValues
       label={name}
       chosen={filters.lists[name]}
@@ -77,7 +77,7 @@ export function WorkloadFilterBar({ cluster, actions, list }: FilterBarProps) {
 
 interface CountedValuesProps {
   readonly cluster: string
-  readonly actions: FilterActions
+  readonly actions: WorkloadFilterActions
   readonly name: 'kind' | 'namespace'
 }
 

@@ -1,10 +1,10 @@
-import type { Query } from '@/app/_client/api'
+import type { QueryParams } from '@/app/_client/api'
 import { healthStatuses } from '@/lib/core/cluster/healthRule'
 
 /** Converts workload filters to and from URL parameters. Invalid values are ignored. */
 
 export const listFilters = ['kind', 'namespace', 'health', 'status'] as const
-export type ListFilter = (typeof listFilters)[number]
+export type WorkloadListFilter = (typeof listFilters)[number]
 
 /** The statuses of Kubernetes' kstatus library. The filter also accepts `notCurrent`, meaning any but Current. */
 export const statuses = ['Current', 'InProgress', 'Failed', 'Terminating', 'Unknown'] as const
@@ -15,11 +15,13 @@ export interface WorkloadFilters {
   readonly q: string
   readonly insight: boolean
   /** A leading minus sign excludes a namespace. */
-  readonly lists: Readonly<Record<ListFilter, readonly string[]>>
+  readonly lists: Readonly<Record<WorkloadListFilter, readonly string[]>>
 }
 
 export function parseFilters(params: URLSearchParams): WorkloadFilters {
-  const list = (name: ListFilter) => [...new Set((params.get(name) ?? '').split(',').filter((one) => one !== ''))]
+  const list = (name: WorkloadListFilter) => [
+    ...new Set((params.get(name) ?? '').split(',').filter((one) => one !== '')),
+  ]
   const known: readonly string[] = [...statuses, NOT_CURRENT]
   return {
     q: params.get('q') ?? '',
@@ -36,7 +38,7 @@ export function parseFilters(params: URLSearchParams): WorkloadFilters {
 /** Encodes a list as a URL parameter, or null to remove it. The values never contain commas. */
 export const joinList = (items: readonly string[]): string | null => (items.length === 0 ? null : items.join(','))
 
-export function requestParams({ q, insight, lists }: WorkloadFilters): Query<'workloads'> {
+export function requestParams({ q, insight, lists }: WorkloadFilters): QueryParams<'workloads'> {
   const some = (items: readonly string[]) => (items.length === 0 ? undefined : items)
   return {
     kind: some(lists.kind),
@@ -71,7 +73,7 @@ export function limitsCounts({ q, lists }: WorkloadFilters): boolean {
 }
 
 export interface ActiveFilter {
-  readonly filter: ListFilter
+  readonly filter: WorkloadListFilter
   readonly value: string
 }
 

@@ -10,7 +10,7 @@ const depthLimit = 64
 
 /** Validates the JSON body. Rejects with a BAD_REQUEST that names the field, such as `thresholds.0.value`. */
 export async function parseBody<B extends z.ZodType>(schema: B, request: Request): Promise<z.output<B>> {
-  const parsed = schema.safeParse(jsonOf(await readText(request)))
+  const parsed = schema.safeParse(jsonOf(await readBodyText(request)))
   if (parsed.success) return parsed.data
   const issue = parsed.error.issues[0]
   const path = issue?.path.map(String) ?? []
@@ -21,7 +21,7 @@ export async function parseBody<B extends z.ZodType>(schema: B, request: Request
 }
 
 /** Rejects with BAD_REQUEST if the body exceeds the limit or is not text. */
-export async function readText(request: Request, bytesLimit = bodyBytesLimit): Promise<string> {
+export async function readBodyText(request: Request, bytesLimit = bodyBytesLimit): Promise<string> {
   const chunks: Uint8Array[] = []
   let size = 0
   const reader = request.body?.getReader()

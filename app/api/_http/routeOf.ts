@@ -1,7 +1,7 @@
 import type { z } from 'zod'
 import { type Caller, checkPermissions } from '@/lib/access'
 import {
-  type Endpoint,
+  type ApiEndpoint,
   type EndpointName,
   endpoints,
   type InputOf,
@@ -61,7 +61,7 @@ export function on<N extends EndpointName>(
     const run = () => query(scopeOf(services, request.signal), input)
     if (request.method !== 'GET' || services.cancellable === undefined) return jsonResponse(await run())
     // Endpoints with a concurrency limit, such as verification, are slow by design and have no deadline.
-    const { slotPool }: Pick<Endpoint, 'path' | 'slotPool'> = endpoints[name]
+    const { slotPool }: Pick<ApiEndpoint, 'path' | 'slotPool'> = endpoints[name]
     return jsonResponse(await services.cancellable(request.signal, slotPool === undefined ? readDeadlineMs : null, run))
   })
 }
@@ -71,7 +71,7 @@ export function onRaw<N extends EndpointName>(
   name: N,
   respond: (requestContext: RequestContext, input: InputOf<N>, request: Request) => Promise<Response>,
 ): EndpointHandler {
-  const endpoint: RequestSchemas & RequiredPermissions & Pick<Endpoint, 'path' | 'slotPool'> = endpoints[name]
+  const endpoint: RequestSchemas & RequiredPermissions & Pick<ApiEndpoint, 'path' | 'slotPool'> = endpoints[name]
   const handler: Handler = async (request, context) => {
     const services = await authorize(endpoint, request)
     const params = parsePath(endpoint.params, (await context.params) ?? {})

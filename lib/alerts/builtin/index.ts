@@ -32,7 +32,7 @@ const definitions = Object.values(builtInTopics).flat()
 /** The rules that every installation has. Users can edit them, or replace them in the configuration file. */
 export const builtInRules: readonly AlertRuleInput[] = definitions.map(({ rule }) => rule)
 
-export function groupOf(ruleName: string): string {
+export function builtInGroupOf(ruleName: string): string {
   return (
     Object.entries(builtInTopics).find(([, rules]) => rules.some(({ rule }) => rule.name === ruleName))?.[0] ?? 'Custom'
   )

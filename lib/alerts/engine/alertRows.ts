@@ -20,7 +20,7 @@ export interface AlertSubject {
 }
 
 /** Hashes the rule, cluster, severity and series labels. An alert that fires again later has the same fingerprint. */
-export function fingerprintOf(subject: AlertSubject, state: Pick<AlertState, 'severity' | 'labels'>): string {
+export function alertFingerprintOf(subject: AlertSubject, state: Pick<AlertState, 'severity' | 'labels'>): string {
   const identity = [subject.effective.id, subject.cluster.name, state.severity, labelsKey(state.labels)]
   return createHash('sha256').update(JSON.stringify(identity)).digest('hex').slice(0, 16)
 }
@@ -29,7 +29,7 @@ export function fingerprintOf(subject: AlertSubject, state: Pick<AlertState, 'se
 export function alertIdOf(
   subject: AlertSubject,
   state: Pick<AlertState, 'severity' | 'labels' | 'activeMs'>,
-  fingerprint: string = fingerprintOf(subject, state),
+  fingerprint: string = alertFingerprintOf(subject, state),
 ): string {
   return `${fingerprint}-${state.activeMs.toString(36)}`
 }
@@ -42,7 +42,7 @@ export function openAlert(
 ): AlertInput {
   const { rule } = subject.effective
   const { cluster, unit } = subject
-  const fingerprint = fingerprintOf(subject, state)
+  const fingerprint = alertFingerprintOf(subject, state)
   const { labels, annotations } = filledTexts(rule, state, {
     value: valueText(state.value, unit),
     threshold: valueText(state.threshold, unit),

@@ -9,7 +9,7 @@ import type { Measured } from './measured'
 import { MeasuredPoints } from './measuredPoints'
 import { prepareRule, stepOptionsAt } from './preparedRule'
 import type { RuleState } from './ruleState'
-import { advanceRuleState, maxStepOf, type RuleCondition, type StepOptions } from './stateMachine'
+import { advanceRuleState, maxStepOf, type RuleCondition, type TransitionOptions } from './stateMachine'
 
 /**
  * A backtest replays a rule over stored data with the same evaluator and state machine as live alerting. It evaluates
@@ -127,7 +127,7 @@ class RuleReplay {
     this.log = new FiringLog(rule, { fromMs, toMs })
   }
 
-  advance(measured: readonly Measured[], nowMs: number, options: StepOptions): void {
+  advance(measured: readonly Measured[], nowMs: number, options: TransitionOptions): void {
     const { state, steps } = advanceRuleState(this.#rule, measured, this.#state, nowMs, options)
     this.#state = state
     this.log.record(state, steps)

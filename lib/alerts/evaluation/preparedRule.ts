@@ -7,7 +7,7 @@ import { type Dependencies, lookbackMs, ruleDependencies } from './dependencies'
 import { evaluate } from './evaluate'
 import type { Measured } from './measured'
 import type { RuleState, RuleUpdate } from './ruleState'
-import { advanceRuleState, type StepOptions } from './stateMachine'
+import { advanceRuleState, type TransitionOptions } from './stateMachine'
 import type { MetricView, SampleSeries } from './view'
 
 /** A rule that is compiled once and evaluated many times. */
@@ -41,8 +41,8 @@ const intervalSamples = 10
 export function stepOptionsAt(
   { dependencies }: PreparedRule,
   view: MetricView,
-  { maxStepMs }: StepOptions,
-): StepOptions {
+  { maxStepMs }: TransitionOptions,
+): TransitionOptions {
   const readsMembers = [...dependencies.metrics.keys()].some((name) => name === 'up' || name.startsWith('etcd_'))
   return { maxStepMs: readsMembers && !isObserved(view) ? 0 : maxStepMs }
 }
@@ -85,7 +85,7 @@ export function evaluateRule(
   prepared: PreparedRule,
   view: MetricView,
   previous: RuleState | null,
-  options: StepOptions,
+  options: TransitionOptions,
 ): Evaluated {
   const measured = evaluate(prepared.expression, view)
   const stepOptions = stepOptionsAt(prepared, view, options)

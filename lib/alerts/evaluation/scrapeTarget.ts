@@ -1,6 +1,6 @@
 import type { LabelMatcher } from '../../contract'
 import { etcdLabels, scrapedMetrics } from '../../promql/exposedMetrics'
-import type { KnownMember } from '../rules/instances'
+import type { NamedMember } from '../rules/instances'
 import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
 import type { Labels } from './measured'
 
@@ -32,14 +32,14 @@ export function clusterMatchers<Matcher extends LabelMatcher>(selector: {
   )
 }
 
-export class ScrapeTarget {
+export class TargetLabels {
   /** The labels that selectors can match on every series of the cluster. */
   readonly clusterLabels: Labels
   readonly #jobs: readonly string[]
-  readonly #members: readonly KnownMember[]
+  readonly #members: readonly NamedMember[]
   readonly #converted = new WeakMap<Labels, Labels>()
 
-  constructor({ name, labels = {} }: LabelledCluster, members: readonly KnownMember[] = []) {
+  constructor({ name, labels = {} }: LabelledCluster, members: readonly NamedMember[] = []) {
     this.clusterLabels = { cluster: name, job: name, ...labels }
     this.#jobs = labels.job === undefined ? [name, ...usualJobs] : [labels.job]
     this.#members = members

@@ -4,7 +4,7 @@ import { latestOf } from './latestValue'
 import { type Labels, labelsKey, type Measured } from './measured'
 import { countsWithin } from './quantile'
 import { rangeValue } from './rangeFunctions'
-import type { ScrapeTarget } from './scrapeTarget'
+import type { TargetLabels } from './scrapeTarget'
 import type { MetricView, SampleSeries } from './view'
 import { type Spans, spansWithin, type TimeWindow } from './windowFunctions'
 
@@ -41,10 +41,10 @@ function measureEach(
 }
 
 /** Caches `selectedLabels` by selector and series. An entry is recomputed when the cluster's `ScrapeTarget` changes. */
-const selections = new WeakMap<Selector, WeakMap<SampleSeries, { target: ScrapeTarget; selected: (Labels | null)[] }>>()
+const selections = new WeakMap<Selector, WeakMap<SampleSeries, { target: TargetLabels; selected: (Labels | null)[] }>>()
 
 /** Returns one label set for the series, or one per histogram bucket. An entry is null if the selector rejects it. */
-function selectedLabels(selector: Selector, series: SampleSeries, target: ScrapeTarget): (Labels | null)[] {
+function selectedLabels(selector: Selector, series: SampleSeries, target: TargetLabels): (Labels | null)[] {
   const cache = selections.get(selector) ?? new WeakMap()
   selections.set(selector, cache)
   const cached = cache.get(series)

@@ -14,7 +14,7 @@ import type { AlertState, AlertTransition, RuleState, RuleUpdate } from './ruleS
 
 export type RuleCondition = Pick<AlertRuleInput, 'comparison' | 'thresholds' | 'missingData'>
 
-export interface StepOptions {
+export interface TransitionOptions {
   /** The longest interval between two evaluations that still counts as observed time. */
   readonly maxStepMs: number
 }
@@ -45,7 +45,7 @@ export function advanceRuleState(
   measured: readonly Measured[],
   previous: RuleState | null,
   nowMs: number,
-  { maxStepMs }: StepOptions,
+  { maxStepMs }: TransitionOptions,
 ): RuleUpdate {
   const sinceMs = previous === null ? 0 : nowMs - previous.evaluatedMs
   if (previous !== null && sinceMs <= 0) return { state: { ...previous, evaluatedMs: nowMs }, steps: [] }

@@ -1,22 +1,22 @@
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import type { ClusterRef, StoreReader } from '../../store'
-import type { KnownMember } from '../rules/instances'
-import { ScrapeTarget } from './scrapeTarget'
+import type { NamedMember } from '../rules/instances'
+import { TargetLabels } from './scrapeTarget'
 
 const refreshMs = 10_000
 
 /** Keeps a cluster's `ScrapeTarget` up to date. The object is a cache key, so it is replaced only if it has changed. */
 export class TargetReader {
-  current: ScrapeTarget
+  current: TargetLabels
   readonly #reader: Pick<StoreReader, 'cluster'>
   readonly #name: string
   readonly #isLive: boolean
-  #members: readonly KnownMember[] = []
+  #members: readonly NamedMember[] = []
   #text = ''
   #readMs: number | null = null
 
   constructor(reader: Pick<StoreReader, 'cluster'>, { name }: ClusterRef, isLive: boolean) {
-    this.current = new ScrapeTarget({ name })
+    this.current = new TargetLabels({ name })
     this.#reader = reader
     this.#name = name
     this.#isLive = isLive
@@ -30,7 +30,7 @@ export class TargetReader {
     if (members.length > 0) this.#members = members.map(({ id, name, clientUrls }) => ({ id, name, clientUrls }))
     if (members.length > 0 || !this.#isLive) this.#readMs = nowMs
     const text = JSON.stringify([labels, this.#members])
-    if (text !== this.#text) this.current = new ScrapeTarget({ name: this.#name, labels }, this.#members)
+    if (text !== this.#text) this.current = new TargetLabels({ name: this.#name, labels }, this.#members)
     this.#text = text
   }
 }

@@ -2,7 +2,7 @@ import type { AlertStateName, ChangeSelector, StreamTopic } from '../../contract
 import type { StoredSample } from '../../store'
 import type { Dependencies } from './dependencies'
 import type { Labels, Measured } from './measured'
-import type { ScrapeTarget } from './scrapeTarget'
+import type { TargetLabels } from './scrapeTarget'
 
 /**
  * The data that an expression reads. It is already in memory, so evaluation is synchronous and pure. The live engine
@@ -16,7 +16,7 @@ export interface MetricView {
   changes(where: ChangeSelector, by: readonly string[], windowMs: number): readonly Measured[]
   state(state: AlertStateName, windowMs: number): readonly Measured[]
   /** The cluster as PromQL sees it. */
-  readonly target: ScrapeTarget
+  readonly target: TargetLabels
   /** Leaf results that the rules of this evaluation share, keyed by expression. */
   readonly memo: Map<string, readonly Measured[]>
 }

@@ -4,7 +4,7 @@ import { AppError, badRequest } from '../../core/errors'
 import { timeOf, timeOrNull } from '../../query/common/instant'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
-import { builtInRules, groupOf, runbookOf } from '../builtin'
+import { builtInGroupOf, builtInRules, runbookOf } from '../builtin'
 import { appliesTo } from '../engine/ruleCache'
 import type { LabelledCluster } from '../evaluation/scrapeTarget'
 import { checkRule } from '../rules/checkRule'
@@ -136,7 +136,7 @@ async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId:
       readOnly: effective.source === 'settings',
       modified: effective.modified,
       topic: topicOf(rule.measure),
-      group: groupOf(rule.name),
+      group: builtInGroupOf(rule.name),
       windowMs: windowMsOf(rule.measure),
       runbook: runbookOf(rule.name),
       unit: unitOf(expressionOf(rule.measure)),

@@ -1,10 +1,10 @@
 import { PositionedError } from '../../promql/syntax'
 import { translatePromql } from '../../promql/translate'
-import { clusterMatchers, type LabelledCluster, ScrapeTarget } from '../evaluation/scrapeTarget'
+import { clusterMatchers, type LabelledCluster, TargetLabels } from '../evaluation/scrapeTarget'
 
 /** Throws a `PositionedError` if the expression is invalid, or if no cluster matches all of its selectors. */
 export function checkPromql(expr: string, clusters: readonly LabelledCluster[]): void {
-  let targets = (clusters.length === 0 ? [{ name: 'etcd' }] : clusters).map((cluster) => new ScrapeTarget(cluster))
+  let targets = (clusters.length === 0 ? [{ name: 'etcd' }] : clusters).map((cluster) => new TargetLabels(cluster))
   for (const selector of translatePromql(expr).selectors) {
     for (const matcher of clusterMatchers(selector)) {
       targets = targets.filter((target) => target.matches(matcher, selector.metric, {}))

@@ -5,7 +5,7 @@ import { compileMatchers } from './labelMatch'
  * etcdscope identifies members and peers by name. Prometheus identifies a peer by its ID, and a member by its scrape
  * address, whose port may differ from the client port. Exported rules therefore match hosts or IDs instead of names.
  */
-export interface KnownMember {
+export interface NamedMember {
   readonly id: string
   readonly name: string
   readonly clientUrls: readonly string[]
@@ -15,7 +15,7 @@ export interface KnownMember {
 export class UnknownMember extends Error {}
 
 /** Rewrites member and peer matchers for Prometheus. Throws {@link UnknownMember} if one selects no known member. */
-export function withInstances(node: AlertExpression, members: readonly KnownMember[]): AlertExpression {
+export function withInstances(node: AlertExpression, members: readonly NamedMember[]): AlertExpression {
   const where =
     'where' in node && node.op !== 'changes' ? { where: node.where.map((one) => toInstanceMatcher(one, members)) } : {}
   const inner = (part: AlertExpression) => withInstances(part, members)
@@ -26,14 +26,14 @@ export function withInstances(node: AlertExpression, members: readonly KnownMemb
   return { ...node, ...where, ...parts } as AlertExpression
 }
 
-function toInstanceMatcher(matcher: LabelMatcher, members: readonly KnownMember[]): LabelMatcher {
+function toInstanceMatcher(matcher: LabelMatcher, members: readonly NamedMember[]): LabelMatcher {
   const isPeer = matcher.name === 'to' || matcher.name === 'from'
   if (!isPeer && matcher.name !== 'member' && matcher.name !== 'member_id') return matcher
   // An empty value only tests whether the label exists.
   if (matcher.value === '') return matcher
   const isNegative = matcher.op.startsWith('!')
   const matches = compileMatchers([matcher])
-  const labelsOf = ({ id, name }: KnownMember) =>
+  const labelsOf = ({ id, name }: NamedMember) =>
     isPeer ? { [matcher.name]: name === '' ? id : name } : { member: name, member_id: id }
   // For `!=` and `!~`, list the members to exclude. The exported rule then also covers members that join later.
   const selected = members.filter((one) => matches(labelsOf(one)) !== isNegative)
@@ -46,7 +46,7 @@ function toInstanceMatcher(matcher: LabelMatcher, members: readonly KnownMember[
 }
 
 /** Builds `instance` patterns. They match any port, unless an unselected member shares the host. */
-function instancePatterns(selected: readonly KnownMember[], members: readonly KnownMember[]): string[] {
+function instancePatterns(selected: readonly NamedMember[], members: readonly NamedMember[]): string[] {
   const others = members.filter((one) => !selected.includes(one)).flatMap(({ clientUrls }) => clientUrls.map(hostOf))
   return selected.flatMap(({ clientUrls }) =>
     clientUrls.map((url) => {

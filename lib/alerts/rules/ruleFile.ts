@@ -3,7 +3,7 @@ import { printYaml } from '../../core/text/printYaml'
 import { durationText } from './durationText'
 import { etcdLabelsOf, metricsIn } from './etcdLabels'
 import { expressionOf, jsonExpressionOf } from './expressionOf'
-import { type KnownMember, UnknownMember, withInstances } from './instances'
+import { type NamedMember, UnknownMember, withInstances } from './instances'
 import { type PrintedExpression, printExpression, printMeasure } from './promql'
 import { windowText } from './ruleWindow'
 import { valueText } from './template'
@@ -13,7 +13,7 @@ import { unitOf } from './unitOf'
  * Exports the rules that PromQL can express as a Prometheus rule file, with one alert per severity. A header comment
  * lists the other rules and the reason, so that the file is not mistaken for a complete export.
  */
-export function ruleFileOf(rules: readonly AlertRuleInput[], members: readonly KnownMember[]): string {
+export function ruleFileOf(rules: readonly AlertRuleInput[], members: readonly NamedMember[]): string {
   const exported: unknown[] = []
   const skipped: string[] = []
   const clusterScoped: string[] = []
@@ -39,7 +39,7 @@ export function ruleFileOf(rules: readonly AlertRuleInput[], members: readonly K
   return header.join('') + printYaml({ groups: [{ name: 'etcdscope', rules: exported }] })
 }
 
-function printed(rule: AlertRuleInput, members: readonly KnownMember[]): PrintedExpression {
+function printed(rule: AlertRuleInput, members: readonly NamedMember[]): PrintedExpression {
   if (rule.measure.kind === 'promql') return printMeasure(rule)
   try {
     return printExpression(withInstances(jsonExpressionOf(rule.measure), members))

@@ -1,25 +1,32 @@
 import { sizeText } from '../../kubernetes/describe/sizeText'
-import { type ApplicationKeys, type Check, type Explanation, fieldOf, type Takeover, type Version } from '../profile'
+import {
+  type ApplicationKeys,
+  type Check,
+  fieldOf,
+  type KeyVersion,
+  type Takeover,
+  type TakeoverExplanation,
+} from '../profile'
 
 /** Patroni's defaults. */
 const defaults = { ttl: 30, maximum_lag_on_failover: 1_048_576, synchronous_node_count: 1 }
 /** The assumed maximum clock skew between Patroni's hosts and etcdscope. */
 const maxClockSkewMs = 5_000
 
-const setting = (config: Version | null, name: keyof typeof defaults) =>
+const setting = (config: KeyVersion | null, name: keyof typeof defaults) =>
   Number(fieldOf(config?.json, name) ?? defaults[name])
 const isOn = (value: unknown) => /^(true|on|yes|1|quorum)$/i.test(String(value))
-const isRunning = ({ json }: Version) => fieldOf(json, 'state') === 'running'
-const hasPrimaryRole = (member: Version | null) =>
+const isRunning = ({ json }: KeyVersion) => fieldOf(json, 'state') === 'running'
+const hasPrimaryRole = (member: KeyVersion | null) =>
   /^(master|primary|standby_leader)$/.test(String(fieldOf(member?.json, 'role')))
-const isPrimary = (member: Version) => isRunning(member) && hasPrimaryRole(member)
-const nameOf = ({ key }: Version) => key.slice('members/'.length)
+const isPrimary = (member: KeyVersion) => isRunning(member) && hasPrimaryRole(member)
+const nameOf = ({ key }: KeyVersion) => key.slice('members/'.length)
 
 /**
  * Classifies a leader change. Patroni clears the `failover` key only after the change, so a failover request is still
  * readable at that revision.
  */
-export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys): Promise<Explanation> {
+export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys): Promise<TakeoverExplanation> {
   const { from, to, revision, released } = takeover
   const [request, previous, config, versions, histories] = await Promise.all([
     keys.at('failover', revision),
@@ -32,7 +39,7 @@ export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys
   const [history] = histories
   const ready = versions.find(isPrimary)
   const [later] = await keys.after('leader', revision).then((all) => all.filter(({ isDeleted }) => isDeleted))
-  const isInSameTerm = (version: Version | undefined) =>
+  const isInSameTerm = (version: KeyVersion | undefined) =>
     version !== undefined && version.revision < (later?.revision ?? version.revision + 1n)
   const row: unknown = isInSameTerm(history) && Array.isArray(history?.json) ? history.json.at(-1) : null
   const promotion = Array.isArray(row) && (row[4] ?? to) === to ? row : null
@@ -50,7 +57,7 @@ export async function explainPromotion(takeover: Takeover, keys: ApplicationKeys
   const isTimed =
     isInSameTerm(ready) && !takeover.isEstimated && released?.isEstimated === false && config?.text != null
   const unavailableAtMostMs = isTimed && ready && stoppedMs !== undefined ? ready.atMs - stoppedMs : null
-  const explained = (classification: Explanation['classification'], cause: string | null) => {
+  const explained = (classification: TakeoverExplanation['classification'], cause: string | null) => {
     const detail = [cause, promotion && `Timeline ${Number(promotion[0]) + 1} started.`].filter(Boolean).join(' ')
     return { classification, detail: detail || null, unavailableAtMostMs, atMs }
   }
@@ -73,8 +80,8 @@ export async function findRepromotions(
   keys: ApplicationKeys,
   fromRevision: bigint,
   toRevision: bigint,
-): Promise<(Takeover & Explanation)[]> {
-  const found: (Takeover & Explanation)[] = []
+): Promise<(Takeover & TakeoverExplanation)[]> {
+  const found: (Takeover & TakeoverExplanation)[] = []
   for (const promoted of (await keys.events('members/', fromRevision, toRevision)).filter(hasPrimaryRole)) {
     const { key, revision, atMs, isEstimated } = promoted
     const name = nameOf(promoted)
@@ -102,9 +109,9 @@ export async function findRepromotions(
  */
 async function missingPrimaryText(
   keys: ApplicationKeys,
-  config: Version | null,
-  leader: Version | null,
-  members: readonly Version[],
+  config: KeyVersion | null,
+  leader: KeyVersion | null,
+  members: readonly KeyVersion[],
 ): Promise<string> {
   if (!isOn(fieldOf(config?.json, 'failsafe_mode'))) return 'none'
   const last = leader?.isDeleted ? (await keys.at('leader', leader.revision - 1n))?.text : null
@@ -133,7 +140,7 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
   const primary = members.find((member) => nameOf(member) === leader?.text)
   const stopped = members.filter((member) => !isRunning(member))
   const pending = members.filter(({ json }) => fieldOf(json, 'pending_restart') === true).map(nameOf)
-  const stateOf = (member: Version) => `${nameOf(member)} is ${fieldOf(member.json, 'state')}`
+  const stateOf = (member: KeyVersion) => `${nameOf(member)} is ${fieldOf(member.json, 'state')}`
   // A demoted member can keep the leader key.
   const isDemoted = primary !== undefined && isRunning(primary) && !hasPrimaryRole(primary)
   const primaryText =
@@ -168,7 +175,7 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
       ),
     )
   }
-  const positionOf = (member: Version | undefined) => Number(fieldOf(member?.json, 'xlog_location'))
+  const positionOf = (member: KeyVersion | undefined) => Number(fieldOf(member?.json, 'xlog_location'))
   const position = Math.max(positionOf(primary) || 0, Number(fieldOf(status?.json, 'optime')) || 0)
   const lags = members
     .filter((member) => member !== primary)

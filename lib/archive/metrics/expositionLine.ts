@@ -10,7 +10,7 @@ export interface ExposedSeries {
 /** An invalid line. The message is a clause that follows the line number. */
 export class InvalidLineError extends Error {}
 
-export interface Sample<T> {
+export interface ParsedSample<T> {
   readonly series: T
   readonly value: number
   readonly atMs: number
@@ -40,7 +40,7 @@ export class LineReader<T extends object | null> {
   }
 
   /** Returns null for comments and empty lines, and `native` for a native histogram. Throws InvalidLineError. */
-  read(line: string): Sample<T> | 'native' | null {
+  read(line: string): ParsedSample<T> | 'native' | null {
     if (line.length === 0 || line.startsWith('#')) return null
     // Fast path: if the text up to the first "}" is a known series, skip the quote-aware scan in `endOfSeries`.
     const near = line.indexOf('}') + 1

@@ -8,7 +8,7 @@ import type { ImportedSeries } from './importedSeries'
  */
 
 /** The times and values of one series. They are in file order until `sort` is called. */
-export class Column {
+export class SeriesSamples {
   readonly series: ImportedSeries
   #times: number[] = []
   #values: number[] = []
@@ -49,7 +49,7 @@ export interface ImportedMember {
 
 /** Yields scrapes in time order. `names` maps member IDs to names for peer labels. */
 export function* scrapesOf(
-  columns: readonly Column[],
+  columns: readonly SeriesSamples[],
   member: ImportedMember,
   names: ReadonlyMap<string, string>,
 ): Generator<Scrape> {
@@ -75,8 +75,12 @@ interface Family {
 /** Peer labels are renamed, and their hex IDs are replaced by member names, as the collector does. */
 const peerLabels: Readonly<Record<string, string | null>> = { To: 'to', From: 'from', Remote: 'to', Local: null }
 
-function familiesOf(columns: readonly Column[], member: ImportedMember, names: ReadonlyMap<string, string>): Family[] {
-  const grouped = new Map<string, { labels: Record<string, string>; columns: Column[] }>()
+function familiesOf(
+  columns: readonly SeriesSamples[],
+  member: ImportedMember,
+  names: ReadonlyMap<string, string>,
+): Family[] {
+  const grouped = new Map<string, { labels: Record<string, string>; columns: SeriesSamples[] }>()
   for (const column of columns) {
     const own: Record<string, string> = {}
     for (const [label, value] of Object.entries(column.series.labels)) {
@@ -98,7 +102,7 @@ function familiesOf(columns: readonly Column[], member: ImportedMember, names: R
   })
 }
 
-function plainOf(key: string, labels: Record<string, string>, column: Column): Family {
+function plainOf(key: string, labels: Record<string, string>, column: SeriesSamples): Family {
   const { metric, wanted } = column.series
   return {
     key,
@@ -111,7 +115,7 @@ function plainOf(key: string, labels: Record<string, string>, column: Column): F
 }
 
 /** Skips times at which the sum or the +Inf bucket is missing. */
-function histogramOf(key: string, labels: Record<string, string>, columns: readonly Column[]): Family {
+function histogramOf(key: string, labels: Record<string, string>, columns: readonly SeriesSamples[]): Family {
   const buckets = columns
     .flatMap((column) => (column.series.bound === null ? [] : [{ bound: column.series.bound, column }]))
     .sort((a, b) => a.bound - b.bound)

@@ -18,7 +18,7 @@ export interface RemoteSeries {
 }
 
 /** Rejects with an AppError whose message contains no credentials. */
-export type Query = (promql: string, atMs: number) => Promise<RemoteSeries[]>
+export type InstantQuery = (promql: string, atMs: number) => Promise<RemoteSeries[]>
 
 const timeoutMs = 30_000
 const maxResponseMiB = 32
@@ -42,7 +42,7 @@ const statusAdvice: Readonly<Record<number, string>> = {
   404: 'Check the path of the URL. For Mimir, it ends in /prometheus',
 }
 
-export function queryClient(settings: PrometheusSettings, signal: AbortSignal): Query {
+export function queryClient(settings: PrometheusSettings, signal: AbortSignal): InstantQuery {
   const url = new URL(`${settings.url}/api/v1/query`)
   const failed = (what: string) => new AppError('UNREACHABLE', `Prometheus at ${settings.url} ${what}.`)
   return async (query, atMs) => {

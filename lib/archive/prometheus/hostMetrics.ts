@@ -5,7 +5,7 @@ import { bareHost } from '../../core/outbound/proxyFor'
 import { isLoopback } from '../../core/system/loopback'
 import type { SampleInput } from '../../store'
 import { clusterLabelPattern } from '../metrics/clusterDetector'
-import { type Labels, literal, type Period, type Query, type RemoteSeries, rangeOf, selector } from './client'
+import { type InstantQuery, type Labels, literal, type Period, type RemoteSeries, rangeOf, selector } from './client'
 import type { PrometheusTarget } from './targets'
 
 /** Finds the node_exporter on a member's host, and reduces its metrics to one series each. */
@@ -32,7 +32,7 @@ function hostOf(address: string): string[] {
 }
 
 /** Returns the labels of the node_exporter on the member's host. Returns null unless exactly one host matches. */
-export async function findHost(query: Query, target: PrometheusTarget, period: Period): Promise<Labels | null> {
+export async function findHost(query: InstantQuery, target: PrometheusTarget, period: Period): Promise<Labels | null> {
   // Two clusters can use the same private addresses, so exporters with another cluster's label are excluded.
   const sameCluster = Object.fromEntries(
     Object.entries(target.labels).flatMap(([name, value]) =>
@@ -58,7 +58,7 @@ export async function findHost(query: Query, target: PrometheusTarget, period: P
 }
 
 export async function readHostSamples(
-  query: Query,
+  query: InstantQuery,
   host: Labels,
   target: PrometheusTarget,
   period: Period,

@@ -7,7 +7,7 @@ import { metricKind } from '../../promql/exposedMetrics'
 import { defaultReadOptions, importedSeries } from '../metrics/importedSeries'
 import { SampleBuffer } from '../metrics/sampleBuffer'
 import { scrapesOf } from '../metrics/targetScrapes'
-import { literal, type Period, type Query, type RemoteSeries, rangeOf, selector } from './client'
+import { type InstantQuery, literal, type Period, type RemoteSeries, rangeOf, selector } from './client'
 import type { PrometheusTarget } from './targets'
 
 /** Reads a target's raw samples and regroups them into scrapes, as the import of a file does. */
@@ -22,13 +22,13 @@ const streamMethods = ['Watch', 'LeaseKeepAlive', 'Snapshot']
 const patternsOf = (families: readonly string[]) =>
   families.map((name) => (metricKind(name) === 'histogram' ? `${name}_(bucket|sum)` : name))
 
-export function readMetrics(query: Query, target: PrometheusTarget, metrics: readonly string[], period: Period) {
+export function readMetrics(query: InstantQuery, target: PrometheusTarget, metrics: readonly string[], period: Period) {
   return query(selector({ ...target.labels, __name__: patternsOf(metrics) }) + rangeOf(period), period.toMs)
 }
 
 /** Reads every metric that the collector stores. */
 export async function readAllMetrics(
-  query: Query,
+  query: InstantQuery,
   target: PrometheusTarget,
   period: Period,
   named: NamedMetrics,

@@ -4,7 +4,7 @@ import type { Scrape } from '../../collector/members/metrics/scrape'
 import type { LeaderChangeInput, MemberStateInterval } from '../../store'
 import { Increases } from '../metrics/increases'
 import { MemberLane } from '../metrics/memberLanes'
-import type { Period, Query } from './client'
+import type { InstantQuery, Period } from './client'
 import { findHost, readHostSamples, type TimedSamples } from './hostMetrics'
 import { leaderChangesOf, leaderMetrics, type RoleReport, roleReportOf } from './leaderChanges'
 import { readAllMetrics, readMetrics, scrapesFrom } from './memberScrapes'
@@ -46,7 +46,7 @@ export interface PeriodData {
   readonly leaderChanges: readonly LeaderChangeInput[]
 }
 
-export async function readPeriod(query: Query, request: PeriodRequest): Promise<PeriodData> {
+export async function readPeriod(query: InstantQuery, request: PeriodRequest): Promise<PeriodData> {
   const { identity, named, lacksMetrics, lacksStates, firstLeader } = request
   let { fromMs, toMs } = request.period
   const found = await findTargets(query, identity, { fromMs: fromMs - maxSpanMs, toMs })
@@ -126,7 +126,7 @@ async function inSlices<T>(items: Iterable<T>): Promise<T[]> {
   return all
 }
 
-async function readRoles(query: Query, identity: ClusterIdentity, period: Period): Promise<RoleReport[]> {
+async function readRoles(query: InstantQuery, identity: ClusterIdentity, period: Period): Promise<RoleReport[]> {
   const reports: RoleReport[] = []
   for (const target of await findTargets(query, identity, period)) {
     const found = await readMetrics(query, target, leaderMetrics, period)

@@ -2,7 +2,7 @@ import { AppError } from '../../core/errors'
 import { median } from '../../core/median'
 import { ClusterDetector } from '../metrics/clusterDetector'
 import { defaultReadOptions, importedSeries, serverIdMetric } from '../metrics/importedSeries'
-import { type Labels, literal, type Period, type Query, rangeOf, selector } from './client'
+import { type InstantQuery, type Labels, literal, type Period, rangeOf, selector } from './client'
 
 /**
  * Finds the scrape targets of a cluster's members. Targets are matched by the member ID that they report, so their
@@ -36,7 +36,7 @@ const usualIntervalMs = 30_000
 
 /** Rejects with BAD_SETTING if the matching targets belong to several clusters. */
 export async function findTargets(
-  query: Query,
+  query: InstantQuery,
   { match, members }: ClusterIdentity,
   period: Period,
 ): Promise<PrometheusTarget[]> {

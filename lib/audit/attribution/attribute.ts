@@ -4,7 +4,7 @@ import type { Evidence } from './evidence'
 import { type Interval, intersect, overlaps } from './interval'
 import type { VersionInContext } from './matchWeight'
 import { type Sequence, sequencesOf } from './sequences'
-import { backlogMs, type RecordedChange, type Version } from './versions'
+import { type AuditedVersion, backlogMs, type RecordedChange } from './versions'
 import { succeeded, userOf, type Write, writesOf } from './writes'
 
 /** Decides which request made each change. docs/adr/0022-attribution.md explains the method. */
@@ -14,7 +14,7 @@ const maxCandidates = 10
 
 /** Returns one attribution for every version. The result does not depend on the order of `requests`. */
 export async function attribute<Change extends RecordedChange>(
-  versions: readonly Version<Change>[],
+  versions: readonly AuditedVersion<Change>[],
   requests: readonly StoredRequest[],
   readEvidence: (change: Change) => Promise<Evidence>,
 ): Promise<Attribution[]> {

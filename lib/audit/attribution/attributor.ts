@@ -3,7 +3,7 @@ import { markRelisted } from '../markRelisted'
 import { recordedThrough } from '../recordedThrough'
 import { attribute } from './attribute'
 import { createEvidenceReader } from './evidence'
-import { type Interval, overlaps, spanOf, widen } from './interval'
+import { hullOf, type Interval, overlaps, widen } from './interval'
 import { maxPauseMs, toleranceMs, versionsOf } from './versions'
 import { writesOf } from './writes'
 
@@ -66,7 +66,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
       versions.flatMap(({ possible, change }) => (overlaps(possible, span) ? change.revision : [])),
     )
     if (affected.size === 0) return
-    const requests = await store.requestsWithin(cluster, spanOf(versions.map(({ possible }) => possible)))
+    const requests = await store.requestsWithin(cluster, hullOf(versions.map(({ possible }) => possible)))
     const attributions = await attribute(versions, requests, readEvidence)
     const inSpan = attributions.filter(({ revision }) => affected.has(revision))
     await store.saveAttributions(cluster, epoch, inSpan)
@@ -86,7 +86,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
         const batch = leadingBatch(open)
         const due = batch.filter(({ firstMs }) => firstMs - toleranceMs <= recordedMs)
         if (due.length > 0) batches++
-        for (const span of await writeSpans(due)) {
+        for (const span of await changeSpansOf(due)) {
           for (const { epoch, firstMs, lastMs } of row.epochs) {
             const history = { fromMs: firstMs ?? Number.NaN, toMs: lastMs ?? Number.NaN }
             if (overlaps(widen(history, maxPauseMs), span)) await evaluate(epoch, span, row.gaps)
@@ -104,12 +104,12 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
   }
 
   /** Returns the time ranges that contain writes. A page's own range can span days if the log is quiet. */
-  async function writeSpans(pages: readonly OpenPage[]): Promise<Interval[]> {
+  async function changeSpansOf(pages: readonly OpenPage[]): Promise<Interval[]> {
     const writes = (await store.requestsOf(cluster, pages)).flatMap(writesOf).map(({ during }) => during)
     const spans: Interval[] = []
     for (const during of writes.sort((a, b) => a.toMs - b.toMs)) {
       const last = spans.at(-1)
-      if (last !== undefined && during.toMs - last.fromMs <= maxSpanMs) spans[spans.length - 1] = spanOf([last, during])
+      if (last !== undefined && during.toMs - last.fromMs <= maxSpanMs) spans[spans.length - 1] = hullOf([last, during])
       else spans.push(during)
     }
     return spans

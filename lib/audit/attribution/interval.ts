@@ -17,7 +17,7 @@ export const intersect = (a: Interval, b: Interval): Interval => ({
 })
 
 /** Returns the smallest interval that contains all of the given intervals. */
-export const spanOf = (intervals: readonly Interval[]): Interval =>
+export const hullOf = (intervals: readonly Interval[]): Interval =>
   intervals.reduce(
     (span, one) => ({ fromMs: Math.min(span.fromMs, one.fromMs), toMs: Math.max(span.toMs, one.toMs) }),
     { fromMs: Number.POSITIVE_INFINITY, toMs: Number.NEGATIVE_INFINITY },

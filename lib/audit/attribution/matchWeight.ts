@@ -1,12 +1,12 @@
 import { gracePeriodShortened } from '../../kubernetes/describe/phrases'
-import type { Version } from './versions'
+import type { AuditedVersion } from './versions'
 import type { Write } from './writes'
 
 /** A version with its neighbours in the object's history. They are undefined outside the range that was read. */
 export interface VersionInContext {
-  readonly version: Version
-  readonly previous: Version | undefined
-  readonly next: Version | undefined
+  readonly version: AuditedVersion
+  readonly previous: AuditedVersion | undefined
+  readonly next: AuditedVersion | undefined
   /** For a deletion, whether the object was already terminating. Undefined until its stored value has been read. */
   readonly wasTerminating: boolean | undefined
 }
@@ -73,7 +73,7 @@ function matchesClaim({ version: { change }, previous, next }: VersionInContext,
 }
 
 /** Whether the change and the request have the same field manager. Null if either is unknown or only a guess. */
-function managersAgree({ change }: Version, { request, effect }: Write): boolean | null {
+function managersAgree({ change }: AuditedVersion, { request, effect }: Write): boolean | null {
   const setsManager =
     (effect === 'create' || effect === 'update') && ['', 'status', 'scale'].includes(request.subresource)
   if (change.manager === null || !setsManager) return null

@@ -1,6 +1,6 @@
-import { overlaps, spanOf } from './interval'
+import { hullOf, overlaps } from './interval'
 import type { VersionInContext } from './matchWeight'
-import { collectionOf, objectOf, type Version } from './versions'
+import { type AuditedVersion, collectionOf, objectOf } from './versions'
 import type { Write } from './writes'
 
 /** The versions in revision order, and the writes that may have produced them in order of start time. */
@@ -16,7 +16,7 @@ const maxSteps = 100
  * Builds one sequence per object. The log has no object name for a `generateName` request. If no create request names
  * an object, its creation therefore goes into an extra sequence, of which there is one per resource and namespace.
  */
-export function sequencesOf(versions: readonly Version[], writes: readonly Write[]): Sequence[] {
+export function sequencesOf(versions: readonly AuditedVersion[], writes: readonly Write[]): Sequence[] {
   const sorted = writes.toSorted(
     (a, b) => a.during.fromMs - b.during.fromMs || a.request.id.localeCompare(b.request.id),
   )
@@ -24,7 +24,7 @@ export function sequencesOf(versions: readonly Version[], writes: readonly Write
   const unnamedOf = (collection: string, isCreate: boolean) =>
     (byObject.get(`${collection} `) ?? []).filter(({ effect }) => (effect === 'create') === isCreate)
 
-  const generated: Version[] = []
+  const generated: AuditedVersion[] = []
   const sequences = [...groupBy(versions, ({ change }) => objectOf(change))].flatMap(([object, groupVersions]) => {
     const named = byObject.get(object) ?? []
     const isNamed = named.some(({ effect }) => effect === 'create')
@@ -63,7 +63,7 @@ function split(steps: readonly VersionInContext[], writes: readonly Write[]): Se
   const parts: Sequence[] = []
   for (let from = 0; from < steps.length; from += maxSteps) {
     const part = steps.slice(from, from + maxSteps)
-    const span = spanOf(part.map(({ version }) => version.possible))
+    const span = hullOf(part.map(({ version }) => version.possible))
     parts.push({ steps: part, writes: writes.filter(({ during }) => overlaps(during, span)) })
   }
   return parts

@@ -20,7 +20,7 @@ export type RecordedChange = Pick<
 >
 
 /** A change to a Kubernetes object, with the intervals in which it could have been written. */
-export interface Version<Change extends RecordedChange = RecordedChange> {
+export interface AuditedVersion<Change extends RecordedChange = RecordedChange> {
   readonly change: Change
   /** True if the change set the object's deletionTimestamp. */
   readonly startsDeletion: boolean
@@ -43,8 +43,8 @@ const inferredMs = 1_000
  * `changes` must be consecutive, in ascending order, and include all resources. A period without changes is treated as
  * a pause in recording: the changes that follow it may have been written during that period.
  */
-export function versionsOf<Change extends RecordedChange>(changes: readonly Change[]): Version<Change>[] {
-  const versions: Version<Change>[] = []
+export function versionsOf<Change extends RecordedChange>(changes: readonly Change[]): AuditedVersion<Change>[] {
+  const versions: AuditedVersion<Change>[] = []
   const terminating = new Set<string>()
   let [earlier, later] = [-1, 0]
   for (const [index, change] of changes.entries()) {

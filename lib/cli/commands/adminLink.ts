@@ -14,7 +14,7 @@ export const adminLink = command(
   async (_, { terminal, env }) => {
     const { createSignInLink } = await import('../../access/signInLink')
     const { systemClock } = await import('../../core/clock')
-    const { addressOf } = await import('../../runtime/startupLines')
+    const { listenerUrl } = await import('../../runtime/startupLines')
     const { readSettings } = await import('../../runtime/readSettings')
     const { openOperatorWriter, upgradeDatabase } = await import('../../store')
     const { requireExistingDatabase } = await import('../source/requireExistingDatabase')
@@ -24,7 +24,7 @@ export const adminLink = command(
     const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
     try {
       const { path } = await createSignInLink(operator, null, systemClock.nowMs())
-      await terminal.write(`${externalUrls[0] ?? addressOf(listener)}${path}\n`)
+      await terminal.write(`${externalUrls[0] ?? listenerUrl(listener)}${path}\n`)
     } finally {
       await operator.close()
     }

@@ -5,7 +5,7 @@ import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 
 export const alerts = queryCommand(
   {
@@ -53,7 +53,7 @@ export const alerts = queryCommand(
   },
 )
 
-const columns: readonly Column<Alert>[] = [
+const columns: readonly TerminalColumn<Alert>[] = [
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
   { head: 'STATE', text: formatState },
   { head: timeHead('SINCE'), text: ({ startsAt }) => formatTimestamp(Date.parse(startsAt), Date.now()) },

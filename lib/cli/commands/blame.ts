@@ -5,7 +5,7 @@ import { chosenCluster, clusterOption } from '../chosenCluster'
 import { isManagedField, managedFieldsOption } from '../managedFields'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 import { parseRevisionOrTime } from '../timeOptions'
 
 export const blame = queryCommand(
@@ -38,7 +38,7 @@ export const blame = queryCommand(
 
 type Line = ResponseOf<'blame'>['lines'][number]
 
-const columns: readonly Column<Line>[] = [
+const columns: readonly TerminalColumn<Line>[] = [
   { head: 'REVISION', text: formatRevision, align: 'end' },
   { ...timeColumn, text: ({ at }) => (at === null ? '' : timeColumn.text({ at })), tone: () => 'dim' },
   {

@@ -8,7 +8,7 @@ import { formatObject } from '../objectKey'
 import { allPages, firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import type { Parameters } from '../source/source'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 import { visibleJson } from '../terminal/visibleText'
 import { parseTimeOption } from '../timeOptions'
 
@@ -108,7 +108,7 @@ export const changes = queryCommand(
   },
 )
 
-const columns: readonly Column<Change>[] = [
+const columns: readonly TerminalColumn<Change>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'AUTHOR', text: authorOrManager, wideOnly: true, minWidth: 9 },
@@ -116,7 +116,7 @@ const columns: readonly Column<Change>[] = [
   { head: 'CHANGE', text: ({ summary }) => summary, tone: changeTone, minWidth: 20 },
 ]
 
-const allClustersColumns: readonly Column<Change & { cluster?: string }>[] = [
+const allClustersColumns: readonly TerminalColumn<Change & { cluster?: string }>[] = [
   timeColumn,
   { head: 'CLUSTER', text: ({ cluster }) => cluster ?? '', minWidth: 8 },
   ...columns.slice(1),

@@ -4,7 +4,7 @@ import { chosenCluster, clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { allPages } from '../pages'
 import { queryCommand } from '../queryCommand'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 import { visibleJson } from '../terminal/visibleText'
 import { parseRevisionOrTime } from '../timeOptions'
 
@@ -61,7 +61,7 @@ export const compare = queryCommand(
 const opLabels = { create: 'created', delete: 'deleted', update: 'changed', unknown: 'unknown' } as const
 const tones = { create: 'good', delete: 'bad', update: null, unknown: 'dim' } as const
 
-const columns: readonly Column<CompareItem>[] = [
+const columns: readonly TerminalColumn<CompareItem>[] = [
   { head: 'WAS', text: ({ op }) => opLabels[op], tone: ({ op }) => tones[op] },
   { head: 'OBJECT', text: formatObject, minWidth: 24, cut: 'start' },
   { head: 'DIFFERENCE', text: ({ summary }) => summary, minWidth: 24 },

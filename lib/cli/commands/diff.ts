@@ -2,7 +2,7 @@ import type { ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { managedFieldsOption, printedWithoutManagedFields } from '../managedFields'
-import { type KeyName, keyArgument, namespaceOption, resolveKey } from '../objectKey'
+import { type KeyArgument, keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
 import type { Source } from '../source/source'
 import type { Paint, Tone } from '../terminal/terminal'
@@ -54,7 +54,11 @@ export const diff = queryCommand(
 )
 
 /** Returns the revisions before and after the key's latest change up to `until`. That change may be a deletion. */
-export async function latestChangeRange(source: Source, of: KeyName & { cluster: string }, until: string | undefined) {
+export async function latestChangeRange(
+  source: Source,
+  of: KeyArgument & { cluster: string },
+  until: string | undefined,
+) {
   const bound = /^\d+$/.test(until ?? '') ? { toRevision: until } : { to: until }
   const { items } = await source.request('changes', { ...of, ...bound, limit: 2 })
   const [newest, before] = items

@@ -5,7 +5,7 @@ import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 import { parseRevisionOrTime } from '../timeOptions'
 
 export const explain = queryCommand(
@@ -55,7 +55,7 @@ const withoutSymptom = ({ state }: Explanation) =>
 /** Quotes a word for the shell, because the names of RBAC objects can contain any character. */
 const quoted = (word: string) => (/^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`)
 
-const stepColumns: readonly Column<ExplanationStep>[] = [
+const stepColumns: readonly TerminalColumn<ExplanationStep>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'OBJECT', text: objectName, minWidth: 20 },
@@ -63,7 +63,7 @@ const stepColumns: readonly Column<ExplanationStep>[] = [
   { head: 'WHAT HAPPENED', text: ({ summary }) => summary, minWidth: 30 },
 ]
 
-const changeColumns: readonly Column<Explanation['recentChanges'][number]>[] = [
+const changeColumns: readonly TerminalColumn<Explanation['recentChanges'][number]>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'OBJECT', text: ({ resource, name }) => `${resource}/${name}`, minWidth: 20 },

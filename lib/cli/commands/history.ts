@@ -2,11 +2,11 @@ import type { Change } from '../../contract'
 import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { type KeyName, keyArgument, namespaceOption, resolveKey } from '../objectKey'
+import { type KeyArgument, keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import type { Source } from '../source/source'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 
 export const history = queryCommand(
   {
@@ -45,7 +45,7 @@ export const history = queryCommand(
 )
 
 /** Unless `all` is set, returns only spec and metadata changes. If there are none, as for a Lease, returns all. */
-async function versionsOf(source: Source, parameters: KeyName & { cluster: string }, count: number, all: boolean) {
+async function versionsOf(source: Source, parameters: KeyArgument & { cluster: string }, count: number, all: boolean) {
   const newest = (limit: number) => firstItems((page) => source.request('history', { ...parameters, ...page }), limit)
   if (all) return newest(count)
   const { first } = await newest(1)
@@ -54,7 +54,7 @@ async function versionsOf(source: Source, parameters: KeyName & { cluster: strin
   return significant.items.length === 0 ? newest(count) : { ...significant, first }
 }
 
-const columns: readonly Column<Change>[] = [
+const columns: readonly TerminalColumn<Change>[] = [
   timeColumn,
   { head: 'REVISION', text: ({ revision }) => revision, align: 'end' },
   { head: 'AUTHOR', text: authorOrManager, minWidth: 12 },

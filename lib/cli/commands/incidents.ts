@@ -5,7 +5,7 @@ import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 import { visibleLines } from '../terminal/visibleText'
 import { parseTimeOption } from '../timeOptions'
 
@@ -43,7 +43,7 @@ export const incidents = queryCommand(
 
 const timeOf = (time: string) => formatTimestamp(Date.parse(time), Date.now())
 
-const columns: readonly Column<Incident>[] = [
+const columns: readonly TerminalColumn<Incident>[] = [
   { head: 'ID', text: ({ id }) => id },
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
   { head: timeHead('START'), text: ({ from }) => timeOf(from) },

@@ -3,7 +3,7 @@ import { exactNumber, formatBytes } from '../../format/units'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 import { parseRevisionOrTime } from '../timeOptions'
 
 export const keys = queryCommand(
@@ -40,7 +40,7 @@ export const keys = queryCommand(
   },
 )
 
-const columns: readonly Column<KeyItem>[] = [
+const columns: readonly TerminalColumn<KeyItem>[] = [
   { head: 'KEYS', text: (item) => exactNumber('count' in item ? item.count : 1), align: 'end' },
   { head: 'SIZE', text: ({ valueBytes }) => formatBytes(valueBytes), align: 'end' },
   { head: 'REVISION', text: (item) => ('modRevision' in item ? item.modRevision : ''), align: 'end' },

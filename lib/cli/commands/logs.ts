@@ -5,7 +5,7 @@ import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 
 export const logs = queryCommand(
   {
@@ -39,7 +39,7 @@ export const logs = queryCommand(
   },
 )
 
-const columns: readonly Column<LogLine>[] = [
+const columns: readonly TerminalColumn<LogLine>[] = [
   { head: timeHead('TIME'), text: ({ at }) => formatTimestamp(Date.parse(at), Date.now()) },
   { head: 'MEMBER', text: ({ member }) => member },
   { head: 'LEVEL', text: ({ level }) => level },

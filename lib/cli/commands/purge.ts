@@ -2,9 +2,9 @@ import { exactNumber } from '../../format/units'
 import type { PurgedResource, PurgeResult } from '../../runtime/purgeHistory'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
-import type { Column } from '../terminal/table'
+import type { TerminalColumn } from '../terminal/table'
 
-const columns: readonly Column<PurgedResource>[] = [
+const columns: readonly TerminalColumn<PurgedResource>[] = [
   { head: 'CLUSTER', text: ({ cluster }) => cluster },
   { head: 'RESOURCE', text: ({ resource }) => resource ?? '-', minWidth: 16 },
   { head: 'KEYS', text: ({ keys }) => exactNumber(keys), align: 'end' },

@@ -3,7 +3,7 @@ import { basename } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { AppError, badRequest } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { type KeyName, keyArgument, resolveKey } from '../objectKey'
+import { type KeyArgument, keyArgument, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
 import type { Source } from '../source/source'
 import { visibleLines } from '../terminal/visibleText'
@@ -63,7 +63,7 @@ export const rollback = queryCommand(
   },
 )
 
-async function latestEdit(source: Source, cluster: string, keyName: KeyName) {
+async function latestEdit(source: Source, cluster: string, keyName: KeyArgument) {
   const { items } = await source.request('changes', { cluster, ...keyName, significance: 'spec', limit: 1 })
   const [latest] = items
   if (latest === undefined) throw new AppError('NOT_FOUND', 'No configuration change of this key is recorded.')

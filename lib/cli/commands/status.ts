@@ -16,7 +16,7 @@ import { firstItems } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
 import type { Source } from '../source/source'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 import type { Terminal, Tone } from '../terminal/terminal'
 import { visibleText } from '../terminal/visibleText'
 
@@ -185,7 +185,7 @@ function formatHistory(cluster: Cluster): string {
   return `up to revision ${storedRevision}${since}, ${text}`
 }
 
-const alertColumns: readonly Column<Alert>[] = [
+const alertColumns: readonly TerminalColumn<Alert>[] = [
   { head: 'SEVERITY', text: ({ severity }) => severity, tone: ({ severity }) => severityTones[severity] },
   { head: timeHead('SINCE'), text: ({ startsAt }) => formatTimestamp(Date.parse(startsAt), Date.now()) },
   { head: 'ALERT', text: ({ summary }) => summary, minWidth: 20 },
@@ -200,7 +200,7 @@ function formatLatency({ readLatencyMs, latencyMs }: Member): string {
 const healthTones = { healthy: 'good', degraded: 'warn', unhealthy: 'bad', unknown: 'dim' } as const
 
 /** The REASON column appears only if a member has a problem. */
-function memberColumns({ state, leader }: Cluster, members: readonly Member[]): readonly Column<Member>[] {
+function memberColumns({ state, leader }: Cluster, members: readonly Member[]): readonly TerminalColumn<Member>[] {
   const problemOf = (member: Member) =>
     state === 'stopped' ? '' : (member.degraded ?? member.error ?? member.difference ?? '')
   return [
@@ -211,7 +211,7 @@ function memberColumns({ state, leader }: Cluster, members: readonly Member[]): 
     { head: 'DATABASE', text: ({ dbSizeBytes }) => (dbSizeBytes === null ? 'unknown' : formatBytes(dbSizeBytes)) },
     { head: 'LATENCY', text: formatLatency },
     ...(members.some((member) => problemOf(member) !== '')
-      ? [{ head: 'REASON', text: problemOf, minWidth: 20 } satisfies Column<Member>]
+      ? [{ head: 'REASON', text: problemOf, minWidth: 20 } satisfies TerminalColumn<Member>]
       : []),
   ]
 }

@@ -5,7 +5,7 @@ import { chosenCluster, clusterOption } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
-import { type Column, Table } from '../terminal/table'
+import { Table, type TerminalColumn } from '../terminal/table'
 import type { Tone } from '../terminal/terminal'
 import { parseRevisionOrTime } from '../timeOptions'
 
@@ -61,7 +61,7 @@ const tones: Readonly<Record<WorkloadHealth, Tone | null>> = {
   Unknown: 'dim',
 }
 
-function columnsAt(atMs: number): readonly Column<WorkloadItem>[] {
+function columnsAt(atMs: number): readonly TerminalColumn<WorkloadItem>[] {
   return [
     { head: 'WORKLOAD', text: formatObject, minWidth: 24, cut: 'start' },
     { head: 'HEALTH', text: ({ health }) => health, tone: ({ health }) => tones[health] },

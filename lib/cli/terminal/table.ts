@@ -2,7 +2,7 @@ import stringWidth from 'string-width'
 import type { Terminal, Tone } from './terminal'
 import { visibleText } from './visibleText'
 
-export interface Column<Row> {
+export interface TerminalColumn<Row> {
   readonly head: string
   /** The text may contain recorded data. The table escapes its control characters. */
   readonly text: (row: Row) => string
@@ -26,12 +26,12 @@ const maxPaddedWidth = 50
  * streamed output stays aligned.
  */
 export class Table<Row> {
-  readonly #columns: readonly Column<Row>[]
+  readonly #columns: readonly TerminalColumn<Row>[]
   readonly #terminal: Pick<Terminal, 'columns' | 'paint'>
   readonly #widest: number[]
   #hasPrintedHeader = false
 
-  constructor(columns: readonly Column<Row>[], terminal: Pick<Terminal, 'columns' | 'paint'>) {
+  constructor(columns: readonly TerminalColumn<Row>[], terminal: Pick<Terminal, 'columns' | 'paint'>) {
     const isWide = terminal.columns === null || terminal.columns >= minWideColumns
     this.#columns = columns.filter(({ wideOnly }) => isWide || wideOnly !== true)
     this.#terminal = terminal
@@ -61,7 +61,11 @@ export class Table<Row> {
     return `${lines.join('\n')}\n`
   }
 
-  #line(cells: readonly string[], widths: readonly number[], toneOf: (column: Column<Row>) => Tone | null): string {
+  #line(
+    cells: readonly string[],
+    widths: readonly number[],
+    toneOf: (column: TerminalColumn<Row>) => Tone | null,
+  ): string {
     const last = this.#columns.length - 1
     return this.#columns
       .map((column, i) => {
@@ -77,7 +81,11 @@ export class Table<Row> {
 }
 
 /** Shrinks the truncatable columns to fit the screen, always starting with the one that has the most spare width. */
-function fitWidths<Row>(widest: readonly number[], columns: readonly Column<Row>[], screen: number | null): number[] {
+function fitWidths<Row>(
+  widest: readonly number[],
+  columns: readonly TerminalColumn<Row>[],
+  screen: number | null,
+): number[] {
   // In a file, one long name overflows its column instead of widening every line.
   if (screen === null) return widest.map((width) => Math.min(width, maxPaddedWidth))
   const widths = [...widest]

@@ -1,4 +1,11 @@
-import { type ApiClient, type ApiLimits, type ApiResource, discover, headOf, resourceName } from '../../apiserver'
+import {
+  type ApiClient,
+  type ApiLimits,
+  type ApiResource,
+  discover,
+  readHeadRevision,
+  resourceName,
+} from '../../apiserver'
 import { AppError } from '../../core/errors'
 
 /** The resources that an API server serves when a session starts, and which of them can be recorded. */
@@ -57,10 +64,10 @@ export async function takeInventory(
   const { unknownGroups, ...discovered } = await discover(client, signal)
   const resources = discovered.resources.flatMap(inScope)
   const reference = await findReference(client, resources, discovered.resources, signal)
-  const before = await headOf(client, reference, signal)
+  const before = await readHeadRevision(client, reference, signal)
   const toProbe = resources.filter((resource) => !skip.has(resourceName(resource)))
   const probes = await mapConcurrently(toProbe, limits.requests, (resource) => probeHead(client, resource, signal))
-  const head = await headOf(client, reference, signal)
+  const head = await readHeadRevision(client, reference, signal)
   const readable: ApiResource[] = resources.filter((resource) => skip.has(resourceName(resource)))
   const unreadable = new Map<string, string>()
   for (const { resource, result } of probes) {
@@ -74,7 +81,7 @@ export async function takeInventory(
 
 async function probeHead(client: ApiClient, resource: ApiResource, signal: AbortSignal) {
   try {
-    return { resource, result: await headOf(client, resource, signal) }
+    return { resource, result: await readHeadRevision(client, resource, signal) }
   } catch (error) {
     if (signal.aborted || !(error instanceof AppError) || error.code === 'UNAUTHENTICATED') throw error
     return { resource, result: error.code === 'PERMISSION_DENIED' ? 'not permitted' : 'not responding' }
@@ -96,7 +103,7 @@ async function findReference(
   const first = core.filter(({ plural }) => plural === 'namespaces')
   for (const resource of new Set([...first, ...core, ...recorded.filter(({ group }) => group === 'apps')])) {
     try {
-      await headOf(client, resource, signal)
+      await readHeadRevision(client, resource, signal)
       return resource
     } catch (error) {
       if (!isDeniedOrMissing(error)) throw error

@@ -7,7 +7,7 @@ import {
   namespacedPrefix,
 } from '../../apiserver'
 import { AppError } from '../../core/errors'
-import type { KeyspacePage } from '../ingest/storePage'
+import type { ResyncPage } from '../ingest/storePage'
 
 /** A resource and the prefix of its etcd keys. */
 export interface ResourcePrefix {
@@ -20,7 +20,7 @@ export async function* apiPages(
   ranges: readonly ResourcePrefix[],
   pinned: bigint,
   read: { readonly client: ApiClient; readonly limits: ApiLimits; readonly signal: AbortSignal },
-): AsyncGenerator<KeyspacePage> {
+): AsyncGenerator<ResyncPage> {
   for (const { keyPrefix, resource } of ranges) {
     const end = prefixEnd(namespacedPrefix(keyPrefix, resource))
     let fromKey: Uint8Array = Buffer.from(namespacedPrefix(keyPrefix, resource))

@@ -4,9 +4,9 @@ import {
   type ApiResource,
   apiLimits,
   createApiClient,
-  headOf,
   namespacedPrefix,
   ObjectStream,
+  readHeadRevision,
   resourceName,
   watchCluster,
 } from '../../apiserver'
@@ -155,7 +155,7 @@ async function* watch(
     head: inventory.head,
     streams,
     gone,
-    readHead: (now) => headOf(client, inventory.reference, now),
+    readHead: (now) => readHeadRevision(client, inventory.reference, now),
     async rediscover(watched) {
       const now = await takeInventory(client, limits, signal, new Set(watched.keys()), inScope(shared.settings))
       unreadable = now.unreadable

@@ -25,7 +25,7 @@ interface StorageContext {
 const firstDelayMs = 2_000
 
 /** Periodically stores what the API server's metrics say about etcd. History is recorded whether or not this works. */
-export async function watchStorage(context: StorageContext): Promise<void> {
+export async function pollStorageMetrics(context: StorageContext): Promise<void> {
   const { kubernetes, settings, cluster, view, writer, clock, signal } = context
   const client = createApiClient({ settings: kubernetes, clock, limits: apiLimits })
   const sample = createStorageSampler(kubernetes.etcdQuotaBytes)

@@ -19,7 +19,7 @@ import {
   watchPermittedRanges,
 } from '../../etcd'
 import type { ClusterRef, Cursor, StoreWriter } from '../../store'
-import type { KeyspacePage } from '../ingest/storePage'
+import type { ResyncPage } from '../ingest/storePage'
 import type { KeyspaceSnapshot, RecordSource } from '../recording/recordSource'
 import { findDivergence } from './findDivergence'
 import { identifyCluster } from './identifyCluster'
@@ -112,7 +112,7 @@ async function missedAfter(
   }
 }
 
-async function* pagesAt(revision: bigint, options: ConnectOptions): AsyncGenerator<KeyspacePage> {
+async function* pagesAt(revision: bigint, options: ConnectOptions): AsyncGenerator<ResyncPage> {
   const { connection } = await connectToHealthyMember(options)
   try {
     yield* readKeyspace(connection, { revision })

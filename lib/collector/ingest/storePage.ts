@@ -8,7 +8,7 @@ import { batchLimits } from '../recording/eventBatch'
 import { plausibleTimeMs } from '../recording/writeTimes'
 import { mapInSlices, nextTurn, slicesOf } from './slices'
 
-export interface KeyspacePage {
+export interface ResyncPage {
   readonly kvs: readonly KeyEvent[]
   /** The start of the page, if it does not follow the previous page directly. The keys in between were not read. */
   readonly fromKey?: Uint8Array
@@ -18,7 +18,7 @@ export interface KeyspacePage {
   readonly nextKey: Uint8Array | null
 }
 
-export interface PageToStore extends KeyspacePage {
+export interface PageToStore extends ResyncPage {
   readonly fromKey: Uint8Array
   /** The revision at which the page was read. */
   readonly pinned: bigint

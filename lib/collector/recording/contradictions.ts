@@ -34,7 +34,7 @@ function isSameValue({ value, fingerprint, valueBytes }: LastChange, found: KeyE
   return Buffer.compare(value, found.value) === 0
 }
 
-export interface Contradiction {
+export interface HistoryMismatch {
   readonly reason: string
   /**
    * Null if the contradiction is certain. Otherwise, the revision of a change to the key that etcd has and the
@@ -54,9 +54,9 @@ export function contradictionInSnapshot(
   found: KeyEvent,
   known: LiveKey | undefined,
   through: bigint,
-): Contradiction | null {
+): HistoryMismatch | null {
   const key = formatKey(found.key)
-  const unrecordedChange = (revision: bigint): Contradiction | null =>
+  const unrecordedChange = (revision: bigint): HistoryMismatch | null =>
     revision > through
       ? null
       : { reason: `revision ${revision} changed ${key} in etcd, but another key was recorded`, ifRecordedAt: revision }

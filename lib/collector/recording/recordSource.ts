@@ -1,5 +1,5 @@
 import type { Cursor } from '../../store'
-import type { KeyspacePage } from '../ingest/storePage'
+import type { ResyncPage } from '../ingest/storePage'
 import type { SessionItem } from './recorder'
 
 /**
@@ -31,7 +31,7 @@ export interface SourceContact {
 /** The keyspace at one revision, read after a gap. */
 export interface KeyspaceSnapshot {
   readonly revision: bigint
-  readonly pages: AsyncIterable<KeyspacePage>
+  readonly pages: AsyncIterable<ResyncPage>
   /** Why the changes before `revision` are not recorded. */
   readonly gapReason: string
   /** Called after all pages are stored. */

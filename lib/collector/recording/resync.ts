@@ -1,6 +1,6 @@
 import type { ClusterRef, Cursor, Ownership } from '../../store'
 import type { ChangeWriter } from '../ingest/changeWriter'
-import type { KeyspacePage } from '../ingest/storePage'
+import type { ResyncPage } from '../ingest/storePage'
 
 /**
  * Recovers from a gap by reading the keyspace at one pinned revision and storing its difference from the recorded
@@ -23,7 +23,7 @@ export interface ResyncContext {
  * reason. Otherwise it returns null.
  */
 export async function resync(
-  pages: AsyncIterable<KeyspacePage>,
+  pages: AsyncIterable<ResyncPage>,
   pinned: bigint,
   cursor: Cursor,
   reason: string,

@@ -1,11 +1,11 @@
-import type { KeyspacePage } from '../ingest/storePage'
+import type { ResyncPage } from '../ingest/storePage'
 import type { SessionItem } from './recorder'
 import type { RecordSource } from './recordSource'
 
 /** Drops keys that are excluded from recording, before they are decoded. The cursor still advances past them. */
 export function scopedSource(source: RecordSource, isRecorded: (key: Uint8Array) => boolean): RecordSource {
   const keep = ({ key }: { readonly key: Uint8Array }) => isRecorded(key)
-  async function* pagesOf(pages: AsyncIterable<KeyspacePage>): AsyncGenerator<KeyspacePage> {
+  async function* pagesOf(pages: AsyncIterable<ResyncPage>): AsyncGenerator<ResyncPage> {
     for await (const page of pages) yield { ...page, kvs: page.kvs.filter(keep) }
   }
   return {

@@ -7,7 +7,7 @@ import { createBackoff } from '../../core/time/backoff'
 import type { ClusterRef, Cursor, Ownership, StoreWriter } from '../../store'
 import type { CollectorStatus } from '../collectorStatus'
 import type { ChangeWriter } from '../ingest/changeWriter'
-import type { KeyspacePage } from '../ingest/storePage'
+import type { ResyncPage } from '../ingest/storePage'
 import type { MemberWatch } from '../members/memberWatch'
 import { type BackfillThrottle, createBackfillThrottle } from './backfillThrottle'
 import { itemsThrough } from './itemsThrough'
@@ -187,7 +187,7 @@ async function storeSnapshot(state: KeyspaceSnapshot, cursor: Cursor, context: R
 }
 
 /** Throttles the pages. Progress is reported only after a page arrives, so a denied read never shows as backfill. */
-async function* paced(pages: AsyncIterable<KeyspacePage>, context: RecordingContext): AsyncGenerator<KeyspacePage> {
+async function* paced(pages: AsyncIterable<ResyncPage>, context: RecordingContext): AsyncGenerator<ResyncPage> {
   const throttle = throttleOf(context)
   let read = 0
   for await (const page of pages) {

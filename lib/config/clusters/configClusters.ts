@@ -17,7 +17,7 @@ import { logSourcesOf } from './logSettings'
 import { prometheusOf } from './prometheusSettings'
 import { redactOf } from './redactSettings'
 import { retentionOf } from './retentionSettings'
-import { scopeOf } from './scopeSettings'
+import { recordingScopeOf } from './scopeSettings'
 
 interface ConfigContext {
   /** Skips the check for a Pod's service account. It is set when the file is only being validated. */
@@ -87,7 +87,7 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     ...(cluster.intervals?.commit !== undefined && { commitIntervalMs: interval(cluster, where, 'commit') ?? 0 }),
     responseTimeoutMs: responseTimeoutMs(cluster, where),
     kubernetesPrefixes: (cluster.kubernetesPrefixes ?? clusterDefaults.kubernetesPrefixes).map(withoutSlash),
-    scope: scopeOf(cluster.scope ?? {}, (list) => where('scope', list)),
+    scope: recordingScopeOf(cluster.scope ?? {}, (list) => where('scope', list)),
     redact: redactOf(cluster, where),
     kubernetes,
     retention: retentionOf(cluster.retention, (name) => where('retention', name)) ?? undefined,

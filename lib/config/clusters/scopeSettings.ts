@@ -15,7 +15,7 @@ const maxEntries: Readonly<Record<ListName, number>> = {
 const namespacePattern = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
 
 /** Normalizes the lists, so that a different order or a duplicate entry does not count as a change of scope. */
-export function scopeOf(lists: Lists, where: (list: ListName) => string): RecordingScope | undefined {
+export function recordingScopeOf(lists: Lists, where: (list: ListName) => string): RecordingScope | undefined {
   const read = (name: ListName, normalise: (entry: string, fail: (rule: string) => never) => string) => {
     const entries = (lists[name] ?? []).map((entry) =>
       normalise(entry.trim(), (rule) => {
@@ -64,5 +64,8 @@ const variables: Readonly<Record<ListName, string>> = {
 export function environmentScope(env: Environment): RecordingScope | undefined {
   const entries = (list: ListName) =>
     (readText(env, variables[list]) ?? '').split(/[,\n]/).filter((entry) => entry.trim() !== '')
-  return scopeOf(Object.fromEntries(scopeLists.map((list) => [list, entries(list)])), (list) => variables[list])
+  return recordingScopeOf(
+    Object.fromEntries(scopeLists.map((list) => [list, entries(list)])),
+    (list) => variables[list],
+  )
 }

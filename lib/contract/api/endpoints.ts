@@ -119,7 +119,7 @@ import { streamQuery } from './stream'
  * An API route with its request and response schemas. Route handlers parse requests with it, and the OpenAPI document
  * is generated from it. A test checks that the endpoints match the route files.
  */
-export interface Endpoint<
+export interface ApiEndpoint<
   P extends z.ZodObject = z.ZodObject,
   Q extends z.ZodObject = z.ZodObject,
   A = z.ZodType,
@@ -147,7 +147,7 @@ function jsonEndpoint<Q extends z.ZodObject, A extends z.ZodType>(
   summary: string,
   query: Q,
   response: A,
-): Endpoint<typeof none, Q, A> {
+): ApiEndpoint<typeof none, Q, A> {
   return { ...route, summary, params: none, query, response, produces: 'application/json' }
 }
 
@@ -156,7 +156,7 @@ function clusterEndpoint<Q extends z.ZodObject, A extends z.ZodType>(
   summary: string,
   query: Q,
   response: A,
-): Endpoint<typeof clusterParams, Q, A> {
+): ApiEndpoint<typeof clusterParams, Q, A> {
   return { ...route, summary, params: clusterParams, query, response, produces: 'application/json' }
 }
 
@@ -184,7 +184,7 @@ function textEndpoint(
   route: Route,
   summary: string,
   produces = 'text/plain',
-): Endpoint<typeof none, typeof none, null> {
+): ApiEndpoint<typeof none, typeof none, null> {
   return { ...route, summary, params: none, query: none, response: null, produces }
 }
 
@@ -751,7 +751,7 @@ export const endpoints = {
     configurationStatus,
   ),
   about: jsonEndpoint(routes.about, 'Get the etcdscope version and database location', none, aboutResponse),
-} as const satisfies Record<string, Endpoint<z.ZodObject, z.ZodObject, z.ZodType | null>>
+} as const satisfies Record<string, ApiEndpoint<z.ZodObject, z.ZodObject, z.ZodType | null>>
 
 export type EndpointName = keyof typeof endpoints
 /** The validated input of an endpoint: its path and query parameters in one object, plus `body` if it has one. */

@@ -10,7 +10,7 @@ import { leaderChange, member, memberState } from '../clusters/member'
 import { ledgerRow, metric } from '../clusters/series'
 import { change, keyItem } from '../history/change'
 import { problem } from './common'
-import { type Endpoint, endpoints } from './endpoints'
+import { type ApiEndpoint, endpoints } from './endpoints'
 
 /** Generates the OpenAPI 3.1 document from the schemas that the routes validate with. */
 export function openapiDocument(version: string): Record<string, unknown> {
@@ -74,7 +74,7 @@ export function openapiDocument(version: string): Record<string, unknown> {
 
 const refTo = (id: string) => `#/components/schemas/${id}`
 
-type AnyEndpoint = Endpoint<z.ZodObject, z.ZodObject, z.ZodType | null>
+type AnyEndpoint = ApiEndpoint<z.ZodObject, z.ZodObject, z.ZodType | null>
 
 function operation(
   name: string,

@@ -1,6 +1,6 @@
 /** In order of severity. etcd's `fatal` and `panic` levels are both `fatal`, because the process exits after either. */
 export const logLevels = ['debug', 'info', 'warn', 'error', 'fatal'] as const
-export type LogLevel = (typeof logLevels)[number]
+export type EtcdLogLevel = (typeof logLevels)[number]
 
 /** The known messages of etcd's log. The names are stored, so they must not change. */
 export const logKinds = [

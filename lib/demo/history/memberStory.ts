@@ -1,6 +1,6 @@
 /** What happens to etcd's members in the generated history. Members are identified by their index. */
 
-export interface Election {
+export interface DemoElection {
   /** When the old leader stopped leading. */
   readonly lostMs: number
   readonly atMs: number
@@ -11,7 +11,7 @@ export interface Election {
 }
 
 export interface MemberStory {
-  readonly elections: readonly Election[]
+  readonly elections: readonly DemoElection[]
   /** The times at which backups were taken from the third member. */
   readonly backupsMs: readonly number[]
   /** `index` is null during an election. */

@@ -1,4 +1,4 @@
-import type { Kind } from './objects'
+import type { DemoKind } from './objects'
 
 interface KindFacts {
   readonly apiVersion: string
@@ -12,7 +12,7 @@ interface KindFacts {
 const rbac = 'rbac.authorization.k8s.io/v1'
 
 /** The storage layout of each kind that the demo uses. */
-export const kinds: Readonly<Record<Kind, KindFacts>> = {
+export const kinds: Readonly<Record<DemoKind, KindFacts>> = {
   Namespace: { apiVersion: 'v1', path: 'namespaces', namespaced: false, generation: false },
   Node: { apiVersion: 'v1', path: 'minions', namespaced: false, generation: false },
   Lease: { apiVersion: 'coordination.k8s.io/v1', path: 'leases', namespaced: true, generation: false },
@@ -42,11 +42,11 @@ export const kinds: Readonly<Record<Kind, KindFacts>> = {
   ClusterRoleBinding: { apiVersion: rbac, path: 'clusterrolebindings', namespaced: false, generation: false },
 }
 
-export function isKind(kind: unknown): kind is Kind {
+export function isKind(kind: unknown): kind is DemoKind {
   return typeof kind === 'string' && Object.hasOwn(kinds, kind)
 }
 
-export function keyOf(kind: Kind, namespace: string | undefined, name: string): string {
+export function keyOf(kind: DemoKind, namespace: string | undefined, name: string): string {
   const { path, namespaced } = kinds[kind]
   return `/registry/${path}/${namespaced ? `${namespace}/` : ''}${name}`
 }

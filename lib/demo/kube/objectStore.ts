@@ -3,7 +3,7 @@ import type { Random } from '../random'
 import { encodeObject } from './encodeObject'
 import { type Actor, managedFieldsAfterWrite } from './fieldOwnership'
 import { isKind, keyOf, kinds } from './kinds'
-import type { Kind, KindTable, KubeObject, ObjectMeta, OwnerReference } from './objects'
+import type { DemoKind, KindTable, KubeObject, ObjectMeta, OwnerReference } from './objects'
 
 /** Called after etcd has committed a write. */
 export type OnWritten = (written: { readonly revision: string; readonly tookMs: number }) => void
@@ -17,11 +17,11 @@ export interface WriteQueue {
 export interface ObjectWrite {
   readonly verb: 'create' | 'update' | 'delete'
   readonly object: KubeObject
-  readonly kind: Kind
+  readonly kind: DemoKind
   readonly actor: Actor
 }
 
-export type Draft<K extends Kind> = Omit<KindTable[K], 'apiVersion' | 'kind' | 'metadata'> & {
+export type Draft<K extends DemoKind> = Omit<KindTable[K], 'apiVersion' | 'kind' | 'metadata'> & {
   metadata: Partial<ObjectMeta> & { name: string }
 }
 
@@ -30,12 +30,12 @@ export type Draft<K extends Kind> = Omit<KindTable[K], 'apiVersion' | 'kind' | '
  * creationTimestamp, generation and managedFields, and skips writes that change nothing.
  */
 export class ObjectStore {
-  readonly #byKind = new Map<Kind, Map<string, KubeObject>>()
+  readonly #byKind = new Map<DemoKind, Map<string, KubeObject>>()
   /**
    * The applications that changed since the last `takeChanged` call for each kind. An object's application is its `app`
    * label, or else its name.
    */
-  readonly #changed = new Map<Kind, Set<string>>()
+  readonly #changed = new Map<DemoKind, Set<string>>()
   readonly #queue: WriteQueue
   readonly #random: Random
   readonly #nowMs: () => number
@@ -54,7 +54,7 @@ export class ObjectStore {
   }
 
   /** Returns the objects whose application has changed since the last call, like the work queue of a controller. */
-  takeChanged<K extends Kind>(kind: K): KindTable[K][] {
+  takeChanged<K extends DemoKind>(kind: K): KindTable[K][] {
     const changed = this.#changed.get(kind)
     this.#changed.set(kind, new Set())
     return changed?.size === 0 ? [] : this.list(kind).filter((object) => changed?.has(applicationOf(object)) ?? true)
@@ -69,12 +69,12 @@ export class ObjectStore {
     return new Date(this.#nowMs()).toISOString().replace(/Z$/, '000Z')
   }
 
-  get<K extends Kind>(kind: K, namespace: string | undefined, name: string): KindTable[K] | null {
+  get<K extends DemoKind>(kind: K, namespace: string | undefined, name: string): KindTable[K] | null {
     const object = this.#objectsOf(kind).get(keyOf(kind, namespace, name))
     return object === undefined ? null : narrow<K>(object)
   }
 
-  list<K extends Kind>(kind: K, namespace?: string): KindTable[K][] {
+  list<K extends DemoKind>(kind: K, namespace?: string): KindTable[K][] {
     const found: KindTable[K][] = []
     for (const object of this.#objectsOf(kind).values()) {
       if (namespace === undefined || object.metadata.namespace === namespace) found.push(narrow<K>(object))
@@ -82,13 +82,13 @@ export class ObjectStore {
     return found
   }
 
-  ownedBy<K extends Kind>(kind: K, owner: KubeObject): KindTable[K][] {
+  ownedBy<K extends DemoKind>(kind: K, owner: KubeObject): KindTable[K][] {
     return this.list(kind, owner.metadata.namespace).filter((object) =>
       object.metadata.ownerReferences?.some((reference) => reference.uid === owner.metadata.uid),
     )
   }
 
-  create<K extends Kind>(kind: K, draft: Draft<K>, actor: Actor): KindTable[K] {
+  create<K extends DemoKind>(kind: K, draft: Draft<K>, actor: Actor): KindTable[K] {
     const { apiVersion, generation } = kinds[kind]
     const metadata: ObjectMeta = {
       ...draft.metadata,
@@ -102,7 +102,7 @@ export class ObjectStore {
   }
 
   /** Applies `change` to a copy and stores it if it differs. Returns the resulting object. */
-  update<K extends Kind>(object: KindTable[K], actor: Actor, change: (draft: KindTable[K]) => void): KindTable[K] {
+  update<K extends DemoKind>(object: KindTable[K], actor: Actor, change: (draft: KindTable[K]) => void): KindTable[K] {
     const before = this.#objectsOf(narrowKind(object)).get(keyOfObject(object))
     if (before === undefined) return object
     // managedFields is not copied: it is half of the object's size, and `#write` recomputes it.
@@ -118,7 +118,7 @@ export class ObjectStore {
   }
 
   /** Replaces a top-level field. It is cheap if the value is unchanged, as it is for most status reports. */
-  replace<K extends Kind, P extends keyof KindTable[K]>(
+  replace<K extends DemoKind, P extends keyof KindTable[K]>(
     object: KindTable[K],
     actor: Actor,
     part: P,
@@ -131,7 +131,7 @@ export class ObjectStore {
   }
 
   /** Sets the deletion timestamp and grace period, unless the object is already terminating. */
-  markDeleted<K extends Kind>(object: KindTable[K], graceSeconds: number): void {
+  markDeleted<K extends DemoKind>(object: KindTable[K], graceSeconds: number): void {
     if (object.metadata.deletionTimestamp !== undefined) return
     this.update(object, { manager: 'kube-apiserver' }, (draft) => {
       draft.metadata.deletionTimestamp = this.time(this.#nowMs() + graceSeconds * 1000)
@@ -170,7 +170,7 @@ export class ObjectStore {
     for (const changed of this.#changed.values()) changed.add(applicationOf(object))
   }
 
-  #objectsOf(kind: Kind): Map<string, KubeObject> {
+  #objectsOf(kind: DemoKind): Map<string, KubeObject> {
     const present = this.#byKind.get(kind)
     if (present !== undefined) return present
     const created = new Map<string, KubeObject>()
@@ -194,12 +194,12 @@ function keyOfObject(object: KubeObject): string {
   return keyOf(narrowKind(object), object.metadata.namespace, object.metadata.name)
 }
 
-function narrowKind(object: KubeObject): Kind {
+function narrowKind(object: KubeObject): DemoKind {
   if (!isKind(object.kind)) throw new TypeError(`the demo does not support the kind ${object.kind}`)
   return object.kind
 }
 
 /** The cast is safe because objects are stored by kind. */
-function narrow<K extends Kind>(object: KubeObject): KindTable[K] {
+function narrow<K extends DemoKind>(object: KubeObject): KindTable[K] {
   return object as KindTable[K]
 }

@@ -315,4 +315,4 @@ export interface KindTable {
   ClusterRoleBinding: Binding
 }
 
-export type Kind = keyof KindTable
+export type DemoKind = keyof KindTable

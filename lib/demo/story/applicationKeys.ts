@@ -7,7 +7,7 @@ import type { Random } from '../random'
  * Simulates applications that use etcd directly: configuration, flags, locks, sessions, counters and reports. The
  * reports grow the database for some hours, and then the oldest are overwritten.
  */
-export interface ApplicationKeys {
+export interface ApplicationKeyWriter {
   step(): void
 }
 
@@ -20,7 +20,7 @@ export function createApplicationKeys(options: {
   random: Random
   timers: Timers
   nowMs: () => number
-}): ApplicationKeys {
+}): ApplicationKeyWriter {
   const { writer, random, timers, nowMs } = options
   const orders = () => Math.floor(nowMs() / 20_000) % 100_000
   const putConfig = (service: string, timeoutMs: number) => {

@@ -56,7 +56,7 @@ function createObjects(world: World): void {
   )
 }
 
-export function upgradeDatabase(world: World): void {
+export function upgradePostgresRelease(world: World): void {
   const database = world.objects.get('StatefulSet', namespace, name)
   if (database === null) return
   runHelm(world, () =>

@@ -1,13 +1,13 @@
 import { allControllers } from '../controllers/allControllers'
 import type { World } from '../controllers/world'
-import { type Episode, episodes, type ScheduleAction } from './episodes'
+import { type DemoEpisode, episodes, type ScheduleAction } from './episodes'
 import type { Scene } from './script'
 
 /** Plays the script once and repeats the routine episodes. Each step also runs every controller. */
 export function createDirector(world: World, script: readonly Scene[]): { step(): void } {
   const scheduled = new Set<{ atMs: number; action: () => void }>()
   const schedule: ScheduleAction = (delayMs, action) => void scheduled.add({ atMs: world.nowMs() + delayMs, action })
-  const repeat = (episode: Episode, delayMs: number) =>
+  const repeat = (episode: DemoEpisode, delayMs: number) =>
     schedule(delayMs, () => {
       episode.run(world, schedule)
       repeat(episode, episode.everyMs * (0.7 + world.random.next() * 0.6))

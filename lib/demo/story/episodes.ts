@@ -6,7 +6,7 @@ import { argo, fakeSecretValue } from './initialWorld'
 import { nextVersion } from './nextVersion'
 
 /** An action that a user or tool performs on the cluster. Some episodes schedule a follow-up action. */
-export interface Episode {
+export interface DemoEpisode {
   /** The delay before the first run. Later runs are about `everyMs` apart. */
   readonly firstMs: number
   readonly everyMs: number
@@ -18,7 +18,7 @@ export type ScheduleAction = (delayMs: number, action: () => void) => void
 const minuteMs = 60_000
 
 /** The shop's recurring episodes. The first release comes early, so that a new user sees a live rollout. */
-export const episodes: readonly Episode[] = [
+export const episodes: readonly DemoEpisode[] = [
   { firstMs: 30_000, everyMs: 11 * minuteMs, run: release },
   { firstMs: 4 * minuteMs, everyMs: 12 * minuteMs, run: scale },
   { firstMs: 45_000, everyMs: 5 * minuteMs, run: editConfig },

@@ -1,15 +1,15 @@
 import { demoHistoryMs } from '../../config/clusters/demoCluster'
 import type { World } from '../controllers/world'
 import { grantClusterAdmin, revokeClusterAdmin, widenDeployRole } from './access'
-import { upgradeDatabase } from './database'
-import { badRelease, disruptNode, type Episode, editConfigOf, releaseOf } from './episodes'
+import { upgradePostgresRelease } from './database'
+import { badRelease, type DemoEpisode, disruptNode, editConfigOf, releaseOf } from './episodes'
 import { argo, setupSteps } from './initialWorld'
 
 /** An event of the shop in the generated history. The events of etcd itself are in `history/memberStory.ts`. */
 export interface Scene {
   /** The time since the start of the script. */
   readonly atMs: number
-  readonly run: Episode['run']
+  readonly run: DemoEpisode['run']
   readonly isSetup?: true
 }
 
@@ -29,7 +29,7 @@ export const historyScript: readonly Scene[] = [
   minutesAgo(26, (world, schedule) => badRelease(world, schedule, 'crashing')),
   minutesAgo(22, grantClusterAdmin),
   minutesAgo(19, revokeClusterAdmin),
-  minutesAgo(17, upgradeDatabase),
+  minutesAgo(17, upgradePostgresRelease),
   minutesAgo(14.5, (world) => editConfigOf(world, world.objects.get('ConfigMap', 'shop', 'payments-config'))),
   minutesAgo(14, renamePaymentsUrl),
   minutesAgo(6, (world) => releaseOf(world, 'checkout')),

@@ -51,15 +51,15 @@ export interface WatchAttempt extends Pick<RangeOutput, 'progress' | 'late'> {
   onDrain(resume: () => void): void
 }
 
-/** Why a member's history does not match. `passing` is temporary: the watch tries another member or retries later. */
+/** Why a member's history does not match. After `transient`, the watch tries another member or retries later. */
 export type Contradiction =
   | { readonly kind: 'restored'; readonly header: ResponseHeader; readonly reason: string }
-  | { readonly kind: 'passing'; readonly error: AppError }
+  | { readonly kind: 'transient'; readonly error: AppError }
 
 export type AttemptEnd =
   | { readonly kind: 'aborted' }
   /** The member is healthy, but the stream must be reopened without fragments. */
-  | { readonly kind: 'crowded' }
+  | { readonly kind: 'reopen' }
   /** If `opened` is true, the watch was already running, so a denial may be caused by an expired token. */
   | { readonly kind: 'failed'; readonly error: AppError; readonly opened: boolean }
   | { readonly kind: 'compacted'; readonly compactRevision: bigint }
@@ -114,7 +114,7 @@ async function runStream(
       const message = `The watch at ${authority} skipped revisions ${from} to ${through}.`
       settle({ kind: 'missing', from, through, error: new AppError('UNREACHABLE', message) })
     },
-    reopenUnfragmented: () => settle({ kind: 'crowded' }),
+    reopenUnfragmented: () => settle({ kind: 'reopen' }),
     refused: (reason) => failed(cancelError(attempt, reason)),
   }
   const after = maxBigInt(attempt.afterRevision, emptyRevision)

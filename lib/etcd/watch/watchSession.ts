@@ -131,7 +131,7 @@ class WatchSession {
         backoff.reset()
       })
       if (end.kind === 'aborted') return
-      if (end.kind === 'crowded') {
+      if (end.kind === 'reopen') {
         this.#fragments = noFragments
         endpointIndex--
         continue
@@ -140,7 +140,7 @@ class WatchSession {
       this.#fragments = planAfterFailure(this.#fragments, end.error)
       causes.set(endpoint, end.error)
       const cause = mostSpecific([end.error, ...this.#endpoints.flatMap((other) => causes.get(other) ?? [])])
-      this.#connection('lost', endpoint, cause)
+      this.#reportConnection('lost', endpoint, cause)
       if (end.kind === 'missing' && this.#isPermanentlyMissing(end)) return this.#finish(end)
       // A denial on a watch that was open is usually an expired token. The next attempt logs in again.
       if (end.kind === 'failed' && !end.opened && permanentErrorCodes.has(end.error.code)) permanentFailures++
@@ -153,7 +153,7 @@ class WatchSession {
 
   async #attemptAt(endpoint: string, onOpen: () => void): Promise<AttemptEnd> {
     const { settings, clock, signal } = this.#options
-    this.#connection('connecting', endpoint, null)
+    this.#reportConnection('connecting', endpoint, null)
     const connection = connectMember(endpoint, settings, clock)
     const attempt: WatchAttempt = {
       connection,
@@ -170,7 +170,7 @@ class WatchSession {
       onOpen: (header) => {
         onOpen()
         this.#clusterId = header.clusterId
-        this.#connection('open', endpoint, null)
+        this.#reportConnection('open', endpoint, null)
       },
       deliver: (run, liveFrom) => this.#deliver(run, liveFrom),
       progress: (through) => {
@@ -203,12 +203,12 @@ class WatchSession {
       const { endpoint } = connection
       const needsConfirmation = header.revision > this.#cursor || this.#majority.hasDiverged?.(endpoint)
       const shouldSwitch = needsConfirmation && (await this.#shouldSwitchMember(endpoint, header))
-      return shouldSwitch ? { kind: 'passing', error: unconfirmedError(header, endpoint) } : null
+      return shouldSwitch ? { kind: 'transient', error: unconfirmedError(header, endpoint) } : null
     }
     const { isReplacedBy } = this.#options
     if (isReplacedBy && this.#clusterId !== null && header.clusterId !== this.#clusterId) {
       if (await isReplacedBy(header.clusterId)) return { kind: 'restored', header, reason }
-      return { kind: 'passing', error: foreignCluster(connection.endpoint, header.clusterId, this.#clusterId) }
+      return { kind: 'transient', error: foreignCluster(connection.endpoint, header.clusterId, this.#clusterId) }
     }
     let isHistoryContinuedElsewhere = false
     for (let check = 0; check < this.#limits.restoreChecks; check++) {
@@ -220,7 +220,7 @@ class WatchSession {
       if (continuing === 0 || continuing < votes.filter((one) => one === false).length) continue
       const { authority } = parseEndpoint(connection.endpoint)
       const message = `${authority} was skipped because its data conflicts with the recorded history and the other members: ${reason}.`
-      return { kind: 'passing', error: new AppError('UNREACHABLE', message) }
+      return { kind: 'transient', error: new AppError('UNREACHABLE', message) }
     }
     if (this.#clusterId !== null && header.clusterId !== this.#clusterId) return { kind: 'restored', header, reason }
     const cause = isHistoryContinuedElsewhere ? 'recorded from a member that has diverged' : 'restored from a backup'
@@ -276,9 +276,9 @@ class WatchSession {
 
   #deliver(run: Run, liveFrom: bigint | null): void {
     const split = liveFrom === null ? run.events.length : run.events.findIndex((event) => event.modRevision >= liveFrom)
-    const old = split === -1 ? run.events.length : split
-    this.#push(run, 0, old, true)
-    this.#push(run, old, run.events.length, false)
+    const firstLive = split === -1 ? run.events.length : split
+    this.#push(run, 0, firstLive, true)
+    this.#push(run, firstLive, run.events.length, false)
   }
 
   /** Splits a run into items. Each later stage buffers one or two items, so their size bounds memory. */
@@ -303,7 +303,7 @@ class WatchSession {
     else this.queue.push({ kind: 'compacted', compactRevision: end.compactRevision }, 0, 1)
   }
 
-  #connection(state: 'connecting' | 'open' | 'lost', endpoint: string, error: AppError | null): void {
+  #reportConnection(state: 'connecting' | 'open' | 'lost', endpoint: string, error: AppError | null): void {
     const etcdClusterId = state === 'open' ? this.#clusterId : null
     this.queue.push({ kind: 'connection', state, endpoint, error, etcdClusterId }, 0, 1)
   }

@@ -5,7 +5,7 @@
 import { readerOf } from './messages'
 import { messageOfKind } from './tables'
 import { readUndecoded } from './undecoded'
-import { Cursor, WireError } from './wire'
+import { ProtobufError, WireCursor } from './wire'
 
 export type JsonObject = Record<string, unknown>
 
@@ -41,7 +41,7 @@ interface Envelope {
 
 const typeMeta = { apiVersion: 1, kind: 2 } as const
 
-function readEnvelope(cursor: Cursor): Envelope {
+function readEnvelope(cursor: WireCursor): Envelope {
   const end = cursor.bytes.length
   const envelope = { apiVersion: '', kind: '', rawStart: end, rawEnd: end, contentEncoding: '', contentType: '' }
   while (cursor.at < end) {
@@ -74,10 +74,10 @@ function readEnvelope(cursor: Cursor): Envelope {
 export function kindOfValue(value: Uint8Array): { apiVersion: string; kind: string } | null {
   if (!isKubernetesProtobuf(value)) return null
   try {
-    const { apiVersion, kind } = readEnvelope(new Cursor(bufferOf(value), 4, true))
+    const { apiVersion, kind } = readEnvelope(new WireCursor(bufferOf(value), 4, true))
     return { apiVersion, kind }
   } catch (error) {
-    if (error instanceof WireError) return null
+    if (error instanceof ProtobufError) return null
     throw error
   }
 }
@@ -85,7 +85,7 @@ export function kindOfValue(value: Uint8Array): { apiVersion: string; kind: stri
 /** With `fieldSetsAsText`, fieldsV1 stays JSON text, which is cheaper and sufficient for comparisons. */
 export function decodeObject(value: Uint8Array, options: { fieldSetsAsText?: boolean } = {}): Decoded {
   const bytes = bufferOf(value)
-  const cursor = new Cursor(bytes, 4, options.fieldSetsAsText === true)
+  const cursor = new WireCursor(bytes, 4, options.fieldSetsAsText === true)
   try {
     const envelope = readEnvelope(cursor)
     if (envelope.contentEncoding !== '') return { failure: `its content is encoded as ${envelope.contentEncoding}` }
@@ -94,12 +94,12 @@ export function decodeObject(value: Uint8Array, options: { fieldSetsAsText?: boo
     }
     return readBody(cursor, envelope)
   } catch (error) {
-    if (error instanceof WireError) return { failure: error.message }
+    if (error instanceof ProtobufError) return { failure: error.message }
     throw error
   }
 }
 
-function readBody(cursor: Cursor, { apiVersion, kind, rawStart, rawEnd }: Envelope): Decoded {
+function readBody(cursor: WireCursor, { apiVersion, kind, rawStart, rawEnd }: Envelope): Decoded {
   cursor.at = rawStart
   const message = messageOfKind(apiVersion, kind)
   const read = message === undefined ? undefined : readerOf(message)
@@ -113,7 +113,7 @@ function readBody(cursor: Cursor, { apiVersion, kind, rawStart, rawEnd }: Envelo
 }
 
 /** Every kind has its ObjectMeta in field 1, so the metadata of an unknown kind can still be decoded. */
-function readUnknownKind(cursor: Cursor, end: number): JsonObject {
+function readUnknownKind(cursor: WireCursor, end: number): JsonObject {
   const readMeta = readerOf('k8s.io.apimachinery.pkg.apis.meta.v1.ObjectMeta')
   const object: JsonObject = {}
   while (cursor.at < end) {

@@ -23,7 +23,7 @@ export interface DecodedValue {
 const described = new WeakMap<Uint8Array, DecodedValue>()
 
 /** Like `decodeValue`, but reuses a cached result for the same array. The caller must not modify the object. */
-export const decodeOnce = (value: Uint8Array): DecodedValue => described.get(value) ?? decodeValue(value)
+export const decodeOnce = (value: Uint8Array): DecodedValue => described.get(value) ?? decodeCached(value)
 
 export class DecodedObjectCache {
   readonly #byKey = createBoundedCache<string, { readonly value: Uint8Array; readonly decoded: DecodedValue }>(
@@ -34,7 +34,7 @@ export class DecodedObjectCache {
   decode(key: string, value: Uint8Array): DecodedValue {
     const cached = this.#byKey.get(key)
     if (cached !== undefined && (cached.value === value || bufferOf(cached.value).equals(value))) return cached.decoded
-    return decodeValue(value)
+    return decodeCached(value)
   }
 
   /** Caches the newest version of a key. The bytes are copied because they may be a view of a large message. */
@@ -50,7 +50,7 @@ export class DecodedObjectCache {
 }
 
 /** Decodes protobuf or JSON. For protobuf, the field sets in managedFields stay text. */
-export function decodeValue(value: Uint8Array): DecodedValue {
+export function decodeCached(value: Uint8Array): DecodedValue {
   if (isKubernetesProtobuf(value)) {
     const decoded = decodeObject(value, { fieldSetsAsText: true })
     return { object: decoded.object ?? null, failure: decoded.failure ?? null, undecoded: decoded.undecoded }

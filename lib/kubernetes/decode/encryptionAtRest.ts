@@ -4,7 +4,7 @@
  * rotation and not an edit.
  */
 import { bufferOf } from './decodeObject'
-import { Cursor, WireError } from './wire'
+import { ProtobufError, WireCursor } from './wire'
 
 export interface Encryption {
   /** For example `aescbc`, or `kms v2` followed by the plugin name. */
@@ -50,14 +50,14 @@ function kmsEncryption(version: string, plugin: string, payload: Buffer): Encryp
     const overheadBytes = 12 + 16 + (seed ? 32 : 0)
     return { provider, key: printable(keyId), contentBytes: [data - overheadBytes, data - overheadBytes] }
   } catch (error) {
-    if (!(error instanceof WireError)) throw error
+    if (!(error instanceof ProtobufError)) throw error
     return { provider, key: '', contentBytes: null }
   }
 }
 
 /** Reads a KMS v2 EncryptedObject: data length (field 1), key ID (2) and whether the key source is a seed (5). */
 function readKms(payload: Buffer): { data: number; keyId: string; seed: boolean } {
-  const cursor = new Cursor(payload, 0, false)
+  const cursor = new WireCursor(payload, 0, false)
   const found = { data: 0, keyId: '', seed: false }
   while (cursor.at < payload.length) {
     const tag = cursor.varint32()

@@ -6,7 +6,7 @@
 import { fieldsOf, type JsonRule, resolveType, ruleOf } from './tables'
 import { readUndecoded } from './undecoded'
 import { type Read, unwrapOf, wellKnown } from './wellKnown'
-import { Cursor, maxDepth, WireError } from './wire'
+import { maxDepth, ProtobufError, WireCursor } from './wire'
 
 type JsonObject = Record<string, unknown>
 
@@ -94,7 +94,7 @@ function messageReader(message: string, type: string): Read {
       const resolved = resolveType(message, type)
       read = resolved === undefined ? undefined : readerOf(resolved)
       // This is a defect in the tables, not in the data.
-      if (read === undefined) throw new WireError(`${message} refers to ${type}, which the tables do not have`)
+      if (read === undefined) throw new ProtobufError(`${message} refers to ${type}, which the tables do not have`)
     }
     return read(cursor, end)
   }
@@ -128,12 +128,12 @@ function absentValue(rule: JsonRule, shape: FieldPlan['shape'], read: Read, scal
   return () => read(emptyCursor(), 0)
 }
 
-function emptyCursor(): Cursor {
-  return new Cursor(Buffer.alloc(0), 0, false)
+function emptyCursor(): WireCursor {
+  return new WireCursor(Buffer.alloc(0), 0, false)
 }
 
-function readFields(plan: MessagePlan, cursor: Cursor, end: number): JsonObject {
-  if (++cursor.depth > maxDepth) throw new WireError('nested too deeply')
+function readFields(plan: MessagePlan, cursor: WireCursor, end: number): JsonObject {
+  if (++cursor.depth > maxDepth) throw new ProtobufError('nested too deeply')
   const { byId, slots } = plan
   const values: unknown[] = new Array(slots.length)
   let undecoded: JsonObject | undefined
@@ -148,11 +148,11 @@ function readFields(plan: MessagePlan, cursor: Cursor, end: number): JsonObject 
     }
     const stop = wireType === 2 ? cursor.lengthEnd(end) : end
     const value = field.read(cursor, stop)
-    if (wireType === 2 && cursor.at !== stop) throw new WireError('a field does not fill its length')
+    if (wireType === 2 && cursor.at !== stop) throw new ProtobufError('a field does not fill its length')
     if (field.shape === 'one') values[field.slot] = value
     else addElement(values, field, value)
   }
-  if (cursor.at !== end) throw new WireError('a field is longer than what holds it')
+  if (cursor.at !== end) throw new ProtobufError('a field is longer than what holds it')
   cursor.depth--
   const object = toObject(slots, values)
   return undecoded === undefined ? object : Object.assign(object, undecoded)

@@ -1,5 +1,5 @@
 import { plainText } from './plainText'
-import { Cursor, WireError } from './wire'
+import { ProtobufError, WireCursor } from './wire'
 
 /**
  * Reads protobuf fields that the schema in tables.ts lacks. They are named by number, such as `#12`, so that they
@@ -13,8 +13,8 @@ const maxDepth = 16
 export const isUndecodedName = (name: string): boolean => /^#(\d+|\?)$/.test(name)
 
 /** Reads the field whose tag was just read, and adds it to `into`. A repeated field becomes a list. */
-export function readUndecoded(cursor: Cursor, tag: number, end: number, into: JsonObject, depth = 0): void {
-  const start = new Cursor(cursor.bytes, cursor.at, false)
+export function readUndecoded(cursor: WireCursor, tag: number, end: number, into: JsonObject, depth = 0): void {
+  const start = new WireCursor(cursor.bytes, cursor.at, false)
   cursor.skip(tag, end)
   const name = `#${tag >>> 3}`
   const value = contentOf(start, tag & 7, cursor.at, depth)
@@ -23,7 +23,7 @@ export function readUndecoded(cursor: Cursor, tag: number, end: number, into: Js
   else into[name] = existing === undefined ? value : [existing, value]
 }
 
-function contentOf(cursor: Cursor, wireType: number, end: number, depth: number): unknown {
+function contentOf(cursor: WireCursor, wireType: number, end: number, depth: number): unknown {
   if (wireType === 0) return cursor.int64()
   if (wireType === 2) cursor.lengthEnd(end)
   const bytes = cursor.bytes.subarray(cursor.at, end)
@@ -33,7 +33,7 @@ function contentOf(cursor: Cursor, wireType: number, end: number, depth: number)
 
 function messageOf(bytes: Buffer, depth: number): JsonObject | null {
   if (depth > maxDepth) return null
-  const [cursor, message] = [new Cursor(bytes, 0, false), {}]
+  const [cursor, message] = [new WireCursor(bytes, 0, false), {}]
   try {
     while (cursor.at < bytes.length) {
       const tag = cursor.varint32()
@@ -41,7 +41,7 @@ function messageOf(bytes: Buffer, depth: number): JsonObject | null {
       readUndecoded(cursor, tag, bytes.length, message, depth)
     }
   } catch (error) {
-    if (error instanceof WireError) return null
+    if (error instanceof ProtobufError) return null
     throw error
   }
   return message

@@ -5,9 +5,9 @@
 import { parseExactJson } from '../../core/json/exactJson'
 import { goDuration } from './goDuration'
 import { internText } from './internText'
-import { type Cursor, WireError } from './wire'
+import { ProtobufError, type WireCursor } from './wire'
 
-export type Read = (cursor: Cursor, end: number) => unknown
+export type Read = (cursor: WireCursor, end: number) => unknown
 
 const meta = 'k8s.io.apimachinery.pkg.apis.meta.v1'
 
@@ -21,7 +21,7 @@ interface SmallMessage {
 const scratch: SmallMessage = { integers: [0, 0], textAt: 0, textEnd: 0 }
 
 /** Reads fields 1 and 2 as integers and any bytes field as a range. The next call overwrites the returned object. */
-function readSmallMessage(cursor: Cursor, end: number): SmallMessage {
+function readSmallMessage(cursor: WireCursor, end: number): SmallMessage {
   scratch.integers[0] = 0
   scratch.integers[1] = 0
   scratch.textAt = end
@@ -36,7 +36,7 @@ function readSmallMessage(cursor: Cursor, end: number): SmallMessage {
       cursor.at = scratch.textEnd
     } else cursor.skip(tag, end)
   }
-  if (cursor.at !== end) throw new WireError('a field is longer than what holds it')
+  if (cursor.at !== end) throw new ProtobufError('a field is longer than what holds it')
   return scratch
 }
 
@@ -49,7 +49,7 @@ const cachedSeconds = new Float64Array(timeSlots).fill(Number.NaN)
 const cachedTimes: string[] = new Array(timeSlots).fill('')
 
 /** Returns null outside the years 1 to 9999 that the JSON format allows. Repeated timestamps are cached. */
-function timeText(cursor: Cursor, seconds: number): string | null {
+function timeText(cursor: WireCursor, seconds: number): string | null {
   if (seconds < -62_135_596_800 || seconds > 253_402_300_799) {
     cursor.undecoded += ` ${seconds}`
     return null

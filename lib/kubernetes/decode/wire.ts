@@ -1,17 +1,17 @@
 /**
- * Reads the protobuf wire format from a buffer. A malformed length, tag or varint throws {@link WireError} instead of
+ * Reads the protobuf wire format from a buffer. A malformed length, tag or varint throws {@link ProtobufError} instead of
  * reading past the end. The entry points of this directory catch it.
  */
 import { internText } from './internText'
 
-export class WireError extends Error {
+export class ProtobufError extends Error {
   override readonly name = 'WireError'
 }
 
 /** Well above the nesting of real objects (about 20), and well below the call stack limit. */
 export const maxDepth = 128
 
-export class Cursor {
+export class WireCursor {
   readonly bytes: Buffer
   at: number
   depth = 0
@@ -38,12 +38,12 @@ export class Cursor {
     let scale = 1
     for (let i = 0; i < 5; i++) {
       const byte = bytes[this.at++]
-      if (byte === undefined) throw new WireError('ends inside a number')
+      if (byte === undefined) throw new ProtobufError('ends inside a number')
       value += (byte & 0x7f) * scale
       if (byte < 0x80) return value
       scale *= 128
     }
-    throw new WireError('a length or tag is out of range')
+    throw new ProtobufError('a length or tag is out of range')
   }
 
   /** Reads a signed 64-bit varint. Returns a number if it is a safe integer, and a bigint otherwise. */
@@ -55,7 +55,7 @@ export class Cursor {
     // Seven bytes carry 49 bits, which fit a double exactly. Only negative and very large numbers need more.
     for (let i = 0; i < 7; i++) {
       const byte = bytes[this.at++]
-      if (byte === undefined) throw new WireError('ends inside a number')
+      if (byte === undefined) throw new ProtobufError('ends inside a number')
       low += (byte & 0x7f) * scale
       if (byte < 0x80) return low
       scale *= 128
@@ -64,7 +64,7 @@ export class Cursor {
     let value = 0n
     for (let shift = 0n; shift < 70n; shift += 7n) {
       const byte = bytes[this.at++]
-      if (byte === undefined) throw new WireError('ends inside a number')
+      if (byte === undefined) throw new ProtobufError('ends inside a number')
       value |= BigInt(byte & 0x7f) << shift
       if (byte < 0x80) {
         const signed = BigInt.asIntN(64, value)
@@ -72,13 +72,13 @@ export class Cursor {
         return Number.isSafeInteger(number) ? number : signed
       }
     }
-    throw new WireError('a number is longer than 64 bits')
+    throw new ProtobufError('a number is longer than 64 bits')
   }
 
   /** Reads a length prefix and returns the end position of the field. Throws if that exceeds `limit`. */
   lengthEnd(limit: number): number {
     const end = this.varint32() + this.at
-    if (end > limit) throw new WireError('a field is longer than what holds it')
+    if (end > limit) throw new ProtobufError('a field is longer than what holds it')
     return end
   }
 
@@ -96,7 +96,7 @@ export class Cursor {
 
   double(end: number): number {
     const { at } = this
-    if (at + 8 > end) throw new WireError('ends inside a number')
+    if (at + 8 > end) throw new ProtobufError('ends inside a number')
     this.at = at + 8
     return this.bytes.readDoubleLE(at)
   }
@@ -108,8 +108,8 @@ export class Cursor {
     else if (wireType === 1) this.at += 8
     else if (wireType === 2) this.at = this.lengthEnd(end)
     else if (wireType === 5) this.at += 4
-    else throw new WireError(`wire type ${wireType} is not in use`)
-    if (this.at > end) throw new WireError('a field is longer than what holds it')
+    else throw new ProtobufError(`wire type ${wireType} is not in use`)
+    if (this.at > end) throw new ProtobufError('a field is longer than what holds it')
     this.undecoded += ` ${tag} ${this.bytes.toString('latin1', start, this.at)}`
   }
 }

@@ -4,7 +4,7 @@ import { matchesSelector } from './selectors'
 
 /** Evaluates NetworkPolicies by their selectors. Ports and IP blocks are assumed to match, so only a denial is certain. */
 
-export type Direction = 'Ingress' | 'Egress'
+export type PolicyType = 'Ingress' | 'Egress'
 
 export interface Peer {
   readonly labels: JsonObject
@@ -14,14 +14,14 @@ export interface Peer {
 }
 
 /** The rules that a policy has for Pods with these labels. Null if it does not isolate them in this direction. */
-export function rulesFor(policy: JsonObject | null, labels: JsonObject, direction: Direction): JsonObject[] | null {
+export function rulesFor(policy: JsonObject | null, labels: JsonObject, direction: PolicyType): JsonObject[] | null {
   const applies =
     textsIn(policy, 'spec.policyTypes').includes(direction) &&
     matchesSelector(objectIn(policy, 'spec.podSelector'), labels)
   return applies ? objectsIn(policy, `spec.${direction.toLowerCase()}`) : null
 }
 
-function admits(own: Peer, other: Peer, direction: Direction): boolean {
+function admits(own: Peer, other: Peer, direction: PolicyType): boolean {
   const lists = own.policies.map((one) => rulesFor(one, own.labels, direction)).filter((one) => one !== null)
   const matches = (peer: JsonObject) =>
     peer.ipBlock !== undefined ||

@@ -3,7 +3,7 @@ import type { DecodedValue } from '../decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { type Difference, differences } from './differences'
 
-export interface ObjectChange {
+export interface ObjectDifferences {
   /** Differences in desired state or content, such as spec, data and rules. */
   readonly desired: readonly Difference[]
   readonly metadata: readonly Difference[]
@@ -28,7 +28,7 @@ const emptyParts: Readonly<Record<string, unknown>> = {
   labels: {},
 }
 
-export function changeOfObject(before: JsonObject, after: JsonObject): ObjectChange {
+export function changeOfObject(before: JsonObject, after: JsonObject): ObjectDifferences {
   const desired = differences(contentOf(before), contentOf(after), [], limit)
   const metadata = differences(metadataOf(before), metadataOf(after), ['metadata'], limit)
   if (before.apiVersion !== after.apiVersion) {
@@ -39,10 +39,10 @@ export function changeOfObject(before: JsonObject, after: JsonObject): ObjectCha
 
 /** If the decoded objects are equal but their undecodable bytes differ, reports that as a difference at `#?`. */
 export function withUndecoded(
-  change: ObjectChange,
+  change: ObjectDifferences,
   before: DecodedValue | null,
   after: DecodedValue | null,
-): ObjectChange {
+): ObjectDifferences {
   const { desired, metadata, status } = change
   if (desired.length + metadata.length + status.length > 0) return change
   const [old, fresh] = [before?.undecoded ?? '', after?.undecoded ?? '']

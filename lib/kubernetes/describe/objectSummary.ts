@@ -3,7 +3,7 @@
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { withoutAssignedCredentials } from '../redact/credentials'
 import type { Difference } from './differences'
-import type { ObjectChange } from './objectChange'
+import type { ObjectDifferences } from './objectChange'
 import { desiredPhrase, metadataPhrase, statusPhrase } from './phrases'
 import { isGrant, rbacPhrases } from './rbacSummary'
 
@@ -31,7 +31,7 @@ const derivedAnnotations =
 
 export function updateSummary(
   kind: string,
-  change: ObjectChange,
+  change: ObjectDifferences,
   after: JsonObject,
   before: JsonObject,
 ): string | null {
@@ -147,7 +147,7 @@ export function holderChangeOf(summary: string): { readonly from: string | null;
   return { from: from ?? null, to: to ?? null }
 }
 
-function leaseText(change: ObjectChange, lease: JsonObject): string {
+function leaseText(change: ObjectDifferences, lease: JsonObject): string {
   const spec = isJsonObject(lease.spec) ? lease.spec : {}
   const holder = change.desired.find((d) => d.path[1] === 'holderIdentity')
   if (holder !== undefined) return `holder ${holderName(holder.before)} → ${holderName(holder.after)}`

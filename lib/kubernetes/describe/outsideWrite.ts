@@ -1,7 +1,7 @@
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { isJsonObject, type JsonObject, metadataOf } from '../decode/decodeObject'
 import type { Difference } from './differences'
-import type { ObjectChange } from './objectChange'
+import type { ObjectDifferences } from './objectChange'
 
 /** The summary prefix of a write that bypassed the API server. The change log and alert rules match this text. */
 export const outsideWritePrefix = 'written outside the apiserver'
@@ -22,7 +22,7 @@ export interface WriteTiming {
 export function evidenceOfOutsideWrite(
   before: JsonObject,
   after: JsonObject,
-  change: ObjectChange,
+  change: ObjectDifferences,
   timing: WriteTiming,
 ): string | null {
   const [old, now] = [metadataOf(before), metadataOf(after)]
@@ -51,7 +51,7 @@ function isFilledIn({ path, before, after }: Difference): boolean {
   return (path[0] === 'spec' && before === undefined) || (isEmpty(before) && isEmpty(after))
 }
 
-function specChangedWithoutGeneration(old: JsonObject, now: JsonObject, change: ObjectChange): boolean {
+function specChangedWithoutGeneration(old: JsonObject, now: JsonObject, change: ObjectDifferences): boolean {
   if (typeof old.generation !== 'number' || old.generation !== now.generation) return false
   return change.desired.some((one) => one.path[0] === 'spec' && !isFilledIn(one))
 }
@@ -63,7 +63,12 @@ function specChangedWithoutGeneration(old: JsonObject, now: JsonObject, change: 
  */
 export const minQuietPeriodMs = 60_000
 
-function changedWithoutManager(old: JsonObject, now: JsonObject, change: ObjectChange, timing: WriteTiming): boolean {
+function changedWithoutManager(
+  old: JsonObject,
+  now: JsonObject,
+  change: ObjectDifferences,
+  timing: WriteTiming,
+): boolean {
   const { observedMs, previousWriteMs } = timing
   if (observedMs === null || previousWriteMs !== null) return false
   if (stringifyExactJson(old.managedFields) !== stringifyExactJson(now.managedFields)) return false

@@ -7,7 +7,7 @@ import type { Significance } from '../../contract/history/change'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import type { Difference } from './differences'
 import { managersOf } from './managedFields'
-import type { ObjectChange } from './objectChange'
+import type { ObjectDifferences } from './objectChange'
 import { controllerOf } from './objectSummary'
 
 const heartbeatResources = new Set(['events', 'leasecandidates', 'leases', 'masterleases', 'peerserverleases'])
@@ -84,7 +84,7 @@ function isControllerManaged(object: JsonObject, manager: string | null): boolea
 }
 
 /** A Lease renewal is a heartbeat, but a change of holder is not. That includes acquiring a released Lease. */
-function changesHolder(resource: string, { desired }: ObjectChange): boolean {
+function changesHolder(resource: string, { desired }: ObjectDifferences): boolean {
   const holder = desired.find(({ path }) => path[0] === 'spec' && path[1] === 'holderIdentity')
   return resource === 'leases' && holder !== undefined && (holder.before || '') !== (holder.after || '')
 }
@@ -113,7 +113,7 @@ export function significanceOfCreateOrDelete(
 export function significanceOfUpdate(
   resource: string,
   name: string,
-  change: ObjectChange,
+  change: ObjectDifferences,
   after: JsonObject,
   manager: string | null,
 ): Significance {

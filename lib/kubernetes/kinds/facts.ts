@@ -5,7 +5,7 @@ import type { HealthAssessment } from './health/assessment'
 import { builtInHealth } from './health/builtInHealth'
 import { generationOf, hasPhase, statusConditions } from './health/conventions'
 import { customHealth, customReplicaCounts, rulesFor, withScriptResult } from './health/customHealth'
-import { controllerOf, groupOf, type Labels, labelsIn, metadataOf, type OwnerReference, timeAt } from './identity'
+import { apiGroupOf, controllerOf, type Labels, labelsIn, metadataOf, type OwnerReference, timeAt } from './identity'
 import { type KindFacts, noKindFacts, type ObjectParts, type PodCounts } from './kind'
 import { hasRollouts, kindOfResource, listingOf } from './kinds'
 import { type ObjectStatus, statusOf } from './statusOf'
@@ -82,7 +82,7 @@ export function factsOf(
   const status = statusOf(object, atMs)
   return {
     kind: textAt(object, 'kind') ?? '',
-    group: groupOf(object.apiVersion),
+    group: apiGroupOf(object.apiVersion),
     uid: textAt(metadata, 'uid') ?? '',
     owner: controllerOf(object),
     createdMs: timeAt(metadata, 'creationTimestamp'),

@@ -10,7 +10,7 @@ export interface OwnerReference {
   readonly uid: string
 }
 
-export function groupOf(apiVersion: unknown): string {
+export function apiGroupOf(apiVersion: unknown): string {
   if (typeof apiVersion !== 'string') return ''
   const slash = apiVersion.indexOf('/')
   return slash === -1 ? '' : apiVersion.slice(0, slash)
@@ -24,7 +24,7 @@ export function controllerOf(object: JsonObject): OwnerReference | null {
   const reference = objectsAt(metadataOf(object), 'ownerReferences').find((one) => one.controller === true)
   if (reference === undefined) return null
   return {
-    group: groupOf(reference.apiVersion),
+    group: apiGroupOf(reference.apiVersion),
     kind: textAt(reference, 'kind') ?? '',
     name: textAt(reference, 'name') ?? '',
     uid: textAt(reference, 'uid') ?? '',

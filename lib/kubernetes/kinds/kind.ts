@@ -109,10 +109,10 @@ export interface SliceFacts {
   readonly service: string
   /** The address type. In a dual-stack Service, each Pod appears in one slice per family. */
   readonly family: string
-  readonly endpoints: readonly Endpoint[]
+  readonly endpoints: readonly ServiceEndpoint[]
 }
 
-export interface Endpoint {
+export interface ServiceEndpoint {
   /** The Pod's UID, or else the endpoint's address. Null if it has neither. */
   readonly target: string | null
   readonly ready: boolean

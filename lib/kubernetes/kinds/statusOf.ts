@@ -5,7 +5,7 @@
  */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { type Condition, conditionsOf, integerAt, objectAt } from './fields'
-import { groupOf } from './identity'
+import { apiGroupOf } from './identity'
 import type { StatusRule } from './kind'
 import { kindOfObject } from './kinds'
 import { current, failed, inProgress, type ObjectStatus, unknown } from './objectStatus'
@@ -38,7 +38,7 @@ function unreadable(problem: string): ObjectStatus {
 }
 
 function ruleOf({ apiVersion, kind }: JsonObject): StatusRule | undefined {
-  return typeof kind === 'string' ? kindOfObject(groupOf(apiVersion), kind)?.status : undefined
+  return typeof kind === 'string' ? kindOfObject(apiGroupOf(apiVersion), kind)?.status : undefined
 }
 
 function generationStatus(object: JsonObject, metadata: JsonObject): ObjectStatus | null {

@@ -1,12 +1,12 @@
-import type { LogLevel } from '../../contract/clusters/logKinds'
-import { readLogTime, type TimeContext } from './times'
+import type { EtcdLogLevel } from '../../contract/clusters/logKinds'
+import { type LogTimeContext, readLogTime } from './times'
 import { type JsonObject, jsonObjectOf, secondsToMs, type Unwrapped } from './wrappers'
 
 /** Splits a line in one of etcd's formats into its time, level, message and fields. */
 
 export interface LogRecord {
   readonly atMs: number | undefined
-  readonly level: LogLevel
+  readonly level: EtcdLogLevel
   readonly message: string
   /** zap's fields. Absent in a text format, where the message contains all the data. */
   readonly fields?: JsonObject
@@ -14,14 +14,14 @@ export interface LogRecord {
   readonly stamp?: string
 }
 
-const levels = new Map<string, LogLevel>(
+const levels = new Map<string, EtcdLogLevel>(
   Object.entries({
     debug: ['debug', 'd', 't'],
     info: ['info', 'i', 'n'],
     warn: ['warn', 'warning', 'w'],
     error: ['error', 'dpanic', 'e'],
     fatal: ['fatal', 'panic', 'c'],
-  } as const).flatMap(([level, names]) => names.map((name) => [name, level as LogLevel] as const)),
+  } as const).flatMap(([level, names]) => names.map((name) => [name, level as EtcdLogLevel] as const)),
 )
 const levelOf = (name: unknown) => (typeof name === 'string' ? levels.get(name.toLowerCase()) : undefined)
 
@@ -34,7 +34,7 @@ const textFormats = [
   new RegExp(`^${slashTime} (?:(?<level>[A-Z]{4,7}): )?`),
 ]
 
-export function recordOf(line: Unwrapped, context: TimeContext): LogRecord | null {
+export function recordOf(line: Unwrapped, context: LogTimeContext): LogRecord | null {
   if (line.json !== undefined) return zapRecord(line.json, line, context)
   for (const format of textFormats) {
     const match = format.exec(line.text)
@@ -53,7 +53,7 @@ export function recordOf(line: Unwrapped, context: TimeContext): LogRecord | nul
   return consoleRecord(line, context)
 }
 
-function zapRecord(fields: JsonObject, line: Unwrapped, context: TimeContext): LogRecord | null {
+function zapRecord(fields: JsonObject, line: Unwrapped, context: LogTimeContext): LogRecord | null {
   const { ts, msg: message } = fields
   const level = levelOf(fields.level)
   if (level === undefined || typeof message !== 'string') return null
@@ -63,7 +63,7 @@ function zapRecord(fields: JsonObject, line: Unwrapped, context: TimeContext): L
 }
 
 /** Reads zap's console format, whose columns are the time, level, logger, caller, message and fields. */
-function consoleRecord(line: Unwrapped, context: TimeContext): LogRecord | null {
+function consoleRecord(line: Unwrapped, context: LogTimeContext): LogRecord | null {
   const [ts = '', level, ...columns] = line.text.split('\t', 8)
   if (columns.length === 0 || readLogTime(ts, context) === undefined) return null
   const fields = columns.length > 1 && columns.at(-1)?.startsWith('{') ? jsonObjectOf(columns.pop() ?? '') : undefined

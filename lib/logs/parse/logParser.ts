@@ -5,7 +5,7 @@ import { classify } from './classify'
 import { type LogRecord, recordOf } from './formats'
 import { processExit } from './messages'
 import { scrub, withoutQuoted } from './scrub'
-import type { TimeContext } from './times'
+import type { LogTimeContext } from './times'
 import { jsonObjectOf, type Unwrapped, unwrap } from './wrappers'
 
 export interface ParsedLines {
@@ -72,7 +72,7 @@ export function createLogParser(options: { member: string; timeZone?: string | u
     return { atMs: knownMs ?? Math.floor(fallbackMs), member, level: record.level, ...parsed, digest }
   }
 
-  function read(line: Unwrapped, context: TimeContext, fallbackMs: number): LogEntry | 'skipped' | 'unrecognized' {
+  function read(line: Unwrapped, context: LogTimeContext, fallbackMs: number): LogEntry | 'skipped' | 'unrecognized' {
     const { text, program } = line
     const plain = (kind: 'panic' | 'process-exited', level: 'fatal' | 'error') => {
       const message = scrub(withoutQuoted(text))

@@ -6,14 +6,14 @@ const dayMs = 86_400_000
 /** Every time zone's offset is a multiple of this. */
 const offsetStepMs = 900_000
 
-export interface TimeContext {
+export interface LogTimeContext {
   readonly nowMs: number
   /** The IANA zone of times that state none. It defaults to the zone of this process. */
   readonly timeZone?: string | undefined
 }
 
 /** `nearMs` is the time added by a container runtime or journald. It is used to infer a missing time zone. */
-export function readLogTime(text: string, context: TimeContext, nearMs?: number): number | undefined {
+export function readLogTime(text: string, context: LogTimeContext, nearMs?: number): number | undefined {
   const [, year, month, day, time, fraction = '', zone] = dateTime.exec(text) ?? []
   if (year === undefined) return undefined
   const offset = zone?.replace(/(\d\d)(\d\d)$/, '$1:$2') ?? 'Z'
@@ -25,7 +25,7 @@ export function readLogTime(text: string, context: TimeContext, nearMs?: number)
 }
 
 /** Reads `Jan 10 07:55:33` as its most recent occurrence. */
-export function readSyslogTime(text: string, context: TimeContext): number | undefined {
+export function readSyslogTime(text: string, context: LogTimeContext): number | undefined {
   const [name = '', day = '', time] = text.split(/ +/)
   const date = `${String(months.indexOf(name) + 1).padStart(2, '0')}-${day.padStart(2, '0')} ${time}`
   const year = new Date(context.nowMs + dayMs).getUTCFullYear()

@@ -1,5 +1,5 @@
-import type { LogLevel } from '../../contract/clusters/logKinds'
-import { readLogTime, readSyslogTime, type TimeContext } from './times'
+import type { EtcdLogLevel } from '../../contract/clusters/logKinds'
+import { type LogTimeContext, readLogTime, readSyslogTime } from './times'
 
 /** Removes what container runtimes, journald and log shippers put around a line. */
 
@@ -15,7 +15,7 @@ export interface Unwrapped {
   readonly stream?: string | undefined
   /** The program and the level that journald recorded. */
   readonly program?: string | undefined
-  readonly level?: LogLevel | undefined
+  readonly level?: EtcdLogLevel | undefined
 }
 
 const isoTime = String.raw`\d{4}-\d\d-\d\dT[\d:.]{8,18}(?:Z|[+-][\d:]{4,5})`
@@ -25,7 +25,7 @@ const journal = new RegExp(
 )
 const timestamped = new RegExp(`^(${isoTime})(?: |$)`)
 const podPrefix = /^\[pod\/[^\]\s]{1,400}\] /
-const priorities: readonly LogLevel[] = ['fatal', 'fatal', 'fatal', 'error', 'warn', 'info', 'info', 'debug']
+const priorities: readonly EtcdLogLevel[] = ['fatal', 'fatal', 'fatal', 'error', 'warn', 'info', 'info', 'debug']
 /** Wrappers can nest: a log shipper's record can contain a container runtime's line, which contains a journald line. */
 const maxDepth = 4
 
@@ -41,7 +41,7 @@ export function jsonObjectOf(text: string): JsonObject | undefined {
   }
 }
 
-export function unwrap(line: string, context: TimeContext): Unwrapped {
+export function unwrap(line: string, context: LogTimeContext): Unwrapped {
   let outer: Unwrapped = { text: line }
   for (let depth = 0; depth < maxDepth && !outer.isPartial; depth++) {
     const json = jsonObjectOf(outer.text)
@@ -52,7 +52,7 @@ export function unwrap(line: string, context: TimeContext): Unwrapped {
   return outer
 }
 
-function unwrapText(line: string, context: TimeContext): Unwrapped | null {
+function unwrapText(line: string, context: LogTimeContext): Unwrapped | null {
   const match = cri.exec(line)
   if (match !== null) {
     const [prefix, time = '', stream, flag] = match
@@ -68,7 +68,7 @@ function unwrapText(line: string, context: TimeContext): Unwrapped | null {
 }
 
 /** Reads the JSON of Docker, journalctl, Fluent Bit (`log`, `date`) and Vector (`message`, `timestamp`). */
-function unwrapRecord(record: JsonObject, context: TimeContext): Unwrapped | null {
+function unwrapRecord(record: JsonObject, context: LogTimeContext): Unwrapped | null {
   if (typeof record.msg === 'string' && 'level' in record) return null
   const content = record.MESSAGE ?? record.log ?? record.message
   const text = Array.isArray(content) ? Buffer.from(content.filter(Number.isInteger)).toString() : content
@@ -88,7 +88,7 @@ function unwrapRecord(record: JsonObject, context: TimeContext): Unwrapped | nul
 
 const dockerKeys = new Set(['log', 'stream', 'time', 'attrs'])
 
-function timeOf(record: JsonObject, context: TimeContext): number | undefined {
+function timeOf(record: JsonObject, context: LogTimeContext): number | undefined {
   if (record.__REALTIME_TIMESTAMP !== undefined) return secondsToMs(Number(record.__REALTIME_TIMESTAMP) / 1e6)
   const time = record.time ?? record.timestamp ?? record['@timestamp'] ?? record.date
   return typeof time === 'number'

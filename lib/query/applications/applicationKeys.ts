@@ -1,5 +1,5 @@
 import { parseJson } from '../../applications/plainSummary'
-import type { ApplicationKeys, RecordedTime, Version } from '../../applications/profile'
+import type { ApplicationKeys, KeyVersion, RecordedTime } from '../../applications/profile'
 import { AppError } from '../../core/errors'
 import { plainText } from '../../kubernetes/decode/plainText'
 import type { ChangeRow, ClusterRow, StoreReader, ValueRow } from '../../store/store'
@@ -39,7 +39,7 @@ export const liveKeysUnder = ({ reader, cluster, epoch }: EpochSource, prefix: s
 
 export function applicationKeys(source: EpochSource, root: string): ApplicationKeys {
   const { reader, cluster, epoch } = source
-  const read = async (key: Uint8Array, revision: bigint): Promise<Version | null> => {
+  const read = async (key: Uint8Array, revision: bigint): Promise<KeyVersion | null> => {
     const row = await versionAt(source, key, revision)
     if (row === null) return null
     const { value } = row
@@ -52,7 +52,7 @@ export function applicationKeys(source: EpochSource, root: string): ApplicationK
       json: value === null ? undefined : parseJson(value),
     }
   }
-  const all = async (versions: readonly Promise<Version | null>[]) =>
+  const all = async (versions: readonly Promise<KeyVersion | null>[]) =>
     (await Promise.all(versions)).filter((one) => one !== null)
   return {
     at: (key, revision) => read(bytesOfText(root + key), revision),

@@ -8,7 +8,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import type { EpochSource } from './applicationKeys'
 import { checksAt, hasChecks } from './checks'
 import { type DiscoveredApplication, discover } from './discover'
-import { acrossGap, changeOf, type HistorySpan, readLeadership, termsOf } from './leadership'
+import { acrossGap, describeTakeover, type HistorySpan, readLeadership, termsOf } from './leadership'
 import { readLeaseChanges, shortHolder } from './leaseLeaders'
 import { profilesOf } from './profilesOf'
 import { readGroup } from './readGroup'
@@ -111,7 +111,7 @@ function mergeAcrossGap(
   const to = (oldest === undefined ? leadership?.holder : oldest.from) ?? null
   const isReplaced = from !== null && to !== null && from !== to && oldest?.detail !== acrossGap.detail
   const unseen = isReplaced
-    ? [changeOf(epoch, { ...span.from, isEstimated: true, from, to, released: null }, acrossGap)]
+    ? [describeTakeover(epoch, { ...span.from, isEstimated: true, from, to, released: null }, acrossGap)]
     : []
   return {
     ...now,

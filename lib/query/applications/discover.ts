@@ -88,7 +88,7 @@ export async function discover(
   return { found, truncated: present.some(isFull) || deleted.some(({ length }) => length === changesLimit) }
 }
 
-export function groupOf(key: string, profile: Profile, rule: KeyRule): Group {
+export function keyGroupOf(key: string, profile: Profile, rule: KeyRule): Group {
   const isOneKey = rule.role === 'leader'
   return { profile, rule, isOneKey, path: isOneKey ? key : key.replace(/[^/]*$/, '') }
 }
@@ -100,7 +100,7 @@ function add(
   profile: Profile,
   rule: KeyRule,
 ): void {
-  const group = groupOf(key, profile, rule)
+  const group = keyGroupOf(key, profile, rule)
   const { isOneKey } = group
   const isClaim = rule.role !== undefined && rule.role !== 'instance'
   // An application can elect several leaders. Each of them is listed separately.

@@ -5,7 +5,7 @@ import type { Lease } from '../../contract'
 import type { ClusterRow, StoreReader, ValueRow } from '../../store/store'
 import { bytesOfText } from '../common/keyBytes'
 import { versionAt } from './applicationKeys'
-import { type Group, groupOf } from './discover'
+import { type Group, keyGroupOf } from './discover'
 import { readGroup } from './readGroup'
 import { recognizeVersions } from './withoutNoise'
 
@@ -38,7 +38,7 @@ export function leaseHolderFinder(reader: StoreReader, cluster: ClusterRow): (le
         if (field !== null) return field
         continue
       }
-      const holder = await holderIn(groupOf(key, found.profile, found.rule))
+      const holder = await holderIn(keyGroupOf(key, found.profile, found.rule))
       if (holder?.key === key) return field ?? holder.name
     }
     return null

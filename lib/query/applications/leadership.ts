@@ -1,5 +1,5 @@
 import { type HolderState, replayClaims } from '../../applications/holders'
-import type { Explanation, RecordedTime, Takeover } from '../../applications/profile'
+import type { RecordedTime, Takeover, TakeoverExplanation } from '../../applications/profile'
 import type { Application, HolderChange } from '../../contract'
 import { timeOf } from '../common/instant'
 import { applicationKeys, type EpochSource, timingOf } from './applicationKeys'
@@ -19,7 +19,7 @@ export interface HistorySpan {
 const maxExplainedTakeovers = 100
 const maxBackfillBatches = 50
 
-export const acrossGap: Explanation = {
+export const acrossGap: TakeoverExplanation = {
   classification: 'unknown',
   detail: 'The history has a gap before this change. There may have been other leaders.',
   unavailableAtMostMs: null,
@@ -36,13 +36,13 @@ export async function readLeadership(
   const keys = applicationKeys(source, root)
   const handovers = await Promise.all(
     takeovers.toReversed().map(async (takeover, at) => {
-      if (takeover.released?.isInGap) return changeOf(source.epoch, takeover, acrossGap)
+      if (takeover.released?.isInGap) return describeTakeover(source.epoch, takeover, acrossGap)
       const explained = at < maxExplainedTakeovers ? await profile.explain?.(takeover, keys) : undefined
-      return changeOf(source.epoch, takeover, explained)
+      return describeTakeover(source.epoch, takeover, explained)
     }),
   )
   const interruptions = (await profile.interruptions?.(keys, start.revision, span.toRevision)) ?? []
-  const changes = [...handovers, ...interruptions.map((one) => changeOf(source.epoch, one, one))].sort((a, b) =>
+  const changes = [...handovers, ...interruptions.map((one) => describeTakeover(source.epoch, one, one))].sort((a, b) =>
     Number(BigInt(b.revision) - BigInt(a.revision)),
   )
   const [holder = null, ...waiters] = standings.at(-1)?.queue ?? []
@@ -96,7 +96,7 @@ async function lastObservedMs({ reader, cluster, epoch }: EpochSource, from: Rec
   return 0
 }
 
-export function changeOf(epoch: number, takeover: Takeover, explained?: Explanation): HolderChange {
+export function describeTakeover(epoch: number, takeover: Takeover, explained?: TakeoverExplanation): HolderChange {
   const { from, to, released, isEstimated, atMs } = takeover
   const ownMs = isEstimated ? explained?.atMs : undefined
   return {

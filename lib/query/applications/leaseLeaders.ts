@@ -3,7 +3,7 @@ import type { HolderChange } from '../../contract'
 import { holderChangeOf } from '../../kubernetes/describe/objectSummary'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { textOfBytes } from '../common/keyBytes'
-import { changeOf } from './leadership'
+import { describeTakeover } from './leadership'
 
 export interface LeaseHistory {
   readonly name: string
@@ -60,7 +60,7 @@ export async function readLeaseChanges(
       detail: 'The previous holder released the Lease.',
       unavailableAtMostMs: null,
     } as const
-    lease.changes.unshift(changeOf(row.epoch, takeover, from === null ? handover : undefined))
+    lease.changes.unshift(describeTakeover(row.epoch, takeover, from === null ? handover : undefined))
   }
   return { leases, truncated: rows.length === rowsLimit }
 }

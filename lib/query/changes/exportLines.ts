@@ -6,7 +6,7 @@ import { obstaclesOf } from '../../kubernetes/restore/obstacles'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import type { ValueRow } from '../../store/store'
 import { keyFieldsOf } from '../common/keyBytes'
-import { entriesOf, fingerprintOf, secretMetadataOf } from '../values/value'
+import { entriesOf, secretMetadataOf, storedFingerprintOf } from '../values/value'
 
 /**
  * Pure functions that format a key's value for an NDJSON or YAML export. Both show only a Secret's fingerprints and
@@ -28,7 +28,7 @@ export function ndjsonLine(row: ValueRow): string {
 
 function contentOf(row: ValueRow): Record<string, unknown> {
   if (row.value === null) {
-    return { redacted: { fingerprint: fingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) } }
+    return { redacted: { fingerprint: storedFingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) } }
   }
   const presented = presentValue(row.key, row.value, row.revision)
   if (presented.encoding === 'kubernetes') return { object: presented.object }
@@ -117,7 +117,7 @@ function redactedPart(
   const named =
     row.name === null ? keyText(row.key) : [row.namespace, row.name].filter((part) => part !== null).join('/')
   const resource = kind === 'Secret' || row.resource === null ? '' : `of ${row.resource} `
-  const fingerprint = fingerprintOf(row)
+  const fingerprint = storedFingerprintOf(row)
   const known = fingerprint === '' ? '' : `, fingerprint ${fingerprint}`
   const template = isExisting || kind !== 'Secret' || row.name === null ? '' : secretToFillIn(row, row.name)
   const needsCompletion = template.includes(comment('---'))

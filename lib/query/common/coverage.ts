@@ -1,6 +1,6 @@
 import { maxBigInt, minBigInt } from '../../core/int64'
 import type { ClusterRow, EpochRow, GapRow } from '../../store/store'
-import { type KeyRange, overlap, prefixRange } from './keyBytes'
+import { type KeyBounds, overlap, prefixRange } from './keyBytes'
 import type { RecordedSnapshot } from './recordedSnapshot'
 
 /**
@@ -87,7 +87,7 @@ function firstRevisionOf(epoch: EpochRow, gaps: readonly GapRow[]): bigint {
 }
 
 /** Returns the cluster with only the gaps that affect this key range. */
-export function withGapsOf(row: ClusterRow, range: KeyRange): ClusterRow {
+export function withGapsOf(row: ClusterRow, range: KeyBounds): ClusterRow {
   const affectsRange = ({ keyPrefixes }: GapRow) =>
     keyPrefixes === undefined || keyPrefixes.some((prefix) => overlap(prefixRange(prefix), range))
   return { ...row, gaps: row.gaps.filter(affectsRange) }

@@ -43,21 +43,21 @@ export function keyIfGiven(input: { key?: string | undefined; keyBase64?: string
 }
 
 /** The half-open range [from, to). An empty `to` means no upper bound. */
-export interface KeyRange {
+export interface KeyBounds {
   readonly from: Uint8Array
   readonly to: Uint8Array
 }
 
-export function keyRange(key: Uint8Array): KeyRange {
+export function keyRange(key: Uint8Array): KeyBounds {
   return { from: key, to: Buffer.concat([key, Buffer.of(0)]) }
 }
 
-export function overlap(a: KeyRange, b: KeyRange): boolean {
-  const startsBefore = ({ from }: KeyRange, { to }: KeyRange) => to.length === 0 || Buffer.compare(from, to) < 0
+export function overlap(a: KeyBounds, b: KeyBounds): boolean {
+  const startsBefore = ({ from }: KeyBounds, { to }: KeyBounds) => to.length === 0 || Buffer.compare(from, to) < 0
   return startsBefore(a, b) && startsBefore(b, a)
 }
 
-export function prefixRange(prefix: string | Uint8Array): KeyRange {
+export function prefixRange(prefix: string | Uint8Array): KeyBounds {
   const from = typeof prefix === 'string' ? bytesOfText(prefix) : prefix
   for (let i = from.length - 1; i >= 0; i--) {
     const byte = from[i]

@@ -2,7 +2,7 @@ import { mayRecordUnder, scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
 import { scopeFilter } from '../../kubernetes'
 import type { ClusterRow } from '../../store/store'
-import { type KeyRange, textOfBytes } from './keyBytes'
+import { type KeyBounds, textOfBytes } from './keyBytes'
 import { kubernetesPrefixesOf } from './kubernetesPrefixes'
 import type { Scope } from './scope'
 
@@ -17,7 +17,7 @@ export function recordedIn(scope: Scope, cluster: ClusterRow, epochs: readonly n
 }
 
 /** The error for a key or prefix that is entirely outside the scope of an epoch, or null. */
-export function outOfScope(scope: Scope, cluster: ClusterRow, epoch: number, range: KeyRange): AppError | null {
+export function outOfScope(scope: Scope, cluster: ClusterRow, epoch: number, range: KeyBounds): AppError | null {
   const recorded = scopeOfEpoch(cluster, epoch)
   const isOneKey = range.to.length === range.from.length + 1
   const isRecorded = isOneKey

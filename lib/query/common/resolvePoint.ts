@@ -4,7 +4,7 @@ import { minBigInt } from '../../core/int64'
 import type { ClusterRow, EpochRow } from '../../store/store'
 import { type CoveredStateRange, stateCoverage, withGapsOf } from './coverage'
 import { parseInstant, timeOrNull } from './instant'
-import type { KeyRange } from './keyBytes'
+import type { KeyBounds } from './keyBytes'
 import { outOfScope } from './recordedScope'
 import { snapshotOf } from './recordedSnapshot'
 import type { Scope } from './scope'
@@ -21,7 +21,7 @@ export interface PointOptions {
   readonly parameter?: string
   readonly epoch?: number | undefined
   /** The requested keys. Gaps that affect only other keys are ignored. Defaults to all keys. */
-  readonly range?: KeyRange | undefined
+  readonly range?: KeyBounds | undefined
 }
 
 /** A time up to this far in the future counts as now, because a browser's clock can be ahead. */

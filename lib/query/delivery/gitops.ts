@@ -10,7 +10,7 @@ import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
 import { changedMetadata } from './changedMetadata'
 import { namedObjectAt } from './namedObject'
-import { commitUrl, originOf, type Sync, type SyncSource, sourceOf, syncAt, toolManagers } from './syncs'
+import { commitUrl, originOf, type Sync, type SyncSource, syncAt, syncSourceOf, toolManagers } from './syncs'
 
 /** Links a change to the Argo CD or Flux sync that made it, or marks it as made by someone else. */
 
@@ -42,7 +42,7 @@ export async function gitops(scope: Scope, input: InputOf<'gitops'>): Promise<Gi
     return unmanaged
   const { labels, annotations, isOwned } = await changedMetadata(scope, cluster, change)
   // An owned object is not attributed to a tool, because operators copy their labels and annotations to it.
-  const found = isOwned ? null : sourceOf(change.name, labels, annotations)
+  const found = isOwned ? null : syncSourceOf(change.name, labels, annotations)
   if (found === null) return unmanaged
   const history = new History(scope, cluster, change)
   const key = (await namedObjectAt(scope, cluster, change, found))?.key ?? null

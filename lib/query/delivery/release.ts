@@ -12,7 +12,7 @@ import { rolloutsAsOf } from '../workloads/rolloutSpans'
 import { changedMetadata } from './changedMetadata'
 import { namedObjectAt } from './namedObject'
 import { releasePrefix, releaseRevisions } from './releases'
-import { sourceOf } from './syncs'
+import { syncSourceOf } from './syncs'
 
 /** Reports what one Helm operation changed in the cluster, and how its workloads rolled out. */
 
@@ -101,7 +101,7 @@ async function ownChanges(
   for (const { row, annotations, labels } of candidates) {
     const target = annotations['meta.helm.sh/release-namespace']
     if (annotations['meta.helm.sh/release-name'] !== name || target === undefined || targets.has(target)) continue
-    const source = sourceOf(row.name, labels, annotations)
+    const source = syncSourceOf(row.name, labels, annotations)
     if (source?.kind !== 'HelmRelease') continue
     const helmRelease = (await namedObjectAt(scope, cluster, row, source))?.object ?? {}
     const [storage] = ['spec', 'status'].flatMap(

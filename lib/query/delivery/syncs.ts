@@ -17,7 +17,7 @@ export interface SyncSource {
 /** The field managers of a sync. `argocd-server` is not one: it writes the edits that users make in Argo CD's UI. */
 export const toolManagers = { 'Argo CD': /^argocd-(application-)?controller$/, Flux: /^(kustomize|helm)-controller$/ }
 
-export function sourceOf(objectName: string | null, labels: Labels, annotations: Labels): SyncSource | null {
+export function syncSourceOf(objectName: string | null, labels: Labels, annotations: Labels): SyncSource | null {
   for (const [kind, group] of [
     ['HelmRelease', 'helm'],
     ['Kustomization', 'kustomize'],

@@ -1,4 +1,4 @@
-import type { Version } from './version'
+import type { ObjectVersion } from './version'
 
 /** A change to an object or, if `state` is set, a state that the object entered at this revision. */
 export interface CausalStep {
@@ -21,7 +21,7 @@ export interface ObjectFinding {
   readonly summary: string
   /** The revision at which the symptom began. */
   readonly since: bigint
-  readonly subject: Pick<Version, 'key'>
+  readonly subject: Pick<ObjectVersion, 'key'>
   cause(): Promise<Chain>
 }
 
@@ -43,7 +43,7 @@ export const stateOf = ({ key }: Pick<CausalStep, 'key'>, revision: bigint, stat
 export const rootOf = (chain: Chain): CausalStep | undefined => (chain.isRooted ? chain.steps[0] : undefined)
 
 export function problem(
-  subject: Pick<Version, 'key'>,
+  subject: Pick<ObjectVersion, 'key'>,
   since: bigint,
   reason: string,
   summary: string,

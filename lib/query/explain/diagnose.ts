@@ -14,9 +14,9 @@ import { claimFinding, volumeFinding } from './rules/storage'
 import { terminatingFinding } from './rules/terminating'
 import { webhookFinding } from './rules/webhookFailure'
 import { workloadFinding } from './rules/workload'
-import type { Version } from './version'
+import type { ObjectVersion } from './version'
 
-type Check = (history: ObjectHistory, version: Version, at: bigint) => Promise<ObjectFinding | null>
+type Check = (history: ObjectHistory, version: ObjectVersion, at: bigint) => Promise<ObjectFinding | null>
 
 /** The symptom check of each resource. Other resources are checked for their references and as workloads. */
 const checks: Readonly<Record<string, Check>> = {

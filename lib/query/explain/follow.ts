@@ -2,7 +2,7 @@ import { isGone } from '../../kubernetes/dependencies/paths'
 import { type Chain, noCause, type ObjectFinding } from './chain'
 import { lastBreakOf } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
-import type { ObjectChange, Version } from './version'
+import type { ObjectChange, ObjectVersion } from './version'
 
 /** Lets one rule call another. Rules are recursive, so these calls go through `history.rules`. */
 
@@ -10,8 +10,11 @@ import type { ObjectChange, Version } from './version'
 export const originOf = async (history: ObjectHistory, change: ObjectChange | null | undefined): Promise<Chain> =>
   change == null ? noCause : history.rules.traceChange(history, change)
 
-export const podsProblemOf = (history: ObjectHistory, workload: Version, at: bigint): Promise<ObjectFinding | null> =>
-  history.rules.podsFinding(history, workload, at)
+export const podsProblemOf = (
+  history: ObjectHistory,
+  workload: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> => history.rules.podsFinding(history, workload, at)
 
 /** Returns a Service's problem. It checks each Service only once, as two applications can call each other. */
 export async function backendProblemOf(history: ObjectHistory, namespace: string, name: string, at: bigint) {

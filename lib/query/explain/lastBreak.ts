@@ -3,7 +3,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import type { ChangeRow } from '../../store/store'
 import { bytesOfText, prefixRange } from '../common/keyBytes'
 import { keyTextOf, type ObjectHistory } from './objectHistory'
-import type { ObjectChange, Version } from './version'
+import type { ObjectChange, ObjectVersion } from './version'
 
 /**
  * The search that all rules share. A rule describes a problem as a condition on a few objects, such as "the ConfigMap
@@ -38,7 +38,7 @@ const maxScannedRevisions = 300_000n
 export const specOf = ({ key }: { readonly key: string }): KeySource => ({ key, isSpecOnly: true })
 export const specsUnder = (key: string): KeySource => ({ key, isPrefix: true, isSpecOnly: true })
 
-export async function changeOf(history: ObjectHistory, row: ChangeRow): Promise<ObjectChange> {
+export async function readObjectChange(history: ObjectHistory, row: ChangeRow): Promise<ObjectChange> {
   const key = keyTextOf(row)
   const [before, after] = await Promise.all([history.at(key, row.revision - 1n), history.at(key, row.revision)])
   return { key, revision: row.revision, atMs: row.atMs, row, before, after }
@@ -70,9 +70,9 @@ export function lastBreakOf(
 /** Returns the version in which the object last entered the state. */
 export async function onsetOf(
   history: ObjectHistory,
-  version: Version,
+  version: ObjectVersion,
   isInState: (object: JsonObject) => boolean,
-): Promise<Version> {
+): Promise<ObjectVersion> {
   const found = await firstSeen(history, [{ key: version.key }], version.revision, (objects) => {
     const object = objects.get(version.key)
     return object !== null && isInState(object)
@@ -145,7 +145,7 @@ export async function firstSeen(
       if (before === null) some.delete(key)
       else if (key.startsWith(prefix)) some.set(key, before.object)
     }
-    if (!isBroken(objects)) return changeOf(history, row)
+    if (!isBroken(objects)) return readObjectChange(history, row)
   }
   history.isIncomplete = true
   return null
@@ -156,5 +156,5 @@ export async function editsOf(history: ObjectHistory, key: string, after: bigint
   history.examined.add(key)
   const filter = { key: bytesOfText(key), significances: specWrites, fromRevision: after + 1n, toRevision: through }
   const rows = await history.changes(filter, 100)
-  return Promise.all(rows.toReversed().map((row) => changeOf(history, row)))
+  return Promise.all(rows.toReversed().map((row) => readObjectChange(history, row)))
 }

@@ -1,6 +1,6 @@
 import { AppError } from '../../core/errors'
 import { builtInResources } from '../../kubernetes/decode/builtInResources'
-import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { storagePrefix } from '../../kubernetes/decode/storagePrefix'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
@@ -8,7 +8,7 @@ import type { ChangeFilter, ChangeRow, ClusterRow, ValueRow } from '../../store/
 import { bytesOfText, prefixRange } from '../common/keyBytes'
 import type { Scope } from '../common/scope'
 import type { Chain, ObjectFinding } from './chain'
-import type { ObjectChange, Version } from './version'
+import type { ObjectChange, ObjectVersion } from './version'
 
 export interface ExplainPoint {
   readonly epoch: number
@@ -20,7 +20,7 @@ export interface ExplainPoint {
 interface RecursiveRules {
   traceChange(history: ObjectHistory, change: ObjectChange): Promise<Chain>
   backendFinding(history: ObjectHistory, namespace: string, name: string, at: bigint): Promise<ObjectFinding | null>
-  podsFinding(history: ObjectHistory, workload: Version, at: bigint): Promise<ObjectFinding | null>
+  podsFinding(history: ObjectHistory, workload: ObjectVersion, at: bigint): Promise<ObjectFinding | null>
 }
 
 const maxListed = 2_000
@@ -29,7 +29,7 @@ const groupOfResource = new Map([...builtInResources.values()].map(({ resource, 
 export const keyTextOf = ({ key }: { readonly key: Uint8Array }): string => Buffer.from(key).toString('utf8')
 
 interface Listed {
-  readonly versions: Map<string, { epoch: string; revision: bigint; version: Promise<Version | null> }>
+  readonly versions: Map<string, { epoch: string; revision: bigint; version: Promise<ObjectVersion | null> }>
   /** How many objects were read for lists. */
   reads: number
 }
@@ -98,19 +98,19 @@ export class ObjectHistory {
   }
 
   /** Null if the object did not exist at the revision. */
-  at(key: string, revision: bigint): Promise<Version | null> {
+  at(key: string, revision: bigint): Promise<ObjectVersion | null> {
     return this.cached(`version ${revision} ${key}`, async () => {
       const row = await this.rowAt(key, revision)
       return row === null || row.op === 'delete' ? null : versionOf(row)
     })
   }
 
-  get(resource: string, namespace: string | null, name: string, revision: bigint): Promise<Version | null> {
+  get(resource: string, namespace: string | null, name: string, revision: bigint): Promise<ObjectVersion | null> {
     return this.at(this.keyOf(resource, namespace, name), revision)
   }
 
   /** The objects under a prefix at the revision. Returns null if there are too many. */
-  list(prefix: string, revision: bigint): Promise<Version[] | null> {
+  list(prefix: string, revision: bigint): Promise<ObjectVersion[] | null> {
     return this.cached(`list ${revision} ${prefix}`, async () => {
       const page = { limit: maxListed + 1, afterKey: null }
       const keys = await this.scope.reader.keysAt(this.cluster, this.now.epoch, revision, prefixRange(prefix), page)
@@ -134,12 +134,12 @@ export class ObjectHistory {
     })
   }
 
-  async all(resource: string, namespace: string | null, revision: bigint): Promise<Version[]> {
+  async all(resource: string, namespace: string | null, revision: bigint): Promise<ObjectVersion[]> {
     return (await this.list(this.keyOf(resource, namespace), revision)) ?? []
   }
 
   /** The Events about an object, newest first, including expired ones. */
-  events({ namespace, name, object }: Version, revision: bigint): Promise<Version[]> {
+  events({ namespace, name, object }: ObjectVersion, revision: bigint): Promise<ObjectVersion[]> {
     const prefix = this.keyOf('events', namespace ?? 'default', `${name}.`)
     return this.cached(`events ${revision} ${prefix} ${object.kind}`, async () => {
       const range = { from: 0n, to: revision, limit: 50 }
@@ -211,11 +211,11 @@ export class ObjectHistory {
 type StoredVersion = Pick<ValueRow, 'key' | 'resource' | 'namespace' | 'name' | 'revision' | 'atMs' | 'value'> &
   Partial<Pick<ValueRow, 'fingerprint'>>
 
-function versionOf(row: StoredVersion): Version {
+function versionOf(row: StoredVersion): ObjectVersion {
   const { namespace, revision, atMs } = row
   const [key, resource] = [keyTextOf(row), row.resource ?? '']
   const name = row.name ?? key
-  const object = (row.value && decodeValue(row.value).object) ?? secretOf(row) ?? { metadata: { name } }
+  const object = (row.value && decodeCached(row.value).object) ?? secretOf(row) ?? { metadata: { name } }
   return { key, resource, namespace, name, revision, atMs, object }
 }
 

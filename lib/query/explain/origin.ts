@@ -4,13 +4,13 @@ import { replicasOf } from '../../kubernetes/dependencies/podSpec'
 import { matchesSelector } from '../../kubernetes/dependencies/selectors'
 import { type Chain, firstRooted, leadingTo, noCause, rootedAt } from './chain'
 import { isByPerson, originOf } from './follow'
-import { changeOf, editsOf, lastBreakOf, specOf } from './lastBreak'
+import { editsOf, lastBreakOf, readObjectChange, specOf } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
 import { autoscalerOf, hasSameTemplate, ownerOf } from './ownership'
 import { deletionCause } from './rules/deletion'
 import { taintCause } from './rules/nodeState'
 import { soleCause, suspectsIn } from './suspects'
-import type { ObjectChange, Version } from './version'
+import type { ObjectChange, ObjectVersion } from './version'
 
 /** A controller reacts to its owner's change within this time. */
 const reactionMs = 120_000
@@ -56,10 +56,10 @@ async function aggregationCause(
   const selectors = objectsIn(after?.object, 'aggregationRule.clusterRoleSelectors')
   if (selectors.length === 0) return noCause
   const filter = { resources: ['clusterroles'], fromMs: atMs - reactionMs, toRevision: revision - 1n }
-  const changes = await Promise.all((await history.changes(filter, 20)).map((row) => changeOf(history, row)))
+  const changes = await Promise.all((await history.changes(filter, 20)).map((row) => readObjectChange(history, row)))
   const lacks = (rules: readonly JsonObject[]) => (rule: JsonObject) => !rules.some((one) => isSame(one, rule))
   const lost = objectsIn(before?.object, 'rules').filter(lacks(objectsIn(after?.object, 'rules')))
-  const suppliedBy = (role: Version | null) =>
+  const suppliedBy = (role: ObjectVersion | null) =>
     role && selectors.some((one) => matchesSelector(one, labelsOf(role.object))) ? objectsIn(role.object, 'rules') : []
   const withdraws = (part: ObjectChange) =>
     lost.some((rule) => !lacks(suppliedBy(part.before))(rule) && lacks(suppliedBy(part.after))(rule))

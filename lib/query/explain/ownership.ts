@@ -10,7 +10,7 @@ import { bytesOfText } from '../common/keyBytes'
 import { descendantsOf, textOfKey } from '../workloads/descendants'
 import type { KeySource } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
-import type { Version } from './version'
+import type { ObjectVersion } from './version'
 
 /** Finds the owners of an object and the Pods of a workload, as they were at a revision. */
 
@@ -31,7 +31,11 @@ export async function keyOfKind(
 }
 
 /** The controlling owner. If it was deleted, its last version. */
-export async function ownerOf(history: ObjectHistory, owned: Version, revision: bigint): Promise<Version | null> {
+export async function ownerOf(
+  history: ObjectHistory,
+  owned: ObjectVersion,
+  revision: bigint,
+): Promise<ObjectVersion | null> {
   const reference = controllerOf(owned.object)
   if (reference === null) return null
   const key = await keyOfKind(history, reference, owned.namespace)
@@ -39,7 +43,7 @@ export async function ownerOf(history: ObjectHistory, owned: Version, revision: 
   return row && history.at(key, row.op === 'delete' ? row.revision - 1n : revision)
 }
 
-export async function createdAt(history: ObjectHistory, { key, revision }: Version): Promise<bigint> {
+export async function createdAt(history: ObjectHistory, { key, revision }: ObjectVersion): Promise<bigint> {
   const row = await history.rowAt(key, revision)
   if (row !== null && row.createRevision > 0n) return row.createRevision
   const [first] = await history.changes({ key: bytesOfText(key), ops: ['create'], toRevision: revision }, 1)
@@ -47,7 +51,11 @@ export async function createdAt(history: ObjectHistory, { key, revision }: Versi
 }
 
 /** The object in which users edit a Pod's template: the Deployment of a ReplicaSet, or the CronJob of a Job. */
-export async function workloadOf(history: ObjectHistory, start: Version, revision: bigint): Promise<Version> {
+export async function workloadOf(
+  history: ObjectHistory,
+  start: ObjectVersion,
+  revision: bigint,
+): Promise<ObjectVersion> {
   let workload = start
   for (let depth = 0; depth < maxOwnerDepth; depth++) {
     const owner = await ownerOf(history, workload, revision)
@@ -69,7 +77,7 @@ export function hasSameTemplate(a: JsonObject | null, b: JsonObject | null): boo
 /** Returns a `KeySource` for `lastBreak`: the Pod's workload, up to the template that the Pod was created from. */
 export async function templateSourceOf(
   history: ObjectHistory,
-  pod: Version,
+  pod: ObjectVersion,
 ): Promise<Required<Pick<KeySource, 'until'>> & KeySource> {
   const created = await createdAt(history, pod)
   const workload = await workloadOf(history, pod, pod.revision)
@@ -94,7 +102,7 @@ export interface PodLifetime {
   readonly steps: readonly PodStepRow[]
 }
 
-function findTracked(history: ObjectHistory, { key }: Version) {
+function findTracked(history: ObjectHistory, { key }: ObjectVersion) {
   return history.cached(`tracked ${key}`, () =>
     history.scope.reader.findTracked(history.cluster, history.now.epoch, { key: bytesOfText(key) }),
   )
@@ -103,7 +111,7 @@ function findTracked(history: ObjectHistory, { key }: Version) {
 /** The derived health of a workload up to the revision, oldest first. Empty if the object is not tracked. */
 export async function healthStepsOf(
   history: ObjectHistory,
-  workload: Version,
+  workload: ObjectVersion,
   to: bigint,
 ): Promise<readonly WorkloadStepRow[]> {
   const tracked = await findTracked(history, workload)
@@ -115,7 +123,12 @@ export async function healthStepsOf(
 }
 
 /** The newest Pods that the workload owned in [from, to], oldest first. */
-export function podsOf(history: ObjectHistory, workload: Version, from: bigint, to: bigint): Promise<PodLifetime[]> {
+export function podsOf(
+  history: ObjectHistory,
+  workload: ObjectVersion,
+  from: bigint,
+  to: bigint,
+): Promise<PodLifetime[]> {
   return history.cached(`pods ${from} ${to} ${workload.key}`, async () => {
     const { scope, cluster, now } = history
     // A ReplicaSet or Job with an owner has no records of its own, so use those of the owner.
@@ -137,11 +150,19 @@ export function podsOf(history: ObjectHistory, workload: Version, from: bigint, 
   })
 }
 
-export async function livePodsOf(history: ObjectHistory, workload: Version, revision: bigint): Promise<PodLifetime[]> {
+export async function livePodsOf(
+  history: ObjectHistory,
+  workload: ObjectVersion,
+  revision: bigint,
+): Promise<PodLifetime[]> {
   return (await podsOf(history, workload, revision, revision)).filter(({ ended }) => ended === null)
 }
 
-export async function autoscalerOf(history: ObjectHistory, { namespace, name, object }: Version, revision: bigint) {
+export async function autoscalerOf(
+  history: ObjectHistory,
+  { namespace, name, object }: ObjectVersion,
+  revision: bigint,
+) {
   return (await history.all('horizontalpodautoscalers', namespace, revision)).find(
     (one) =>
       textIn(one.object, 'spec.scaleTargetRef.kind') === object.kind &&

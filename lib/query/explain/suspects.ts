@@ -3,9 +3,9 @@ import { isGone, isSame, labelsOf } from '../../kubernetes/dependencies/paths'
 import { type Difference, differences } from '../../kubernetes/describe/differences'
 import { type CausalStep, type Chain, noCause } from './chain'
 import { originOf } from './follow'
-import { changeOf, editsOf } from './lastBreak'
+import { editsOf, readObjectChange } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
-import type { ObjectChange, Version } from './version'
+import type { ObjectChange, ObjectVersion } from './version'
 
 /**
  * Finds a cause when the logic involved cannot be evaluated, such as CEL, a webhook or an application. Every relevant
@@ -41,7 +41,7 @@ export function unreverted(suspects: readonly Suspect[]): Suspect[] {
 
 /** Returns the changes that altered the fields that `project` selects, and that were not reverted later. */
 export function lastingChanges(changes: readonly ObjectChange[], project: Projection): ObjectChange[] {
-  const of = (version: Version | null) => project(version?.object ?? null)
+  const of = (version: ObjectVersion | null) => project(version?.object ?? null)
   return unreverted(
     changes.map((change) => ({ change, found: differences(of(change.before), of(change.after), [], maxDifferences) })),
   ).map(({ change }) => change)
@@ -67,7 +67,7 @@ export async function limitRangeEdits(
 ): Promise<ObjectChange[]> {
   const filter = { resources: ['limitranges'], namespaces: [namespace ?? ''], fromRevision: after + 1n, toRevision: at }
   const rows = (await history.changes(filter, 100)).toReversed()
-  return lastingChanges(await Promise.all(rows.map((row) => changeOf(history, row))), project)
+  return lastingChanges(await Promise.all(rows.map((row) => readObjectChange(history, row))), project)
 }
 
 /** Blames the only suspect. Several suspects are listed as recent changes instead. */

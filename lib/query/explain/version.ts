@@ -2,7 +2,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import type { ChangeRow } from '../../store/store'
 
 /** A decoded version of an object. If the value cannot be read, `object` has only a name and no `kind`. */
-export interface Version {
+export interface ObjectVersion {
   readonly key: string
   readonly resource: string
   readonly namespace: string | null
@@ -17,6 +17,6 @@ export interface ObjectChange {
   readonly revision: bigint
   readonly atMs: number
   readonly row: ChangeRow
-  readonly before: Version | null
-  readonly after: Version | null
+  readonly before: ObjectVersion | null
+  readonly after: ObjectVersion | null
 }

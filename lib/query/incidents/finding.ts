@@ -1,6 +1,6 @@
 import type { CauseEvidence, CauseKind, Incident } from '../../contract'
 import { formatMetric } from '../../format/units'
-import { type LogLine, textOf } from './timeline/logLines'
+import { type TimelineLogLine, textOf } from './timeline/logLines'
 import { type Signal, signals } from './timeline/signals'
 import type { Span } from './timeline/span'
 import { meanOf, middle, type Timeline } from './timeline/timeline'
@@ -65,7 +65,7 @@ export function metricClue(weight: number, signal: Signal, text: string): Clue {
 
 const maxQuoteLength = 240
 
-export function logClue(weight: number, line: LogLine | undefined): Clue | false {
+export function logClue(weight: number, line: TimelineLogLine | undefined): Clue | false {
   if (line === undefined) return false
   const text = textOf(line)
   const quote = text.length > maxQuoteLength ? `${text.slice(0, maxQuoteLength)}…` : text
@@ -77,7 +77,11 @@ export function listText(items: readonly string[]): string {
 }
 
 /** Compares a signal on some members in a period with the time before and with the other members. */
-export function compare(timeline: Timeline, signal: Signal, where: Span & { readonly members: readonly string[] }) {
+export function compareWithBaseline(
+  timeline: Timeline,
+  signal: Signal,
+  where: Span & { readonly members: readonly string[] },
+) {
   const { label, unit } = signals[signal]
   const { members } = where
   const during = meanOf(members.map((member) => timeline.mean(signal, member, where)))

@@ -2,7 +2,7 @@ import type { Incident } from '../../contract'
 import { classificationOf } from '../../contract/clusters/leaderTransition'
 import { formatCount, formatDuration, formatShare } from '../../format/units'
 import { quorumLossesOf } from './detectors/quorumLost'
-import { compare, listText } from './finding'
+import { compareWithBaseline, listText } from './finding'
 import { episodesWhere, surgeOf, sustainedMs } from './timeline/episodes'
 import { leaderlessSpans, outagesOf } from './timeline/outages'
 import { lengthOf, type Span } from './timeline/span'
@@ -49,7 +49,7 @@ function slowReads(timeline: Timeline): Symptom[] {
     ...episodes(isBad).map((episode) => ({ ...episode, opens: warnIfSustained(episode) })),
     ...episodes(isSlower).flatMap((episode) => (episode.activeMs >= sustainedMs ? { ...episode, opens: null } : [])),
   ].map((episode) => {
-    const reads = compare(timeline, 'readLatency', episode)
+    const reads = compareWithBaseline(timeline, 'readLatency', episode)
     const total = (signal: 'readFailures' | 'readProbes') =>
       sumOf(episode.members.map((member) => timeline.total(signal, member, episode)))
     const failedShare = total('readFailures') / total('readProbes')

@@ -5,7 +5,7 @@ import { controllerOf, labelsIn, metadataOf } from '../../kubernetes/kinds/ident
 import type { ClusterRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { namedObjectAt } from '../delivery/namedObject'
-import { type SyncSource, sourceOf, toolManagers } from '../delivery/syncs'
+import { type SyncSource, syncSourceOf, toolManagers } from '../delivery/syncs'
 
 /** Names the controllers and tools that manage these objects, and that would therefore undo a rollback. */
 export async function overwriteWarnings(
@@ -32,7 +32,7 @@ export async function overwriteWarnings(
       warnings.add(`${owner.kind} ${owner.name} controls this object and may undo the rollback.`)
       continue
     }
-    const source = sourceOf(textAt(metadata, 'name'), labelsIn(metadata, 'labels'), annotations)
+    const source = syncSourceOf(textAt(metadata, 'name'), labelsIn(metadata, 'labels'), annotations)
     const definition = source && (await definitionOf(source))
     const isWriter = source && managersOf(object).some(({ manager }) => toolManagers[source.tool].test(manager))
     const release = annotations['meta.helm.sh/release-name']

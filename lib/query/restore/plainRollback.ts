@@ -4,7 +4,7 @@ import { badRequest } from '../../core/errors'
 import { isKubernetesProtobuf } from '../../kubernetes/decode/decodeObject'
 import type { ClusterRow, DifferenceRow, RevisionAt, ValueRow } from '../../store/store'
 import { recognizeVersions } from '../applications/withoutNoise'
-import type { KeyRange } from '../common/keyBytes'
+import type { KeyBounds } from '../common/keyBytes'
 import { recordedIn } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
 
@@ -29,7 +29,7 @@ const limits = { keys: 20_000, bytes: 64 * 1024 * 1024 } as const
 export async function planRollback(
   scope: Scope,
   cluster: ClusterRow,
-  { range, to, isOneKey }: { readonly range: KeyRange; readonly to: RevisionAt; readonly isOneKey: boolean },
+  { range, to, isOneKey }: { readonly range: KeyBounds; readonly to: RevisionAt; readonly isOneKey: boolean },
 ): Promise<RollbackPlan> {
   const { epoch = 1, storedRevision = 0n } = cluster.epochs.at(-1) ?? {}
   const from = { epoch, revision: storedRevision }

@@ -1,7 +1,7 @@
 import type { ClusterRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { isScaling, rolloutsAsOf } from '../workloads/rolloutSpans'
-import { type Family, family, type Sample } from './prometheusText'
+import { type ExportedSample, type Family, family } from './prometheusText'
 
 /** Each leader change and rollout gets a short-lived series. Its value is the event's time, for Grafana annotations. */
 
@@ -37,7 +37,7 @@ export async function eventFamilies(scope: Scope): Promise<Family[]> {
   ]
 }
 
-async function recentLeaderChanges({ reader, nowMs }: Scope, cluster: ClusterRow): Promise<Sample[]> {
+async function recentLeaderChanges({ reader, nowMs }: Scope, cluster: ClusterRow): Promise<ExportedSample[]> {
   const changes = await reader.leaderChanges(cluster, nowMs - windowMs, nowMs)
   const samples = changes.map(({ term, toName, toMemberId, planned, atMs }) => ({
     labels: { cluster: cluster.name, term: String(term), leader: toName || toMemberId, planned: String(planned) },
@@ -48,7 +48,7 @@ async function recentLeaderChanges({ reader, nowMs }: Scope, cluster: ClusterRow
   return [...byLabels.values()].sort((a, b) => b.value - a.value).slice(0, maxEvents)
 }
 
-async function recentRollouts({ reader, nowMs }: Scope, cluster: ClusterRow): Promise<Sample[]> {
+async function recentRollouts({ reader, nowMs }: Scope, cluster: ClusterRow): Promise<ExportedSample[]> {
   const current = cluster.epochs.at(-1)
   if (current === undefined) return []
   const { epoch, storedRevision: to } = current

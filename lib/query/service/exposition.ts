@@ -5,7 +5,7 @@ import { channelFamilies } from './channelFamilies'
 import { listClusters } from './clusters'
 import { eventFamilies } from './eventFamilies'
 import { health } from './health'
-import { type Family, family, printFamilies, type Sample, withLabel } from './prometheusText'
+import { type ExportedSample, type Family, family, printFamilies, withLabel } from './prometheusText'
 import { loopSampleMs, type ServerContext } from './serverContext'
 
 /** Renders cluster and etcdscope metrics in the Prometheus text format. Unknown values are omitted instead of 0. */
@@ -72,7 +72,7 @@ async function alertFamilies({ reader }: Scope): Promise<Family[]> {
   ]
 }
 
-async function leaderChangeCounts(scope: Scope): Promise<Sample[]> {
+async function leaderChangeCounts(scope: Scope): Promise<ExportedSample[]> {
   const rows = (await scope.reader.clusters()).filter(({ storageError }) => storageError === undefined)
   const all = await Promise.all(
     rows.map(async (row) => {
@@ -93,7 +93,7 @@ const unobservedStates: ReadonlySet<Cluster['state']> = new Set(['stopped', 'arc
 
 function clusterFamilies(clusters: readonly Cluster[]): Family[] {
   const gauge = (name: string, help: string, value: (cluster: Cluster) => number | string | boolean | null) => {
-    const samples = clusters.flatMap((cluster): Sample[] => {
+    const samples = clusters.flatMap((cluster): ExportedSample[] => {
       const known = value(cluster)
       return known === null ? [] : [{ labels: { cluster: cluster.name }, value: Number(known) }]
     })

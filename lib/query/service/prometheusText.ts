@@ -1,6 +1,6 @@
 /** The text format 0.0.4 of Prometheus: https://prometheus.io/docs/instrumenting/exposition_formats/ */
 
-export interface Sample {
+export interface ExportedSample {
   readonly labels: Readonly<Record<string, string>>
   readonly value: number
 }
@@ -11,14 +11,14 @@ export interface Family {
   readonly help: string
   /** The label names are declared, because the Grafana dashboard and metrics reference need them without samples. */
   readonly labelNames: readonly string[]
-  readonly samples: readonly Sample[]
+  readonly samples: readonly ExportedSample[]
 }
 
 export function family(
   name: string,
   type: Family['type'],
   help: string,
-  samples: readonly Sample[],
+  samples: readonly ExportedSample[],
   labelNames: readonly string[] = [],
 ): Family {
   return { name, type, help, labelNames, samples }
@@ -41,7 +41,7 @@ function printFamily({ name, type, help, samples }: Family): string {
   return `# HELP ${name} ${escapeHelp(help)}\n# TYPE ${name} ${type}\n${lines.join('\n')}\n`
 }
 
-function printLabels(labels: Sample['labels']): string {
+function printLabels(labels: ExportedSample['labels']): string {
   const pairs = Object.entries(labels).map(([name, value]) => `${name}="${escapeLabel(value)}"`)
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`
 }

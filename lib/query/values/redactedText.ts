@@ -1,6 +1,6 @@
 import type { ResponseOf } from '../../contract'
 import type { ValueRow } from '../../store/store'
-import { entriesOf, fingerprintOf } from './value'
+import { entriesOf, storedFingerprintOf } from './value'
 
 type Redacted = NonNullable<ResponseOf<'value'>['redacted']>
 
@@ -9,7 +9,7 @@ type Redacted = NonNullable<ResponseOf<'value'>['redacted']>
  * the entire value, followed by one line per known entry.
  */
 export function redactedText(row: ValueRow): string {
-  return redactedLines({ fingerprint: fingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) })
+  return redactedLines({ fingerprint: storedFingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) })
 }
 
 /** Like `redactedText`, for the `redacted` field of an API response. */

@@ -61,7 +61,7 @@ function contentOf(row: ValueRow, raw: boolean): Content {
   if (row.value === null) {
     return {
       encoding: 'binary',
-      redacted: { fingerprint: fingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) },
+      redacted: { fingerprint: storedFingerprintOf(row), valueBytes: row.valueBytes, entries: entriesOf(row) },
       truncated: false,
       // A Secret is always reported as ready. Its status depends only on deletionTimestamp, which is not stored.
       status: row.resource === 'secrets' ? alwaysReady() : null,
@@ -93,7 +93,7 @@ function contentOf(row: ValueRow, raw: boolean): Content {
 }
 
 /** Returns the fingerprint of the entire value in hex, or an empty string if there is none. */
-export function fingerprintOf(row: ValueRow): string {
+export function storedFingerprintOf(row: ValueRow): string {
   return row.fingerprint ? Buffer.from(readFingerprint(row.fingerprint).whole).toString('hex') : ''
 }
 

@@ -12,7 +12,7 @@ import { identityOf } from './items'
 import type { EpochSpan } from './span'
 
 /** Converts a workload's explanation to the simpler `cause` field, which older API clients use. */
-export async function causeOf(
+export async function workloadCauseOf(
   scope: Scope,
   cluster: ClusterRow,
   span: EpochSpan,

@@ -1,4 +1,4 @@
-import type { KeyName, OwnedRow } from '../../store/interfaces/workloads'
+import type { OwnedRow, StoredKeyName } from '../../store/interfaces/workloads'
 import type { SpanSource } from './span'
 
 /** The objects that a workload owned in a range, directly or indirectly, including deleted ones. */
@@ -8,7 +8,7 @@ export interface Descendants {
   /** The lifetimes of the newest Pods, oldest first. */
   readonly pods: readonly OwnedRow[]
   readonly podsTotal: number
-  readonly names: ReadonlyMap<number, KeyName>
+  readonly names: ReadonlyMap<number, StoredKeyName>
 }
 
 const maxListedPods = 500
@@ -49,6 +49,6 @@ export function endedBy(row: OwnedRow, to: bigint): boolean {
   return row.toRevision !== null && row.toRevision <= to
 }
 
-export function textOfKey(name: KeyName | undefined): string {
+export function textOfKey(name: StoredKeyName | undefined): string {
   return name === undefined ? '' : Buffer.from(name.key).toString('utf8')
 }

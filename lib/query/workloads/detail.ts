@@ -1,10 +1,10 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
-import type { KeyName, TrackedRow, WorkloadStepRow } from '../../store/interfaces/workloads'
+import type { StoredKeyName, TrackedRow, WorkloadStepRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
-import { causeOf } from './cause'
+import { workloadCauseOf } from './cause'
 import { staleConfig, workloadConfig } from './config'
 import { descendantsOf } from './descendants'
 import { eventsAbout } from './events'
@@ -43,7 +43,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     revision: String(to),
     derivedThrough: String((await reader.derivedThrough(cluster, epoch)) ?? 0n),
     current: current && { ...current, insights: [...current.insights, ...staleConfig(config)] },
-    cause: exists ? await causeOf(scope, cluster, span, { ...found, step: last }) : null,
+    cause: exists ? await workloadCauseOf(scope, cluster, span, { ...found, step: last }) : null,
     deletedAt: last?.status === 'gone' ? timeOf(last.atMs) : null,
     timeline: steps.map(timelineStep),
     truncated: read.length > maxSteps,
@@ -65,7 +65,7 @@ async function findWorkload(
   cluster: ClusterRow,
   { epoch }: EpochSpan,
   input: Pick<InputOf<'workload'>, 'kind' | 'namespace' | 'name'>,
-): Promise<KeyName & { kind: string; group: string }> {
+): Promise<StoredKeyName & { kind: string; group: string }> {
   const dot = input.kind.indexOf('.')
   const [kind, group] = dot === -1 ? [input.kind, null] : [input.kind.slice(0, dot), input.kind.slice(dot + 1)]
   const namespace = input.namespace === '-' ? null : input.namespace

@@ -1,9 +1,9 @@
 import type { WorkloadResponse } from '../../contract'
-import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { integerAt, objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { timeAt } from '../../kubernetes/kinds/identity'
-import type { KeyName, ObjectRow } from '../../store/interfaces/workloads'
+import type { ObjectRow, StoredKeyName } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { prefixRange } from '../common/keyBytes'
@@ -20,7 +20,7 @@ const maxOtherNames = 40
 
 export async function eventsAbout(
   { reader, cluster, span }: SpanSource,
-  workload: KeyName & { kind: string },
+  workload: StoredKeyName & { kind: string },
   { intermediates, pods, names }: Descendants,
 ): Promise<Pick<WorkloadResponse, 'events' | 'eventsCluster'>> {
   const workloadName = workload.name ?? ''
@@ -73,12 +73,12 @@ export async function eventsAbout(
   return { events: [], eventsCluster: null }
 }
 
-const decoded = (value: Uint8Array | null | undefined): JsonObject => (value && decodeValue(value).object) ?? {}
+const decoded = (value: Uint8Array | null | undefined): JsonObject => (value && decodeCached(value).object) ?? {}
 const regardingOf = (event: JsonObject) =>
   objectAt(event, objectAt(event, 'involvedObject').name === undefined ? 'regarding' : 'involvedObject')
 
 /** Returns the part of an object's key before the resource name. */
-export function prefixOf({ key, namespace, name }: Pick<KeyName, 'key' | 'namespace' | 'name'>): string | null {
+export function prefixOf({ key, namespace, name }: Pick<StoredKeyName, 'key' | 'namespace' | 'name'>): string | null {
   const text = Buffer.from(key).toString('utf8')
   const tail = `/${namespace === null ? '' : `${namespace}/`}${name ?? ''}`
   if (!text.endsWith(tail)) return null
@@ -90,7 +90,7 @@ export function prefixOf({ key, namespace, name }: Pick<KeyName, 'key' | 'namesp
 }
 
 export function eventOf(row: ObjectRow, wanted: ReadonlySet<string>): EventItem[] {
-  const object = row.value === null ? null : decodeValue(row.value).object
+  const object = row.value === null ? null : decodeCached(row.value).object
   if (object === null) return []
   const regarding = regardingOf(object)
   const name = textAt(regarding, 'name') ?? ''

@@ -1,11 +1,11 @@
 import type { Insight } from '../../contract'
 import { insightSeverity } from '../../format/insightSeverity'
 import { kindOfResource } from '../../kubernetes/kinds/kinds'
-import type { KeyName, StoredInsight } from '../../store/interfaces/workloads'
+import type { StoredInsight, StoredKeyName } from '../../store/interfaces/workloads'
 
 /** Converts stored insights (problems found in a workload) to messages, with the objects that they refer to. */
 
-export function insightItem(stored: StoredInsight, names: ReadonlyMap<number, KeyName>): Insight {
+export function insightItem(stored: StoredInsight, names: ReadonlyMap<number, StoredKeyName>): Insight {
   return {
     kind: stored.kind,
     severity: insightSeverity(stored.kind),
@@ -22,7 +22,7 @@ export function kindNameOf(resource: string | null): string {
   return kindOfResource(resource ?? '')?.kind ?? resource ?? ''
 }
 
-function objectOf({ resource, namespace, name, key }: KeyName): Insight['objects'][number] {
+function objectOf({ resource, namespace, name, key }: StoredKeyName): Insight['objects'][number] {
   return { kind: kindNameOf(resource), namespace, name: name ?? '', key: Buffer.from(key).toString('utf8') }
 }
 

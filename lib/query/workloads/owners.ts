@@ -1,6 +1,6 @@
 import type { OwnedObject } from '../../contract'
 import { controllerOf, metadataOf, timeAt } from '../../kubernetes/kinds/identity'
-import type { KeyName } from '../../store/interfaces/workloads'
+import type { StoredKeyName } from '../../store/interfaces/workloads'
 import { timeOf } from '../common/instant'
 import { textOfKey } from './descendants'
 import type { ObjectCache } from './objectCache'
@@ -13,7 +13,7 @@ const maxLevels = 4
 export async function ownersOf(
   { reader, cluster, span }: SpanSource,
   objects: ObjectCache,
-  workload: KeyName,
+  workload: StoredKeyName,
 ): Promise<OwnedObject[]> {
   const owners: OwnedObject[] = []
   let at = textOfKey(workload)

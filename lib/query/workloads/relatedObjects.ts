@@ -2,9 +2,9 @@ import type { OwnedObject, WorkloadResponse } from '../../contract'
 import { sliceFactsOf } from '../../kubernetes/kinds/endpointSlice'
 import { factsOf } from '../../kubernetes/kinds/facts'
 import { integerAt, objectAt, objectsAt, textAt } from '../../kubernetes/kinds/fields'
-import { groupOf } from '../../kubernetes/kinds/identity'
+import { apiGroupOf } from '../../kubernetes/kinds/identity'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
-import type { KeyName, OwnedRow } from '../../store/interfaces/workloads'
+import type { OwnedRow, StoredKeyName } from '../../store/interfaces/workloads'
 import { timeOf, timeOrNull } from '../common/instant'
 import { prefixRange } from '../common/keyBytes'
 import { type Descendants, endedBy, textOfKey } from './descendants'
@@ -23,7 +23,7 @@ type RelatedObjects = Pick<WorkloadResponse, 'ownership' | 'autoscaler' | 'volum
 
 export async function relatedObjectsOf(
   source: SpanSource,
-  workload: KeyName & { kind: string },
+  workload: StoredKeyName & { kind: string },
   descendants: Descendants,
   services: WorkloadResponse['services'],
 ): Promise<RelatedObjects> {
@@ -75,14 +75,14 @@ type ObjectDescription = Omit<OwnedObject, 'relation' | 'of' | 'from' | 'to'>
 async function describeObject(
   objects: ObjectCache | null,
   key: string,
-  name: KeyName | undefined,
+  name: StoredKeyName | undefined,
   exists: boolean,
 ): Promise<ObjectDescription> {
   const found = objects === null ? null : await objects.read(key)
   const status = found === null || !exists ? null : statusOf(found.object, found.row.atMs)
   return {
     kind: (found && textAt(found.object, 'kind')) ?? name?.resource ?? found?.row.resource ?? '',
-    group: found === null ? '' : groupOf(found.object.apiVersion),
+    group: found === null ? '' : apiGroupOf(found.object.apiVersion),
     resource: name?.resource ?? found?.row.resource ?? '',
     namespace: name?.namespace ?? found?.row.namespace ?? null,
     name: name?.name ?? found?.row.name ?? '',
@@ -145,7 +145,7 @@ async function nodeItems(
 async function autoscalerOf(
   { reader, cluster, span: { epoch, to } }: SpanSource,
   objects: ObjectCache,
-  workload: KeyName & { kind: string },
+  workload: StoredKeyName & { kind: string },
   prefix: string,
 ): Promise<WorkloadResponse['autoscaler']> {
   const range = prefixRange(`${prefix}horizontalpodautoscalers/${workload.namespace ?? ''}/`)

@@ -1,9 +1,9 @@
 import type { WorkloadResponse } from '../../contract'
-import { decodeValue } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { labelsIn, metadataOf, selects } from '../../kubernetes/kinds/identity'
-import type { KeyName, WorkloadStepRow } from '../../store/interfaces/workloads'
+import type { StoredKeyName, WorkloadStepRow } from '../../store/interfaces/workloads'
 import type { ChangeRow } from '../../store/store'
 import { timeOf, timeOrNull } from '../common/instant'
 import type { SpanSource } from './span'
@@ -14,10 +14,10 @@ type ServiceItem = WorkloadResponse['services'][number]
 
 const maxSteps = 5_000
 
-export async function workloadServices(source: SpanSource, workload: KeyName): Promise<ServiceItem[]> {
+export async function workloadServices(source: SpanSource, workload: StoredKeyName): Promise<ServiceItem[]> {
   const { reader, cluster, span } = source
   const version = await reader.valueAt(cluster, span.epoch, workload.key, span.to)
-  const object = version?.value ? decodeValue(version.value).object : null
+  const object = version?.value ? decodeCached(version.value).object : null
   if (object === null) return []
   const template = objectAt(objectAt(object, 'spec'), 'template')
   const labels = labelsIn(metadataOf(workload.resource === 'pods' ? object : template), 'labels')
@@ -25,7 +25,7 @@ export async function workloadServices(source: SpanSource, workload: KeyName): P
   const items: ServiceItem[] = []
   for (const service of await reader.trackedAt(cluster, span.epoch, span.to, 'service', { namespaces })) {
     const stored = await reader.valueAt(cluster, span.epoch, service.key, span.to)
-    const spec = objectAt((stored?.value && decodeValue(stored.value).object) || {}, 'spec')
+    const spec = objectAt((stored?.value && decodeCached(stored.value).object) || {}, 'spec')
     if (!selects(labelsIn(spec, 'selector'), labels) && !(await hasSelected(source, service, labels))) {
       continue
     }
@@ -53,7 +53,7 @@ export async function workloadServices(source: SpanSource, workload: KeyName): P
 /** Whether the Service selected the Pods earlier in the range. A changed selector can explain lost endpoints. */
 async function hasSelected(
   source: SpanSource,
-  { key }: KeyName,
+  { key }: StoredKeyName,
   labels: Readonly<Record<string, string>>,
 ): Promise<boolean> {
   const { reader, cluster } = source
@@ -69,7 +69,7 @@ async function hasSelected(
 async function emptiedOf(
   source: SpanSource,
   steps: readonly WorkloadStepRow[],
-  candidates: readonly KeyName[],
+  candidates: readonly StoredKeyName[],
 ): Promise<ServiceItem['emptied']> {
   const found: ServiceItem['emptied'] = []
   for (const [at, step] of steps.entries()) {
@@ -104,7 +104,7 @@ type Cause = NonNullable<ServiceItem['emptied'][number]['cause']>
 /** Finds an edit that removed all endpoints: a changed Service selector, or a workload scaled to zero. */
 async function specChange(
   source: SpanSource,
-  candidates: readonly KeyName[],
+  candidates: readonly StoredKeyName[],
   slice: Uint8Array,
   revision: bigint,
 ): Promise<Cause | null> {
@@ -132,7 +132,7 @@ async function specAt(
   revision: bigint,
 ): Promise<JsonObject | null> {
   const row = await reader.valueAt(cluster, span.epoch, key, revision)
-  const object = row?.value ? decodeValue(row.value).object : null
+  const object = row?.value ? decodeCached(row.value).object : null
   return object === null ? null : objectAt(object, 'spec')
 }
 
@@ -155,7 +155,7 @@ async function podChange(
   revision: bigint,
 ): Promise<Cause | null> {
   const before = await reader.valueAt(cluster, epoch, slice, revision - 1n)
-  const object = before?.value ? decodeValue(before.value).object : null
+  const object = before?.value ? decodeCached(before.value).object : null
   const pods = readyPodsOf(object)
   const prefix = Buffer.from(slice)
     .toString('utf8')

@@ -1,4 +1,4 @@
-import type { Caller, Permission } from '../auth'
+import type { EtcdUserName, Permission } from '../auth'
 import { etcdError } from '../etcdError'
 import { textOfKey } from '../keyspace'
 import type { Init, Message, Shape } from '../wire/codec'
@@ -18,13 +18,13 @@ import {
   userPasswordRequest,
   userRoleRequest,
 } from '../wire/messages'
-import { type Method, type Node, propose, unary } from './node'
+import { type Method, propose, type ServiceContext, unary } from './node'
 
 /** The Auth service. As in etcd, every login and every change is a Raft entry. */
 
 type ResponseShape = Shape & { readonly header: { readonly kind: typeof header } }
 
-export function authService(node: Node): readonly Method[] {
+export function authService(node: ServiceContext): readonly Method[] {
   const { auth } = node
   const proposeEmpty = () => propose(node, () => ({ commit: null, response: null }))
 
@@ -34,7 +34,7 @@ export function authService(node: Node): readonly Method[] {
     shapes: readonly [Q, A],
     work: (request: Message<Q>) => Init<A>,
   ): Method {
-    return unary(node, `/etcdserverpb.Auth/${name}`, shapes, async (request: Message<Q>, caller: Caller) => {
+    return unary(node, `/etcdserverpb.Auth/${name}`, shapes, async (request: Message<Q>, caller: EtcdUserName) => {
       auth.checkRoot(caller)
       await proposeEmpty()
       return work(request)

@@ -1,4 +1,4 @@
-import type { Caller } from '../auth'
+import type { EtcdUserName } from '../auth'
 import { etcdError } from '../etcdError'
 import {
   checkKey,
@@ -23,7 +23,7 @@ import {
   txnRequest,
   txnResponse,
 } from '../wire/messages'
-import { type Method, type Node, propose, unary } from './node'
+import { type Method, propose, type ServiceContext, unary } from './node'
 
 /** The KV service. Unless a read is serializable, it waits for all entries that were committed before it. */
 
@@ -31,7 +31,7 @@ const noSpace = 1
 const corrupt = 2
 const noBytes = new Uint8Array(0)
 
-export function keyValueService(node: Node): readonly Method[] {
+export function keyValueService(node: ServiceContext): readonly Method[] {
   const { cluster, member, auth } = node
   return [
     unary(node, '/etcdserverpb.KV/Range', [rangeRequest, rangeResponse], async (request, caller) => {
@@ -71,14 +71,14 @@ export function keyValueService(node: Node): readonly Method[] {
 }
 
 /** NOSPACE still allows deletes. CORRUPT rejects all writes. */
-function checkAlarms({ member }: Node, blockedBy: typeof noSpace | typeof corrupt): void {
+function checkAlarms({ member }: ServiceContext, blockedBy: typeof noSpace | typeof corrupt): void {
   const raised = [...member.state.alarms.values()].map(({ type }) => type)
   if (raised.includes(corrupt)) throw etcdError('corrupt')
   if (blockedBy === noSpace && raised.includes(noSpace)) throw etcdError('noSpace')
 }
 
 /** The first put above the quota raises the NOSPACE alarm, which rejects all later puts. */
-async function checkQuota(node: Node): Promise<void> {
+async function checkQuota(node: ServiceContext): Promise<void> {
   const { member, quotaBytes } = node
   if (member.state.keyspace.sizeBytes <= quotaBytes) return
   await propose(node, ({ alarms }) => {
@@ -92,7 +92,7 @@ function writesKeys({ success, failure }: TxnRequest): boolean {
   return [...success, ...failure].some((op) => op.put !== null || op.txn !== null)
 }
 
-function checkPermitted(node: Node, txn: TxnRequest, caller: Caller): void {
+function checkPermitted(node: ServiceContext, txn: TxnRequest, caller: EtcdUserName): void {
   const { auth } = node
   for (const { key, rangeEnd } of txn.compare) auth.checkRead(caller, key, rangeEnd)
   for (const op of [...txn.success, ...txn.failure]) {

@@ -13,13 +13,13 @@ import {
   timeToLiveRequest,
   timeToLiveResponse,
 } from '../wire/messages'
-import { grpcErrorOf, headerOf, type Method, type Node, propose, unary } from './node'
+import { grpcErrorOf, headerOf, type Method, propose, type ServiceContext, unary } from './node'
 
 /** The Lease service. Expiry is handled in `../leases.ts`. */
 
 const longestTtlSeconds = 9_000_000_000n
 
-export function leaseService(node: Node, random: () => number): readonly Method[] {
+export function leaseService(node: ServiceContext, random: () => number): readonly Method[] {
   const { cluster, member } = node
   const newId = () => (BigInt(Math.floor(random() * 2 ** 31)) << 32n) | BigInt(Math.floor(random() * 2 ** 32)) | 1n
   const keepAlive = (call: ServerDuplexStream<Buffer, Buffer>) => {

@@ -11,7 +11,7 @@ import {
   moveLeaderRequest,
   statusResponse,
 } from '../wire/messages'
-import { type Method, type Node, propose, unary } from './node'
+import { type Method, propose, type ServiceContext, unary } from './node'
 
 /** The Maintenance and Cluster services. Status is served locally. Alarm calls go through Raft, even to read. */
 
@@ -24,7 +24,7 @@ const emptyDatabaseBytes = 20_480
 /** Versions in which Status needs root. */
 const statusNeedsRoot = /^3\.(4\.4[2-5]|5\.(2[89]|3[01])|6\.([0-9]|1[01]))$/
 
-export function maintenanceService(node: Node): readonly Method[] {
+export function maintenanceService(node: ServiceContext): readonly Method[] {
   const { cluster, member, auth, version } = node
   return [
     unary(node, '/etcdserverpb.Maintenance/Status', [emptyRequest, statusResponse], (_, caller) => {

@@ -1,15 +1,15 @@
 import { type Metadata, type ServerUnaryCall, type sendUnaryData, status, type UntypedHandleCall } from '@grpc/grpc-js'
-import type { Auth, Caller } from '../auth'
+import type { Auth, EtcdUserName } from '../auth'
 import type { Cluster } from '../cluster'
 import { EtcdError } from '../etcdError'
 import type { Faults } from '../faults'
-import type { Applied, Member, MemberState } from '../member'
+import type { Applied, Member, MemberData } from '../member'
 import type { Watchers } from '../watchers'
 import { decode, encode, type Init, type Message, type Shape } from '../wire/codec'
 import type { header } from '../wire/messages'
 
 /** The state that all services of one member share. */
-export interface Node {
+export interface ServiceContext {
   readonly cluster: Cluster
   readonly member: Member
   readonly watchers: Watchers
@@ -32,7 +32,7 @@ export interface Method {
 }
 
 /** Builds a response header. `revision` defaults to the member's current revision. */
-export function headerOf({ cluster, member }: Node, revision: bigint | null = null): Init<typeof header> {
+export function headerOf({ cluster, member }: ServiceContext, revision: bigint | null = null): Init<typeof header> {
   return {
     clusterId: cluster.id,
     memberId: member.id,
@@ -42,10 +42,10 @@ export function headerOf({ cluster, member }: Node, revision: bigint | null = nu
 }
 
 export function unary<Q extends Shape, A extends Shape & { readonly header: { readonly kind: typeof header } }>(
-  node: Node,
+  node: ServiceContext,
   path: string,
   [request, response]: readonly [Q, A],
-  handler: (request: Message<Q>, caller: Caller) => Promise<Init<A>> | Init<A>,
+  handler: (request: Message<Q>, caller: EtcdUserName) => Promise<Init<A>> | Init<A>,
 ): Method {
   const handle = (call: ServerUnaryCall<Buffer, Buffer>, reply: sendUnaryData<Buffer>) => {
     const work = async () => {
@@ -74,7 +74,7 @@ function revisionOf({ header: sent }: { readonly header?: unknown }): bigint | n
   return typeof revision === 'bigint' ? revision : null
 }
 
-export function callerOf({ auth }: Node, metadata: Metadata): Caller {
+export function callerOf({ auth }: ServiceContext, metadata: Metadata): EtcdUserName {
   const [token] = metadata.get('token')
   return auth.callerOf(typeof token === 'string' ? token : null)
 }
@@ -85,6 +85,6 @@ export function grpcErrorOf(error: unknown): { code: status; details: string } {
 }
 
 /** Commits an entry, and returns the response of `run` on this member. */
-export function propose<T>({ cluster, member }: Node, run: (state: MemberState) => Applied<T>): Promise<T> {
+export function propose<T>({ cluster, member }: ServiceContext, run: (state: MemberData) => Applied<T>): Promise<T> {
   return cluster.propose(member, run)
 }

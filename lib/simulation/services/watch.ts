@@ -1,10 +1,10 @@
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { EtcdError, etcdError } from '../etcdError'
-import type { Version } from '../keyspace'
+import type { MvccVersion } from '../keyspace'
 import type { Watcher } from '../watchers'
 import { decode, encode, type Init, type Message } from '../wire/codec'
 import { type event, watchRequest, watchResponse } from '../wire/messages'
-import { callerOf, grpcErrorOf, headerOf, type Method, type Node } from './node'
+import { callerOf, grpcErrorOf, headerOf, type Method, type ServiceContext } from './node'
 
 /** The Watch service: multiple watchers per stream, fragments, progress, and cancellation by compaction. */
 
@@ -17,7 +17,7 @@ const noDeletes = 1
 /** The watch ID of a response that applies to the whole stream. */
 const everyWatcher = -1n
 
-export function watchService(node: Node): readonly Method[] {
+export function watchService(node: ServiceContext): readonly Method[] {
   const handle = (call: Stream) => void serve(node, call)
   return [{ path: '/etcdserverpb.Watch/Watch', streams: true, handle }]
 }
@@ -28,7 +28,7 @@ interface OpenWatcher extends Watcher {
   readonly wantsProgress: boolean
 }
 
-async function serve(node: Node, call: Stream): Promise<void> {
+async function serve(node: ServiceContext, call: Stream): Promise<void> {
   const open = new Map<bigint, OpenWatcher>()
   const ended = new AbortController()
   const { member, watchers, faults, cluster } = node
@@ -139,11 +139,11 @@ async function serve(node: Node, call: Stream): Promise<void> {
   }
 }
 
-function eventOf(kv: Version, prevKv: Version | null): Init<typeof event> {
+function eventOf(kv: MvccVersion, prevKv: MvccVersion | null): Init<typeof event> {
   return { type: kv.type === 'put' ? 0 : 1, kv, prevKv }
 }
 
-function previousOf({ member }: Node, version: Version): Version | null {
+function previousOf({ member }: ServiceContext, version: MvccVersion): MvccVersion | null {
   if (version.type === 'put' && version.version === 1n) return null
   const { keyspace } = member.state
   const before = version.modRevision - 1n

@@ -1,5 +1,5 @@
 import type { LogFields } from '../../contract/clusters/etcdLog'
-import type { LogKind, LogLevel, logSourceTypes } from '../../contract/clusters/logKinds'
+import type { EtcdLogLevel, LogKind, logSourceTypes } from '../../contract/clusters/logKinds'
 import type { ClusterRef } from './identity'
 
 /** The parsed lines of etcd's own log (ADR 0035). They contain no tokens, passwords or values. */
@@ -8,7 +8,7 @@ export interface LogEntry {
   readonly atMs: number
   /** The name of the member that wrote the line. */
   readonly member: string
-  readonly level: LogLevel
+  readonly level: EtcdLogLevel
   readonly kind: LogKind
   readonly message: string
   readonly fields: LogFields
@@ -58,7 +58,7 @@ export interface LogQuery {
   readonly limit: number
   readonly kinds?: readonly LogKind[] | undefined
   readonly member?: string | undefined
-  readonly minLevel?: LogLevel | undefined
+  readonly minLevel?: EtcdLogLevel | undefined
   /** Ascending by default. */
   readonly order?: 'asc' | 'desc'
   readonly after?: LogPosition | null

@@ -132,7 +132,7 @@ export interface TrackedInput {
   readonly endedRevision: bigint | null
 }
 
-export interface KeyName {
+export interface StoredKeyName {
   readonly keyId: number
   readonly key: Uint8Array
   readonly resource: string | null
@@ -141,7 +141,7 @@ export interface KeyName {
 }
 
 /** One version of an object, or its deletion. */
-export interface ObjectRow extends KeyName {
+export interface ObjectRow extends StoredKeyName {
   readonly revision: bigint
   readonly op: ChangeOp
   readonly atMs: number
@@ -303,7 +303,7 @@ export interface ReplicaDelta {
 }
 
 /** A tracked object and its state at a revision. */
-export interface TrackedRow extends KeyName {
+export interface TrackedRow extends StoredKeyName {
   readonly kind: string
   readonly group: string
   readonly step: WorkloadStepRow
@@ -385,7 +385,7 @@ export interface WorkloadReader {
     cluster: ClusterRef,
     epoch: number,
     wanted: WorkloadIdentity | { key: Uint8Array },
-  ): Promise<(KeyName & { readonly kind: string; readonly group: string }) | null>
+  ): Promise<(StoredKeyName & { readonly kind: string; readonly group: string }) | null>
   /** The transitions from the one in effect at `from` up to `to`, oldest first. `limit` drops the oldest ones. */
   workloadSteps(
     cluster: ClusterRef,
@@ -439,5 +439,5 @@ export interface WorkloadReader {
     epoch: number,
     revision: bigint,
   ): Promise<{ key: Uint8Array; namespace: string | null; sinceRevision: bigint }[]>
-  keyNames(cluster: ClusterRef, keyIds: readonly number[]): Promise<Map<number, KeyName>>
+  keyNames(cluster: ClusterRef, keyIds: readonly number[]): Promise<Map<number, StoredKeyName>>
 }

@@ -9,7 +9,7 @@ import {
 import pg from 'pg'
 import postgres from 'postgres'
 import { connectionOf } from '../sql/engine/postgresql/connectionUrl'
-import { readText, storedText } from '../sql/engine/postgresql/messages'
+import { decodeStoredText, storedText } from '../sql/engine/postgresql/messages'
 import { PostgresError } from '../sql/engine/postgresql/postgresError'
 
 const queryTimeoutMs = 60_000
@@ -50,7 +50,9 @@ export async function connectPostgres(url: string): Promise<SqlDriverAdapter & {
     adapterName: '@prisma/adapter-pg',
     async queryRaw(query) {
       const result = await attempt(async () => (await target()).queryRaw(escaped(query)))
-      const rows = result.rows.map((row) => row.map((cell) => (typeof cell === 'string' ? readText(cell) : cell)))
+      const rows = result.rows.map((row) =>
+        row.map((cell) => (typeof cell === 'string' ? decodeStoredText(cell) : cell)),
+      )
       return { ...result, rows }
     },
     executeRaw: (query) => attempt(async () => (await target()).executeRaw(escaped(query))),

@@ -4,7 +4,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../../kubernetes/kinds/fields'
 import type { HealthAssessment } from '../../kubernetes/kinds/health/assessment'
 import { matchingRules } from '../../kubernetes/kinds/health/customHealth'
-import { groupOf } from '../../kubernetes/kinds/identity'
+import { apiGroupOf } from '../../kubernetes/kinds/identity'
 import { listingOf } from '../../kubernetes/kinds/kinds'
 import type { ObjectRow } from '../../store'
 import type { RunScripts } from './luaSandbox'
@@ -25,7 +25,7 @@ export function scriptFinder(scripts: readonly HealthScript[]): (object: JsonObj
       source,
     }))
   return (object) => {
-    const name = `${groupOf(object.apiVersion)}/${textAt(object, 'kind')}`
+    const name = `${apiGroupOf(object.apiVersion)}/${textAt(object, 'kind')}`
     return exact.get(name) ?? wildcards.find(({ matcher }) => matcher.test(name))?.source
   }
 }

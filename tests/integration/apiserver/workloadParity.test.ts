@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { apiLimits } from '../../../lib/apiserver'
 import { createDescriber } from '../../../lib/applications'
 import { createChangeWriter } from '../../../lib/collector/ingest/changeWriter'
-import type { KeyspacePage } from '../../../lib/collector/ingest/storePage'
+import type { ResyncPage } from '../../../lib/collector/ingest/storePage'
 import { recordSession } from '../../../lib/collector/recording/recorder'
 import { resync } from '../../../lib/collector/recording/resync'
 import { endpoints, type ResponseOf } from '../../../lib/contract'
@@ -91,7 +91,7 @@ async function recordThroughEtcd(readMs: number): Promise<void> {
     cluster: etcd,
     nowMs: () => readMs,
   }
-  async function* pages(): AsyncGenerator<KeyspacePage> {
+  async function* pages(): AsyncGenerator<ResyncPage> {
     const live = [...liveKeysAt(history, firstRevision).values()].sort((a, b) => Buffer.compare(a.key, b.key))
     yield { kvs: live.map(eventOf), nextKey: null }
   }

@@ -10,7 +10,7 @@ import { evaluate } from '../../../lib/alerts/evaluation/evaluate'
 import { type Labels, labelsKey } from '../../../lib/alerts/evaluation/measured'
 import type { RuleState } from '../../../lib/alerts/evaluation/ruleState'
 import { SampleStore } from '../../../lib/alerts/evaluation/sampleStore'
-import { ScrapeTarget } from '../../../lib/alerts/evaluation/scrapeTarget'
+import { TargetLabels } from '../../../lib/alerts/evaluation/scrapeTarget'
 import { advanceRuleState } from '../../../lib/alerts/evaluation/stateMachine'
 import { namedMetricsOf } from '../../../lib/collector/members/metrics/namedMetrics'
 import { AppError } from '../../../lib/core/errors'
@@ -54,7 +54,7 @@ async function inEtcdscope(history: FakeHistory, expr: string, nowMs: number): P
     const samples = new SampleStore(history.reader(), { id: 1, name: 'prod' }, 0)
     samples.setRequiredMetrics(ruleDependencies([expression]).metrics)
     await samples.readThrough(nowMs)
-    const target = new ScrapeTarget({ name: 'prod' }, members)
+    const target = new TargetLabels({ name: 'prod' }, members)
     const view = {
       nowMs,
       target,

@@ -3,7 +3,7 @@
 import { writeFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { sampleInScope } from '@/lib/collector/etcd/sampleInScope'
-import { scopeOf } from '@/lib/config/clusters/scopeSettings'
+import { recordingScopeOf } from '@/lib/config/clusters/scopeSettings'
 import { gapsWithin } from '@/lib/contract/history/gaps'
 import { systemClock } from '@/lib/core/clock'
 import { withMember } from '@/lib/etcd'
@@ -24,7 +24,7 @@ import { startControlPlane } from '../../support/kubernetes/controlPlane'
 import { startTcpProxy } from '../../support/network/tcpProxy'
 import { until } from '../../support/until'
 
-const scoped = (lists) => scopeOf(lists, (list) => list)
+const scoped = (lists) => recordingScopeOf(lists, (list) => list)
 const decoded = (key: string) => Buffer.from(key, 'base64').toString()
 
 async function query(harness: CollectorHarness) {

@@ -1,5 +1,5 @@
 import { hexOfId } from '@/lib/core/int64'
-import type { Commit, Election, Keyspace, Member, SimulatedEtcd } from '@/lib/simulation'
+import type { Commit, Keyspace, Member, SimulatedElection, SimulatedEtcd } from '@/lib/simulation'
 import type { EtcdctlEvent } from '../../support/etcd/etcdOracle'
 
 /** What really happened in one life of the cluster, including compacted events. A restore starts a new incarnation. */
@@ -46,7 +46,7 @@ export class GroundTruth {
   }
 
   /** All leader changes, whether or not they were observed. */
-  get elections(): readonly Election[] {
+  get elections(): readonly SimulatedElection[] {
     return this.#etcd.cluster.elections
   }
 

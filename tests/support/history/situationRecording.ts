@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
-import type { KeyspacePage } from '../../../lib/collector/ingest/storePage'
+import type { ResyncPage } from '../../../lib/collector/ingest/storePage'
 import type { SessionItem } from '../../../lib/collector/recording/recorder'
 
 /** The file that a run of tests/acceptance/situations leaves: Brotli-compressed JSON. */
@@ -17,7 +17,7 @@ export interface ExplainCase {
 
 /** What a source delivered to the collector. */
 export interface SourceRecording {
-  snapshot: { revision: bigint; gapReason: string; atMs: number; pages: KeyspacePage[] } | null
+  snapshot: { revision: bigint; gapReason: string; atMs: number; pages: ResyncPage[] } | null
   readonly items: SessionItem[]
 }
 

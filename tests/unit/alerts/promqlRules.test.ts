@@ -6,7 +6,7 @@ import { openAlert } from '@/lib/alerts/engine/alertRows'
 import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
 import { backtest } from '@/lib/alerts/evaluation/backtest'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
-import { ScrapeTarget } from '@/lib/alerts/evaluation/scrapeTarget'
+import { TargetLabels } from '@/lib/alerts/evaluation/scrapeTarget'
 import { advanceRuleState } from '@/lib/alerts/evaluation/stateMachine'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
 import { ruleFileOf } from '@/lib/alerts/rules/ruleFile'
@@ -224,7 +224,7 @@ describe('job and instance', () => {
     ['instance', '=', '10.0.0.2:2379', 'b'],
     ['instance', '=~', 'b|c', 'bc'],
   ])('%s%s"%s" selects the members "%s"', (name, op, value, expected) => {
-    const target = new ScrapeTarget({ name: 'prod' }, members)
+    const target = new TargetLabels({ name: 'prod' }, members)
     const matcher = labelMatcher.parse({ name, op, value })
     expect([...'abc'].filter((one) => target.matches(matcher, 'up', memberLabels(one))).join('')).toBe(expected)
   })

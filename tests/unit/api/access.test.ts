@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { z } from 'zod'
 import { createAccess } from '@/lib/access/access'
-import { type Endpoint, type EndpointName, endpoints, type Grant, keepAll } from '@/lib/contract'
+import { type ApiEndpoint, type EndpointName, endpoints, type Grant, keepAll } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { openAccessStore, openAuditStore, openOperatorWriter } from '@/lib/store'
@@ -298,6 +298,6 @@ it('returns 405 for every method that is not an endpoint in the contract', async
 })
 
 function methodOf(name: EndpointName): string {
-  const endpoint: Endpoint<z.ZodObject, z.ZodObject, unknown> = endpoints[name]
+  const endpoint: ApiEndpoint<z.ZodObject, z.ZodObject, unknown> = endpoints[name]
   return endpoint.method ?? 'GET'
 }

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { z } from 'zod'
-import { type Endpoint, type EndpointName, endpoints, problem } from '@/lib/contract'
+import { type ApiEndpoint, type EndpointName, endpoints, problem } from '@/lib/contract'
 import { createHostPolicy } from '@/lib/http/hostPolicy'
 import { provideServerContext } from '@/lib/query/service/serverContext'
 import { fakeOperator, noChannels, openToAll } from '../../support/fakes/fakeOperator'
@@ -75,7 +75,7 @@ const clusterEndpoints = endpointNames.filter(
 )
 
 function methodOf(name: EndpointName): string {
-  const endpoint: Endpoint<z.ZodObject, z.ZodObject, unknown> = endpoints[name]
+  const endpoint: ApiEndpoint<z.ZodObject, z.ZodObject, unknown> = endpoints[name]
   return endpoint.method ?? 'GET'
 }
 

@@ -98,7 +98,7 @@ import * as users from '@/app/api/v1/users/route'
 import * as livez from '@/app/livez/route'
 import * as exposition from '@/app/metrics/route'
 import * as readyz from '@/app/readyz/route'
-import { type Endpoint, type EndpointName, endpoints } from '@/lib/contract'
+import { type ApiEndpoint, type EndpointName, endpoints } from '@/lib/contract'
 
 const routes = {
   livez,
@@ -232,7 +232,7 @@ interface Options {
 
 /** Calls a route handler as Next.js does, with the path parameters passed separately as a promise. */
 export function callRoute(name: EndpointName, query: Record<string, string> | string = {}, options: Options = {}) {
-  const endpoint: Endpoint<z.ZodObject, z.ZodObject, unknown> = endpoints[name]
+  const endpoint: ApiEndpoint<z.ZodObject, z.ZodObject, unknown> = endpoints[name]
   const { cluster = 'prod', headers = {}, method = endpoint.method ?? 'GET', body, signal } = options
   const given: Record<string, string> = { cluster, ...options.params }
   const params = Object.fromEntries(Object.keys(endpoint.params.shape).map((key) => [key, given[key] ?? 'none']))

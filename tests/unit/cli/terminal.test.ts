@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type Column, Table } from '@/lib/cli/terminal/table'
+import { Table, type TerminalColumn } from '@/lib/cli/terminal/table'
 import { openTerminal, painter } from '@/lib/cli/terminal/terminal'
 import { visibleJson, visibleLines, visibleText } from '@/lib/cli/terminal/visibleText'
 
@@ -23,7 +23,7 @@ describe('escaping of stored data', () => {
 })
 
 describe('Table', () => {
-  const columns: readonly Column<{ key: string; n: number }>[] = [
+  const columns: readonly TerminalColumn<{ key: string; n: number }>[] = [
     { head: 'KEY', text: ({ key }) => key, minWidth: 8, cut: 'start' },
     { head: 'N', text: ({ n }) => String(n), align: 'end' },
   ]

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { withFileContents } from '@/lib/config/file/namedFile'
 import { loadSettings } from '@/lib/config/loadSettings'
-import { versionsOf } from '@/lib/runtime/fileVersions'
+import { readFileVersions } from '@/lib/runtime/fileVersions'
 import { scriptFinder } from '@/lib/workloads/scripts/scriptedHealth'
 
 function installation(files: Record<string, string>) {
@@ -77,7 +77,7 @@ it.each(['a.io/B', 'a.io/C', 'b.io/B'])(
     const { write, load } = installation({ 'checks/a.io/B/health.lua': 'old', 'checks/a.io/notes.txt': '' })
     const files = new Map()
     const before = withFileContents(files, load)
-    const isUnchanged = async () => (await versionsOf([...files.keys()])).match(files)
+    const isUnchanged = async () => (await readFileVersions([...files.keys()])).match(files)
     expect(await isUnchanged()).toBe(true)
     write(`checks/${name}/health.lua`, 'new')
     expect(await isUnchanged()).toBe(false)

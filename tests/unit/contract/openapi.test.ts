@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { z } from 'zod'
-import { type Endpoint, endpoints } from '@/lib/contract'
+import { type ApiEndpoint, endpoints } from '@/lib/contract'
 import { openapiDocument } from '@/lib/contract/api/openapi'
 
 const app = join(import.meta.dirname, '../../../app')
@@ -49,7 +49,7 @@ describe('the OpenAPI document', () => {
   })
 
   it('lists every parameter, and marks path parameters as required', () => {
-    for (const [name, endpoint] of Object.entries<Endpoint<z.ZodObject, z.ZodObject, unknown>>(endpoints)) {
+    for (const [name, endpoint] of Object.entries<ApiEndpoint<z.ZodObject, z.ZodObject, unknown>>(endpoints)) {
       const { method = 'GET', body } = endpoint
       const operation = document.paths[endpoint.path]?.[method.toLowerCase()]
       expect(operation?.operationId).toBe(name)

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import type { z } from 'zod'
-import { type Endpoint, endpoints } from '@/lib/contract'
+import { type ApiEndpoint, endpoints } from '@/lib/contract'
 import { endpointDenialReason } from '@/lib/contract/access/permissions'
 import { code, generatedNotice, markdownTable } from '../../support/generators/referencePage'
 
-type AnyEndpoint = Endpoint<z.ZodObject, z.ZodObject, unknown>
+type AnyEndpoint = ApiEndpoint<z.ZodObject, z.ZodObject, unknown>
 
 const headings: Record<AnyEndpoint['needs'], string> = {
   anyone: 'No authentication required',

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { networkOf, withAddressMasking } from '@/lib/runtime/addressMasking'
+import { maskedNetworkOf, withAddressMasking } from '@/lib/runtime/addressMasking'
 import type { AuditRequest, AuditStore } from '@/lib/store'
 import { clusterSettings } from '../../support/collector/collectorHarness'
 import { readAuditRequests } from '../../support/history/recordedAudit'
@@ -16,7 +16,7 @@ describe('audit address masking', () => {
     ['a machine of alice', null],
     ['', null],
   ])('masks %s to %s', (address, network) => {
-    expect(networkOf(address)).toBe(network)
+    expect(maskedNetworkOf(address)).toBe(network)
   })
 
   it.each([

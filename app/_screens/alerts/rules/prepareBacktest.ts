@@ -2,7 +2,7 @@ import type { Band } from '@/app/_charts/Overlays'
 import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import { roundFigure } from '@/app/_charts/roundFigure'
 import { formatDuration, formatTimestamp, plural } from '@/app/_client/format'
-import { durationMs, type Span } from '@/app/_client/urlState'
+import { durationMs, type TimeSpan } from '@/app/_client/urlState'
 import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } from '@/lib/contract'
 
 /** Converts a backtest response to text, chart bands, series and table rows. */
@@ -22,7 +22,7 @@ export const lookbacks = ['1h', '24h', '7d', '30d'] as const
 export type Lookback = (typeof lookbacks)[number]
 
 /** Returns the range to backtest. Its end is rounded down, so that an open page refetches only every 15 or 60 s. */
-export function lookbackSpan(lookback: Lookback, nowMs: number, firstMs = 0): Span {
+export function lookbackSpan(lookback: Lookback, nowMs: number, firstMs = 0): TimeSpan {
   const gridMs = lookback === '1h' ? 15_000 : 60_000
   const toMs = Math.floor(nowMs / gridMs) * gridMs
   // The range starts no earlier than the recorded history.
@@ -35,7 +35,7 @@ export function defaultLookback(nowMs: number, firstMs: number): Lookback {
   return nowMs - firstMs <= (durationMs('1h') ?? 0) ? '1h' : '24h'
 }
 
-export function backtestRequest(rule: AlertRuleInput, cluster: string, span: Span): BacktestInput {
+export function backtestRequest(rule: AlertRuleInput, cluster: string, span: TimeSpan): BacktestInput {
   const length = span.toMs - span.fromMs
   return {
     // A draft may be unnamed, disabled or limited to other clusters, but must still be backtested on this one.
@@ -118,7 +118,7 @@ export function seriesName(labels: Readonly<Record<string, string>>): string {
   return member ?? prefix ?? (Object.values(labels).join(' ') || 'cluster')
 }
 
-export function firingBands(result: BacktestResponse | undefined, span: Span): readonly Band[] {
+export function firingBands(result: BacktestResponse | undefined, span: TimeSpan): readonly Band[] {
   return (result?.firings ?? []).map(({ severity, from, to }) => ({
     fromMs: Date.parse(from),
     toMs: to === null ? span.toMs : Date.parse(to),

@@ -1,12 +1,17 @@
 import type { AlertExpression, AlertMeasure, AlertRuleInput, AlertStateName, Comparison } from '@/lib/contract'
 
 /** A rule's firing condition. A threshold is specific to its measure, so a template replaces both together. */
-export type Condition = Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresholds'>
+export type RuleCondition = Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresholds'>
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 3_600_000
 
-function condition(measure: AlertMeasure, comparison: Condition['comparison'], value: number, forMs = 0): Condition {
+function condition(
+  measure: AlertMeasure,
+  comparison: RuleCondition['comparison'],
+  value: number,
+  forMs = 0,
+): RuleCondition {
   return { measure, comparison, thresholds: [{ severity: 'warning', value, forMs }] }
 }
 
@@ -60,15 +65,15 @@ const stateDefaults: Readonly<Partial<Record<AlertStateName, StateDefaults>>> = 
   'secrets-read': { value: 10, windowMs: 10 * MINUTE_MS },
 }
 
-export function stateCondition(state: AlertStateName): Condition {
+export function stateCondition(state: AlertStateName): RuleCondition {
   const { comparison = '>', value = 0, forMs = 0, ...window } = stateDefaults[state] ?? {}
   return condition({ kind: 'state', state, ...window }, comparison, value, forMs)
 }
 
 /** Fires for every series that the expression returns, as a Prometheus rule does. */
-export const promqlCondition = (expr: string): Condition => condition({ kind: 'promql', expr }, 'any', 0)
+export const promqlCondition = (expr: string): RuleCondition => condition({ kind: 'promql', expr }, 'any', 0)
 
-export const kindConditions: Readonly<Record<AlertMeasure['kind'], Condition>> = {
+export const kindConditions: Readonly<Record<AlertMeasure['kind'], RuleCondition>> = {
   state: stateCondition('leader-changes'),
   metric: condition(
     {
@@ -105,7 +110,7 @@ export const kindConditions: Readonly<Record<AlertMeasure['kind'], Condition>> =
 const ruleFunctions = ['last', 'avg', 'min', 'max', 'rate', 'p50', 'p90', 'p99'] as const
 
 /** Converts a chart's query to a condition per member. The user then sets the threshold in the rule's preview. */
-export function metricCondition(metric: string, chartAgg: string | null, match: string | null): Condition {
+export function metricCondition(metric: string, chartAgg: string | null, match: string | null): RuleCondition {
   const where = (match?.split(',') ?? []).map((filter) => {
     const [name = '', value = ''] = filter.split('=')
     return { name, op: value.includes('|') ? ('=~' as const) : ('=' as const), value }

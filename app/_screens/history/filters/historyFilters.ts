@@ -1,4 +1,4 @@
-import type { Query } from '@/app/_client/api'
+import type { QueryParams } from '@/app/_client/api'
 import type { KeyName } from '@/lib/contract'
 
 /** Converts change log filters to and from URL parameters. Invalid values are ignored, because users edit links. */
@@ -100,7 +100,7 @@ export function filteredKey({ texts }: HistoryFilters): KeyName {
 }
 
 /** Converts the filters to API parameters. The API accepts a key or a prefix, so the key takes precedence. */
-export function requestParams(filters: HistoryFilters): Query<'changes'> {
+export function requestParams(filters: HistoryFilters): QueryParams<'changes'> {
   const { lists, texts, q } = filters
   const nonEmptyText = (text: string) => (text === '' ? undefined : text)
   const nonEmptyList = <T extends string>(items: readonly T[]) => (items.length === 0 ? undefined : items)
@@ -120,7 +120,7 @@ export function requestParams(filters: HistoryFilters): Query<'changes'> {
   }
 }
 
-export interface ActiveFilter {
+export interface ActiveHistoryFilter {
   readonly filter: FilterName
   readonly label: string
   readonly value: string
@@ -140,7 +140,7 @@ export const filterLabels: Readonly<Record<FilterName, string>> = {
 }
 
 /** Returns one chip per active filter, in a fixed order. */
-export function activeFilters({ lists, texts }: HistoryFilters): readonly ActiveFilter[] {
+export function activeFilters({ lists, texts }: HistoryFilters): readonly ActiveHistoryFilter[] {
   const chips = [
     ...listFilters.map((filter) => ({ filter, value: lists[filter].join(' or ') })),
     ...textFilters.map((filter) => ({ filter, value: texts[filter] })),

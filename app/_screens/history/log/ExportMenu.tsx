@@ -1,6 +1,6 @@
 'use client'
 
-import { endpointHref, type Query } from '@/app/_client/api'
+import { endpointHref, type QueryParams } from '@/app/_client/api'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { Button } from '@/app/_ui/Button'
 import { Menu, MenuItem, MenuLabel } from '@/app/_ui/Menu'
@@ -8,9 +8,9 @@ import { download } from '@/app/_ui/SaveButton'
 import { presetNames, presets } from '@/lib/contract/plain'
 
 /** Downloads the change log. The server builds the file, so it has every matching change, not only the loaded ones. */
-export function ExportMenu({ cluster, params }: { cluster: string; params: Query<'changes'> }) {
+export function ExportMenu({ cluster, params }: { cluster: string; params: QueryParams<'changes'> }) {
   const hasKubernetes = useHasKubernetes(cluster)
-  const save = (query: Query<'exportChanges'>) => download(endpointHref('exportChanges', { cluster, ...query }))
+  const save = (query: QueryParams<'exportChanges'>) => download(endpointHref('exportChanges', { cluster, ...query }))
   return (
     <Menu label="Export" trigger={<Button icon="download">Export</Button>}>
       <MenuLabel>Current filters and time range</MenuLabel>

@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
-import type { Query } from '@/app/_client/api'
+import type { QueryParams } from '@/app/_client/api'
 import { changesQuery, useActivity } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { type HistoryFilters, isClusterWide, shownSignificances } from '../filters/historyFilters'
@@ -29,7 +29,7 @@ export interface HistogramResult {
 export function useHistogram(
   cluster: string,
   filters: HistoryFilters,
-  params: Query<'changes'>,
+  params: QueryParams<'changes'>,
   log: ChangeLog | undefined,
 ): HistogramResult {
   const { span, params: range } = useRange()

@@ -1,5 +1,5 @@
 import type { XScale } from '@/app/_charts/xScale'
-import type { Span } from '@/app/_client/urlState'
+import type { TimeSpan } from '@/app/_client/urlState'
 import type { Change } from '@/lib/contract'
 import { rowIdOf } from '../changeId'
 import { keyLifetimes, type MarkerShape, shapeOf } from './prepareVersions'
@@ -86,7 +86,7 @@ const IDLE_FACTOR = 20
 const PADDING = 0.02
 const MIN_SPAN_MS = 10_000
 
-export function allVersionsSpan(versions: readonly Change[], nowMs: number): Span {
+export function allVersionsSpan(versions: readonly Change[], nowMs: number): TimeSpan {
   const [oldest, newest] = [versions.at(-1), versions[0]]
   const fromMs = oldest === undefined ? nowMs - MIN_SPAN_MS : Date.parse(oldest.at)
   const activeMs = newest === undefined ? 0 : Date.parse(newest.at) - fromMs
@@ -99,10 +99,10 @@ export function allVersionsSpan(versions: readonly Change[], nowMs: number): Spa
 /** Chooses the timeline's span. The default is the page's range, or all versions if the range has fewer than two. */
 export function trackSpan(
   versions: readonly Change[],
-  range: Span,
+  range: TimeSpan,
   nowMs: number,
   requested: string | null,
-): { readonly span: Span; readonly which: 'range' | 'all' } {
+): { readonly span: TimeSpan; readonly which: 'range' | 'all' } {
   const inRange = versions.filter((version) => {
     const ms = Date.parse(version.at)
     return ms >= range.fromMs && ms <= range.toMs

@@ -1,6 +1,6 @@
 'use client'
 
-import type { Query } from '@/app/_client/api'
+import type { QueryParams } from '@/app/_client/api'
 import { useDiff } from '@/app/_client/queries'
 import { type KeyName, keyParams } from '@/lib/contract/plain'
 import type { VersionPair } from './prepareVersions'
@@ -12,7 +12,7 @@ export function useObjectDiff(cluster: string, named: KeyName, ends: VersionPair
   return { query, isOnlyVersion: from === null }
 }
 
-function diffParams({ from, to }: VersionPair): Pick<Query<'diff'>, 'from' | 'to' | 'epoch'> {
+function diffParams({ from, to }: VersionPair): Pick<QueryParams<'diff'>, 'from' | 'to' | 'epoch'> {
   if (to === null) return { from: 'now' }
   const older = from ?? to
   // Revisions of different epochs are unrelated, so identify the versions by time.

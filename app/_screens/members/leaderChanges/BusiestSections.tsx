@@ -2,14 +2,14 @@
 
 import { formatBytes, formatClockShort, formatCount } from '@/app/_client/format'
 import { useTopWriters } from '@/app/_client/queries'
-import type { Span } from '@/app/_client/urlState'
+import type { TimeSpan } from '@/app/_client/urlState'
 import { LoadingState } from '@/app/_ui/States'
 import type { LedgerRow } from '@/lib/contract'
 
 const ROWS = 5
 
 /** Lists the resources and field managers with the most writes in the two minutes around a leader change. */
-export function BusiestSections({ cluster, around }: { cluster: string; around: Span }) {
+export function BusiestSections({ cluster, around }: { cluster: string; around: TimeSpan }) {
   const range = { from: String(around.fromMs), to: String(around.toMs), limit: ROWS }
   const resources = useTopWriters(cluster, { by: 'resource', ...range })
   const managers = useTopWriters(cluster, { by: 'manager', ...range })

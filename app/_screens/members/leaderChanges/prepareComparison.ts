@@ -1,4 +1,4 @@
-import type { Span } from '@/app/_client/urlState'
+import type { TimeSpan } from '@/app/_client/urlState'
 import type { LeaderChange, SeriesResponse } from '@/lib/contract'
 import { maxPoints, sumPoints } from '../prepareMemberSeries'
 
@@ -11,10 +11,10 @@ const BASELINE_MARGIN_MS = 30_000
 
 export interface ComparisonWindows {
   readonly atMs: number
-  readonly usual: Span
-  readonly around: Span
+  readonly usual: TimeSpan
+  readonly around: TimeSpan
   /** Covers `usual` (the baseline) and `around`, so that one request fetches both. */
-  readonly whole: Span
+  readonly whole: TimeSpan
 }
 
 export function comparisonWindows(change: Pick<LeaderChange, 'at'>): ComparisonWindows {
@@ -83,7 +83,7 @@ function toneOf(rule: Rule, usual: number | null, around: number | null): Compar
   return usual !== null && around >= usual * WARN_FACTOR ? 'warn' : undefined
 }
 
-function within(points: readonly Point[], span: Span): readonly number[] {
+function within(points: readonly Point[], span: TimeSpan): readonly number[] {
   return points.flatMap(([ms, value]) => (value !== null && ms >= span.fromMs && ms < span.toMs ? [value] : []))
 }
 

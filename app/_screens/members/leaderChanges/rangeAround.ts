@@ -1,4 +1,4 @@
-import type { Span } from '@/app/_client/urlState'
+import type { TimeSpan } from '@/app/_client/urlState'
 import type { Cluster } from '@/lib/contract'
 
 const AROUND_MS = 5 * 60_000
@@ -10,7 +10,7 @@ export function rangeAround(
   atMs: number,
   cluster: Pick<Cluster, 'epochs' | 'state' | 'since'> | undefined,
   nowMs: number,
-): Span {
+): TimeSpan {
   const startMs = Date.parse(cluster?.epochs[0]?.startedAt ?? '')
   const endMs = cluster?.state === 'archived' || cluster?.state === 'stopped' ? Date.parse(cluster.since) : nowMs
   // A change imported from Prometheus can be outside the recorded period. The range is then not clipped on that side.

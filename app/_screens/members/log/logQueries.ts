@@ -1,7 +1,7 @@
 'use client'
 
 import { keepPreviousData, useInfiniteQuery, useQuery } from '@tanstack/react-query'
-import { type Query, type RangeParams, request } from '@/app/_client/api'
+import { type QueryParams, type RangeParams, request } from '@/app/_client/api'
 import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 
 // These queries poll, because the change stream has no topic for etcd's log and a stopped member triggers no events.
@@ -9,7 +9,7 @@ const pollMs = 5_000
 const summaryPollMs = 15_000
 const pageSize = 200
 
-export type LogFilter = RangeParams & Pick<Query<'logLines'>, 'member' | 'level'>
+export type LogFilter = RangeParams & Pick<QueryParams<'logLines'>, 'member' | 'level'>
 
 export const useLogSources = (cluster: string) =>
   useQuery({

@@ -1,6 +1,6 @@
 import type { OperatorLogEntry } from '@/lib/contract'
 
-export interface FieldChange {
+export interface SettingChange {
   readonly field: string
   /** Null if the field was not set. */
   readonly from: string | null
@@ -8,7 +8,7 @@ export interface FieldChange {
 }
 
 /** Lists the fields that an entry changed. For a creation or deletion, that is every field that is set. */
-export function changedFields({ before, after }: Pick<OperatorLogEntry, 'before' | 'after'>): readonly FieldChange[] {
+export function changedFields({ before, after }: Pick<OperatorLogEntry, 'before' | 'after'>): readonly SettingChange[] {
   const names = new Set([...Object.keys(before ?? {}), ...Object.keys(after ?? {})])
   return [...names]
     .map((field) => ({ field, from: textOf(before?.[field]), to: textOf(after?.[field]) }))

@@ -9,7 +9,7 @@ import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { OwnedObject, WorkloadResponse } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { isCountReason } from '../shownReason'
-import { prepareOwnership, type TreeRow, withoutDeleted } from './prepareOwnership'
+import { type OwnershipRow, prepareOwnership, withoutDeleted } from './prepareOwnership'
 
 const MAX_ROWS = 200
 
@@ -50,7 +50,7 @@ export function OwnershipPanel({ cluster, workload }: { cluster: string; workloa
   )
 }
 
-function OwnedRow({ cluster, row }: { cluster: string; row: TreeRow }) {
+function OwnedRow({ cluster, row }: { cluster: string; row: OwnershipRow }) {
   const shared = useSharedSearch()
   const { object } = row
   return (

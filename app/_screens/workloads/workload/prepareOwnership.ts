@@ -1,7 +1,7 @@
 import type { OwnedObject, WorkloadResponse } from '@/lib/contract'
 
 /** A row of the ownership tree. Owners are above the workload, and owned and related objects are below it. */
-export interface TreeRow {
+export interface OwnershipRow {
   readonly id: string
   readonly depth: number
   /** Null for the workload itself. */
@@ -22,7 +22,7 @@ type Root = Pick<WorkloadResponse, 'key' | 'kind' | 'namespace' | 'name' | 'grou
 const MAX_DEPTH = 8
 
 /** Flattens the ownership tree to rows, with deleted siblings last. A Node gets no row and appears in its pod's row. */
-export function prepareOwnership(root: Root): readonly TreeRow[] {
+export function prepareOwnership(root: Root): readonly OwnershipRow[] {
   const owners = ownersOf(root)
   const below = root.ownership.filter(({ relation }) => relation !== 'owner' && relation !== 'node')
   const children = new Map<string, OwnedObject[]>()
@@ -35,7 +35,7 @@ export function prepareOwnership(root: Root): readonly TreeRow[] {
   for (const object of root.ownership) {
     if (object.relation === 'node' && (nodes.get(object.of)?.to ?? '') !== null) nodes.set(object.of, object)
   }
-  const rows: TreeRow[] = []
+  const rows: OwnershipRow[] = []
   const add = (object: OwnedObject | null, named: Omit<Root, 'ownership'>, depth: number) => {
     const { key, kind, namespace, name, group } = named
     rows.push({
@@ -81,8 +81,8 @@ function ownersOf(root: Root): readonly OwnedObject[] {
 }
 
 /** Removes deleted objects and their descendants. */
-export function withoutDeleted(rows: readonly TreeRow[]): readonly TreeRow[] {
-  const shown: TreeRow[] = []
+export function withoutDeleted(rows: readonly OwnershipRow[]): readonly OwnershipRow[] {
+  const shown: OwnershipRow[] = []
   let hiddenDepth = Number.POSITIVE_INFINITY
   for (const row of rows) {
     if (row.depth > hiddenDepth) continue

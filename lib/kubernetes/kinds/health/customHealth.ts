@@ -2,7 +2,7 @@ import type { HealthCheck, HealthRule } from '../../../core/cluster/healthRule'
 import { isJsonObject, type JsonObject } from '../../decode/decodeObject'
 import { daemonSetCounts } from '../daemonSet'
 import { integerAt, objectAt, textAt } from '../fields'
-import { groupOf, metadataOf } from '../identity'
+import { apiGroupOf, metadataOf } from '../identity'
 import type { PodCounts } from '../kind'
 import { assessment, type HealthAssessment } from './assessment'
 import { builtInHealthRules } from './builtInRules'
@@ -16,7 +16,7 @@ export const rulesFor = (object: JsonObject, userRules: readonly HealthRule[]): 
   matchingRules(object, [...userRules, ...builtInHealthRules])
 
 export function matchingRules(object: JsonObject, rules: readonly HealthRule[]): HealthRule[] {
-  const [group, kind] = [groupOf(object.apiVersion), textAt(object, 'kind') ?? '']
+  const [group, kind] = [apiGroupOf(object.apiVersion), textAt(object, 'kind') ?? '']
   return rules.filter(
     (rule) =>
       (rule.group.startsWith('*.') ? group.endsWith(rule.group.slice(1)) : rule.group === group) &&

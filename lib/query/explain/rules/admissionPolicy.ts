@@ -2,7 +2,7 @@ import { isJsonObject, type JsonObject } from '../../../kubernetes/decode/decode
 import { labelsOf, objectIn, objectsIn, textIn, textsIn } from '../../../kubernetes/dependencies/paths'
 import { templateOf } from '../../../kubernetes/dependencies/podSpec'
 import { matchesSelector } from '../../../kubernetes/dependencies/selectors'
-import { groupOf } from '../../../kubernetes/kinds/identity'
+import { apiGroupOf } from '../../../kubernetes/kinds/identity'
 import { type Chain, noCause } from '../chain'
 import { lastBreak, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -75,7 +75,7 @@ export async function admissionPolicyCause(
   const reference = objectIn(binding?.object, 'spec.paramRef')
   if (reference.name !== undefined) {
     const type = objectIn(policy.object, 'spec.paramKind')
-    const named = { kind: textIn(type, 'kind'), group: groupOf(type.apiVersion), name: textIn(reference, 'name') }
+    const named = { kind: textIn(type, 'kind'), group: apiGroupOf(type.apiVersion), name: textIn(reference, 'name') }
     const key = await keyOfKind(history, named, textIn(reference, 'namespace') || workload.namespace)
     projections.push([key, (object) => object && parameterPaths(code).map((path) => valueAt(object, path))])
   } else if (reference.selector !== undefined) history.isIncomplete = true

@@ -1,14 +1,14 @@
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
 import { conditionIn, isGone, numberIn, objectIn, objectsIn, textIn } from '../../../kubernetes/dependencies/paths'
 import { demandOf, podSpecOf, replicasOf } from '../../../kubernetes/dependencies/podSpec'
-import { groupOf } from '../../../kubernetes/kinds/identity'
+import { apiGroupOf } from '../../../kubernetes/kinds/identity'
 import { type Chain, chainTo, noCause, type ObjectFinding, problem } from '../chain'
 import { deletionOf, originOf } from '../follow'
 import { lastBreak, lastBreakOf, type Objects, onsetOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { autoscalerOf, keyOfKind } from '../ownership'
 import { soleCause, suspectsIn } from '../suspects'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { latentMs } from './demand'
 import { dependencyFinding } from './dependencies'
 
@@ -35,7 +35,10 @@ const failureIn = (object: JsonObject) =>
   conditionIn(object, 'ScalingActive', 'False') ??
   objectsIn(object, 'status.conditions').find(({ status, reason }) => status === 'True' && reason === 'TooManyReplicas')
 
-export async function autoscalerFinding(history: ObjectHistory, autoscaler: Version): Promise<ObjectFinding | null> {
+export async function autoscalerFinding(
+  history: ObjectHistory,
+  autoscaler: ObjectVersion,
+): Promise<ObjectFinding | null> {
   const failure = failureIn(autoscaler.object)
   if (failure === undefined) return null
   const [reason, message] = [textIn(failure, 'reason'), textIn(failure, 'message')]
@@ -47,7 +50,7 @@ export async function autoscalerFinding(history: ObjectHistory, autoscaler: Vers
   const reference = objectIn(autoscaler.object, 'spec.scaleTargetRef')
   const named = {
     kind: textIn(reference, 'kind'),
-    group: groupOf(reference.apiVersion),
+    group: apiGroupOf(reference.apiVersion),
     name: textIn(reference, 'name'),
   }
   const cause = async (): Promise<Chain> => {
@@ -77,7 +80,7 @@ export async function autoscalerFinding(history: ObjectHistory, autoscaler: Vers
   return problem(autoscaler, revision, reason, `cannot scale: ${message}`, cause)
 }
 
-async function metricsCause(history: ObjectHistory, autoscaler: Version, at: bigint): Promise<Chain> {
+async function metricsCause(history: ObjectHistory, autoscaler: ObjectVersion, at: bigint): Promise<Chain> {
   const type = textIn(autoscaler.object, 'spec.metrics.type') || 'Resource'
   const group = Object.entries(metricsGroups).find(([name]) => name === type)?.[1] ?? 'custom.metrics.k8s.io'
   const key = history.keyOf('apiservices', null, `v1beta1.${group}`)
@@ -90,7 +93,7 @@ async function metricsCause(history: ObjectHistory, autoscaler: Version, at: big
 /** Reports a workload that was scaled below its autoscaler's minimum, as by a manifest that omits `replicas`. */
 export async function belowMinimumFinding(
   history: ObjectHistory,
-  workload: Version,
+  workload: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const minimum = numberIn((await autoscalerOf(history, workload, at))?.object, 'spec.minReplicas') ?? 0

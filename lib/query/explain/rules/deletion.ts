@@ -1,11 +1,11 @@
 import { isGone, objectsIn, textIn } from '../../../kubernetes/dependencies/paths'
-import { groupOf } from '../../../kubernetes/kinds/identity'
+import { apiGroupOf } from '../../../kubernetes/kinds/identity'
 import { type Chain, firstRooted, noCause } from '../chain'
 import { deletionOf, isByPerson, originOf } from '../follow'
 import { lastBreakOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { keyOfKind } from '../ownership'
-import type { ObjectChange, Version } from '../version'
+import type { ObjectChange, ObjectVersion } from '../version'
 import { disruptionCause, replacementCause } from './podRemoval'
 
 /** Explains why an object was deleted. Kubernetes deletes an object along with its namespace, CRD, owners or claim. */
@@ -33,10 +33,10 @@ export async function deletionCause(history: ObjectHistory, change: ObjectChange
 }
 
 /** Traces a deletion by the garbage collector back to the deletion of the object's last remaining owner. */
-async function ownersDeletion(history: ObjectHistory, owned: Version, at: bigint): Promise<Chain> {
+async function ownersDeletion(history: ObjectHistory, owned: ObjectVersion, at: bigint): Promise<Chain> {
   const deletions: ObjectChange[] = []
   for (const owner of objectsIn(owned.object, 'metadata.ownerReferences')) {
-    const named = { kind: textIn(owner, 'kind'), group: groupOf(owner.apiVersion), name: textIn(owner, 'name') }
+    const named = { kind: textIn(owner, 'kind'), group: apiGroupOf(owner.apiVersion), name: textIn(owner, 'name') }
     const key = await keyOfKind(history, named, owned.namespace)
     // If the UID cannot be read, as for a Secret or an encrypted object, assume that it is the same owner.
     const deletion = await lastBreakOf(
@@ -51,7 +51,7 @@ async function ownersDeletion(history: ObjectHistory, owned: Version, at: bigint
   return originOf(history, deletions.sort((a, b) => Number(b.revision - a.revision))[0])
 }
 
-async function claimDeletion(history: ObjectHistory, { object }: Version, at: bigint): Promise<Chain> {
+async function claimDeletion(history: ObjectHistory, { object }: ObjectVersion, at: bigint): Promise<Chain> {
   if (textIn(object, 'spec.persistentVolumeReclaimPolicy') !== 'Delete') return noCause
   const [namespace, name] = [textIn(object, 'spec.claimRef.namespace'), textIn(object, 'spec.claimRef.name')]
   return name === '' ? noCause : deletionOf(history, history.keyOf('persistentvolumeclaims', namespace, name), at)

@@ -2,10 +2,10 @@ import { maxBigInt } from '../../../core/int64'
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
 import { demandOf, podSpecOf, replicasOf } from '../../../kubernetes/dependencies/podSpec'
 import { controllerOf } from '../../../kubernetes/kinds/identity'
-import { changeOf, editsOf } from '../lastBreak'
+import { editsOf, readObjectChange } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt, healthStepsOf, workloadResources } from '../ownership'
-import type { ObjectChange, Version } from '../version'
+import type { ObjectChange, ObjectVersion } from '../version'
 
 /** Finds the change that used up a quota or the capacity of Nodes. */
 
@@ -15,7 +15,7 @@ export const latentMs = 3_600_000
 const consumers = [...workloadResources, 'replicasets', 'jobs', 'pods']
 
 /** Whether the workload was ever healthy after its creation. If not, its creation can be the cause. */
-async function wasHealthy(history: ObjectHistory, workload: Version, at: bigint): Promise<boolean> {
+async function wasHealthy(history: ObjectHistory, workload: ObjectVersion, at: bigint): Promise<boolean> {
   const created = await createdAt(history, workload)
   const steps = await healthStepsOf(history, workload, at)
   return steps.some(
@@ -29,17 +29,17 @@ async function wasHealthy(history: ObjectHistory, workload: Version, at: bigint)
  */
 export async function largestGrowth(
   history: ObjectHistory,
-  workload: Version,
+  workload: ObjectVersion,
   resource: string,
   within: {
     readonly after: bigint
-    readonly onset: Pick<Version, 'revision' | 'atMs'>
+    readonly onset: Pick<ObjectVersion, 'revision' | 'atMs'>
     readonly namespaces?: readonly string[]
-    readonly competes?: (other: Version) => Promise<boolean>
+    readonly competes?: (other: ObjectVersion) => Promise<boolean>
   },
 ): Promise<ObjectChange[]> {
   const { onset, namespaces, competes } = within
-  const total = (version: Version | null) => {
+  const total = (version: ObjectVersion | null) => {
     const object: JsonObject | null = version?.object ?? null
     return replicasOf(object) * demandOf(podSpecOf(object), resource)
   }
@@ -54,7 +54,7 @@ export async function largestGrowth(
   const own = await editsOf(history, workload.key, settled, onset.revision)
   const filter = { resources: consumers, significances: ['spec'] as const, ...(namespaces && { namespaces }) }
   const rows = await history.changes({ ...filter, fromRevision: floor + 1n, toRevision: onset.revision }, 100)
-  const others = (await Promise.all(rows.map((row) => changeOf(history, row)))).filter(
+  const others = (await Promise.all(rows.map((row) => readObjectChange(history, row)))).filter(
     ({ key }) => key !== workload.key,
   )
   const largestOwn = Math.max(0, ...own.map(growthOf))

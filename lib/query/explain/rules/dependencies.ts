@@ -4,7 +4,7 @@ import { chainTo, type ObjectFinding, problem, rootOf } from '../chain'
 import { originOf } from '../follow'
 import { lastBreakOf, onsetOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { brokenReferenceCause, type Dependency } from './references'
 import { serviceFinding } from './service'
 
@@ -83,7 +83,7 @@ const dependencies: Readonly<
 
 export async function dependencyFinding(
   history: ObjectHistory,
-  version: Version,
+  version: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const rule = dependencies[version.resource]

@@ -10,7 +10,7 @@ import { originOf } from '../follow'
 import { lastBreak, onsetOf, specOf, specsUnder } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { livePodsOf } from '../ownership'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { cordonOf, nodeFailure } from './nodeState'
 import { podsFinding } from './workload'
 
@@ -37,7 +37,7 @@ const covers = (budget: JsonObject | null, workload: JsonObject | null) =>
   matchesSelector(objectIn(budget, 'spec.selector'), labelsOf(templateOf(workload)))
 
 /** The workloads under the budget, and the Nodes that their Pods run on. */
-async function coverageOf(history: ObjectHistory, budget: Version, at: bigint) {
+async function coverageOf(history: ObjectHistory, budget: ObjectVersion, at: bigint) {
   const lists = await Promise.all(['deployments', 'statefulsets'].map((one) => history.all(one, budget.namespace, at)))
   const workloads = lists.flat().filter(({ object }) => covers(budget.object, object))
   const pods = (await Promise.all(workloads.map((one) => livePodsOf(history, one, at)))).flat()
@@ -46,8 +46,8 @@ async function coverageOf(history: ObjectHistory, budget: Version, at: bigint) {
 
 async function budgetCause(
   history: ObjectHistory,
-  budget: Version,
-  workloads: readonly Version[],
+  budget: ObjectVersion,
+  workloads: readonly ObjectVersion[],
   at: bigint,
 ): Promise<Chain> {
   const change = await lastBreak(history, [budget, ...workloads].map(specOf), at, ({ get }) => {
@@ -67,9 +67,9 @@ async function budgetCause(
 
 async function blockedDrain(
   history: ObjectHistory,
-  subject: Version,
-  node: Version,
-  budget: Version,
+  subject: ObjectVersion,
+  node: ObjectVersion,
+  budget: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const { workloads, nodes } = await coverageOf(history, budget, at)
@@ -92,8 +92,8 @@ async function blockedDrain(
 /** Reports Pods that several budgets cover. The eviction API rejects such a Pod, even if each budget allows it. */
 async function overlapFinding(
   history: ObjectHistory,
-  node: Version,
-  budgets: readonly Version[],
+  node: ObjectVersion,
+  budgets: readonly ObjectVersion[],
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const shared = [...groupBy(budgets, ({ namespace }) => namespace).values()].filter(({ length }) => length > 1)
@@ -120,7 +120,11 @@ async function overlapFinding(
   return null
 }
 
-export async function nodeFinding(history: ObjectHistory, node: Version, at: bigint): Promise<ObjectFinding | null> {
+export async function nodeFinding(
+  history: ObjectHistory,
+  node: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   const failure = await nodeFailure(history, node)
   if (failure !== null || !isCordoned(node.object)) return failure
   const all = await history.all('poddisruptionbudgets', null, at)
@@ -141,7 +145,7 @@ export async function nodeFinding(history: ObjectHistory, node: Version, at: big
 /** A budget that allows no disruption is a problem only while one of its Pods is on a cordoned Node. */
 export async function budgetFinding(
   history: ObjectHistory,
-  budget: Version,
+  budget: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   if (!allowsNone(budget.object)) return null

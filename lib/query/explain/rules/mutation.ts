@@ -6,11 +6,11 @@ import { dotted } from '../../../kubernetes/describe/phrases'
 import { controllerOf } from '../../../kubernetes/kinds/identity'
 import { prefixRange } from '../../common/keyBytes'
 import { type Chain, leadingTo, type ObjectFinding, problem, stateOf } from '../chain'
-import { changeOf, onsetOf } from '../lastBreak'
+import { onsetOf, readObjectChange } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt, hasSameTemplate } from '../ownership'
 import { limitRangeEdits, soleCause } from '../suspects'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { type Admitted, interceptionStart, intercepts, webhooksOf } from './webhookMatch'
 
 /** Explains objects that differ from their template because they were altered at admission. */
@@ -38,13 +38,13 @@ async function webhookStarts(history: ObjectHistory, admitted: Admitted, after: 
  */
 export async function injectionCause(
   history: ObjectHistory,
-  pod: Version,
+  pod: ObjectVersion,
   after: bigint,
-  good?: Version,
+  good?: ObjectVersion,
 ): Promise<Chain> {
   const at = await createdAt(history, pod)
   const admitted = { resources: ['pods'], namespace: pod.namespace, labels: labelsOf(pod.object) }
-  const amountsOf = ({ object }: Version, kind: string, name: string) =>
+  const amountsOf = ({ object }: ObjectVersion, kind: string, name: string) =>
     containersOf(podSpecOf(object)).map((one) => objectIn(one, `resources.${kind}`)[name])
   const appliedDefaults = (range: JsonObject | null) =>
     Object.entries({ requests: 'defaultRequest', limits: 'default' }).map(([kind, field]) =>
@@ -61,14 +61,14 @@ export async function injectionCause(
 /** Reports a Deployment that keeps creating ReplicaSets, because admission makes each differ from the template. */
 export async function runawayFinding(
   history: ObjectHistory,
-  deployment: Version,
+  deployment: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const collisions = numberIn(deployment.object, 'status.collisionCount') ?? 0
   if (deployment.resource !== 'deployments' || collisions < minCollisions) return null
   const keyRange = prefixRange(history.keyOf('replicasets', deployment.namespace, `${deployment.name}-`))
   const rows = await history.changes({ keyRange, ops: ['create'], toRevision: at }, 10)
-  const newest = (await Promise.all(rows.map((row) => changeOf(history, row))))
+  const newest = (await Promise.all(rows.map((row) => readObjectChange(history, row))))
     .map(({ after }) => after)
     .find((one) => one !== null && controllerOf(one.object)?.name === deployment.name)
   const then = newest && (await history.at(deployment.key, newest.revision))

@@ -1,15 +1,15 @@
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
-import { type Direction, isBlocked, rulesFor } from '../../../kubernetes/dependencies/networkPolicy'
+import { isBlocked, type PolicyType, rulesFor } from '../../../kubernetes/dependencies/networkPolicy'
 import { isSame, labelsOf, objectIn, textsIn } from '../../../kubernetes/dependencies/paths'
 import { containersOf, entriesOf, podSpecOf, referencesOf, templateOf } from '../../../kubernetes/dependencies/podSpec'
 import { hasLabels, matchesSelector } from '../../../kubernetes/dependencies/selectors'
 import { type Chain, chainTo, leadingTo, noCause, stateOf } from '../chain'
 import { backendProblemOf, originOf } from '../follow'
-import { changeOf, lastBreak, specOf, specsUnder } from '../lastBreak'
+import { lastBreak, readObjectChange, specOf, specsUnder } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { workloadResources } from '../ownership'
 import { lastingChanges } from '../suspects'
-import type { ObjectChange, Version } from '../version'
+import type { ObjectChange, ObjectVersion } from '../version'
 
 /** Explains a failed connection. Kubernetes does not record who calls whom, so these rules need the error's text. */
 
@@ -25,7 +25,7 @@ export async function tightenedPolicies(
   history: ObjectHistory,
   namespace: string,
   labels: JsonObject,
-  direction: Direction,
+  direction: PolicyType,
   after: bigint,
   at: bigint,
 ): Promise<ObjectChange[]> {
@@ -38,7 +38,7 @@ export async function tightenedPolicies(
   if (isOpen(await rulesAt(at))) return []
   const filter = { resources: ['networkpolicies'], namespaces: [namespace], fromRevision: after + 1n, toRevision: at }
   const changes = await Promise.all(
-    (await history.changes(filter, 20)).toReversed().map((row) => changeOf(history, row)),
+    (await history.changes(filter, 20)).toReversed().map((row) => readObjectChange(history, row)),
   )
   const tightened: ObjectChange[] = []
   // Traffic is allowed if any policy allows it, so compare the rules of all policies before and after the change.
@@ -51,17 +51,21 @@ export async function tightenedPolicies(
 }
 
 /** Finds the change to a NetworkPolicy or a Namespace's labels that blocked the Pod's traffic to the Service. */
-async function blockingChange(history: ObjectHistory, pod: Version, service: Version): Promise<ObjectChange | null> {
+async function blockingChange(
+  history: ObjectHistory,
+  pod: ObjectVersion,
+  service: ObjectVersion,
+): Promise<ObjectChange | null> {
   const selector = objectIn(service.object, 'spec.selector')
   const lists = await Promise.all(workloadResources.map((one) => history.all(one, service.namespace, pod.revision)))
   const server = lists.flat().find(({ object }) => hasLabels(selector, labelsOf(templateOf(object))))
   if (server === undefined || Object.keys(selector).length === 0) return null
-  const keysOf = ({ namespace }: Version) =>
+  const keysOf = ({ namespace }: ObjectVersion) =>
     [history.keyOf('namespaces', null, namespace ?? ''), history.keyOf('networkpolicies', namespace)] as const
   const ends = pod.namespace === server.namespace ? [pod] : [pod, server]
   const sources = ends.map(keysOf).flatMap(([key, policies]) => [specOf({ key }), specsUnder(policies)])
   return lastBreak(history, sources, pod.revision, ({ get, under }) => {
-    const peerOf = (end: Version) => {
+    const peerOf = (end: ObjectVersion) => {
       const [namespace, policies] = keysOf(end)
       return { labels: labelsOf(templateOf(end.object)), namespace: get(namespace), policies: under(policies) }
     }
@@ -76,7 +80,7 @@ async function blockingChange(history: ObjectHistory, pod: Version, service: Ver
  */
 export async function calledServiceCause(
   history: ObjectHistory,
-  pod: Version,
+  pod: ObjectVersion,
   message: string,
   after: bigint,
 ): Promise<Chain> {

@@ -5,7 +5,7 @@ import { type Chain, noCause, type ObjectFinding, problem, rootedAt, stateOf } f
 import { originOf } from '../follow'
 import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import type { ObjectChange, Version } from '../version'
+import type { ObjectChange, ObjectVersion } from '../version'
 
 /** Explains Node failures, cordons and taints. No edit causes a failure, so it is a root cause without an author. */
 
@@ -16,7 +16,7 @@ const notReadySummary = 'is not ready'
 export const isNodeDown = (node: JsonObject): boolean =>
   objectsIn(node, 'status.conditions').some(({ type, status }) => type === 'Ready' && status !== 'True')
 
-export async function nodeFailure(history: ObjectHistory, node: Version): Promise<ObjectFinding | null> {
+export async function nodeFailure(history: ObjectHistory, node: ObjectVersion): Promise<ObjectFinding | null> {
   if (isNodeDown(node.object))
     return problem(node, (await onsetOf(history, node, isNodeDown)).revision, 'NodeNotReady', notReadySummary)
   const pressure = pressures.find((type) => conditionIn(node.object, type, 'True'))
@@ -25,12 +25,12 @@ export async function nodeFailure(history: ObjectHistory, node: Version): Promis
   return problem(node, since.revision, pressure, `reports ${pressure}`)
 }
 
-export async function nodeFailureCause(history: ObjectHistory, node: Version | null): Promise<Chain> {
+export async function nodeFailureCause(history: ObjectHistory, node: ObjectVersion | null): Promise<Chain> {
   const failure = node && (await nodeFailure(history, node))
   return failure ? rootedAt(stateOf(failure.subject, failure.since, failure.summary)) : noCause
 }
 
-export const cordonOf = (history: ObjectHistory, node: Pick<Version, 'key'>, revision: bigint) =>
+export const cordonOf = (history: ObjectHistory, node: Pick<ObjectVersion, 'key'>, revision: bigint) =>
   lastBreakOf(history, { key: node.key, isSpecOnly: true }, revision, isCordoned)
 
 /** Traces a taint that the node controller added back to the cordon or Node condition that the taint reflects. */

@@ -7,7 +7,7 @@ import { type Chain, noCause, type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
 import { lastBreak } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 
 /** Explains a denied request by the change to a role or binding that took the permission away. */
 
@@ -54,7 +54,7 @@ export async function recentDenials(history: ObjectHistory): Promise<AuditReques
 /** Reports the recent requests of a service account that were denied because it lost a permission. */
 export async function denialFinding(
   history: ObjectHistory,
-  subject: Version,
+  subject: ObjectVersion,
   account: string,
   at: bigint,
 ): Promise<ObjectFinding | null> {

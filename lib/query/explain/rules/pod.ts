@@ -16,7 +16,7 @@ import { originOf } from '../follow'
 import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { templateSourceOf } from '../ownership'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { isNodeDown, nodeFailureCause } from './nodeState'
 import { unmetReference } from './references'
 import { imageCause, programCause } from './runtime'
@@ -34,7 +34,11 @@ const statusesOf = (pod: JsonObject) => [
 ]
 const isFine = (pod: JsonObject) => ['ready', 'succeeded'].includes(stateIn(pod).phase)
 
-export async function podFinding(history: ObjectHistory, pod: Version, at: bigint): Promise<ObjectFinding | null> {
+export async function podFinding(
+  history: ObjectHistory,
+  pod: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   const { object } = pod
   const { phase, reason, problem: found } = stateIn(object)
   if (phase === 'succeeded') return null
@@ -54,7 +58,7 @@ export async function podFinding(history: ObjectHistory, pod: Version, at: bigin
   return problem(pod, down.revision, 'NodeNotReady', summary, () => nodeFailureCause(history, node))
 }
 
-async function ownFinding(history: ObjectHistory, pod: Version, at: bigint): Promise<ObjectFinding> {
+async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint): Promise<ObjectFinding> {
   const { object } = pod
   const { phase, reason, problem: found } = stateIn(object)
   const detail = found?.detail ?? ''

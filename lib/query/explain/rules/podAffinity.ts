@@ -8,7 +8,7 @@ import { type KeySource, lastBreak, specOf, specsUnder } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { workloadResources } from '../ownership'
 import { soleCause } from '../suspects'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 
 /** Explains a Pod that needs, or must avoid, the Pods of another workload in its namespace. */
 
@@ -24,7 +24,7 @@ export const repels = (workload: JsonObject | null, other: JsonObject | null): b
   termsOf(workload, 'podAntiAffinity').some((term) => selects(term, other))
 
 /** The change after which no workload has the Pods that the affinity requires. */
-export async function affinityCause(history: ObjectHistory, pod: Version, template: KeySource): Promise<Chain> {
+export async function affinityCause(history: ObjectHistory, pod: ObjectVersion, template: KeySource): Promise<Chain> {
   const prefixes = workloadResources.map((one) => history.keyOf(one, pod.namespace))
   const others = prefixes.map(specsUnder)
   const change = await lastBreak(history, [template, ...others], pod.revision, ({ get, under }) =>
@@ -38,10 +38,10 @@ export async function affinityCause(history: ObjectHistory, pod: Version, templa
 /** Finds the change after revision `after` that created an anti-affinity conflict with a neighbouring Pod. */
 export async function antiAffinityCause(
   history: ObjectHistory,
-  pod: Version,
+  pod: ObjectVersion,
   template: KeySource,
   after: bigint,
-  isInTheWay: (neighbour: Version) => Promise<boolean>,
+  isInTheWay: (neighbour: ObjectVersion) => Promise<boolean>,
 ): Promise<Chain> {
   const conflict = (own: JsonObject | null, other: JsonObject | null) =>
     own !== null && wantsPods(other) && (repels(own, other) || repels(other, own))

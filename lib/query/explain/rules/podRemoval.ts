@@ -14,11 +14,11 @@ import {
 import { podSpecOf, replicasOf } from '../../../kubernetes/dependencies/podSpec'
 import { type Chain, firstRooted, leadingTo, noCause, stateOf } from '../chain'
 import { originOf } from '../follow'
-import { changeOf, editsOf, lastBreak, lastBreakOf, specOf } from '../lastBreak'
+import { editsOf, lastBreak, lastBreakOf, readObjectChange, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt, hasSameTemplate, healthStepsOf, ownerOf, podsOf, workloadOf } from '../ownership'
 import { soleCause } from '../suspects'
-import type { ObjectChange, Version } from '../version'
+import type { ObjectChange, ObjectVersion } from '../version'
 import { cordonOf, nodeFailureCause } from './nodeState'
 
 /** Explains why a Pod was removed: by a drain, a taint, preemption, the loss of its Node, or its own controller. */
@@ -35,7 +35,11 @@ const preemptingFields = [
   'containers.ports.hostPort',
 ]
 
-export async function disruptionCause(history: ObjectHistory, pod: Version, removal: ObjectChange): Promise<Chain> {
+export async function disruptionCause(
+  history: ObjectHistory,
+  pod: ObjectVersion,
+  removal: ObjectChange,
+): Promise<Chain> {
   const nodeName = textIn(pod.object, 'spec.nodeName')
   if (nodeName === '') return noCause
   const node = { key: history.keyOf('nodes', null, nodeName) }
@@ -66,14 +70,14 @@ export async function disruptionCause(history: ObjectHistory, pod: Version, remo
 }
 
 /** Explains a preemption. The cause is the change that led to the creation of the higher-priority Pod. */
-async function preemptionCause(history: ObjectHistory, victim: Version, at: bigint): Promise<Chain> {
+async function preemptionCause(history: ObjectHistory, victim: ObjectVersion, at: bigint): Promise<Chain> {
   const node = textIn(victim.object, 'spec.nodeName')
   const rows = await history.changes(
     { resources: ['pods'], fromRevision: at, toRevision: at + nominationRevisions },
     200,
     'asc',
   )
-  const preemptor = (await Promise.all(rows.map((row) => changeOf(history, row))))
+  const preemptor = (await Promise.all(rows.map((row) => readObjectChange(history, row))))
     .map(({ after }) => after)
     .find(
       (one) =>
@@ -101,7 +105,11 @@ async function preemptionCause(history: ObjectHistory, victim: Version, at: bigi
 }
 
 /** The Pod's controller removed it to scale down, to roll out a template, or because its Node is no longer selected. */
-export async function replacementCause(history: ObjectHistory, pod: Version, removal: ObjectChange): Promise<Chain> {
+export async function replacementCause(
+  history: ObjectHistory,
+  pod: ObjectVersion,
+  removal: ObjectChange,
+): Promise<Chain> {
   const at = removal.revision - 1n
   const owner = await ownerOf(history, pod, at)
   if (owner === null) return noCause
@@ -143,7 +151,7 @@ export async function replacementCause(history: ObjectHistory, pod: Version, rem
 /** The drain, taint, preemption or Node loss that removed one of the workload's Pods in [from, to]. */
 export async function lostPodCause(
   history: ObjectHistory,
-  workload: Version,
+  workload: ObjectVersion,
   from: bigint,
   to: bigint,
 ): Promise<Chain> {

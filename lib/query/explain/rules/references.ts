@@ -6,7 +6,7 @@ import { originOf } from '../follow'
 import { type KeySource, lastBreak } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { templateSourceOf } from '../ownership'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { claimFinding } from './storage'
 
 /** Explains a reference to a missing object. The cause is the reference or the deletion, whichever came later. */
@@ -48,7 +48,7 @@ const lacks =
     isGone(target) || (entry !== null && target?.kind !== undefined && !Object.hasOwn(entriesOf(target), entry))
 
 /** The first ConfigMap, Secret or claim without which the Pod cannot start. */
-export async function unmetReference(history: ObjectHistory, pod: Version, at: bigint) {
+export async function unmetReference(history: ObjectHistory, pod: ObjectVersion, at: bigint) {
   const { namespace } = pod
   for (const reference of referencesOf(podSpecOf(pod.object)).filter(({ isOptional }) => !isOptional)) {
     const { resource, name, entry } = reference

@@ -3,21 +3,21 @@ import { bytesOfText, prefixRange } from '../../common/keyBytes'
 import { releasePrefix } from '../../delivery/releases'
 import { type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
-import { changeOf, lastBreakOf } from '../lastBreak'
+import { lastBreakOf, readObjectChange } from '../lastBreak'
 import { keyTextOf, type ObjectHistory } from '../objectHistory'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 
 /** Explains a failed or stuck Helm operation from the `status` label of its Secret (one per release revision). */
 
 /** Helm's default timeout. If an operation is still pending after this time, the Helm client is assumed to be gone. */
 const timeoutMs = 300_000
 
-const statusOf = (secret: Version | null) => textIn(labelsOf(secret?.object), 'status')
+const statusOf = (secret: ObjectVersion | null) => textIn(labelsOf(secret?.object), 'status')
 const versionOf = (name: string) => Number(/\.v(\d+)$/.exec(name)?.[1])
 
 export async function releaseFinding(
   history: ObjectHistory,
-  secret: Version,
+  secret: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const status = statusOf(secret)
@@ -45,7 +45,7 @@ export async function releaseFinding(
 export async function releaseOf(history: ObjectHistory, key: string, revision: bigint) {
   const [row] = await history.changes({ key: bytesOfText(key), toRevision: revision }, 1)
   if (row === undefined || (row.op !== 'delete' && row.manager !== null && !/helm/i.test(row.manager))) return null
-  const { before, after } = await changeOf(history, row)
+  const { before, after } = await readObjectChange(history, row)
   const annotations = objectIn((after ?? before)?.object, 'metadata.annotations')
   const [name, namespace] = ['name', 'namespace'].map((part) => annotations[`meta.helm.sh/release-${part}`])
   if (typeof name !== 'string' || typeof namespace !== 'string') return null

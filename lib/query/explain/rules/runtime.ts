@@ -17,7 +17,7 @@ import { editsOf, lastBreakOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt, type PodLifetime, podsOf, templateSourceOf, workloadOf, workloadResources } from '../ownership'
 import { soleCause, suspectsIn, unreverted } from '../suspects'
-import type { ObjectChange, Version } from '../version'
+import type { ObjectChange, ObjectVersion } from '../version'
 import { latentMs } from './demand'
 import { injectionCause } from './mutation'
 import { calledServiceCause, isConnectionFailure, tightenedPolicies } from './network'
@@ -72,12 +72,12 @@ async function lastWorkingPod(history: ObjectHistory, pods: readonly PodLifetime
   return life === undefined ? null : history.at(life.key, workedAt(life)?.revision ?? at)
 }
 
-async function siblingsOf(history: ObjectHistory, pod: Version): Promise<PodLifetime[]> {
+async function siblingsOf(history: ObjectHistory, pod: ObjectVersion): Promise<PodLifetime[]> {
   return podsOf(history, await workloadOf(history, pod, pod.revision), 0n, history.now.revision)
 }
 
 /** The changes to entries that the Pod reads, with those entries' differences. */
-async function configEdits(history: ObjectHistory, pod: Version, after: bigint) {
+async function configEdits(history: ObjectHistory, pod: ObjectVersion, after: bigint) {
   const references = referencesOf(podSpecOf(pod.object)).filter(({ resource }) => resource !== 'persistentvolumeclaims')
   const byKey = groupBy(references, ({ resource, name }) => history.keyOf(resource, pod.namespace, name))
   const lists = await Promise.all(
@@ -97,11 +97,11 @@ async function configEdits(history: ObjectHistory, pod: Version, after: bigint) 
 }
 
 /** `pod` is the version in which the failure began. `message` has all that is known about the failure. */
-export async function programCause(history: ObjectHistory, pod: Version, message: string): Promise<Chain> {
+export async function programCause(history: ObjectHistory, pod: ObjectVersion, message: string): Promise<Chain> {
   const pods = await siblingsOf(history, pod)
   const template = await templateSourceOf(history, pod)
 
-  async function since(good: Version | null): Promise<Chain> {
+  async function since(good: ObjectVersion | null): Promise<Chain> {
     if (good === null) return noCause
     // Look only up to the first Pod that failed. Later Pods and changes cannot be the cause.
     const failures = pods.flatMap(({ key, steps }) =>
@@ -175,7 +175,7 @@ export async function programCause(history: ObjectHistory, pod: Version, message
 }
 
 /** Blames the recent creation of a long-running workload that never worked, unless its configuration just changed. */
-async function creationCause(history: ObjectHistory, pod: Version, message: string): Promise<Chain> {
+async function creationCause(history: ObjectHistory, pod: ObjectVersion, message: string): Promise<Chain> {
   const workload = await workloadOf(history, pod, pod.revision)
   if (!workloadResources.some((one) => one === workload.resource) || isConnectionFailure(message)) return noCause
   const edits = await configEdits(history, pod, await history.revisionBefore(pod, latentMs))
@@ -184,7 +184,7 @@ async function creationCause(history: ObjectHistory, pod: Version, message: stri
   return creation !== null && pod.atMs - creation.atMs <= latentMs ? originOf(history, creation) : noCause
 }
 
-const programOf = ({ object }: Version) =>
+const programOf = ({ object }: ObjectVersion) =>
   containersOf(podSpecOf(object)).map(({ name, image, resources, env }) => ({ name, image, resources, env }))
 
 /** Ranks a changed field: 2 if it typically causes this failure, 1 if the message mentions it, and otherwise 0. */
@@ -197,7 +197,7 @@ function rankOf(difference: Difference, message: string): number {
 /** Explains an image that cannot be pulled: by the image itself if it never worked, and otherwise by the credentials. */
 export async function imageCause(
   history: ObjectHistory,
-  pod: Version,
+  pod: ObjectVersion,
   container: string,
   message: string,
 ): Promise<Chain> {

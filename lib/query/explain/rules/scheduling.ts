@@ -10,7 +10,7 @@ import { editsOf, lastBreak, type Objects, specOf, specsUnder } from '../lastBre
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt, healthStepsOf, livePodsOf, podsOf, templateSourceOf, workloadOf } from '../ownership'
 import { lastingChanges, soleCause } from '../suspects'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { largestGrowth, latentMs } from './demand'
 import { injectionCause } from './mutation'
 import { affinityCause, antiAffinityCause, repels } from './podAffinity'
@@ -27,7 +27,7 @@ const constraints: readonly (readonly [RegExp, string])[] = [
 ]
 
 /** `pod` is the version in which the Pod became unschedulable. */
-export async function schedulingCause(history: ObjectHistory, pod: Version, message: string): Promise<Chain> {
+export async function schedulingCause(history: ObjectHistory, pod: ObjectVersion, message: string): Promise<Chain> {
   if (!(await history.canSee('nodes', null))) return noCause
   const at = pod.revision
   const nodes = { key: history.keyOf('nodes', null), isPrefix: true }
@@ -108,7 +108,7 @@ export async function schedulingCause(history: ObjectHistory, pod: Version, mess
         fresh.constraints.some((values, index) => values.length > 0 && !isSame(values, old.constraints[index])))
     )
   })
-  const onCandidates = async (other: Version) =>
+  const onCandidates = async (other: ObjectVersion) =>
     other.resource === 'pods'
       ? candidates.includes(textIn(other.object, 'spec.nodeName'))
       : (await livePodsOf(history, other, at)).some(({ node }) => candidates.includes(node ?? ''))
@@ -152,7 +152,7 @@ export async function schedulingCause(history: ObjectHistory, pod: Version, mess
 }
 
 /** The Node selector terms of each volume that the Pod is bound to. */
-async function volumeAffinities(history: ObjectHistory, { object, namespace, revision }: Version) {
+async function volumeAffinities(history: ObjectHistory, { object, namespace, revision }: ObjectVersion) {
   return Promise.all(
     textsIn(object, 'spec.volumes.persistentVolumeClaim.claimName').map(async (name) => {
       const claim = await history.get('persistentvolumeclaims', namespace, name, revision)
@@ -165,7 +165,7 @@ async function volumeAffinities(history: ObjectHistory, { object, namespace, rev
 /** Reports a DaemonSet that used to select Nodes but now selects none. Its status still looks healthy. */
 export async function noNodesFinding(
   history: ObjectHistory,
-  daemonSet: Version,
+  daemonSet: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   if (daemonSet.resource !== 'daemonsets' || (numberIn(daemonSet.object, 'status.desiredNumberScheduled') ?? 0) > 0)

@@ -6,10 +6,10 @@ import { hasLabels } from '../../../kubernetes/dependencies/selectors'
 import { bytesOfText } from '../../common/keyBytes'
 import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem, rootOf } from '../chain'
 import { deletionOf, originOf, podsProblemOf } from '../follow'
-import { changeOf, editsOf, firstSeen, lastBreak, type Objects, specOf } from '../lastBreak'
+import { editsOf, firstSeen, lastBreak, type Objects, readObjectChange, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt, templateSourceOf, workloadOf, workloadResources } from '../ownership'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { podFinding } from './pod'
 
 /** Explains a Service that has no ready endpoints, or that sends traffic to a port that its Pods no longer have. */
@@ -44,7 +44,7 @@ export async function backendFinding(
 
 export async function serviceFinding(
   history: ObjectHistory,
-  service: Version,
+  service: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const { namespace, name } = service
@@ -103,7 +103,7 @@ export async function serviceFinding(
   })
 }
 
-async function lastVersion(history: ObjectHistory, key: string, revision: bigint): Promise<Version | null> {
+async function lastVersion(history: ObjectHistory, key: string, revision: bigint): Promise<ObjectVersion | null> {
   const row = await history.rowAt(key, revision)
   return row && history.at(key, row.op === 'delete' ? row.revision - 1n : revision)
 }
@@ -111,8 +111,8 @@ async function lastVersion(history: ObjectHistory, key: string, revision: bigint
 /** `pods` were the last ready endpoints before revision `since`. */
 async function lossCause(
   history: ObjectHistory,
-  service: Version,
-  pods: readonly Version[],
+  service: ObjectVersion,
+  pods: readonly ObjectVersion[],
   since: bigint,
   at: bigint,
 ): Promise<Chain> {
@@ -155,8 +155,8 @@ async function lossCause(
 /** Reports a target port that the Pods used to declare but no longer do. Pods need not declare their ports at all. */
 async function portFinding(
   history: ObjectHistory,
-  service: Version,
-  pod: Version | undefined,
+  service: ObjectVersion,
+  pod: ObjectVersion | undefined,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const mismatches = (selecting: JsonObject | null, workload: JsonObject | null) => {
@@ -184,13 +184,13 @@ async function portFinding(
 /** Reports a workload whose Pods are all ready, but whose edit left a Service without endpoints. */
 export async function detachedFinding(
   history: ObjectHistory,
-  workload: Version,
+  workload: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   if (templateOf(workload.object) === null) return null
   const filter = { key: bytesOfText(workload.key), significances: ['spec'] as const, toRevision: at }
-  const edits = await Promise.all((await history.changes(filter, 20)).map((row) => changeOf(history, row)))
-  const interfaceOf = (version: Version | null) =>
+  const edits = await Promise.all((await history.changes(filter, 20)).map((row) => readObjectChange(history, row)))
+  const interfaceOf = (version: ObjectVersion | null) =>
     JSON.stringify([
       replicasOf(version?.object ?? null) === 0,
       labelsOf(templateOf(version?.object ?? null)),

@@ -4,7 +4,7 @@ import { type Chain, firstRooted, noCause, type ObjectFinding, problem } from '.
 import { deletionOf, originOf } from '../follow'
 import { lastBreak, lastBreakOf, onsetOf, specsUnder } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 
 /** Explains a claim that is not bound, and a volume that lost its claim. */
 
@@ -13,7 +13,11 @@ const phaseOf = (object: JsonObject) => textIn(object, 'status.phase') || (objec
 const isDefault = (storageClass: JsonObject) =>
   objectIn(storageClass, 'metadata.annotations')['storageclass.kubernetes.io/is-default-class'] === 'true'
 
-export async function claimFinding(history: ObjectHistory, claim: Version, at: bigint): Promise<ObjectFinding | null> {
+export async function claimFinding(
+  history: ObjectHistory,
+  claim: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   const phase = phaseOf(claim.object)
   if (phase !== 'Lost' && phase !== 'Pending') return null
   const volume = textIn(claim.object, 'spec.volumeName')
@@ -36,7 +40,7 @@ export async function claimFinding(history: ObjectHistory, claim: Version, at: b
   )
 }
 
-async function classCause(history: ObjectHistory, claim: Version, at: bigint): Promise<Chain> {
+async function classCause(history: ObjectHistory, claim: ObjectVersion, at: bigint): Promise<Chain> {
   if (!(await history.canSee('storageclasses', null))) return noCause
   const name = objectIn(claim.object, 'spec').storageClassName
   if (name === '') return noCause
@@ -64,7 +68,7 @@ async function classCause(history: ObjectHistory, claim: Version, at: bigint): P
   return originOf(history, await lastBreakOf(history, { key: (owner ?? claim).key }, at, (object) => object !== null))
 }
 
-export async function volumeFinding(history: ObjectHistory, volume: Version): Promise<ObjectFinding | null> {
+export async function volumeFinding(history: ObjectHistory, volume: ObjectVersion): Promise<ObjectFinding | null> {
   const phase = phaseOf(volume.object)
   if (phase !== 'Released' && phase !== 'Failed') return null
   const { revision } = await onsetOf(history, volume, (object) => phaseOf(object) === phase)

@@ -3,7 +3,7 @@ import { type Chain, chainTo, firstRooted, leadingTo, noCause, type ObjectFindin
 import { deletionOf, isByPerson, originOf } from '../follow'
 import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { controllerOutageCause } from './controller'
 import { dependencyFinding } from './dependencies'
 
@@ -12,7 +12,11 @@ import { dependencyFinding } from './dependencies'
 /** Kubernetes removes these finalizers itself. */
 const builtInFinalizer = /^(foregroundDeletion|orphan)$|(^|\.)(kubernetes|k8s)\.io\//
 
-export async function terminatingFinding(history: ObjectHistory, version: Version, at: bigint): Promise<ObjectFinding> {
+export async function terminatingFinding(
+  history: ObjectHistory,
+  version: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding> {
   const { revision } = await onsetOf(history, version, isTerminating)
   const finalizers = textsIn(version.object, 'metadata.finalizers')
   const summary = finalizers.length === 0 ? 'is terminating' : `is terminating and waits for ${finalizers.join(', ')}`
@@ -23,7 +27,7 @@ export async function terminatingFinding(history: ObjectHistory, version: Versio
   })
 }
 
-async function finalizerCause(history: ObjectHistory, { key, object }: Version, at: bigint): Promise<Chain> {
+async function finalizerCause(history: ObjectHistory, { key, object }: ObjectVersion, at: bigint): Promise<Chain> {
   const finalizer = textsIn(object, 'metadata.finalizers').find((one) => !builtInFinalizer.test(one))
   if (finalizer === undefined) return noCause
   const added = await lastBreakOf(history, { key }, at, (one) =>
@@ -38,7 +42,7 @@ async function finalizerCause(history: ObjectHistory, { key, object }: Version, 
 }
 
 /** Finds what blocks the deletion of a namespace: an unavailable APIService, or an object that remains in it. */
-async function contentCause(history: ObjectHistory, namespace: Version, at: bigint): Promise<Chain> {
+async function contentCause(history: ObjectHistory, namespace: ObjectVersion, at: bigint): Promise<Chain> {
   const discovery = textIn(conditionIn(namespace.object, 'NamespaceDeletionDiscoveryFailure', 'True'), 'message')
   const remaining = textIn(conditionIn(namespace.object, 'NamespaceContentRemaining', 'True'), 'message')
   const unavailable = async () => {

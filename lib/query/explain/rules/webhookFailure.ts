@@ -8,7 +8,7 @@ import { originOf } from '../follow'
 import { lastBreakOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { soleCause, suspectsIn } from '../suspects'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { dependencyFinding } from './dependencies'
 import { isConnectionFailure, tightenedPolicies } from './network'
 import { recentDenials } from './permissions'
@@ -29,7 +29,7 @@ const failingMs = 300_000
 
 export async function webhookFailureCause(
   history: ObjectHistory,
-  found: { readonly configuration: Version; readonly webhook: JsonObject },
+  found: { readonly configuration: ObjectVersion; readonly webhook: JsonObject },
   admitted: Admitted | null,
   { message, after, at }: Failure,
 ): Promise<Chain> {
@@ -76,7 +76,7 @@ export async function webhookFailureCause(
 }
 
 /** Finds changes to the backend's certificate. A new certificate may not match the webhook's CA bundle. */
-async function certificateEdits(history: ObjectHistory, server: Version, after: bigint, at: bigint) {
+async function certificateEdits(history: ObjectHistory, server: ObjectVersion, after: bigint, at: bigint) {
   const keys = referencesOf(podSpecOf(server.object))
     .filter(({ resource }) => resource === 'secrets')
     .map(({ name }) => history.keyOf('secrets', server.namespace, name))
@@ -87,7 +87,7 @@ async function certificateEdits(history: ObjectHistory, server: Version, after: 
 /** Reports a webhook whose backend is down, or whose calls fail. Only the audit log shows the failed calls. */
 export async function webhookFinding(
   history: ObjectHistory,
-  configuration: Version,
+  configuration: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const outage = await dependencyFinding(history, configuration, at)

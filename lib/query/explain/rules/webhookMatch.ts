@@ -4,7 +4,7 @@ import { matchesSelector } from '../../../kubernetes/dependencies/selectors'
 import { lastBreak, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { suspectsIn } from '../suspects'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 
 /** The creation of an object that a webhook may intercept. */
 export interface Admitted {
@@ -31,7 +31,7 @@ export function intercepts(webhook: JsonObject, admitted: Admitted, namespace: J
 /** Finds the change since which both are true: the webhook intercepts `admitted`, and `fields` are as they are now. */
 export function interceptionStart(
   history: ObjectHistory,
-  { configuration, webhook }: { readonly configuration: Version; readonly webhook: JsonObject },
+  { configuration, webhook }: { readonly configuration: ObjectVersion; readonly webhook: JsonObject },
   admitted: Admitted | null,
   fields: readonly string[],
   at: bigint,
@@ -51,7 +51,7 @@ export function interceptionStart(
 /** Returns the unreverted changes in (after, at] to the webhook settings that `settingsOf` selects. */
 export function webhookEdits(
   history: ObjectHistory,
-  { configuration, webhook }: { readonly configuration: Version; readonly webhook: JsonObject },
+  { configuration, webhook }: { readonly configuration: ObjectVersion; readonly webhook: JsonObject },
   after: bigint,
   at: bigint,
   settingsOf: (webhook: JsonObject) => unknown,

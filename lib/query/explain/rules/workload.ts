@@ -13,11 +13,11 @@ import { controllerOf } from '../../../kubernetes/kinds/identity'
 import { bytesOfText, prefixRange } from '../../common/keyBytes'
 import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
-import { changeOf, lastBreakOf, onsetOf, specOf } from '../lastBreak'
+import { lastBreakOf, onsetOf, readObjectChange, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { healthStepsOf, livePodsOf, type PodLifetime, podsOf, workloadOf } from '../ownership'
 import { soleCause, suspectsIn } from '../suspects'
-import type { Version } from '../version'
+import type { ObjectVersion } from '../version'
 import { admissionCause, obstacleIn } from './admission'
 import { belowMinimumFinding } from './autoscaler'
 import { controllerOutageCause } from './controller'
@@ -38,7 +38,7 @@ const freshEventMs = 3_600_000
 
 export async function workloadFinding(
   history: ObjectHistory,
-  workload: Version,
+  workload: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const account = serviceAccountOf(podSpecOf(workload.object))
@@ -57,9 +57,9 @@ export async function workloadFinding(
   )
 }
 
-const isHeld = ({ object }: Version) => isTerminating(object) && textIn(object, 'metadata.finalizers') !== ''
+const isHeld = ({ object }: ObjectVersion) => isTerminating(object) && textIn(object, 'metadata.finalizers') !== ''
 
-async function suspension(history: ObjectHistory, workload: Version, at: bigint): Promise<ObjectFinding | null> {
+async function suspension(history: ObjectHistory, workload: ObjectVersion, at: bigint): Promise<ObjectFinding | null> {
   const field = ['suspend', 'paused'].find((name) => objectIn(workload.object, 'spec')[name] === true)
   if (field === undefined || conditionIn(workload.object, 'Complete', 'True')) return null
   const failure = await podsFinding(history, workload, at)
@@ -70,10 +70,14 @@ async function suspension(history: ObjectHistory, workload: Version, at: bigint)
   return problem(workload, change?.revision ?? workload.revision, 'Suspended', summary, () => originOf(history, change))
 }
 
-async function lastJobFinding(history: ObjectHistory, cronJob: Version, at: bigint): Promise<ObjectFinding | null> {
+async function lastJobFinding(
+  history: ObjectHistory,
+  cronJob: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
   const keyRange = prefixRange(history.keyOf('jobs', cronJob.namespace, `${cronJob.name}-`))
   const rows = await history.changes({ keyRange, ops: ['create'], toRevision: at }, 10)
-  const created = (await Promise.all(rows.map((row) => changeOf(history, row)))).filter(
+  const created = (await Promise.all(rows.map((row) => readObjectChange(history, row)))).filter(
     ({ after }) => after !== null && controllerOf(after.object)?.name === cronJob.name,
   )
   const rejection = await rejectionFinding(history, cronJob, at, created[0]?.revision ?? null)
@@ -92,7 +96,7 @@ async function lastJobFinding(history: ObjectHistory, cronJob: Version, at: bigi
 /** The problem that keeps a workload from having all of its Pods ready. */
 export async function podsFinding(
   history: ObjectHistory,
-  workload: Version,
+  workload: ObjectVersion,
   at: bigint,
 ): Promise<ObjectFinding | null> {
   const isJob = workload.resource === 'jobs'
@@ -182,7 +186,7 @@ async function podsOnFailedNodes(
 }
 
 /** Explains an unhealthy custom resource: its controller is down, or the controller rejected a spec edit. */
-async function customCause(history: ObjectHistory, resource: Version, since: bigint): Promise<Chain> {
+async function customCause(history: ObjectHistory, resource: ObjectVersion, since: bigint): Promise<Chain> {
   const [written] = await history.changes(
     { key: bytesOfText(resource.key), significances: ['status'], toRevision: since },
     1,
@@ -212,12 +216,12 @@ const rejectionIn = (object: JsonObject): string => {
 /** Reports rejected creations. Deployments and ReplicaSets show them in a condition, other kinds only in an Event. */
 async function rejectionFinding(
   history: ObjectHistory,
-  workload: Version,
+  workload: ObjectVersion,
   at: bigint,
   lastCreated: bigint | null,
 ): Promise<ObjectFinding | null> {
   let message = rejectionIn(workload.object)
-  let onset: Pick<Version, 'revision' | 'atMs'> | undefined
+  let onset: Pick<ObjectVersion, 'revision' | 'atMs'> | undefined
   if (message !== '') {
     const obstacle = obstacleIn(message)
     onset = await onsetOf(

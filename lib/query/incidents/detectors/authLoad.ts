@@ -1,6 +1,6 @@
-import { compare, type Detector, listText, logClue } from '../finding'
+import { compareWithBaseline, type Detector, listText, logClue } from '../finding'
 import { episodesWhere, severityOfLoad, sustainedMs } from '../timeline/episodes'
-import { addressOf, heaviest, linesIn } from '../timeline/logLines'
+import { heaviest, linesIn, remoteHostOf } from '../timeline/logLines'
 
 export const authLoad: Detector = {
   kind: 'auth-load',
@@ -13,15 +13,15 @@ export const authLoad: Detector = {
     }
     return episodesWhere(timeline, isSurging).map((episode) => {
       const names = listText(episode.members)
-      const logins = compare(timeline, 'logins', episode)
-      const cpu = compare(timeline, 'cpu', episode)
+      const logins = compareWithBaseline(timeline, 'logins', episode)
+      const cpu = compareWithBaseline(timeline, 'cpu', episode)
       const lines = linesIn(timeline, episode, 'slow-call', 'slow-apply', 'auth-failed').filter(
         ({ kind, fields }) => kind === 'auth-failed' || fields.operation === 'authenticate',
       )
       const isCostly = cpu.during >= 2 * cpu.before
       return {
         ...episode,
-        client: heaviest(lines, addressOf) ?? heaviest(lines, ({ fields }) => fields.user),
+        client: heaviest(lines, remoteHostOf) ?? heaviest(lines, ({ fields }) => fields.user),
         opens: isCostly ? severityOfLoad(episode, cpu.during >= 0.25) : null,
         title: `Frequent logins on ${names}`,
         summary: `Clients log in to ${names} at ${logins.text}. Each password check is expensive by design.`,

@@ -1,7 +1,7 @@
 import { formatDuration, formatMetric } from '../../../format/units'
-import { compare, type Detector, listText, logClue, metricClue } from '../finding'
+import { compareWithBaseline, type Detector, listText, logClue, metricClue } from '../finding'
 import { episodesOfLines, episodesWhere, sustainedMs } from '../timeline/episodes'
-import { heaviest, type LogLine, linesIn } from '../timeline/logLines'
+import { heaviest, linesIn, type TimelineLogLine } from '../timeline/logLines'
 import { chained, hullOf, lengthOf, overlaps, type Span, widened } from '../timeline/span'
 import { highest, lowest, middle, type Timeline } from '../timeline/timeline'
 
@@ -36,8 +36,8 @@ export const clockDrift: Detector = {
       )
       const members = episode?.members ?? (common === undefined ? [] : [common])
       const names = listText(members) || 'a member'
-      const offset = episode && compare(timeline, 'clockOffset', episode)
-      const host = compare(timeline, 'hostClockOffset', { ...span, members })
+      const offset = episode && compareWithBaseline(timeline, 'clockOffset', episode)
+      const host = compareWithBaseline(timeline, 'hostClockOffset', { ...span, members })
       const driftMs = highest([
         ...lines.map(({ fields }) => fields.driftMs ?? 0),
         Math.abs((offset?.during ?? Number.NaN) - (offset?.others ?? 0)) * 1000,
@@ -62,7 +62,7 @@ export const clockDrift: Detector = {
   },
 }
 
-function peerOf({ histories }: Timeline, { fields }: LogLine): string | undefined {
+function peerOf({ histories }: Timeline, { fields }: TimelineLogLine): string | undefined {
   return histories.find(({ memberId }) => memberId === fields.peer)?.name
 }
 
@@ -70,7 +70,7 @@ function peerOf({ histories }: Timeline, { fields }: LogLine): string | undefine
  * Returns the evidence against a logged clock drift. etcd assumes that both directions of a link take equally long,
  * so it mistakes a delayed response for drift.
  */
-function doubtsAbout(timeline: Timeline, lines: readonly LogLine[], span: Span, driftS: number) {
+function doubtsAbout(timeline: Timeline, lines: readonly TimelineLogLine[], span: Span, driftS: number) {
   const around = widened(span, repeatMs)
   const tripS = highest(
     lines.flatMap((line) => {

@@ -1,5 +1,5 @@
 import { formatDuration, formatMetric } from '../../../format/units'
-import { compare, type Detector, listText, metricClue, type Suspicion, stateClue } from '../finding'
+import { compareWithBaseline, type Detector, listText, metricClue, type Suspicion, stateClue } from '../finding'
 import { type Episode, episodesOf, joined, sustainedMs } from '../timeline/episodes'
 import { receivingPeers } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
@@ -65,13 +65,13 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   const [member = ''] = episode.members
   const names = listText(episode.members)
   const peers = timeline.othersThan(...episode.members)
-  const status = compare(timeline, 'statusLatency', episode)
-  const cpu = compare(timeline, 'cpu', episode)
-  const reads = compare(timeline, 'readLatency', episode)
-  const heartbeats = compare(timeline, 'lateHeartbeats', episode)
-  const slowFsyncs = compare(timeline, 'slowFsyncShare', episode)
-  const pressure = compare(timeline, 'hostCpuPressure', episode)
-  const steal = compare(timeline, 'hostCpuSteal', episode)
+  const status = compareWithBaseline(timeline, 'statusLatency', episode)
+  const cpu = compareWithBaseline(timeline, 'cpu', episode)
+  const reads = compareWithBaseline(timeline, 'readLatency', episode)
+  const heartbeats = compareWithBaseline(timeline, 'lateHeartbeats', episode)
+  const slowFsyncs = compareWithBaseline(timeline, 'slowFsyncShare', episode)
+  const pressure = compareWithBaseline(timeline, 'hostCpuPressure', episode)
+  const steal = compareWithBaseline(timeline, 'hostCpuSteal', episode)
   // Look 30 s past the episode, because etcd reports round trips only that often.
   const reported = widened(episode, 0, 30_000)
   const inbound = highest(peers.map((peer) => timeline.peak('roundTrip', peer, reported, member)))

@@ -1,7 +1,7 @@
 import { formatBytes, formatCount } from '../../../format/units'
-import { compare, type Detector, listText, type Suspicion } from '../finding'
+import { compareWithBaseline, type Detector, listText, type Suspicion } from '../finding'
 import { type Episode, episodesWhere, severityOfLoad, surgeOf } from '../timeline/episodes'
-import { addressOf, heaviest, type LogLine, linesIn } from '../timeline/logLines'
+import { heaviest, linesIn, remoteHostOf, type TimelineLogLine } from '../timeline/logLines'
 import { stepMs } from '../timeline/sampleGrid'
 import { contains, widened } from '../timeline/span'
 import { sumOf, type Timeline } from '../timeline/timeline'
@@ -49,25 +49,25 @@ export const expensiveReads: Detector = {
 }
 
 /** Only reads with large results count. A slow read with a small result was usually delayed by something else. */
-function isHeavyRead({ fields: { operation, responseBytes = 0, responseCount = 0 } }: LogLine): boolean {
+function isHeavyRead({ fields: { operation, responseBytes = 0, responseCount = 0 } }: TimelineLogLine): boolean {
   return (
     (operation === 'range' || operation === 'txn') && (responseBytes >= largeResponseBytes || responseCount >= manyKeys)
   )
 }
 
-function suspicionOf(timeline: Timeline, episode: Episode, lines: readonly LogLine[]): Suspicion {
+function suspicionOf(timeline: Timeline, episode: Episode, lines: readonly TimelineLogLine[]): Suspicion {
   const names = listText(episode.members)
-  const sent = compare(timeline, 'bytesOut', episode)
-  const ranges = compare(timeline, 'ranges', episode)
-  const memory = compare(timeline, 'memory', episode)
-  const cpu = compare(timeline, 'cpu', episode)
+  const sent = compareWithBaseline(timeline, 'bytesOut', episode)
+  const ranges = compareWithBaseline(timeline, 'ranges', episode)
+  const memory = compareWithBaseline(timeline, 'memory', episode)
+  const cpu = compareWithBaseline(timeline, 'cpu', episode)
   const prefix = heaviest(
     lines,
     ({ fields }) => fields.prefix,
     ({ fields }) => fields.responseBytes ?? 1,
   )
   const own = lines.filter(({ fields }) => fields.prefix === prefix)
-  const client = heaviest(own, addressOf) ?? heaviest(own, ({ fields }) => fields.user)
+  const client = heaviest(own, remoteHostOf) ?? heaviest(own, ({ fields }) => fields.user)
   const [largest] = own.toSorted((a, b) => (b.fields.responseBytes ?? 0) - (a.fields.responseBytes ?? 0))
   const isLarge = sent.during >= 1_000_000
   const isFrequent = ranges.during >= Math.max(300, 5 * ranges.before)

@@ -1,7 +1,7 @@
 import { formatBytes, formatMetric } from '../../../format/units'
-import { compare, type Detector, listText, metricClue } from '../finding'
+import { compareWithBaseline, type Detector, listText, metricClue } from '../finding'
 import { episodesWhere, severityOfLoad, surgeOf } from '../timeline/episodes'
-import { addressOf, heaviest, linesIn } from '../timeline/logLines'
+import { heaviest, linesIn, remoteHostOf } from '../timeline/logLines'
 import { stepMs } from '../timeline/sampleGrid'
 import { widened } from '../timeline/span'
 import { sumOf } from '../timeline/timeline'
@@ -32,8 +32,8 @@ export const largeValues: Detector = {
       ) >= largeValueBytes
     return episodesWhere(timeline, isLarge).map((episode) => {
       const members = entryMembersOf(timeline, episode)
-      const received = compare(timeline, 'bytesIn', { ...episode, members })
-      const puts = compare(timeline, 'puts', { ...episode, members })
+      const received = compareWithBaseline(timeline, 'bytesIn', { ...episode, members })
+      const puts = compareWithBaseline(timeline, 'puts', { ...episode, members })
       const failed = sumOf(members.map((member) => timeline.mean('failedCalls', member, episode)))
       const meanBytes = (received.during * members.length) / Math.max(puts.during + failed, 0.2)
       const lines = linesIn(timeline, widened(episode, stepMs), 'slow-call', 'slow-apply').filter(
@@ -44,7 +44,7 @@ export const largeValues: Detector = {
         ...episode,
         members,
         prefix: heaviest(lines, ({ fields }) => fields.prefix),
-        client: heaviest(lines, addressOf),
+        client: heaviest(lines, remoteHostOf),
         opens: severityOfLoad(episode, received.during >= 500_000),
         title: 'Large values',
         summary: `Clients write large values through ${listText(members)}: they send ${received.text}.`,

@@ -1,5 +1,5 @@
 import { formatCount, formatDuration } from '../../../format/units'
-import { compare, type Detector, metricClue } from '../finding'
+import { compareWithBaseline, type Detector, metricClue } from '../finding'
 import { episodesOf } from '../timeline/episodes'
 import { stepMs } from '../timeline/sampleGrid'
 import { lengthOf, widened } from '../timeline/span'
@@ -43,7 +43,7 @@ export const leaseExpiry: Detector = {
       const keys = highest(
         timeline.members.map((member) => timeline.total('deletes', member, widened(episode, stepMs))),
       )
-      const pending = compare(timeline, 'pendingProposals', episode)
+      const pending = compareWithBaseline(timeline, 'pendingProposals', episode)
       return {
         ...episode,
         opens: count >= 5 * minLeases ? 'warning' : 'info',

@@ -1,4 +1,4 @@
-import { compare, type Detector, logClue, stateClue } from '../finding'
+import { compareWithBaseline, type Detector, logClue, stateClue } from '../finding'
 import { linesIn } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
@@ -17,7 +17,11 @@ export const memberCrash: Detector = {
       const before = timeline.logLines.findLast((line) => line.member === member && line.atMs < (start?.atMs ?? 0))
       const isUnannounced = before !== undefined && before.kind !== 'signal' && before.kind !== 'stopped'
       if (fatalLine === undefined && !isUnannounced && transition !== 'crash') return []
-      const memory = compare(timeline, 'memory', { fromMs: outage.fromMs - 2 * stepMs, toMs: outage.fromMs, members })
+      const memory = compareWithBaseline(timeline, 'memory', {
+        fromMs: outage.fromMs - 2 * stepMs,
+        toMs: outage.fromMs,
+        members,
+      })
       const hasGrown = memory.during >= 1.5 * memory.before
       return {
         ...outage,

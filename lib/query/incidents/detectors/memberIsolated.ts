@@ -1,5 +1,5 @@
 import { formatDuration } from '../../../format/units'
-import { compare, type Detector, listText, logClue, metricClue, stateClue } from '../finding'
+import { compareWithBaseline, type Detector, listText, logClue, metricClue, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { leaderlessSpans, raftTrafficBytes, receivingPeers } from '../timeline/outages'
@@ -33,7 +33,7 @@ export const memberIsolated: Detector = {
       .filter(({ receivers, leader }) => receivers.length === 0 || receivers.includes(leader))
       .map(({ member, leader, receivers, isMeasured, ...exclusion }) => {
         const where = { ...exclusion, members: [member] }
-        const fsync = compare(timeline, 'fsync', where)
+        const fsync = compareWithBaseline(timeline, 'fsync', where)
         const received = middle(timeline.within('peerBytes', member, widened(exclusion, -stepMs), leader))
         const mismatch = linesIn(timeline, exclusion, 'cluster-mismatch')[0]
         return {

@@ -1,5 +1,5 @@
 import { formatDuration, formatMetric } from '../../../format/units'
-import { compare, type Detector, listText, metricClue, type Suspicion } from '../finding'
+import { compareWithBaseline, type Detector, listText, metricClue, type Suspicion } from '../finding'
 import { type Episode, episodesOf, episodesWhere, joined, surgeOf, sustainedMs } from '../timeline/episodes'
 import { stepMs } from '../timeline/sampleGrid'
 import { chained, hullOf, lengthOf, widened } from '../timeline/span'
@@ -118,12 +118,12 @@ function suspicionOf(timeline: Timeline, links: readonly Link[], wait: Episode |
   const [lossy] = links.filter(({ isLoss }) => isLoss).sort((a, b) => b.activeMs - a.activeMs)
   const loss =
     lossy && `${lossy.from} lost messages or its connection to ${lossy.to} during ${formatDuration(lengthOf(lossy))}`
-  const reads = wait && compare(timeline, 'readLatency', wait)
+  const reads = wait && compareWithBaseline(timeline, 'readLatency', wait)
   const isWaiting = wait !== undefined && wait.activeMs >= sustainedMs
   const isLossy = lossy !== undefined && lossy.activeMs >= sustainedMs
   const reports = sumOf(links.map((link) => (link.isLoss ? 0 : link.activeMs / stepMs)))
-  const cpu = compare(timeline, 'cpu', { ...span, members: timeline.members })
-  const status = compare(timeline, 'statusLatency', { ...span, members: timeline.members })
+  const cpu = compareWithBaseline(timeline, 'cpu', { ...span, members: timeline.members })
+  const status = compareWithBaseline(timeline, 'statusLatency', { ...span, members: timeline.members })
   const isHostSlow = timeline.members.every(
     (member) => timeline.mean('statusLatency', member, span) >= Math.max(0.05, 3 * status.before),
   )

@@ -1,5 +1,5 @@
 import { formatDuration } from '../../../format/units'
-import { compare, type Detector, listText, stateClue } from '../finding'
+import { compareWithBaseline, type Detector, listText, stateClue } from '../finding'
 import { lacksQuorum, votersAt } from '../timeline/outages'
 import { chained, hullOf, lengthOf, overlaps, type Span } from '../timeline/span'
 import type { Timeline } from '../timeline/timeline'
@@ -24,7 +24,7 @@ export const quorumLost: Detector = {
       const hasRestarted = down.some((member) =>
         timeline.historyOf(member)?.outages.some((one) => one.end === 'restarted' && overlaps(one, span)),
       )
-      const fsync = compare(timeline, 'fsync', { ...span, members: leaderless })
+      const fsync = compareWithBaseline(timeline, 'fsync', { ...span, members: leaderless })
       const members = isMajorityDown ? down : [...down, ...leaderless].sort()
       return {
         ...span,

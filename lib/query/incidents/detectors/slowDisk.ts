@@ -1,4 +1,4 @@
-import { compare, type Detector, listText, logClue, metricClue, type Suspicion } from '../finding'
+import { compareWithBaseline, type Detector, listText, logClue, metricClue, type Suspicion } from '../finding'
 import { type Episode, episodesWhere, severityOfLoad, surgeOf, sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { raftTrafficBytes } from '../timeline/outages'
@@ -45,12 +45,12 @@ const hangs = (timeline: Timeline, episode: Episode) =>
 
 function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   const names = listText(episode.members)
-  const fsync = compare(timeline, 'fsync', episode)
-  const commit = compare(timeline, 'commit', episode)
-  const share = compare(timeline, 'slowFsyncShare', episode)
-  const status = compare(timeline, 'statusLatency', episode)
-  const written = compare(timeline, 'bytesIn', { ...episode, members: timeline.members })
-  const disk = compare(timeline, 'hostDiskBusy', episode)
+  const fsync = compareWithBaseline(timeline, 'fsync', episode)
+  const commit = compareWithBaseline(timeline, 'commit', episode)
+  const share = compareWithBaseline(timeline, 'slowFsyncShare', episode)
+  const status = compareWithBaseline(timeline, 'statusLatency', episode)
+  const written = compareWithBaseline(timeline, 'bytesIn', { ...episode, members: timeline.members })
+  const disk = compareWithBaseline(timeline, 'hostDiskBusy', episode)
   const isHanging = !(fsync.during >= harmfulFsyncS) && hangs(timeline, episode)
   const isHarmful = isHanging || fsync.during >= harmfulFsyncS
   const isOnlyHere = fsync.during >= 4 * fsync.others

@@ -1,5 +1,5 @@
 import { plural } from '../../../format/units'
-import { compare, type Detector, listText, metricClue } from '../finding'
+import { compareWithBaseline, type Detector, listText, metricClue } from '../finding'
 import { episodesWhere, sustainedMs } from '../timeline/episodes'
 import { widened } from '../timeline/span'
 import { highest } from '../timeline/timeline'
@@ -14,7 +14,7 @@ export const slowWatchers: Detector = {
   detect: (timeline) =>
     episodesWhere(timeline, (member, step) => timeline.at('slowWatchers', member, step) >= 1).map((episode) => {
       const names = listText(episode.members)
-      const slow = compare(timeline, 'slowWatchers', episode)
+      const slow = compareWithBaseline(timeline, 'slowWatchers', episode)
       const most = highest(episode.members.map((member) => timeline.peak('slowWatchers', member, episode)))
       const around = widened(episode, sustainedMs)
       const wasBehind = timeline.peak('ownLag', '', around) * 1000 >= sustainedMs

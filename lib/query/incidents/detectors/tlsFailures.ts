@@ -1,7 +1,7 @@
 import { plural } from '../../../format/units'
 import { type Detector, listText, logClue, stateClue } from '../finding'
 import { episodesOfLines, sustainedMs } from '../timeline/episodes'
-import { addressOf, heaviest, linesIn, textOf } from '../timeline/logLines'
+import { heaviest, linesIn, remoteHostOf, textOf } from '../timeline/logLines'
 import { leaderlessSpans } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import { lengthOf, overlaps } from '../timeline/span'
@@ -62,7 +62,7 @@ export const clientTls: Detector = {
     failuresOf(timeline)
       .filter(({ isPeer }) => !isPeer)
       .map(({ lines, excluded, line, error, isPeer, ...episode }) => {
-        const client = heaviest(lines, addressOf)
+        const client = heaviest(lines, remoteHostOf)
         return {
           ...episode,
           client,

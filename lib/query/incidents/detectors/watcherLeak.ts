@@ -1,5 +1,5 @@
 import { formatCount, formatDuration, plural } from '../../../format/units'
-import { compare, type Detector, metricClue, stateClue } from '../finding'
+import { compareWithBaseline, type Detector, metricClue, stateClue } from '../finding'
 import { risesOf, sustainedMs } from '../timeline/episodes'
 import { stepMs } from '../timeline/sampleGrid'
 import { lengthOf, widened } from '../timeline/span'
@@ -30,7 +30,7 @@ export const watcherLeak: Detector = {
             ),
         )
         const growth = `from ${formatCount(first)} to ${formatCount(last)} in ${formatDuration(lengthOf(episode))}`
-        const memory = compare(timeline, 'memory', episode)
+        const memory = compareWithBaseline(timeline, 'memory', episode)
         return {
           ...episode,
           opens: last - first >= 4 * minGrowth ? 'warning' : 'info',

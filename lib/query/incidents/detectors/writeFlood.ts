@@ -1,4 +1,4 @@
-import { compare, type Detector, listText } from '../finding'
+import { compareWithBaseline, type Detector, listText } from '../finding'
 import { episodesWhere, severityOfLoad, surgeOf } from '../timeline/episodes'
 import type { Span } from '../timeline/span'
 import { highest, type Timeline } from '../timeline/timeline'
@@ -26,11 +26,11 @@ export const writeFlood: Detector = {
       timeline.stateAt(member, timeline.timeOf(step)) === 'leader' && surges.some((one) => one(member, step, sinceMs))
     return episodesWhere(timeline, isFlooded).map((episode) => {
       const all = { ...episode, members: timeline.members }
-      const puts = compare(timeline, 'puts', all)
-      const proposals = compare(timeline, 'proposals', all)
-      const pending = compare(timeline, 'pendingProposals', all)
+      const puts = compareWithBaseline(timeline, 'puts', all)
+      const proposals = compareWithBaseline(timeline, 'proposals', all)
+      const pending = compareWithBaseline(timeline, 'pendingProposals', all)
       const members = entryMembersOf(timeline, episode)
-      const deletes = compare(timeline, 'deletes', all)
+      const deletes = compareWithBaseline(timeline, 'deletes', all)
       const rate = deletes.during > puts.during ? deletes : proposals.during > 2 * puts.during ? proposals : puts
       return {
         ...episode,

@@ -1,4 +1,4 @@
-import type { LogLine } from './logLines'
+import type { TimelineLogLine } from './logLines'
 import { stepMs } from './sampleGrid'
 import type { Signal } from './signals'
 import { chained, hullOf, lengthOf, type Span } from './span'
@@ -122,7 +122,7 @@ function countSteps(timeline: Timeline, span: Span, isActive: (step: number) => 
 }
 
 /** Returns the periods in which these lines were logged at most `gapMs` apart. */
-export function episodesOfLines(lines: readonly LogLine[], gapMs: number) {
+export function episodesOfLines(lines: readonly TimelineLogLine[], gapMs: number) {
   const points = lines.map((line) => ({ line, fromMs: line.atMs, toMs: line.atMs }))
   return chained(points, gapMs).map((chain) => ({
     ...hullOf(chain),

@@ -6,7 +6,7 @@ import { contains, type Span } from './span'
 
 /** The log lines that detectors read. Each group has its own limit, so that a flood of one cannot hide another. */
 
-export type LogLine = Pick<LogEntry, 'atMs' | 'member' | 'kind' | 'message' | 'fields'>
+export type TimelineLogLine = Pick<LogEntry, 'atMs' | 'member' | 'kind' | 'message' | 'fields'>
 
 const lifecycle: readonly LogKind[] = ['starting', 'ready', 'signal', 'stopped', 'panic', 'fatal', 'process-exited']
 const groups: readonly (readonly LogKind[])[] = [
@@ -18,7 +18,7 @@ const groups: readonly (readonly LogKind[])[] = [
 const linesPerGroup = 3_000
 const earlierLines = 50
 
-export async function readLogLines(reader: StoreReader, cluster: ClusterRef, span: Span): Promise<LogLine[]> {
+export async function readLogLines(reader: StoreReader, cluster: ClusterRef, span: Span): Promise<TimelineLogLine[]> {
   const read = (kinds: readonly LogKind[], range: Span, limit: number) =>
     reader.logEntries(cluster, { ...range, kinds, limit, order: 'desc' })
   // One query is enough unless the log is busy.
@@ -33,21 +33,25 @@ export async function readLogLines(reader: StoreReader, cluster: ClusterRef, spa
 
 /** Selects the lines of some kinds in a period. If the period has members, only their lines are selected. */
 export function linesIn(
-  { logLines }: { readonly logLines: readonly LogLine[] },
+  { logLines }: { readonly logLines: readonly TimelineLogLine[] },
   where: Span & { readonly members?: readonly string[] },
   ...kinds: readonly LogKind[]
-): LogLine[] {
+): TimelineLogLine[] {
   return logLines.filter(
     (line) => kinds.includes(line.kind) && contains(where, line.atMs) && where.members?.includes(line.member) !== false,
   )
 }
 
 /** Selects the lines about an OS error: those of `kind`, and lifecycle lines (such as fatal ones) that match `text`. */
-export function systemErrorsOf({ logLines }: { readonly logLines: readonly LogLine[] }, kind: LogKind, text: RegExp) {
+export function systemErrorsOf(
+  { logLines }: { readonly logLines: readonly TimelineLogLine[] },
+  kind: LogKind,
+  text: RegExp,
+) {
   return logLines.filter((line) => line.kind === kind || (lifecycle.includes(line.kind) && text.test(textOf(line))))
 }
 
-export function textOf({ message, fields: { error, signal } }: LogLine): string {
+export function textOf({ message, fields: { error, signal } }: TimelineLogLine): string {
   const detail = error ?? signal
   return detail === undefined || message.includes(detail) ? message : `${message} (${detail})`
 }
@@ -67,4 +71,4 @@ export function heaviest<T>(
 }
 
 /** Returns the address of a line's client without the port, which differs for each connection. */
-export const addressOf = ({ fields }: LogLine) => fields.remote && hostOf(fields.remote)
+export const remoteHostOf = ({ fields }: TimelineLogLine) => fields.remote && hostOf(fields.remote)

@@ -1,4 +1,4 @@
-import { type LogLine, linesIn } from './logLines'
+import { linesIn, type TimelineLogLine } from './logLines'
 import type { Outage } from './memberHistory'
 import { chained, contains, hullOf, lengthOf, overlaps, type Span, widened } from './span'
 import { middle, type Timeline } from './timeline'
@@ -12,7 +12,7 @@ export interface MemberOutage extends Outage {
   /** How the member lost its leadership, if it was the leader. */
   readonly transition: string | undefined
   /** The line with which the member began a clean shutdown. */
-  readonly stopLine: LogLine | undefined
+  readonly stopLine: TimelineLogLine | undefined
   readonly isClean: boolean
 }
 

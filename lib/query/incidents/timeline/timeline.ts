@@ -1,7 +1,7 @@
 import { median } from '../../../core/median'
 import type { MemberStateInterval } from '../../../store/interfaces/metricImport'
 import type { ClusterRef, LeaderChangeInput, StoreReader } from '../../../store/store'
-import { type LogLine, readLogLines } from './logLines'
+import { readLogLines, type TimelineLogLine } from './logLines'
 import { type MemberHistory, memberHistory } from './memberHistory'
 import { type SampleGrid, stepMs } from './sampleGrid'
 import type { Signal } from './signals'
@@ -21,7 +21,7 @@ const warmUpMs = 10_000
 export interface Recorded {
   readonly states: readonly MemberStateInterval[]
   readonly leaderChanges: readonly LeaderChangeInput[]
-  readonly logLines: readonly LogLine[]
+  readonly logLines: readonly TimelineLogLine[]
 }
 
 export async function readTimeline(reader: StoreReader, cluster: ClusterRef, grid: SampleGrid, nowMs: number) {
@@ -45,7 +45,7 @@ export class Timeline {
   /** Member names, sorted. */
   readonly members: readonly string[]
   readonly leaderChanges: readonly LeaderChangeInput[]
-  readonly logLines: readonly LogLine[]
+  readonly logLines: readonly TimelineLogLine[]
   readonly #grid: SampleGrid
   readonly #values = new Map<Signal, { member: string; peer: string | undefined; values: Float64Array }[]>()
 

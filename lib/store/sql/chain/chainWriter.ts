@@ -2,7 +2,7 @@ import { type ChainedChange, createLinkHasher, genesisHash, type LinkHasher } fr
 import { codeOf, type LinkKind, linkCodes } from '../../codes'
 import type { EpochState } from '../clusters/epochs'
 import { blob, int } from '../engine/columns'
-import type { Query, Statements } from '../engine/statements'
+import type { BoundSelect, Statements } from '../engine/statements'
 import { beforeAll, type ChainPosition, createChainRows, endOfRevision, pagesAfter } from './chainRows'
 
 export type ChainWriter = ReturnType<typeof createChainWriter>
@@ -102,7 +102,7 @@ export function createChainWriter(statements: Statements) {
 
   return {
     /** The query for the head that `open` needs, for callers that batch it with other queries. */
-    query: (clusterId: number): Query<Head> => [head, clusterId],
+    query: (clusterId: number): BoundSelect<Head> => [head, clusterId],
     /** Starts a link over changes of this epoch. Discards any link that a failed transaction left open. */
     open(clusterId: number, epoch: LinkEpoch, kind: RowsKind, rows?: readonly Head[]): void {
       link = begin(clusterId, epoch, kind, rows)

@@ -7,7 +7,7 @@ import { blob, int, int64, lazy, type RowOf, textOrNull, unchecked } from '../en
 import type { Statements } from '../engine/statements'
 import { createPurgedDigests, type PurgeEntry, readPurgeEntry } from '../purge/purgeEntry'
 import { positionAt } from '../retention/linkRuns'
-import { readPrunedLink } from '../retention/retentionEntry'
+import { readThinnedLink } from '../retention/retentionEntry'
 import { applyRetentionLink, retentionEntryFor } from '../retention/verifyPruning'
 import {
   beforeAll,
@@ -69,7 +69,7 @@ export async function verifyChain(statements: Statements, walk: ChainWalk): Prom
       seq++
       const [found, of] = [row.seq, progressByEpoch.get(row.epochId)]
       // Link numbers are consecutive, except that one `thinned` link replaces all links since its `from` number.
-      if (found !== seq && readPrunedLink(row.body)?.from !== seq)
+      if (found !== seq && readThinnedLink(row.body)?.from !== seq)
         return broken(progress, `hash chain link ${seq} is missing`)
       seq = found
       if (of === undefined) return broken(progress, `hash chain link ${seq} refers to an epoch that does not exist`)

@@ -2,7 +2,7 @@ import type { RecordingScope } from '@/lib/core/cluster/recordingScope'
 import { AppError } from '@/lib/core/errors'
 import type { Cursor } from '../../store'
 import { flag, int, int64, json, mapped, optional, type RowOf, text } from '../engine/columns'
-import type { Query, Statements } from '../engine/statements'
+import type { BoundSelect, Statements } from '../engine/statements'
 
 /** The cast is safe, because only `setScope` writes this JSON. */
 export const scopeColumn = (column: string) => optional(mapped(json(column), (scope) => scope as RecordingScope))
@@ -39,7 +39,7 @@ export function createEpochTable(statements: Statements) {
   return {
     newest,
     /** The query that `current` runs, for callers that batch it with other queries. */
-    query: (clusterId: number): Query<EpochState> => [select, clusterId],
+    query: (clusterId: number): BoundSelect<EpochState> => [select, clusterId],
     /** Returns the newest epoch, and throws unless it is `epoch`. Writing to an earlier one would mix two histories. */
     current(clusterId: number, epoch: number, rows?: readonly EpochState[]): EpochState {
       const state = newest(clusterId, rows)

@@ -1,7 +1,7 @@
 import { AppError } from '@/lib/core/errors'
 import type { Ownership } from '../../store'
 import { int, int64, type RowOf, text } from '../engine/columns'
-import type { Query, Statements } from '../engine/statements'
+import type { BoundSelect, Statements } from '../engine/statements'
 import { type SweepState, sweepState } from '../retention/sweepLease'
 
 export type OwnershipTable = ReturnType<typeof createOwnershipTable>
@@ -50,7 +50,7 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
     },
     release: (clusterId: number, ownership: Ownership) => void free.run(clusterId, ownership.owner, ownership.token),
     /** The query that `check` runs, for callers that batch it with other queries. */
-    query: (clusterId: number): Query<Lease> => [select, clusterId],
+    query: (clusterId: number): BoundSelect<Lease> => [select, clusterId],
     /** Throws NOT_OWNER unless `ownership` still holds the lease. Call it inside the transaction that it guards. */
     check(clusterId: number, ownership: Ownership, lease?: readonly Lease[]) {
       const current = read(clusterId, lease)

@@ -8,7 +8,7 @@ import type { Cell, Row } from './database'
  */
 
 /** Reads one value from one or more adjacent cells. */
-export interface Column<T> {
+export interface SqlColumn<T> {
   /** The SQL expression of each cell. Null selects the column that is named after the field. */
   readonly expressions: readonly (string | null)[]
   /** Whether the statement must return integers as bigint, which is slower. */
@@ -17,11 +17,11 @@ export interface Column<T> {
 }
 
 /** One column for a scalar, or named fields, which can be nested. */
-export type RowShape = Column<unknown> | { readonly [field: string]: RowShape }
-export type RowOf<S> = S extends Column<infer T> ? T : { -readonly [Field in keyof S]: RowOf<S[Field]> }
+export type RowShape = SqlColumn<unknown> | { readonly [field: string]: RowShape }
+export type RowOf<S> = S extends SqlColumn<infer T> ? T : { -readonly [Field in keyof S]: RowOf<S[Field]> }
 
 /** A column that is named after its field. Call it to read another SQL expression. */
-export type ColumnType<T> = Column<T> & ((sql: string) => Column<T>)
+export type ColumnType<T> = SqlColumn<T> & ((sql: string) => SqlColumn<T>)
 
 export function columnType<T>(decode: (cell: Cell | undefined) => T, isBig = false): ColumnType<T> {
   const read = (row: Row, at: number) => decode(row[at])
@@ -46,11 +46,11 @@ export const unchecked = columnType((cell) => cell ?? null)
 /** An enumeration that is stored as an index into `values`. */
 export const code = <T extends string>(values: readonly T[]) => columnType((cell) => fromCode(values, numberOf(cell)))
 
-const isColumn = (shape: RowShape): shape is Column<unknown> => Array.isArray(shape.expressions)
+const isColumn = (shape: RowShape): shape is SqlColumn<unknown> => Array.isArray(shape.expressions)
 const snakeCase = (field: string) => field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
-const records = new WeakMap<RowShape, Column<unknown>>()
+const records = new WeakMap<RowShape, SqlColumn<unknown>>()
 
-type Read = Column<unknown>['read']
+type Read = SqlColumn<unknown>['read']
 const readers = new Map<string, (reads: Read[]) => Read>()
 
 /**
@@ -65,8 +65,8 @@ function compiled(literal: string): (reads: Read[]) => Read {
 }
 
 /** Flattens a shape into one column. The result is cached for shapes that are reused. */
-export function columnOf<S extends RowShape>(shape: S): Column<RowOf<S>>
-export function columnOf(shape: RowShape): Column<unknown> {
+export function columnOf<S extends RowShape>(shape: S): SqlColumn<RowOf<S>>
+export function columnOf(shape: RowShape): SqlColumn<unknown> {
   if (isColumn(shape)) return shape
   const known = records.get(shape)
   if (known !== undefined) return known
@@ -94,27 +94,27 @@ export function sqlOf(shape: RowShape): string {
 }
 
 /** Qualifies the fields that have no expression of their own with a table alias. */
-export function ofTable<S extends Record<string, Column<unknown>>>(alias: string, columns: S) {
+export function ofTable<S extends Record<string, SqlColumn<unknown>>>(alias: string, columns: S) {
   const fields = Object.entries(columns).map(([name, { expressions, isBig, read }]) => [
     name,
     { expressions: expressions.map((sql) => sql ?? `${alias}.${snakeCase(name)}`), isBig, read },
   ])
-  return Object.fromEntries(fields) as { [Field in keyof S]: Column<RowOf<S[Field]>> }
+  return Object.fromEntries(fields) as { [Field in keyof S]: SqlColumn<RowOf<S[Field]>> }
 }
 
-export function mapped<S extends RowShape, T>(shape: S, convert: (value: RowOf<S>) => T): Column<T> {
+export function mapped<S extends RowShape, T>(shape: S, convert: (value: RowOf<S>) => T): SqlColumn<T> {
   const { expressions, isBig, read } = columnOf(shape)
   return { expressions, isBig, read: (row, at) => convert(read(row, at)) }
 }
 
 /** The fields of an outer join: null if the first of them is NULL. */
-export function optional<S extends RowShape>(shape: S): Column<RowOf<S> | null> {
+export function optional<S extends RowShape>(shape: S): SqlColumn<RowOf<S> | null> {
   const { expressions, isBig, read } = columnOf(shape)
   return { expressions, isBig, read: (row, at) => (row[at] === null ? null : read(row, at)) }
 }
 
 /** Decodes a row only when it is used. Skipped rows then cost nothing, and a corrupt row does not fail the query. */
-export function lazy<S extends RowShape>(shape: S): Column<() => RowOf<S>> {
+export function lazy<S extends RowShape>(shape: S): SqlColumn<() => RowOf<S>> {
   const { expressions, isBig, read } = columnOf(shape)
   return { expressions, isBig, read: (row, at) => () => read(row, at) }
 }

@@ -41,7 +41,7 @@ export interface Insert {
   readonly update?: string
 }
 
-export type Query = readonly [statement: Statement, ...values: unknown[]]
+export type BoundStatement = readonly [statement: Statement, ...values: unknown[]]
 
 export interface Database {
   readonly engine: 'sqlite' | 'postgresql'
@@ -63,7 +63,7 @@ export interface Database {
   inserter(insert: Insert): (row: Row) => void
   exec(sql: string): void
   /** Returns the rows of each query. PostgreSQL runs all in one round trip, and SQLite runs each on demand. */
-  batch(queries: readonly Query[]): Iterable<Row[]>
+  batch(queries: readonly BoundStatement[]): Iterable<Row[]>
   /**
    * Runs `work` as one transaction, and rolls it back if it throws. With a `scope`, `work` may write only that scope's
    * rows and data locked with {@link lock}. Without a scope, all other write transactions wait.

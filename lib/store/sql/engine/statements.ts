@@ -13,11 +13,11 @@ export interface Select<T> {
 }
 
 /** A statement and a value for each of its placeholders. */
-export type Query<T = Row> = readonly [select: Select<T>, ...values: unknown[]]
+export type BoundSelect<T = Row> = readonly [select: Select<T>, ...values: unknown[]]
 /** Writes one row. `run` takes a value for each column. `save` takes the fields that are named after them in camel case. */
 type RowWrite = Pick<Statement, 'run'> & { save(row: object): ReturnType<Statement['run']> }
 
-type Results<Q> = { -readonly [At in keyof Q]: Q[At] extends Query<infer T> ? T[] : never }
+type Results<Q> = { -readonly [At in keyof Q]: Q[At] extends BoundSelect<infer T> ? T[] : never }
 
 /** Prepares each statement once and keeps it for the life of the connection. */
 export interface Statements {
@@ -38,13 +38,13 @@ export interface Statements {
   /** Appends a RETURNING clause to an INSERT, UPDATE or DELETE. */
   returning<S extends RowShape>(shape: S, sql: string): Select<RowOf<S>>
   /** Runs queries of different types in one round trip. */
-  batch<const Q extends readonly Query<unknown>[]>(queries: Q): Results<Q>
+  batch<const Q extends readonly BoundSelect<unknown>[]>(queries: Q): Results<Q>
   /** Runs queries in one round trip. SQLite runs each query only when its rows are requested. */
-  stream<T>(queries: readonly Query<T>[]): Iterable<T[]>
+  stream<T>(queries: readonly BoundSelect<T>[]): Iterable<T[]>
   /** Runs a query for each item, in one round trip or under one file lock. */
-  each<Item, T>(items: readonly Item[], queryOf: (item: Item) => Query<T>): T[][]
+  each<Item, T>(items: readonly Item[], queryOf: (item: Item) => BoundSelect<T>): T[][]
   /** Like {@link each}, for two lists of queries that have different row types. */
-  batchPair<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]): [A[][], B[][]]
+  batchPair<A, B>(first: readonly BoundSelect<A>[], second: readonly BoundSelect<B>[]): [A[][], B[][]]
   /** For statements that return no rows. */
   run(sql: string): Statement
   /** Inserts a row with these comma-separated columns. `onConflict` follows the VALUES clause. */
@@ -85,10 +85,10 @@ export function createStatements(db: Database): Statements {
     }
   }
 
-  function* stream<T>(queries: readonly Query<T>[]): Generator<T[]> {
+  function* stream<T>(queries: readonly BoundSelect<T>[]): Generator<T[]> {
     let at = 0
     for (const rows of db.batch(queries.map(([select, ...values]) => [select.source.statement, ...values]))) {
-      yield rows.map((queries[at++] as Query<T>)[0].source.decode)
+      yield rows.map((queries[at++] as BoundSelect<T>)[0].source.decode)
     }
   }
 
@@ -116,7 +116,7 @@ export function createStatements(db: Database): Statements {
     batch: (queries) => [...stream(queries)] as Results<typeof queries>,
     stream,
     each: (items, queryOf) => db.readTransaction(() => [...stream(items.map(queryOf))]),
-    batchPair<A, B>(first: readonly Query<A>[], second: readonly Query<B>[]) {
+    batchPair<A, B>(first: readonly BoundSelect<A>[], second: readonly BoundSelect<B>[]) {
       const found = db.readTransaction(() => [...stream<unknown>([...first, ...second])])
       return [found.slice(0, first.length) as A[][], found.slice(first.length) as B[][]]
     },

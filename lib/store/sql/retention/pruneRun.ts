@@ -8,7 +8,7 @@ import type { PrunableChange } from './choosePrunable'
 import type { LinkRun } from './linkRuns'
 import { type PrunedKey, storePrunedRanges, sumText } from './prunedRanges'
 import { pruneSummaries } from './pruneSummaries'
-import { readPrunedLink } from './retentionEntry'
+import { readThinnedLink } from './retentionEntry'
 import { RunMismatch, type RunRemainder } from './verifyRun'
 
 export interface PruneParts {
@@ -56,7 +56,7 @@ export function pruneRun(
   if (first === undefined || last === undefined)
     throw new AppError('INTERNAL', 'Cannot prune an empty range of hash chain links.')
   const by = newestSeq(statements, clusterId) + 1
-  const from = readPrunedLink(first.body)?.from ?? first.seq
+  const from = readThinnedLink(first.body)?.from ?? first.seq
   const gone = statements
     .run('DELETE FROM chain_link WHERE cluster_id = ? AND seq >= ? AND seq <= ?')
     .run(clusterId, first.seq, last.seq)

@@ -32,10 +32,10 @@ export type RetentionEntry = z.infer<typeof retentionEntryShape>
 export const readRetentionEntry = (body: Cell | undefined) => parseStored(retentionEntryShape, body)
 
 /** The body of a `thinned` link. `from` is the first link that it replaces, and `by` is its `retention` link. */
-const prunedLinkShape = z.strictObject({
+const thinnedLinkShape = z.strictObject({
   from: z.number().int(),
   by: z.number().int(),
   purgedBy: z.number().int().optional(),
 })
 
-export const readPrunedLink = (body: Cell | undefined) => parseStored(prunedLinkShape, body)
+export const readThinnedLink = (body: Cell | undefined) => parseStored(thinnedLinkShape, body)

@@ -1,5 +1,5 @@
 import { encodeValue } from '../../value/encoding'
-import { type Column, columnOf, int, int64 } from '../engine/columns'
+import { columnOf, int, int64, type SqlColumn } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createValueReader, type ValueReader } from '../values/valueReader'
 import type { ValueWriter } from '../values/valueWriter'
@@ -140,7 +140,7 @@ async function markUsed({ statements, used, pause, signal }: Sweep): Promise<voi
 /** Visits the values that existed when the sweep began, oldest first. */
 async function eachValue<T extends { id: number }>(
   sweep: Sweep,
-  columns: Column<T>,
+  columns: SqlColumn<T>,
   visit: (rows: readonly T[]) => Promise<void>,
 ): Promise<void> {
   const page = sweep.statements

@@ -3,7 +3,7 @@ import { unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { horizonBody } from './horizons'
 import { emptyRangesSum, sumOf } from './prunedRanges'
-import { type RetentionEntry, readPrunedLink, readRetentionEntry } from './retentionEntry'
+import { type RetentionEntry, readRetentionEntry, readThinnedLink } from './retentionEntry'
 
 /**
  * The retention state according to the links verified so far. At the end, it is compared with the tables. A `thinned`
@@ -49,7 +49,7 @@ export function retentionEntryFor(
   clusterId: number,
   link: { seq: number; body: string | null; hash: Buffer; previous: Uint8Array },
 ): { entry: RetentionEntry; from: number; by: number } | string {
-  const pruned = readPrunedLink(link.body)
+  const pruned = readThinnedLink(link.body)
   const body =
     pruned === null
       ? undefined

@@ -7,7 +7,7 @@ import { int, unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createPurgedDigests } from '../purge/purgeEntry'
 import { changesOf, type LinkRun, positionAt, type RunLink } from './linkRuns'
-import { readPrunedLink, readRetentionEntry } from './retentionEntry'
+import { readRetentionEntry, readThinnedLink } from './retentionEntry'
 
 /** The hash and checksums of the changes that remain after pruning, for the `thinned` link that replaces the run. */
 export interface RunRemainder {
@@ -90,7 +90,7 @@ export async function verifyRun(
 
 /** The retention entry that declares a `thinned` link. Null if it is missing or does not match. */
 function retentionEntryOf(statements: Statements, clusterId: number, link: RunLink) {
-  const pruned = readPrunedLink(link.body)
+  const pruned = readThinnedLink(link.body)
   if (pruned === null) return null
   const select = statements.select({ body: unchecked, kind: int }).from('chain_link WHERE cluster_id = ? AND seq = ?')
   const row = select.get(clusterId, pruned.by)

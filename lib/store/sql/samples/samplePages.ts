@@ -1,6 +1,6 @@
 import { packSamples, unpackSamples } from '../../samples/samplePage'
 import { blob, bytesOf, int, mapped, type RowOf, type RowShape, real } from '../engine/columns'
-import type { Query, Select, Statements } from '../engine/statements'
+import type { BoundSelect, Select, Statements } from '../engine/statements'
 
 /** Includes `fromMs` and excludes `toMs`. */
 export type SampleRange = [seriesId: number, level: number, fromMs: number, toMs: number]
@@ -52,7 +52,7 @@ export function createSamplePages(statements: Statements) {
   const write = statements.upsert('sample_page', 'series_id, level, from_ms', 'samples')
   const firstPage = statements.select(int.orNull('min(from_ms)')).from('sample_page WHERE series_id = ? AND level = ?')
 
-  const loose = ([seriesId, level, fromMs, toMs]: SampleRange): Query<SampleRow> =>
+  const loose = ([seriesId, level, fromMs, toMs]: SampleRange): BoundSelect<SampleRow> =>
     level === 0 ? [raw, seriesId, fromMs, toMs] : [rolled, seriesId, level, fromMs, toMs]
   const paged = ([seriesId, level, fromMs, toMs]: SampleRange) =>
     [pages, seriesId, level, fromMs - pageSpanMs(level), toMs] as const
@@ -62,7 +62,7 @@ export function createSamplePages(statements: Statements) {
     const ofRanges = <S extends RowShape>(row: S, table: string, order: string) =>
       statements.select({ at: int('r.at'), row }).from(`${rangeRows}, LATERAL (SELECT * FROM ${table}
         series_id = r.id AND ${order} >= r.first_ms AND ${order} < r.end_ms OFFSET 0) AS s ORDER BY r.at, ${order}`)
-    const query = <T>(select: Select<T>, some: readonly (readonly number[])[]): Query<T>[] =>
+    const query = <T>(select: Select<T>, some: readonly (readonly number[])[]): BoundSelect<T>[] =>
       some.length === 0 ? [] : [[select, ...[0, 1, 2, 3, 4].map((field) => some.map((one) => one[field]).join())]]
     const all = ranges.map((range, at) => [at, ...range] as const)
     const ofLevel = (isRaw: boolean) => all.filter(([, , level]) => (level === 0) === isRaw)

@@ -5,7 +5,7 @@ import { causeCodes, codeOf, FIRST_NO_STATUS, roleCodes, stepStatusCodes } from 
 import type { TrackedFilter, TrackedRole, TrackedRow, WorkloadReader } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
-import { type Column, code, columnOf, int, mapped, type RowOf, type RowShape, text } from '../engine/columns'
+import { code, columnOf, int, mapped, type RowOf, type RowShape, type SqlColumn, text } from '../engine/columns'
 import { PageCollector } from './pageCollector'
 import {
   healthColumns,
@@ -28,7 +28,7 @@ const conditions: Readonly<Record<NonNullable<TrackedFilter['that']>, string>> =
     AND s.status NOT IN (${codeOf(stepStatusCodes, 'Failed')}, ${codeOf(stepStatusCodes, 'Terminating')})`,
 }
 
-const constant = <T>(value: T): Column<T> => ({ expressions: [], isBig: false, read: () => value })
+const constant = <T>(value: T): SqlColumn<T> => ({ expressions: [], isBig: false, read: () => value })
 
 export function createTrackedReader(
   { statements, labels }: ReadParts,
@@ -48,7 +48,7 @@ export function createTrackedReader(
     `r.ended_revision <= point.revision AND r.cause <> ${codeOf(causeCodes, 'scale')}`,
   )
   /** The sort value for each order that needs an extra column. `PageCollector` computes the other sort values. */
-  const sortColumns: Partial<Record<WorkloadSort, Column<SortValue>>> = {
+  const sortColumns: Partial<Record<WorkloadSort, SqlColumn<SortValue>>> = {
     missingReplicas: mapped({ kind: kindColumns.kind, ...replicaColumns }, ({ kind, desired, available, present }) => {
       const actual = kind === 'Job' ? available : present
       return desired === null || actual === null ? null : desired - actual

@@ -9,10 +9,10 @@ import {
   podPhaseCodes,
   stepStatusCodes,
 } from '../../codes'
-import type { KeyName, RolloutFailure, StoredInsight } from '../../interfaces/workloads'
+import type { RolloutFailure, StoredInsight, StoredKeyName } from '../../interfaces/workloads'
 import { describeKey, keyColumns } from '../changes/keys'
 import type { LabelReader } from '../clusters/labels'
-import { type Column, code, int, int64, mapped, ofTable, text } from '../engine/columns'
+import { code, int, int64, mapped, ofTable, type SqlColumn, text } from '../engine/columns'
 
 /** The columns of the derived tables, and the text formats that they store. */
 
@@ -21,11 +21,11 @@ const none: readonly StoredInsight[] = []
 export const keyNameColumns = (labels: LabelReader) =>
   mapped(
     { keyId: int('k.id'), ...keyColumns },
-    (row): KeyName => Object.assign(describeKey(row, labels), { keyId: row.keyId }),
+    (row): StoredKeyName => Object.assign(describeKey(row, labels), { keyId: row.keyId }),
   )
 
 export const insightsColumn = mapped(text.orNull, insightsOfText)
-const noInsights: Column<readonly StoredInsight[]> = { expressions: [], isBig: false, read: () => none }
+const noInsights: SqlColumn<readonly StoredInsight[]> = { expressions: [], isBig: false, read: () => none }
 
 /** The stored insights at a revision. Each argument is an SQL expression. */
 export const insightsAt = (keyId: string, epochId: string, revision: string) =>

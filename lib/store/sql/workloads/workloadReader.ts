@@ -7,7 +7,7 @@ import { keyPages, keysPerPage } from '../changes/keyRange'
 import { findEpochId } from '../clusters/epochReader'
 import { batchCalls } from '../engine/batchCalls'
 import { blob, code, int, int64, type RowOf } from '../engine/columns'
-import type { Query } from '../engine/statements'
+import type { BoundSelect } from '../engine/statements'
 import { createRangeReader } from './rangeReader'
 import { createTrackedReader } from './trackedReader'
 import {
@@ -57,7 +57,7 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
       })
   }
 
-  async function forEachKey<T>(keyIds: readonly number[], queryOf: (keyId: number) => Query<T>): Promise<T[]> {
+  async function forEachKey<T>(keyIds: readonly number[], queryOf: (keyId: number) => BoundSelect<T>): Promise<T[]> {
     const found: T[] = []
     for (let from = 0; from < keyIds.length; from += batchSize) {
       if (from > 0) await new Promise(setImmediate)

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { readText, storedText } from '@/lib/store/sql/engine/postgresql/messages'
+import { decodeStoredText, storedText } from '@/lib/store/sql/engine/postgresql/messages'
 import { translate } from '@/lib/store/sql/engine/postgresql/placeholders'
 import { seededRandom } from '../../../support/generators/seededRandom'
 
@@ -28,7 +28,7 @@ describe('text escaping', () => {
         () => parts[Math.floor(random() * parts.length)],
       ).join('')
       expect(storedText(text)).not.toContain('\0')
-      expect(readText(storedText(text))).toBe(text)
+      expect(decodeStoredText(storedText(text))).toBe(text)
     }
   })
 })

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type EventSourceLike, openStream, type StreamEvents } from '@/app/_client/live/eventStream'
-import { type Channel, shareStream } from '@/app/_client/live/sharedStream'
+import { shareStream, type TabChannel } from '@/app/_client/live/sharedStream'
 
 beforeEach(() => void vi.useFakeTimers({ now: 1_000_000 }))
 afterEach(() => void vi.useRealTimers())
@@ -108,9 +108,9 @@ describe('stream connection', () => {
 
 /** A fake BroadcastChannel. A message from one tab reaches all the others. */
 function fakeBrowser() {
-  const open = new Set<Channel>()
-  return (): Channel => {
-    const channel: Channel = {
+  const open = new Set<TabChannel>()
+  return (): TabChannel => {
+    const channel: TabChannel = {
       onmessage: null,
       postMessage: (message) => {
         for (const other of [...open]) if (other !== channel) other.onmessage?.({ data: message })

@@ -2,7 +2,7 @@ import { minBigInt } from '@/lib/core/int64'
 import { OP_DELETE } from '../../../codes'
 import type { ClusterRef, FoundKey, KeyAtRow, StoreReader } from '../../../store'
 import type { EpochBounds } from '../../clusters/epochReader'
-import { blob, type Column, columnOf, flag, int, int64, mapped, ofTable } from '../../engine/columns'
+import { blob, columnOf, flag, int, int64, mapped, ofTable, type SqlColumn } from '../../engine/columns'
 import { unknownSql } from '../../retention/prunedState'
 import type { ReadParts } from '../changeColumns'
 import { changeOfKeyAt, leaseColumn } from '../changeColumns'
@@ -61,7 +61,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
       unknown ? { ...row, unknown } : row,
     )
     const select = statements
-      .select<Column<KeyAtRow>>(isPruned ? flagged : columnOf(columns))
+      .select<SqlColumn<KeyAtRow>>(isPruned ? flagged : columnOf(columns))
       .from(`${newestPerKey} WHERE ${first.sql} AND c.op <> ${OP_DELETE} ${namespaceSql} ${dialect.firstKeys('?')}`)
     const values = [...(isPruned ? [bounds.id, revision, revision] : []), bounds.id, bounds.id, revision]
     const found = statements.each(ranges, (range) => [select, ...values, ...range.values, limit])

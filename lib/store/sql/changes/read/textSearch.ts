@@ -2,7 +2,7 @@ import { minBigInt } from '@/lib/core/int64'
 import { needleOf } from '../../../summary/page'
 import { filterBits } from '../../../summary/textFilter'
 import { blob, flag, int64, type RowOf } from '../../engine/columns'
-import type { Query, Statements } from '../../engine/statements'
+import type { BoundSelect, Statements } from '../../engine/statements'
 import { createYielder, type Yielder } from '../../engine/yielder'
 import { pageStart, unpackSummaryPage } from '../../summaries/summaryReader'
 import { changeColumns, type StoredChange } from '../changeColumns'
@@ -61,7 +61,7 @@ export async function* searchChanges(
   const sealed = ends?.newest ?? -1n
   const paged = { ...span, to: ends?.covering ?? sealed }
 
-  const rowsOf = (from: bigint, to: bigint, more: RowConditions): Query<StoredChange> => [
+  const rowsOf = (from: bigint, to: bigint, more: RowConditions): BoundSelect<StoredChange> => [
     statements
       .select(changeColumns)
       .from(`change AS c ${filter.specOrMetadataOnly ? dialect.indexedBy('change_meant') : ''}

@@ -3,11 +3,11 @@ import {
   type Cell,
   type DriverMessage,
   type DriverSettings,
+  decodeStoredText,
   type Failure,
   type PipelinedStatement,
   plannerSettings,
   type RowsRequest,
-  readText,
   schemaOf,
   type ThreadRequest,
   type ThreadResponse,
@@ -59,7 +59,7 @@ async function isBehindPooler(on: ReservedSql): Promise<boolean> {
 function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell[][] {
   return Array.from(rows, (row) =>
     row.map((cell) => {
-      if (typeof cell === 'string') return readText(cell)
+      if (typeof cell === 'string') return decodeStoredText(cell)
       if (typeof cell !== 'bigint' || bigIntegers) return cell as Cell
       const number = Number(cell)
       if (!Number.isSafeInteger(number)) throw new RangeError(`The value ${cell} is outside the safe integer range.`)

@@ -93,7 +93,7 @@ export function storedText(text: string): string {
   return text.replaceAll(escapeCharacter, escapeCharacter + escapeCharacter).replaceAll('\0', `${escapeCharacter}0`)
 }
 
-export function readText(stored: string): string {
+export function decodeStoredText(stored: string): string {
   if (!stored.includes(escapeCharacter)) return stored
   return stored.replace(/\u{10ffff}(0|\u{10ffff})/gu, (_, what: string) => (what === '0' ? '\0' : escapeCharacter))
 }

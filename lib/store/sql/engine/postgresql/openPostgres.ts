@@ -2,7 +2,7 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker, workerD
 import { traced } from '@/lib/core/tracing'
 import { bundleFile } from '../bundleFile'
 import { isCancelled, throwIfCancelled } from '../cancellation'
-import type { Database, OpenOptions, Query, Row, Statement } from '../database'
+import type { BoundStatement, Database, OpenOptions, Row, Statement } from '../database'
 import { createRowBuffer } from '../rowBuffer'
 import { insertOfArrays, type TableShape } from './columnArrays'
 import { connectionOf } from './connectionUrl'
@@ -185,7 +185,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
     return statement
   }
 
-  function batch(queries: readonly Query[]): Row[][] {
+  function batch(queries: readonly BoundStatement[]): Row[][] {
     if (queries.length === 0) return []
     const requests = queries.map(([statement, ...values]) => {
       const request = requestBuilders.get(statement)

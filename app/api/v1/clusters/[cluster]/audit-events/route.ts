@@ -1,4 +1,4 @@
-import { readText } from '@/app/api/_http/parseBody'
+import { readBodyText } from '@/app/api/_http/parseBody'
 import { jsonResponse } from '@/app/api/_http/responses'
 import { onRaw, routesOf } from '@/app/api/_http/routeOf'
 import { auditBatchBytes } from '@/lib/http/rejectedBatches'
@@ -10,6 +10,6 @@ export const dynamic = 'force-dynamic'
 export const { GET, POST, PUT, PATCH, DELETE } = routesOf({
   POST: onRaw('sendAuditEvents', async (context, { cluster }, request) => {
     const row = await clusterOf(scopeOf(context), cluster)
-    return jsonResponse(await ingestAuditEvents(context.audit, row, await readText(request, auditBatchBytes)))
+    return jsonResponse(await ingestAuditEvents(context.audit, row, await readBodyText(request, auditBatchBytes)))
   }),
 })

@@ -1,4 +1,4 @@
-import { readText } from '@/app/api/_http/parseBody'
+import { readBodyText } from '@/app/api/_http/parseBody'
 import { jsonResponse } from '@/app/api/_http/responses'
 import { on, onRaw, routesOf } from '@/app/api/_http/routeOf'
 import { badRequest } from '@/lib/core/errors'
@@ -16,7 +16,7 @@ export const { GET, POST, PUT, PATCH, DELETE } = routesOf({
       throw badRequest('content-encoding', message)
     }
     return jsonResponse(
-      await sendLogs(scopeOf(context), context.audit, input, await readText(request, auditBatchBytes)),
+      await sendLogs(scopeOf(context), context.audit, input, await readBodyText(request, auditBatchBytes)),
     )
   }),
 })
