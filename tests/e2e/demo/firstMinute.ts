@@ -69,6 +69,17 @@ it('answers why the leader changed, what broke a workload, and who changed its C
   expect(errors).toEqual([])
 })
 
+/**
+ * Returns the texts of a screen's empty and error states, or null while it is loading. Both are read in one browser
+ * task, because a chart that becomes visible starts to load a frame after the rest of the screen.
+ */
+function settledStates(main: HTMLElement): string[] | null {
+  const isVisible = (element: Element) => element.getBoundingClientRect().top < window.innerHeight
+  const hasUnmountedChart = [...main.querySelectorAll('.metric-chart:empty')].some(isVisible)
+  if (hasUnmountedChart || main.querySelector('[aria-label="Loading"]') !== null) return null
+  return [...main.querySelectorAll<HTMLElement>('.state')].map((state) => state.innerText)
+}
+
 it('has data in every panel of every screen', async () => {
   const [incident] = (await getFromDemo('/incidents?from=-20m&to=-5m')).items
   const [change] = (await getFromDemo('/leader-changes?from=-20m&to=-5m')).items
@@ -106,8 +117,8 @@ it('has data in every panel of every screen', async () => {
     await main.waitFor({ state: 'detached' })
     await navigate(page, `/c/demo/${path}`)
     await main.getByText(text).first().waitFor()
-    await until(`${path} to load`, async () => (await main.getByRole('status', { name: 'Loading' }).count()) === 0)
-    empty.push(...(await main.locator('.state').allInnerTexts()).map((state) => `${path}: ${state}`))
+    const states = await until(`${path} to load`, () => main.evaluate(settledStates))
+    empty.push(...states.map((state) => `${path}: ${state}`))
   }
   expect(empty).toEqual([])
   expect(errors).toEqual([])
