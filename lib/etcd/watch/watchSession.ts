@@ -29,7 +29,10 @@ export interface WatchKeyspaceOptions extends Pick<MajorityOptions, 'headRevisio
   readonly range?: KeyRange
   /** The endpoints to watch, in order of preference. Defaults to the configured ones. */
   readonly endpoints?: () => readonly string[]
-  /** Called when another cluster responds. Returns whether it replaced the expected one. By default, endpoints vote. */
+  /**
+   * Called when an endpoint reports an unexpected cluster ID. Returns true if that cluster has replaced the recorded
+   * one. If omitted, the cluster counts as replaced when no endpoint continues the recorded history.
+   */
   readonly isReplacedBy?: (clusterId: string) => Promise<boolean>
   /** The watch starts after this revision. 0n starts at the beginning. */
   readonly afterRevision: bigint
@@ -211,26 +214,34 @@ class WatchSession {
       return { kind: 'transient', error: foreignCluster(connection.endpoint, header.clusterId, this.#clusterId) }
     }
     let isHistoryContinuedElsewhere = false
+    let isConfirmed = false
     for (let check = 0; check < this.#limits.restoreChecks; check++) {
       await clock.sleep(1_000, signal)
       if (signal.aborted) throw new AppError('UNREACHABLE', 'The watch was cancelled.')
       const votes = await Promise.all(this.#endpoints.map((endpoint) => this.#continuesHistoryAt(endpoint)))
       const continuing = votes.filter((one) => one === true).length
       isHistoryContinuedElsewhere = continuing > 0
+      isConfirmed = votes.includes(false)
       if (continuing === 0 || continuing < votes.filter((one) => one === false).length) continue
       const { authority } = parseEndpoint(connection.endpoint)
       const message = `${authority} was skipped because its data conflicts with the recorded history and the other members: ${reason}.`
       return { kind: 'transient', error: new AppError('UNREACHABLE', message) }
     }
     if (this.#clusterId !== null && header.clusterId !== this.#clusterId) return { kind: 'restored', header, reason }
+    // Silence confirms nothing. The member gets a last check with a longer deadline, which throws if it is down.
+    if (
+      !isConfirmed &&
+      !(await this.#contradictionReason(connection, await linearizableRead(connection, { signal })))
+    ) {
+      return { kind: 'transient', error: unconfirmedError(header, connection.endpoint) }
+    }
     const cause = isHistoryContinuedElsewhere ? 'recorded from a member that has diverged' : 'restored from a backup'
     return { kind: 'restored', header, reason: `${cause}: ${reason}` }
   }
 
   /**
-   * True if the majority does not confirm this member's history, and one of these applies:
-   * - Another member continues the recorded history.
-   * - Several other members contradict the recorded history. The switch then starts a new epoch.
+   * Decides whether to leave a member whose data the majority does not confirm. The watch needs somewhere to go: either
+   * a member that continues the recorded history, or at least two that contradict it, which starts a new epoch.
    */
   async #shouldSwitchMember(endpoint: string, header: ResponseHeader): Promise<boolean> {
     if (!(await isUnconfirmed(header, endpoint, this.#majority))) return false

@@ -112,6 +112,23 @@ describe('a restored or replaced cluster', () => {
     })
   })
 
+  it('reports no restore if the only member that suggested one goes down before it can confirm it', async () => {
+    cluster = await startEtcd({ version: '3.5' })
+    const [member] = cluster.members
+    const session = startWatch({
+      settings: clusterSettings(cluster.endpoints),
+      continues: async () => {
+        await member.kill('SIGKILL')
+        return 'revision 2 holds something else'
+      },
+    })
+    watch = session
+    const outcome = await until('the outcome of the check', () =>
+      session.items.find((item) => item.kind === 'restored' || (item.kind === 'connection' && item.state === 'lost')),
+    )
+    expect(outcome).toMatchObject({ kind: 'connection', error: { code: 'UNREACHABLE' } })
+  })
+
   it('treats a different cluster ID as a different cluster, regardless of its revision', async () => {
     cluster = await startEtcd({ version: '3.5' })
     await putOne(cluster, 1)
