@@ -65,8 +65,8 @@ function validateSilence(
   nowMs: number,
   before: SilenceRow | null,
 ): Omit<SilenceRow, 'id' | 'createdMs'> {
-  // Editing a silence that has already started keeps its start time if the request says "now".
-  const keepsStart = before !== null && body.startsAt === 'now' && before.startsMs <= nowMs
+  // Editing an active silence keeps its start time if the request says "now".
+  const keepsStart = before !== null && body.startsAt === 'now' && isActive(before, nowMs)
   const startsMs = keepsStart ? before.startsMs : parseStart(body.startsAt, nowMs)
   const endsMs = parseEnd(body.endsAt, Math.max(startsMs, nowMs), nowMs)
   if (endsMs <= startsMs) throw badRequest('endsAt', 'endsAt must be after startsAt.')

@@ -314,6 +314,19 @@ describe('the silence endpoints', () => {
     expect(await requestError('silence', { params })).toMatchObject({ status: 404 })
   })
 
+  it('start a renewed silence at its renewal, not at its original start', async () => {
+    const created = await requestOk<Silence>('createSilence', { body: { ...body, startsAt: '-1h' } })
+    expect(Date.parse(created.startsAt)).toBeLessThan(nowMs)
+    const params = { id: created.id }
+    const { silence: ended } = await requestOk<{ silence: Silence }>('deleteSilence', { params })
+    const renewed = await requestOk<Silence>('changeSilence', { params, body })
+    expect(renewed.state).toBe('active')
+    expect(Date.parse(renewed.startsAt)).toBeGreaterThanOrEqual(Date.parse(ended.endsAt))
+    // The first call expires the silence, and the second deletes it.
+    await requestOk('deleteSilence', { params })
+    await requestOk('deleteSilence', { params })
+  })
+
   it('keep a silence pending until its start time', async () => {
     const later = new Date(nowMs + 3_600_000).toISOString()
     const created = await requestOk<Silence>('createSilence', { body: { ...body, startsAt: later } })

@@ -183,6 +183,11 @@ describe('a silence', () => {
     })
   })
 
+  it('starts now and lasts an hour when it is renewed after it expired', () => {
+    const body = bodyOfSilence(draftOfSilence({ ...silence, state: 'expired' }))
+    expect(body).toEqual({ matchers: silence.matchers, author: 'ann', reason: 'repair', endsAt: '+1h' })
+  })
+
   it('matches the labels of an alert, except for empty ones and member_id', () => {
     const draft = newSilence({ alertname: 'etcdNoLeader', member: 'etcd-1', member_id: 'abc', zone: '' })
     expect(matchersText(draft.matchers)).toBe('alertname="etcdNoLeader" member="etcd-1"')

@@ -59,6 +59,7 @@ export function labelsOfParam(text: string): Record<string, string> {
 
 export function draftOf(silence: Silence): SilenceDraft {
   const { matchers, author, reason } = silence
+  if (silence.state === 'expired') return { ...newSilence({}), matchers, author, reason }
   return {
     matchers,
     author,
