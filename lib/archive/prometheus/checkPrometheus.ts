@@ -41,7 +41,7 @@ export async function checkPrometheus(cluster: ClusterSettings, clock: Clock = s
     if (hosts.length > 0) add('hosts', 'passed', `node_exporter runs on the hosts of ${hosts.join(', ')}.`)
     else add('hosts', 'not-needed', "No node_exporter was found on the members' hosts. Host metrics are optional.")
   } catch (error) {
-    add(steps.length === 0 ? 'query' : 'members', 'failed', errorMessage(error))
+    add((['query', 'members'] as const)[steps.length] ?? 'hosts', 'failed', errorMessage(error))
   }
   return { endpoint: settings.url, steps }
 }
