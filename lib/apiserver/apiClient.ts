@@ -5,13 +5,14 @@ import { gunzip } from 'node:zlib'
 import type { KubernetesSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { AppError } from '../core/errors'
+import type { JsonObject } from '../core/json/jsonObject'
 import { proxyFor } from '../core/outbound/proxyFor'
 import { sendRequest } from '../core/outbound/sendRequest'
 import { statusFailure, transportFailure } from './callFailure'
 import { type PluginCredential, runPlugin } from './execPlugin'
 import { type KubeCredentials, loadLogin } from './kubeconfig'
 import type { ApiLimits } from './limits'
-import { type Json, parseJson } from './parseObject'
+import { parseJson } from './parseObject'
 
 /** A client for one API server. It sends only GET requests, so it changes nothing, whatever the credentials allow. */
 export interface ApiClient {
@@ -19,7 +20,7 @@ export interface ApiClient {
   open(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<IncomingMessage>
   /** Returns the body as text. Rejects if it exceeds the size limit. */
   text(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<string>
-  json(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<Json>
+  json(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<JsonObject>
   /** Returns the text of `/metrics`. It is requested with compression, which makes it about twenty times smaller. */
   metrics(signal: AbortSignal): Promise<string>
   /** The server URL. Null until the credentials have been read. */

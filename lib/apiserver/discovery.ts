@@ -1,7 +1,7 @@
 import { AppError } from '../core/errors'
+import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import type { ApiClient } from './apiClient'
 import type { ApiResource } from './apiEvent'
-import { isJson, type Json } from './parseObject'
 
 export interface Discovered {
   readonly resources: readonly ApiResource[]
@@ -33,16 +33,16 @@ export async function discover(client: ApiClient, signal: AbortSignal): Promise<
   return { resources: resources.filter(({ group }) => !aliasGroups.has(group)), unknownGroups }
 }
 
-function readAggregated(document: Json, resources: ApiResource[], unknownGroups: Set<string>): void {
+function readAggregated(document: JsonObject, resources: ApiResource[], unknownGroups: Set<string>): void {
   for (const group of list(document.items)) {
-    const name = isJson(group.metadata) && typeof group.metadata.name === 'string' ? group.metadata.name : ''
+    const name = isJsonObject(group.metadata) && typeof group.metadata.name === 'string' ? group.metadata.name : ''
     const seen = new Set<string>()
     // Versions are in order of preference. An older one may be the only one that serves a resource.
     for (const version of list(group.versions)) {
       if (version.freshness === 'Stale') unknownGroups.add(name)
       for (const entry of list(version.resources)) {
         const scope = entry.scope === 'Namespaced'
-        const kind = isJson(entry.responseKind) ? entry.responseKind.kind : undefined
+        const kind = isJsonObject(entry.responseKind) ? entry.responseKind.kind : undefined
         add({ ...entry, name: entry.resource, kind, namespaced: scope }, name, version.version, seen, resources)
       }
     }
@@ -51,7 +51,7 @@ function readAggregated(document: Json, resources: ApiResource[], unknownGroups:
 
 async function readPlain(
   root: string,
-  document: Json,
+  document: JsonObject,
   client: ApiClient,
   signal: AbortSignal,
   resources: ApiResource[],
@@ -72,16 +72,16 @@ async function readPlain(
   }
 }
 
-function plainGroups(root: string, document: Json): { group: string; versions: string[] }[] {
+function plainGroups(root: string, document: JsonObject): { group: string; versions: string[] }[] {
   if (root === '/api') return [{ group: '', versions: texts(document.versions) }]
   return list(document.groups).map((group) => {
     const versions = list(group.versions).flatMap(({ version }) => texts([version]))
-    const preferred = isJson(group.preferredVersion) ? texts([group.preferredVersion.version]) : []
+    const preferred = isJsonObject(group.preferredVersion) ? texts([group.preferredVersion.version]) : []
     return { group: String(group.name ?? ''), versions: [...new Set([...preferred, ...versions])] }
   })
 }
 
-function add(entry: Json, group: string, version: unknown, seen: Set<string>, resources: ApiResource[]): void {
+function add(entry: JsonObject, group: string, version: unknown, seen: Set<string>, resources: ApiResource[]): void {
   const { name, kind, namespaced, shortNames, verbs } = entry
   if (typeof name !== 'string' || typeof kind !== 'string' || typeof version !== 'string') return
   const supported = texts(verbs)
@@ -91,6 +91,6 @@ function add(entry: Json, group: string, version: unknown, seen: Set<string>, re
   resources.push({ group, version, plural: name, kind, namespaced: namespaced === true, shortNames: texts(shortNames) })
 }
 
-const list = (value: unknown): Json[] => (Array.isArray(value) ? value.filter(isJson) : [])
+const list = (value: unknown): JsonObject[] => (Array.isArray(value) ? value.filter(isJsonObject) : [])
 const texts = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((one): one is string => typeof one === 'string') : []

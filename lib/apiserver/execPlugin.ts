@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { AppError } from '../core/errors'
-import { isJson, type Json } from './parseObject'
+import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 
 /** The result of a kubeconfig credential plugin, as used by cloud providers and single sign-on. */
 
@@ -23,7 +23,7 @@ const hints: Readonly<Record<string, string>> = {
 const maxOutputBytes = 1024 * 1024
 
 /** Runs the plugin as kubectl does. Rejects with UNAUTHENTICATED and the plugin's last error line or install hint. */
-export async function runPlugin(exec: Json): Promise<PluginCredential> {
+export async function runPlugin(exec: JsonObject): Promise<PluginCredential> {
   const command = String(exec.command ?? '')
   const failed = (detail: string) => new AppError('UNAUTHENTICATED', `The credential plugin ${command} ${detail}`)
   const { code, stdout, stderr } = await runProcess(exec, command).catch((error: NodeJS.ErrnoException) => {
@@ -45,17 +45,20 @@ export async function runPlugin(exec: Json): Promise<PluginCredential> {
   }
 }
 
-function statusOf(printed: string): Json | null {
+function statusOf(printed: string): JsonObject | null {
   try {
     const credential: unknown = JSON.parse(printed)
-    return isJson(credential) && isJson(credential.status) ? credential.status : null
+    return isJsonObject(credential) && isJsonObject(credential.status) ? credential.status : null
   } catch {
     return null
   }
 }
 
-function runProcess(exec: Json, command: string): Promise<{ code: number | null; stdout: string; stderr: string }> {
-  const added = (Array.isArray(exec.env) ? exec.env : []).filter(isJson)
+function runProcess(
+  exec: JsonObject,
+  command: string,
+): Promise<{ code: number | null; stdout: string; stderr: string }> {
+  const added = (Array.isArray(exec.env) ? exec.env : []).filter(isJsonObject)
   const env = { ...process.env, ...Object.fromEntries(added.map(({ name, value }) => [String(name), String(value)])) }
   const args = Array.isArray(exec.args) ? exec.args.map(String) : []
   return new Promise((resolve, reject) => {

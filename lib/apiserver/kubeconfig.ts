@@ -4,13 +4,13 @@ import type { KubeConfig } from '@kubernetes/client-node'
 import { parse } from 'yaml'
 import { readTextFile } from '../config/file/namedFile'
 import type { KubernetesSettings } from '../config/settings'
+import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { type TlsIdentity, tlsIdentity } from '../core/outbound/tlsIdentity'
-import { isJson, type Json } from './parseObject'
 
 export interface KubeCredentials {
   readonly config: KubeConfig
   /** The credential plugin, if there is one. */
-  readonly exec: Json | null
+  readonly exec: JsonObject | null
   /** Impersonation headers. */
   readonly headers: Readonly<Record<string, string | string[]>>
   /** Set if `tls-server-name` is an IP address. */
@@ -40,11 +40,11 @@ export async function loadLogin(settings: KubernetesSettings): Promise<KubeCrede
 /** Adds the settings that kubectl supports and the library ignores. */
 function completeLogin(config: KubeConfig, file: string, text: string): KubeCredentials {
   const document = parse(text, { maxAliasCount: 50 }) as unknown
-  const entries = isJson(document) && Array.isArray(document.users) ? document.users.filter(isJson) : []
+  const entries = isJsonObject(document) && Array.isArray(document.users) ? document.users.filter(isJsonObject) : []
   const current = config.getCurrentUser()
   const found = entries.find(({ name }) => name === current?.name)?.user
-  const entry = isJson(found) ? found : {}
-  const exec = isJson(current?.exec) ? completeExec(current.exec, config, dirname(file)) : null
+  const entry = isJsonObject(found) ? found : {}
+  const exec = isJsonObject(current?.exec) ? completeExec(current.exec, config, dirname(file)) : null
   config.users = config.users.map((user) => {
     if (user.name !== current?.name) return user
     // Prefer `tokenFile` to `token`, because the file is more current. Trim the token, because a header cannot contain
@@ -63,9 +63,9 @@ function completeLogin(config: KubeConfig, file: string, text: string): KubeCred
 }
 
 /** Builds the impersonation headers that the library omits. Without the groups, the user has fewer permissions. */
-function impersonationOf(entry: Json): KubeCredentials['headers'] {
+function impersonationOf(entry: JsonObject): KubeCredentials['headers'] {
   const groups = Array.isArray(entry['as-groups']) ? entry['as-groups'].map(String) : []
-  const extra = isJson(entry['as-user-extra']) ? Object.entries(entry['as-user-extra']) : []
+  const extra = isJsonObject(entry['as-user-extra']) ? Object.entries(entry['as-user-extra']) : []
   return {
     ...(groups.length === 0 ? {} : { 'Impersonate-Group': groups }),
     ...(typeof entry['as-uid'] === 'string' ? { 'Impersonate-Uid': entry['as-uid'] } : {}),
@@ -79,7 +79,7 @@ function impersonationOf(entry: Json): KubeCredentials['headers'] {
 }
 
 /** Sets KUBERNETES_EXEC_INFO for the plugin, and resolves a relative command against the kubeconfig's directory. */
-function completeExec(exec: Json, config: KubeConfig, folder: string): Json {
+function completeExec(exec: JsonObject, config: KubeConfig, folder: string): JsonObject {
   const command = String(exec.command ?? '')
   const cluster = config.getCurrentCluster()
   const info = {

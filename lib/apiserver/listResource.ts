@@ -1,7 +1,8 @@
+import { isJsonObject } from '../core/json/jsonObject'
 import type { ApiClient } from './apiClient'
 import { type ApiResource, pathOf } from './apiEvent'
 import type { ApiLimits } from './limits'
-import { isJson, parseJson, revisionOf, type ServedObject, servedObject, storedValueOf, withKind } from './parseObject'
+import { parseJson, revisionOf, type ServedObject, servedObject, storedValueOf, withKind } from './parseObject'
 import { elementsOf, memberOf } from './rawJson'
 
 export interface ListedObject extends ServedObject {
@@ -33,8 +34,8 @@ export async function* listResource(
     const position: Readonly<Record<string, string>> = next === '' ? pinned : { continue: next }
     const text = await client.text(path, { limit: String(limits.pageObjects), ...position }, signal)
     const list = parseJson(text, `the list of ${path}`)
-    const items = Array.isArray(list.items) ? list.items.filter(isJson) : []
-    const metadata = isJson(list.metadata) ? list.metadata : {}
+    const items = Array.isArray(list.items) ? list.items.filter(isJsonObject) : []
+    const metadata = isJsonObject(list.metadata) ? list.metadata : {}
     next = typeof metadata.continue === 'string' && metadata.continue !== '' ? metadata.continue : null
     const found = memberOf(text, text.indexOf('{'), 'items')
     const spans = found === null || text[found.from] !== '[' ? [] : [...elementsOf(text, found.from)]

@@ -1,4 +1,5 @@
 import { AppError } from '../core/errors'
+import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { memberOf, withoutMember } from './rawJson'
 
 /** Parses objects and watch events from the API server's JSON. Errors never quote the input. */
@@ -14,31 +15,25 @@ export type WatchLine =
   | { readonly type: 'BOOKMARK'; readonly revision: bigint }
   | { readonly type: 'ERROR'; readonly code: number; readonly reason: string; readonly retryAfterMs: number | null }
 
-export type Json = Readonly<Record<string, unknown>>
-
-export function isJson(value: unknown): value is Json {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
-
 export function parseError(what: string): AppError {
   return new AppError('UNREACHABLE', `Cannot parse the apiserver response: ${what}.`)
 }
 
 /** Hides the JSON.parse error, because it quotes the input, which may be a Secret. */
-export function parseJson(text: string, what: string): Json {
+export function parseJson(text: string, what: string): JsonObject {
   let parsed: unknown
   try {
     parsed = JSON.parse(text)
   } catch {
     throw parseError(`${what} is not valid JSON`)
   }
-  if (!isJson(parsed)) throw parseError(`${what} is not a JSON object`)
+  if (!isJsonObject(parsed)) throw parseError(`${what} is not a JSON object`)
   return parsed
 }
 
 export function parseWatchLine(line: string): WatchLine {
   const { type, object } = parseJson(line, 'a watch event')
-  if (!isJson(object)) throw parseError('a watch event has no object')
+  if (!isJsonObject(object)) throw parseError('a watch event has no object')
   if (type === 'ERROR') return errorLine(object)
   if (type === 'BOOKMARK') return { type, revision: revisionOf(object) }
   if (type !== 'ADDED' && type !== 'MODIFIED' && type !== 'DELETED') {
@@ -48,9 +43,9 @@ export function parseWatchLine(line: string): WatchLine {
   return { type, object: servedObject(object), text: span === null ? '' : line.slice(span.from, span.to) }
 }
 
-function errorLine(status: Json): WatchLine {
+function errorLine(status: JsonObject): WatchLine {
   const { code, reason, details } = status
-  const seconds = isJson(details) ? details.retryAfterSeconds : undefined
+  const seconds = isJsonObject(details) ? details.retryAfterSeconds : undefined
   return {
     type: 'ERROR',
     code: typeof code === 'number' ? code : 0,
@@ -59,9 +54,9 @@ function errorLine(status: Json): WatchLine {
   }
 }
 
-export function servedObject(object: Json): ServedObject {
+export function servedObject(object: JsonObject): ServedObject {
   const metadata = object.metadata
-  if (!isJson(metadata) || typeof metadata.name !== 'string' || metadata.name === '') {
+  if (!isJsonObject(metadata) || typeof metadata.name !== 'string' || metadata.name === '') {
     throw parseError('an object has no name')
   }
   const namespace = typeof metadata.namespace === 'string' && metadata.namespace !== '' ? metadata.namespace : null
@@ -69,9 +64,9 @@ export function servedObject(object: Json): ServedObject {
 }
 
 /** Returns the resourceVersion of an object or a list. */
-export function revisionOf(object: Json): bigint {
+export function revisionOf(object: JsonObject): bigint {
   const metadata = object.metadata
-  const text = isJson(metadata) ? metadata.resourceVersion : undefined
+  const text = isJsonObject(metadata) ? metadata.resourceVersion : undefined
   if (typeof text !== 'string' || !/^\d{1,19}$/.test(text))
     throw parseError('a resourceVersion is not a valid revision')
   return BigInt(text)
@@ -83,7 +78,7 @@ export function storedValueOf(text: string): Buffer {
 }
 
 /** Adds `kind` and `apiVersion`, which the items of a list omit. */
-export function withKind(item: Json, text: string, kind: { readonly apiVersion: string; readonly kind: string }) {
+export function withKind(item: JsonObject, text: string, kind: { readonly apiVersion: string; readonly kind: string }) {
   if (typeof item.kind === 'string' && typeof item.apiVersion === 'string') return text
   const head = `"kind":${JSON.stringify(kind.kind)},"apiVersion":${JSON.stringify(kind.apiVersion)}`
   return `{${head}${Object.keys(item).length === 0 ? '' : ','}${text.slice(1)}`

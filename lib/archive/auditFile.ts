@@ -1,14 +1,15 @@
 import { JSONParser, TokenType } from '@streamparser/json'
-import { type Json, maxEventLength, maxValues, parsedOrNull } from '../audit/json'
+import { maxEventLength, maxValues, parsedOrNull } from '../audit/json'
 import { eventLists, eventsIn } from '../audit/unwrap'
 import { AppError } from '../core/errors'
+import type { JsonObject } from '../core/json/jsonObject'
 import { badFile } from './badFile'
 import { textChunks, textLines } from './textLines'
 
 /** Reads a saved audit log in bounded memory: one event per line, or JSON documents as the clouds export them. */
 
 export interface AuditFileBatch {
-  readonly events: readonly Json[]
+  readonly events: readonly JsonObject[]
   /** The number of unreadable lines so far. */
   readonly leftOut: number
 }
@@ -56,7 +57,7 @@ async function* batchesFromLines(file: string, signal: AbortSignal): AsyncGenera
 }
 
 /** Ignores text around the braces, such as a container log's time prefix or the comma after a list item. */
-function eventsOfLine(line: string): readonly Json[] {
+function eventsOfLine(line: string): readonly JsonObject[] {
   const start = line.indexOf('{')
   return start === -1 ? [] : [...eventsIn(parsedOrNull(line.slice(start, line.lastIndexOf('}') + 1)))]
 }
@@ -65,7 +66,7 @@ function eventsOfLine(line: string): readonly Json[] {
 async function* batchesFromDocuments(file: string, signal: AbortSignal): AsyncGenerator<AuditFileBatch> {
   // Without these buffers, the parser concatenates single characters, which takes 30 bytes of memory per character.
   const parser = new JSONParser({ separator: '', stringBufferSize: 64 * 1024, numberBufferSize: 64 * 1024 })
-  let events: Json[] = []
+  let events: JsonObject[] = []
   let [total, pendingLength, pendingValues, depth] = [0, 0, 0, 0]
   parser.onToken = ({ token }) => {
     if (token === TokenType.LEFT_BRACE || token === TokenType.LEFT_BRACKET) depth++

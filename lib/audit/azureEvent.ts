@@ -1,4 +1,5 @@
-import { type Json, parsedOrNull, textIn } from './json'
+import type { JsonObject } from '../core/json/jsonObject'
+import { parsedOrNull, textIn } from './json'
 
 /** Maps audit event fields to the columns of Azure Monitor's AKSAudit and AKSAuditAdmin tables. */
 const textColumns = {
@@ -24,10 +25,10 @@ const dynamicColumns = {
 }
 
 /** The resource ID of an Azure record's cluster, or ''. It is lowercased, because exports differ in letter case. */
-export const azureClusterOf = (record: Json): string =>
+export const azureClusterOf = (record: JsonObject): string =>
   (textIn(record, '_ResourceId') || textIn(record, 'ResourceId') || textIn(record, 'resourceId')).toLowerCase()
 
-export function azureEvent(row: Json): Json {
+export function azureEvent(row: JsonObject): JsonObject {
   const parsed = (value: unknown) => (typeof value === 'string' ? parsedOrNull(value) : value)
   return Object.fromEntries([
     ['sourceCluster', azureClusterOf(row)],

@@ -1,4 +1,5 @@
-import { isJson, type Json, listIn, objectIn, textIn } from './json'
+import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
+import { listIn, objectIn, textIn } from './json'
 
 /**
  * Finds what denied a request. The message itself is not stored, because a webhook, policy or validation error can
@@ -22,9 +23,9 @@ const deniers: readonly (readonly [kind: string, pattern: RegExp])[] = [
 const maxSearchedLength = 1_000
 
 /** Returns a kind and, if known, a name, such as `PodDisruptionBudget db`. Returns '' for any other response. */
-export function denialOf(status: Json): string {
+export function denialOf(status: JsonObject): string {
   if (typeof status.code !== 'number' || status.code < 400) return ''
-  const causes = listIn(objectIn(status, 'details'), 'causes').filter(isJson)
+  const causes = listIn(objectIn(status, 'details'), 'causes').filter(isJsonObject)
   for (const source of [status, ...causes.slice(0, 1)]) {
     const message = textIn(source, 'message').slice(0, maxSearchedLength)
     for (const [kind, pattern] of deniers) {

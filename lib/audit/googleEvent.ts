@@ -1,10 +1,11 @@
-import { type Json, listIn, objectIn, textIn } from './json'
+import type { JsonObject } from '../core/json/jsonObject'
+import { listIn, objectIn, textIn } from './json'
 
 /**
  * Converts a Google Cloud Audit Logs entry to an API server audit event. The entry has no level, stage or objectRef, so
  * the request is parsed from its method and resource names.
  */
-export function googleEvent(entry: Json): Json {
+export function googleEvent(entry: JsonObject): JsonObject {
   const payload = objectIn(entry, 'protoPayload')
   const verb = textIn(payload, 'methodName').split('.').at(-1)
   const resourcePath = textIn(payload, 'resourceName').split('/')

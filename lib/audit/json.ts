@@ -1,28 +1,24 @@
+import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { measureJson } from '../core/json/measureJson'
 
 /** Reads JSON from other programs. A field that is missing or has the wrong type is returned as empty. */
 
-export type Json = Readonly<Record<string, unknown>>
-
-export const isJson = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
-export const objectIn = (value: unknown, name: string): Json => {
-  const found = isJson(value) ? value[name] : undefined
-  return isJson(found) ? found : {}
+export const objectIn = (value: unknown, name: string): JsonObject => {
+  const found = isJsonObject(value) ? value[name] : undefined
+  return isJsonObject(found) ? found : {}
 }
 
-export const textIn = (value: Json, name: string): string => {
+export const textIn = (value: JsonObject, name: string): string => {
   const found = value[name]
   return typeof found === 'string' ? found : ''
 }
 
-export const listIn = (value: Json, name: string): readonly unknown[] => {
+export const listIn = (value: JsonObject, name: string): readonly unknown[] => {
   const found = value[name]
   return Array.isArray(found) ? found : []
 }
 
-export const textsIn = (value: Json, name: string): string[] =>
+export const textsIn = (value: JsonObject, name: string): string[] =>
   listIn(value, name).filter((one): one is string => typeof one === 'string')
 
 /** Limits memory: parsing needs about 70 bytes per JSON value. Real events have one value per 10 to 30 bytes. */

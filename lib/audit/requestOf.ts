@@ -1,8 +1,9 @@
+import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { recordedResource } from '../kubernetes'
 import type { AuditRequest } from '../store'
 import { deletedClaim, removedClaim, replacedClaim, writtenClaim } from './claim'
 import { denialOf } from './denial'
-import { isJson, type Json, listIn, objectIn, textIn, textsIn } from './json'
+import { listIn, objectIn, textIn, textsIn } from './json'
 
 /**
  * Extracts the stored fields of an audit event. Bodies can contain secrets, so only their resource versions are kept.
@@ -13,7 +14,7 @@ import { isJson, type Json, listIn, objectIn, textIn, textsIn } from './json'
 const maxFieldLength = 500
 
 /** Returns null for an invalid event, and for a RequestReceived event, which a later stage supersedes. */
-export function requestOf(event: Json): AuditRequest | null {
+export function requestOf(event: JsonObject): AuditRequest | null {
   const stage = textIn(event, 'stage')
   const atMs = Date.parse(textIn(event, 'requestReceivedTimestamp') || textIn(event, 'stageTimestamp'))
   const id = textIn(event, 'auditID')
@@ -62,7 +63,7 @@ function managerOf(uri: string, userAgent: string): string {
 }
 
 /** Checks the body for a dry run. kubectl sends the options of a deletion or an eviction there, not in the URL. */
-function hasDryRunOption(event: Json): boolean {
+function hasDryRunOption(event: JsonObject): boolean {
   const body = objectIn(event, 'requestObject')
   const options = textIn(event, 'verb').startsWith('delete') ? body : objectIn(body, 'deleteOptions')
   const isEviction = textIn(objectIn(event, 'objectRef'), 'subresource') === 'eviction'
@@ -79,19 +80,19 @@ function detailOf(uri: string, resource: string): string {
   return program.split('/').at(-1) ?? ''
 }
 
-function claimOf(event: Json, object: Json, response: Json): string {
+function claimOf(event: JsonObject, object: JsonObject, response: JsonObject): string {
   const [verb, kind] = [textIn(event, 'verb'), textIn(response, 'kind')]
   // The response is a Status with a UID only if the object is gone. A pending deletion returns the object instead.
   const isRemoved = verb === 'delete' && textIn(objectIn(event.responseStatus, 'details'), 'uid') !== ''
   // Only the request body distinguishes a dry run from a real deletion, so the audit level must include the body.
   if (isRemoved && textIn(event, 'level').startsWith('Request')) return removedClaim
   if (verb === 'deletecollection' && kind.endsWith('List'))
-    return deletedClaim(listIn(response, 'items').filter(isJson).map(versionOf))
+    return deletedClaim(listIn(response, 'items').filter(isJsonObject).map(versionOf))
   const written = kind === 'Status' ? '' : writtenClaim(textIn(objectIn(response, 'metadata'), 'resourceVersion'))
   return written || (verb === 'update' ? replacedClaim(textIn(object, 'resourceVersion')) : '')
 }
 
-function versionOf(object: Json): { namespace: string; name: string; version: string } {
+function versionOf(object: JsonObject): { namespace: string; name: string; version: string } {
   const metadata = objectIn(object, 'metadata')
   return {
     namespace: textIn(metadata, 'namespace'),

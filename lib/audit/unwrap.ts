@@ -1,6 +1,7 @@
+import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { azureClusterOf, azureEvent } from './azureEvent'
 import { googleEvent } from './googleEvent'
-import { isJson, type Json, listIn, objectIn, parsedOrNull, textIn } from './json'
+import { listIn, objectIn, parsedOrNull, textIn } from './json'
 
 /** The JSON properties that hold the list of events in an API server's EventList and in cloud log exports. */
 export const eventLists: readonly string[] = ['items', 'events', 'logEvents', 'records', 'entries', 'results']
@@ -9,13 +10,13 @@ export const eventLists: readonly string[] = ['items', 'events', 'logEvents', 'r
 const maxDepth = 16
 
 /** Finds the audit events in an EventList or in an export from CloudWatch, Azure Monitor or Google Cloud Logging. */
-export function* eventsIn(value: unknown, depth = 0): Generator<Json> {
+export function* eventsIn(value: unknown, depth = 0): Generator<JsonObject> {
   if (depth > maxDepth) return
   if (Array.isArray(value)) {
     for (const one of value) yield* eventsIn(one, depth + 1)
     return
   }
-  if (!isJson(value)) return
+  if (!isJsonObject(value)) return
   if ('auditID' in value) yield value
   else if ('AuditId' in value) yield azureEvent(value)
   else if ('protoPayload' in value) {
@@ -29,7 +30,7 @@ export function* eventsIn(value: unknown, depth = 0): Generator<Json> {
 }
 
 /** Returns the event's JSON text from a record of CloudWatch Logs, Logs Insights, Azure logs or AzureDiagnostics. */
-function embeddedText(record: Json): string {
+function embeddedText(record: JsonObject): string {
   if (record.field === '@message') return textIn(record, 'value')
   return (
     textIn(record, 'message') ||
@@ -40,4 +41,4 @@ function embeddedText(record: Json): string {
 }
 
 /** The cluster that a cloud export names for the event. Empty for other formats. */
-export const sourceClusterOf = (event: Json): string => textIn(event, 'sourceCluster')
+export const sourceClusterOf = (event: JsonObject): string => textIn(event, 'sourceCluster')

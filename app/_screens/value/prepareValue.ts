@@ -2,6 +2,7 @@ import { exactBytes, formatBytes } from '@/app/_client/format'
 import { bytesOfBase64, showBytes } from '@/app/_client/keyName'
 import type { ResponseOf } from '@/lib/contract'
 import { stringifyExactJson } from '@/lib/core/json/exactJson'
+import { isJsonObject } from '@/lib/core/json/jsonObject'
 import { printJson } from '@/lib/core/json/printJson'
 import { type CodeLine, codeText } from '@/lib/core/text/codeLine'
 import { yamlLines } from '@/lib/core/text/printYaml'
@@ -31,15 +32,13 @@ export function needsRaw(value: ResponseOf<'value'>, tab: ValueTab): boolean {
 
 /** Counts the entries in metadata.managedFields, which is often longer than the rest of the object. */
 export function countManagers(value: ResponseOf<'value'>): number {
-  const fields = isObject(value.object) && isObject(value.object.metadata) ? value.object.metadata.managedFields : null
+  const fields =
+    isJsonObject(value.object) && isJsonObject(value.object.metadata) ? value.object.metadata.managedFields : null
   return value.encoding === 'kubernetes' && Array.isArray(fields) ? fields.length : 0
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
 function withoutManagers(object: unknown): unknown {
-  if (!isObject(object) || !isObject(object.metadata)) return object
+  if (!isJsonObject(object) || !isJsonObject(object.metadata)) return object
   const { managedFields: _, ...metadata } = object.metadata
   return { ...object, metadata }
 }

@@ -1,6 +1,7 @@
-import { hasTooManyValues, isJson, maxEventLength, parsedOrNull } from '../../audit/json'
+import { hasTooManyValues, maxEventLength, parsedOrNull } from '../../audit/json'
 import { requestOf } from '../../audit/requestOf'
 import { eventsIn } from '../../audit/unwrap'
+import { isJsonObject } from '../../core/json/jsonObject'
 import type { AuditRequest } from '../../store'
 import { type FollowOptions, followFile } from '../followFile'
 
@@ -14,7 +15,7 @@ export function followLog({ onRequests, ...options }: AuditFollowOptions): Promi
   function requestsIn(line: string): AuditRequest[] {
     const event = parsedOrNull(line)
     if (event === null && hasTooManyValues(line)) options.onSkipped?.()
-    return isJson(event) ? [...eventsIn(event)].flatMap((one) => requestOf(one) ?? []) : []
+    return isJsonObject(event) ? [...eventsIn(event)].flatMap((one) => requestOf(one) ?? []) : []
   }
   return followFile({
     ...options,

@@ -1,3 +1,4 @@
+import { isJsonObject } from '../json/jsonObject'
 import { type CodeLine, codeText, type Token } from './codeLine'
 
 /**
@@ -10,15 +11,12 @@ export function yamlLines(value: unknown): readonly CodeLine[] {
   return linesOf(value, 0)
 }
 
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
-const isContainer = (value: unknown): boolean => isObject(value) || Array.isArray(value)
+const isContainer = (value: unknown): boolean => isJsonObject(value) || Array.isArray(value)
 
 function linesOf(value: unknown, indent: number): CodeLine[] {
   if (Array.isArray(value))
     return value.length === 0 ? [singleTokenLine(indent, 'mark', '[]')] : listLines(value, indent)
-  if (isObject(value)) {
+  if (isJsonObject(value)) {
     const entries = Object.entries(value).filter(([, inner]) => inner !== undefined)
     return entries.length === 0
       ? [singleTokenLine(indent, 'mark', '{}')]
@@ -37,7 +35,7 @@ function listLines(items: readonly unknown[], indent: number): CodeLine[] {
 }
 
 const isBlock = (value: unknown): boolean =>
-  Array.isArray(value) ? value.length > 0 : isObject(value) && Object.keys(value).length > 0
+  Array.isArray(value) ? value.length > 0 : isJsonObject(value) && Object.keys(value).length > 0
 
 function entryLines([name, value]: readonly [string, unknown], indent: number): CodeLine[] {
   const lead: Token[] = [

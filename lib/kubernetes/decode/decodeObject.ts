@@ -2,12 +2,13 @@
  * Decodes a stored value of a built-in kind to the JSON that the API server returns, without resourceVersion. Malformed
  * bytes produce a failure message instead of an exception. Unknown fields are named by number (see undecoded.ts).
  */
+import { isJsonObject, type JsonObject } from '../../core/json/jsonObject'
 import { readerOf } from './messages'
 import { messageOfKind } from './tables'
 import { readUndecoded } from './undecoded'
 import { ProtobufError, WireCursor } from './wire'
 
-export type JsonObject = Record<string, unknown>
+export { isJsonObject, type JsonObject }
 
 export type Decoded =
   | { readonly object: JsonObject; readonly undecoded: string; readonly failure?: never }
@@ -16,10 +17,6 @@ export type Decoded =
 /** Checks for the magic bytes "k8s\0", which precede a runtime.Unknown message. */
 export function isKubernetesProtobuf(value: Uint8Array): boolean {
   return value.length >= 4 && value[0] === 0x6b && value[1] === 0x38 && value[2] === 0x73 && value[3] === 0x00
-}
-
-export function isJsonObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 export const kindOf = (object: JsonObject): string => (typeof object.kind === 'string' ? object.kind : '')

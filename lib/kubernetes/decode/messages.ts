@@ -3,12 +3,11 @@
  * collected in the order of the Go struct, which is the order in which Kubernetes prints them. Absent fields get the
  * zero values that the API server shows.
  */
+import type { JsonObject } from '../../core/json/jsonObject'
 import { fieldsOf, type JsonRule, resolveType, ruleOf } from './tables'
 import { readUndecoded } from './undecoded'
 import { type Read, unwrapOf, wellKnown } from './wellKnown'
 import { maxDepth, ProtobufError, WireCursor } from './wire'
-
-type JsonObject = Record<string, unknown>
 
 interface FieldPlan {
   readonly slot: number

@@ -1,3 +1,4 @@
+import type { JsonObject } from '../../core/json/jsonObject'
 import { plainText } from './plainText'
 import { ProtobufError, WireCursor } from './wire'
 
@@ -5,8 +6,6 @@ import { ProtobufError, WireCursor } from './wire'
  * Reads protobuf fields that the schema in tables.ts lacks. They are named by number, such as `#12`, so that they
  * appear in values and diffs. Their bytes are shown as text, as a nested message or as base64, whichever fits first.
  */
-
-type JsonObject = Record<string, unknown>
 
 const maxDepth = 16
 

@@ -1,11 +1,11 @@
 import type { LogFields } from '../../contract/clusters/etcdLog'
 import type { LogKind } from '../../contract/clusters/logKinds'
+import type { JsonObject } from '../../core/json/jsonObject'
 import type { LogRecord } from './formats'
 import { goDurationMs } from './goText'
 import { errorRules, messageRules } from './messages'
 import { requestReaders, requestTextAsZap } from './requests'
 import { detailsOf, scrub, withoutQuoted } from './scrub'
-import type { JsonObject } from './wrappers'
 
 const text = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined)
 const number = (value: unknown) => (/^\d{1,15}$/.test(text(value) ?? JSON.stringify(value)) ? Number(value) : undefined)

@@ -1,6 +1,7 @@
 import type { EtcdLogLevel } from '../../contract/clusters/logKinds'
+import type { JsonObject } from '../../core/json/jsonObject'
 import { type LogTimeContext, readLogTime } from './times'
-import { type JsonObject, jsonObjectOf, secondsToMs, type Unwrapped } from './wrappers'
+import { jsonObjectOf, secondsToMs, type Unwrapped } from './wrappers'
 
 /** Splits a line in one of etcd's formats into its time, level, message and fields. */
 

@@ -1,4 +1,4 @@
-import type { JsonObject } from './wrappers'
+import type { JsonObject } from '../../core/json/jsonObject'
 
 /** Keeps tokens, passwords, values and keys out of the text that is stored. Keys are stored only in their own field. */
 

@@ -1,9 +1,8 @@
 import type { EtcdLogLevel } from '../../contract/clusters/logKinds'
+import type { JsonObject } from '../../core/json/jsonObject'
 import { type LogTimeContext, readLogTime, readSyslogTime } from './times'
 
 /** Removes what container runtimes, journald and log shippers put around a line. */
-
-export type JsonObject = Readonly<Record<string, unknown>>
 
 export interface Unwrapped {
   readonly text: string
@@ -28,9 +27,6 @@ const podPrefix = /^\[pod\/[^\]\s]{1,400}\] /
 const priorities: readonly EtcdLogLevel[] = ['fatal', 'fatal', 'fatal', 'error', 'warn', 'info', 'info', 'debug']
 /** Wrappers can nest: a log shipper's record can contain a container runtime's line, which contains a journald line. */
 const maxDepth = 4
-
-export const isJsonObject = (value: unknown): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 export function jsonObjectOf(text: string): JsonObject | undefined {
   if (!text.startsWith('{')) return undefined
