@@ -5,33 +5,33 @@ import { withoutBasePath } from '@/lib/core/basePath'
 const globalScreens = { '/': '', '/clusters': '', '/history': 'all/history' } as const
 
 /**
- * The paths of the other screens, relative to `/c/{cluster}/`. `*` matches one segment. This file imports no screen, so
- * that the server can check a path without loading one.
+ * The paths of the other screens, relative to `/c/{cluster}/`. `:name` matches one segment. This file imports no screen,
+ * so that the server can check a path without loading one.
  */
 const clusterScreenPaths = [
   'overview',
   'incidents',
-  'incidents/*',
+  'incidents/:id',
   'metrics',
   'members',
-  'members/incidents/*',
+  'members/incidents/:term',
   'members/leases',
-  'members/leases/*/*',
+  'members/leases/:epoch/:revision',
   'members/log',
   'revisions',
   'workloads',
   'workloads/configuration',
   'workloads/releases',
-  'workloads/*/*/*',
+  'workloads/:kind/:namespace/:name',
   'history',
   'history/object',
   'history/requests',
   'keys',
   'compare',
   'alerts',
-  'alerts/firing/*',
+  'alerts/firing/:id',
   'alerts/rules',
-  'alerts/rules/*',
+  'alerts/rules/:id',
   'alerts/silences',
   'alerts/channels',
   'alerts/history',
@@ -47,7 +47,7 @@ export type ScreenPath = (typeof clusterScreenPaths)[number] | (typeof globalScr
 export interface ScreenProps {
   /** Empty for a screen that covers all clusters. */
   readonly cluster: string
-  /** The segments that matched each `*` of the path. */
+  /** The values of the path's `:name` parameters, in order. */
   readonly parts: readonly string[]
 }
 
@@ -55,7 +55,7 @@ export interface FoundScreen {
   /** Empty for the landing page, which lists all clusters. */
   readonly path: ScreenPath
   readonly cluster: string | null
-  /** The segments that matched each `*`. */
+  /** The values of the path's `:name` parameters, in order. */
   readonly parts: readonly string[]
 }
 
@@ -70,9 +70,9 @@ export function findScreen(requested: string): FoundScreen | null {
     const pattern = path.split('/')
     const matches =
       pattern.length === segments.length &&
-      pattern.every((part, i) => part === segments[i] || (part === '*' && segments[i]))
+      pattern.every((part, i) => part === segments[i] || (part.startsWith(':') && segments[i]))
     if (!matches) continue
-    const parts = segments.filter((_, i) => pattern[i] === '*')
+    const parts = segments.filter((_, i) => pattern[i]?.startsWith(':'))
     return { path, cluster: decodeUrlPart(cluster), parts: parts.map(decodeUrlPart) }
   }
   return null

@@ -150,7 +150,7 @@ function Title({ cluster, section }: { cluster: string | null; section: NavSecti
  * The screens that mark maintenance operations, such as compactions. Only screens that chart members do, because
  * detecting the operations reads many metrics.
  */
-const screensWithOperations = /^(overview|incidents\/\*|members|members\/incidents\/\*|metrics)?$/
+const screensWithOperations = /^(overview|incidents\/:id|members|members\/incidents\/:term|metrics)?$/
 
 /** Marks the leader changes and operations on every chart of the page. */
 function PageScope({ cluster, path, children }: { cluster: string | null; path: string; children: ReactNode }) {
