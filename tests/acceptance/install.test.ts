@@ -73,7 +73,7 @@ function npm(args: readonly string[], cwd: string, identity: object = newcomer.i
   })
 }
 
-/** Returns the processes that were started from the folder. */
+/** Returns the processes whose command line contains the folder. */
 const processesFrom = (directory: string) => processTable().filter(({ command }) => command.includes(directory))
 
 /** Lists every file under the folder with its modification time and size, in order to detect writes. */

@@ -5,13 +5,13 @@ import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 
 export interface RangeEnd {
-  /** The time at which workloads are shown: the end of the range, capped at now or at an archive's last change. */
+  /** The time at which workloads are shown: the end of the range, capped at now or at the end of an archive. */
   readonly endMs: number
   /** True if the range ends now, so that text uses the present tense. */
   readonly live: boolean
   /** The same time as an API parameter, or `now` while the page follows the clock. */
   readonly at: string
-  /** False until the cluster has loaded. Before that, `endMs` is not yet capped at the last change of an archive. */
+  /** False until the cluster has loaded. Before that, `endMs` is not yet capped at the end of an archive. */
   readonly known: boolean
 }
 
