@@ -1,9 +1,9 @@
 import { TextField } from '@/app/_screens/TextField'
 import { FormGroup } from '@/app/_ui/FormParts'
 import { Select } from '@/app/_ui/Select'
-import type { ChannelField } from '@/lib/contract'
+import type { ChannelField, ChannelKind } from '@/lib/contract'
 import { channelKindNames, fieldsOf } from '@/lib/contract/plain'
-import { type ChannelDraft, channelKindLabel, type Kind } from './channelDraft'
+import { type ChannelDraft, channelKindLabel } from './channelDraft'
 
 const encryptions = [
   { value: 'starttls', label: 'STARTTLS' },
@@ -15,7 +15,7 @@ export interface TargetFieldsProps {
   readonly draft: ChannelDraft
   readonly change: (part: Partial<ChannelDraft>) => void
   /** The channel kind whose secret is already stored. Its secret field may be left empty. */
-  readonly stored: Kind | null
+  readonly stored: ChannelKind | null
   readonly errorOf: (field: string) => string | null
 }
 

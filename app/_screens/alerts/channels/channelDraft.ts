@@ -3,14 +3,13 @@ import type { Channel, ChannelInput, ChannelKind, LabelMatcher, Severity } from 
 import { channelKinds, fieldsOf } from '@/lib/contract/plain'
 import { readDuration } from '@/lib/core/parse/quantity'
 
-export type Kind = ChannelKind
 export type QuietHours = ChannelInput['quietHours'][number]
 
 /** The state of the channel form. Fields keep the typed text until they are converted to a request body. */
 export interface ChannelDraft {
   readonly name: string
   readonly enabled: boolean
-  readonly kind: Kind
+  readonly kind: ChannelKind
   /** The target's fields as text. Secrets are empty unless the user enters them again. */
   readonly target: Readonly<Record<string, string>>
   readonly minSeverity: Severity
@@ -25,7 +24,7 @@ export interface ChannelDraft {
   readonly body: string
 }
 
-export const channelKindLabel = (kind: Kind): string => channelKinds[kind].label
+export const channelKindLabel = (kind: ChannelKind): string => channelKinds[kind].label
 
 export const newChannel: ChannelDraft = {
   name: '',
