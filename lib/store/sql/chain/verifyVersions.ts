@@ -81,6 +81,8 @@ function checkPrunedRange(previous: Version | null, row: Version, range: PrunedR
     return 'the revision range removed by retention does not match the adjacent changes'
   const sameCreation = previous !== null && row.op !== OP_DELETE && previous.createRevision === row.createRevision
   if (!sameCreation || row.origin === ORIGIN_RESYNC || previous.op === OP_DELETE) return null
+  // The changes cannot be counted if a version is unknown.
+  if (row.version === 0n || previous.version === 0n) return null
   const between = row.version - previous.version - 1n
   return between === BigInt(changes)
     ? null

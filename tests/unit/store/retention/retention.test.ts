@@ -101,6 +101,19 @@ describe('retention', () => {
     },
   )
 
+  it('leaves a history that passes verification if the versions are unknown, as from an API server', async () => {
+    const record = await testDatabase()
+    const significances = ['spec', 'heartbeat', 'heartbeat', 'spec', 'heartbeat'] as const
+    const unknownVersion = { key: bytes('listed'), version: 0n, createRevision: 0n }
+    await record.append(
+      significances.map((significance, at) => change({ ...unknownVersion, revision: BigInt(at) + 2n, significance })),
+    )
+    await retain(record, { heartbeats: 1_900_000_000_000 })
+    const rows = await record.reader.changes(record.cluster, {}, { order: 'asc', limit: 10, after: null })
+    expect(rows.map(({ revision }) => revision)).toEqual([2n, 5n, 6n])
+    expect((await verified(record)).firstBad).toBeNull()
+  })
+
   it('removes the summaries of pruned changes and keeps all others', async () => {
     const record = await testDatabase()
     const summaryOf = (at: number) => `${at % 3 === 0 ? 'kept' : 'removed'} step ${at}`
