@@ -35,6 +35,8 @@ export class ChangeTally {
   /** Entries before `#first` have left the window. Entries from `#next` on have not entered it yet. */
   #first = 0
   #next = 0
+  /** The time of the last change that exceeded the limit. The counts are incomplete until it leaves the window. */
+  #droppedMs = Number.NEGATIVE_INFINITY
   readonly #counts = new Map<string, { readonly labels: Labels; count: number; details: Labels }>()
 
   constructor(options: TallyOptions) {
@@ -45,14 +47,14 @@ export class ChangeTally {
     if (change.origin !== 'watch' || !this.#options.matches(change)) return
     if (this.#options.inspect !== undefined && !(await this.#options.inspect(change))) return
     const labels = this.#options.groupOf(change)
-    if (this.#entries.length > tallyLimit) return
-    this.#entries.push({ atMs: change.atMs, group: labelsKey(labels), labels, details: detailsOf(change) })
+    if (this.#entries.length - this.#first >= tallyLimit) this.#droppedMs = change.atMs
+    else this.#entries.push({ atMs: change.atMs, group: labelsKey(labels), labels, details: detailsOf(change) })
   }
 
   /** Returns the counts at `nowMs`, which must not decrease. Throws BAD_REQUEST if too many changes match. */
   at(nowMs: number): readonly Measured[] {
     this.#advance(nowMs)
-    if (this.#entries.length > tallyLimit) {
+    if (this.#droppedMs > nowMs - this.#options.windowMs) {
       throw badRequest(
         'measure',
         `More than ${tallyLimit} changes match within the window. Add a filter or shorten the window.`,
