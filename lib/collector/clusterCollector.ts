@@ -27,8 +27,9 @@ import { recordingSamples } from './recordingSamples'
 import type { Shares } from './shares'
 
 /**
- * Collects one cluster while this process owns it: members, history, and the status snapshot that the web UI reads.
- * Ownership is a lease in the database. Only the holder writes, so an accidental second instance just stands by.
+ * Collects one cluster while this process owns it: members, history, and the snapshot. The snapshot is the JSON status
+ * document that the web UI reads, not an etcd snapshot. Ownership is a lease in the database. Only the holder writes,
+ * so an accidental second instance just stands by.
  */
 
 /** A dead collector's cluster is taken over after this long. Every periodic write renews the lease. */
@@ -175,7 +176,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   const writing = periodicWrites.run(signal)
 
   const owned = { cluster, writer, clock, signal, log, ownership: () => ownership }
-  // Ingest is aborted separately, because a stopping recorder still needs it to store the events already received.
+  // `ingest` stores the changes. It has its own signal, because a stopping recorder must still store what it received.
   const ingestAbort = new AbortController()
   const { kubernetesPrefixes: prefixes, redact, profiles, healthRules, healthScripts } = settings
   const ingesting = failureLog
@@ -253,8 +254,7 @@ function createSnapshotWriter(
     async write(): Promise<void> {
       const document = build()
       const signature = signatureOf(document)
-      // Readers are also notified throughout a backfill. Its progress is numbers and times, which the signature
-      // ignores.
+      // Always notify readers during a backfill. Its progress consists of numbers and times, which `signatureOf` omits.
       const { reached, from } = document.prometheus?.backfill ?? {}
       const shouldNotify = signature !== written || document.backfill?.keys != null || reached !== from
       await writer.writeStatusDocument(cluster, { state: document.state, document, atMs: clock.nowMs(), shouldNotify })

@@ -123,8 +123,8 @@ export function createCollectorStatus(nowMs: () => number, onStateChange: () => 
       const behindSinceMs = oldestUnstoredMs(head)
       if (state === 'backfilling' && connected && isNear(head ?? headAtContact)) enter('live')
       const windowed = recent.filter((r) => r.atMs >= now - rateWindowMs)
-      // At the head, the lag is 0 if nothing was written recently, or if the last write ended a backlog. Such a write
-      // has a large lag, and reporting it would suggest that the backlog continues.
+      // When every revision is stored, the lag is 0 if nothing was written recently, or if the last write ended a
+      // backlog. That write has a large lag, and reporting it would suggest that the backlog continues.
       const isCaughtUp = windowed.length === 0 || (head !== null && lastLagMs >= rateWindowMs)
       // Without a connection, a lack of events does not prove that the lag is 0.
       const lagAtHeadMs = !connected || stored === null ? null : isCaughtUp ? 0 : lastLagMs

@@ -7,8 +7,8 @@ import type { ClusterRef, Ownership, StoreWriter } from '../store'
 import type { Ingest } from './ingest/ingest'
 
 /**
- * Computes the missing workload history of unwatched clusters that an older release recorded. This runs once at
- * startup, one cluster at a time, and holds each cluster's lease to exclude other collectors.
+ * Computes the missing workload history of clusters that an older release recorded and that are not configured now.
+ * This runs once at startup, one cluster at a time, and holds each cluster's lease to exclude other collectors.
  */
 
 export interface DeriveUnwatchedOptions {

@@ -11,7 +11,7 @@ import { nextTick } from '../core/time/scheduler'
 export interface FollowOptions {
   /** If the path contains `*`, the most recently written match is the current file, and the others are rotated. */
   readonly file: string
-  /** If null, no rotated files are read. */
+  /** Rotated files that were modified at or after this time are read first. If it is null, none are read. */
   readonly sinceMs: number | null
   readonly maxLineLength: number
   readonly clock: Clock
@@ -100,7 +100,6 @@ async function matchesOf(pattern: string): Promise<string[]> {
   const name = new RegExp(`^${base.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`)
   const found: string[] = []
   for (const folder of await matchesOf(dir || '.')) {
-    // A permission error is reported. Any other error counts as an empty directory.
     const names = await readdir(folder).catch((error) => (error.code === 'EACCES' ? Promise.reject(error) : []))
     found.push(...names.filter((one) => name.test(one)).map((one) => path.join(folder, one)))
   }
@@ -108,8 +107,8 @@ async function matchesOf(pattern: string): Promise<string[]> {
 }
 
 /**
- * Finds the rotated files of `x.log`, with or without `.gz`: `x-2026-12-17T19-27-14.674.log` from Go programs, `x.log.1`
- * and `x.log-20261217` from logrotate, and `x.log.20261217-192714` from the kubelet.
+ * Finds the rotated files of `x.log`, with or without `.gz`: `x-2026-12-17T19-27-14.674.log` from Go programs,
+ * `x.log.1` and `x.log-20261217` from logrotate, and `x.log.20261217-192714` from the kubelet.
  */
 async function rotatedSince(file: string, sinceMs: number | null): Promise<string[]> {
   if (sinceMs === null) return []

@@ -53,7 +53,7 @@ export interface CollectorOptions {
 export interface Collector {
   /** Stops, restarts and starts clusters. A cluster whose settings are the same object is not interrupted. */
   configure(clusters: readonly ClusterSettings[]): void
-  /** Ends all sessions, writes the final snapshots and releases the leases. Idempotent. */
+  /** Stops recording, writes each cluster's final status document and releases the leases. Idempotent. */
   stop(): Promise<void>
 }
 

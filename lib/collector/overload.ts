@@ -15,7 +15,7 @@ const slowWriteMs = 1_500
 const lateTicksLimit = 3
 /** The window in which late ticks are counted. Also the minimum time between two increases of the slowdown. */
 const windowMs = 15_000
-/** The slowdown is halved after this long without a late tick. Shorter would make the collector oscillate. */
+/** The slowdown is halved after this long without a late tick. A shorter time would make the slowdown oscillate. */
 const recoveryMs = 60_000
 const maxSlowdown = 4
 

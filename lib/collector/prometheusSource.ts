@@ -16,9 +16,9 @@ export interface PrometheusContext {
   /** Null if the cluster has no etcd endpoints. */
   readonly members: Pick<MemberWatch, 'view' | 'scrapedMs'> | null
   readonly namedMetrics: () => NamedMetrics
-  /** The `prometheusCursor` of the last snapshot, not validated. */
+  /** The `prometheusCursor` from the cluster's last stored status document (`ClusterSnapshot`). It is not validated. */
   readonly storedCursor: unknown
-  /** Writes the snapshot now. */
+  /** Writes the cluster's status document now. */
   readonly saveStatus: () => Promise<void>
   readonly clock: Clock
   readonly log: Log
@@ -27,7 +27,7 @@ export interface PrometheusContext {
 }
 
 export interface PrometheusSource {
-  /** Adds the source's status and cursor to a snapshot. */
+  /** Adds this source's status and cursor to the cluster's status document. */
   complete(snapshot: ClusterSnapshot): ClusterSnapshot
   /** Resolves after the signal has aborted. It never rejects. */
   readonly stopped: Promise<void>

@@ -9,7 +9,7 @@ export function recordingSamples(
   isOverloaded = false,
   members: Pick<MembersView, 'healthy'> | null = null,
 ): SampleInput[] {
-  // An overloaded collector can miss the deadlines of its own watch. A successful read then shows that etcd is reachable.
+  // An overloaded collector can miss its own watch deadlines. A successful read then shows that etcd is reachable.
   const isReachable = state === 'live' || state === 'backfilling' || (isOverloaded && members?.healthy === true)
   return [
     gauge('etcdscope_source_reachable', isReachable),

@@ -17,7 +17,7 @@ export interface Shares {
   runHeartbeat(signal: AbortSignal): Promise<void>
 }
 
-/** Shorter than the lease TTL, so that other collectors' shares have grown when a dead collector's leases expire. */
+/** This is shorter than the lease TTL, so the others have raised their shares when a dead collector's leases expire. */
 const heartbeatTtlMs = 5_500
 const heartbeatEveryMs = 2_000
 

@@ -38,7 +38,7 @@ export async function* apiPages(
         .sort((a, b) => Buffer.compare(a.key, b.key))
       const [first] = kvs
       if (first !== undefined && Buffer.compare(first.key, fromKey) < 0) {
-        // This key belongs to an earlier page, which lacked it. Continuing would record the key as deleted.
+        // This key sorts into an earlier page, which did not contain it. Continuing would record the key as deleted.
         throw new AppError('UNREACHABLE', `The apiserver listed ${resource.plural} out of order.`)
       }
       const last = kvs.at(-1)?.key

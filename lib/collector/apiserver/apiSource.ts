@@ -60,7 +60,7 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
       return {
         clusterId,
         headRevision: head,
-        // Only a new epoch needs a snapshot. After that, the stream of each resource detects and reports its own gaps.
+        // Only a new epoch needs a full list here. Later, the stream of each resource detects and reports its own gaps.
         async missed(cursor) {
           if (cursor.revision > 0n) return null
           const { resumesAfter } = cursor

@@ -12,7 +12,7 @@ export interface ApiView extends MemberWatch {
   /** Advances the head revision. An older revision is ignored. */
   reached(revision: bigint): void
   setError(message: string | null): void
-  /** Sets the result of the latest scrape. The restrictions say what it could not read. */
+  /** Sets the result of the latest scrape of the API server's metrics. `restrictions` lists what could not be read. */
   setStorage(storage: MembersView['storage'] | null, restrictions: MembersView['restrictions']): void
 }
 

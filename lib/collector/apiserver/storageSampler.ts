@@ -9,7 +9,7 @@ import type { StorageScrape } from './storageScrape'
 const gib = 1024 ** 3
 /** Each scrape reports the size of an arbitrary etcd member, so the largest size within this window is used. */
 const sizeWindowMs = 15 * 60_000
-/** The size and the quota use etcd's own metric names, so that the forecast and the database rules apply to them. */
+/** The size and quota samples use etcd's metric names, so that the forecast and database alert rules apply to them. */
 const databaseLabels = { member: 'etcd' }
 
 type Storage = NonNullable<ClusterSnapshot['storage']>

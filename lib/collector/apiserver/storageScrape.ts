@@ -12,7 +12,7 @@ const sizeNames = [
   'etcd_db_total_size_in_bytes',
 ]
 const objectNames = ['apiserver_resource_objects', storageObjectsMetric, 'etcd_object_counts']
-/** If this metric exists, the server also counts errors, although that counter has no series until the first error. */
+/** A server that has this metric also counts errors. The error counter has no series until the first error. */
 const requestsName = 'etcd_requests_total'
 const wanted = new Set([
   ...sizeNames,

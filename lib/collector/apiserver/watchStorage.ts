@@ -21,7 +21,7 @@ interface StorageContext {
   readonly log: Log
 }
 
-/** The first successful scrapes are closer together, because latencies and rates need two scrapes of the same process. */
+/** The delay between scrapes starts this low, because latencies and rates need two scrapes of the same process. */
 const firstDelayMs = 2_000
 
 /** Periodically stores what the API server's metrics say about etcd. History is recorded whether or not this works. */

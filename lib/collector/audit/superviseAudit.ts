@@ -18,7 +18,7 @@ export interface AuditOptions {
 }
 
 const attributeEveryMs = 4_000
-/** Attribution pauses for this multiple of its run time, so a busy cluster costs about a tenth of a core at most. */
+/** Matching changes to audit events pauses for this multiple of its run time, to use at most about 10% of a core. */
 const pauseFactor = 9
 const maxPauseMs = 30_000
 /** A backlog, such as an import, is processed in slices of this length with equally long pauses. */
@@ -42,7 +42,7 @@ export async function superviseAudit(options: AuditOptions): Promise<void> {
 
 const attributionFailed = 'failed to match audit events to changes'
 
-/** Runs attribution once for imported and retired clusters, because an upgrade can queue their requests again. */
+/** Matches changes to requests once for clusters that are not configured. An upgrade can queue their requests again. */
 async function attributeUnwatched(options: AuditOptions, failureLogOf: (name: string) => FailureLog): Promise<void> {
   await failureLogOf('audit').run(attributionFailed, async () => {
     for (const cluster of await options.reader.clusters()) {

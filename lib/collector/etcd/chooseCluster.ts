@@ -21,8 +21,8 @@ export function chooseCluster(recorded: Recorded, candidates: readonly ClusterCa
   const replaces = ({ endpoints, voters, isRestored }: ClusterCandidate): boolean => {
     if (recorded.clusterId === null) return true
     const hasMostEndpoints = endpoints * 2 > recorded.endpoints
-    // Both clusters are up. Switch only if the candidate has most endpoints and more voters. The recorded cluster is
-    // then a stray member, which was chosen because nothing else was up at first contact.
+    // Both clusters are up. Switch only if the candidate has most endpoints and more voters. In that case, the recorded
+    // cluster is a stray member that was chosen only because nothing else was up at the first connection.
     if (current !== undefined) return hasMostEndpoints && current.endpoints > 0 && voters > current.voters
     if (isRestored) return true
     if (recorded.voters > 0 && voters > 0) return voters * 2 > recorded.voters

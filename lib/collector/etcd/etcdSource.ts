@@ -47,7 +47,7 @@ interface ConnectOptions extends Pick<EtcdSourceOptions, 'settings' | 'clock'> {
 export function createEtcdSource(options: EtcdSourceOptions): RecordSource {
   /** Set if the watches on all endpoints skipped revisions up to `through`. The keyspace is then read in full. */
   let omitted: { readonly epoch: number; readonly through: bigint } | null = null
-  /** The last watched endpoint. It is preferred, because another member may have diverged from its history. */
+  /** The last watched endpoint. It is tried first, because other members may have a different history than this one. */
   let lastEndpoint: string | null = null
   const { membership = new Membership(options.settings.endpoints) } = options
   return {

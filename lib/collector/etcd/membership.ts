@@ -9,8 +9,8 @@ interface MemberResponse {
 }
 
 /**
- * Which etcd cluster is recorded, and where its members can be reached. The recorder sets the cluster ID, the member
- * poller supplies the members, and the cluster's snapshot keeps both across restarts. See ADR 0019.
+ * Tracks which etcd cluster is recorded, and where its members can be reached. The etcd source sets the cluster ID, and
+ * the member poller supplies the members. The stored status document keeps both across restarts. See ADR 0019.
  */
 export class Membership {
   readonly configured: readonly string[]
@@ -19,7 +19,7 @@ export class Membership {
   /** The member that last responded at each endpoint. Null marks a configured endpoint whose member has left it. */
   #reached = new Map<string, string | null>()
 
-  /** Restores the stored membership, unless the configured endpoints changed. They may now name another cluster. */
+  /** Restores the stored membership, unless the configured endpoints changed. New ones may be another cluster's. */
   constructor(configured: readonly string[], snapshotDocument?: unknown) {
     this.configured = configured
     const stored = clusterSnapshot.pick({ membership: true }).safeParse(snapshotDocument).data?.membership

@@ -1,6 +1,6 @@
 /**
- * Bulk work shares the writer thread with the writes of member health and leases. It runs in short slices, so that those
- * writes never wait for a backlog.
+ * Bulk work shares the writer thread with the writes of member health and leases. The bulk work runs in short slices,
+ * so that those writes never wait for a backlog.
  */
 
 let lastTurn: Promise<void> = Promise.resolve()
@@ -36,7 +36,7 @@ export function* slicesOf<T extends Sized>(
   if (slice.length > 0) yield slice
 }
 
-/** Maps changes in order, one slice per turn. */
+/** Maps changes in order, one slice per event loop iteration. */
 export async function mapInSlices<T extends Sized, R>(changes: readonly T[], map: (change: T) => R): Promise<R[]> {
   const results: R[] = []
   for (const slice of slicesOf(changes, describeSliceLimits)) {

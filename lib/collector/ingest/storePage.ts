@@ -99,7 +99,7 @@ async function pageChanges(page: PageToStore, known: readonly LiveKey[], context
       isSnapshot: true,
     })
     return changeOf(event, described, {
-      // The store assigns the real ordinal, because the changes of one revision can be spread over several pages.
+      // The store assigns the ordinal (the position within the revision), because a revision can span several pages.
       ordinal: 0,
       // Pages are in key order, so `finishResync` later makes the times consistent with revision order.
       atMs: plausibleTimeMs(described.written, page.latestMs) ?? 0,

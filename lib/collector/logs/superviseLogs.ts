@@ -76,7 +76,7 @@ async function openSource(id: LogSourceId, timeZone: string | undefined, context
   const { scope = null, kubernetesPrefixes } = settings
   const stored = (await reader.logSources(cluster)).find((one) => one.name === id.name && one.member === id.member)
   const nowMs = clock.nowMs()
-  // Cap the last line's time at the time it was stored. Otherwise a fast member clock would skip later lines.
+  // Resume no later than when the last line was stored. A member clock that is ahead would otherwise cause lost lines.
   const sinceMs = Math.max(Math.min(stored?.lastLineMs ?? 0, stored?.updatedMs ?? 0), nowMs - keepMsOf(settings))
   return { ingest: createLogIngest({ store, cluster, scope, kubernetesPrefixes }, id, timeZone), sinceMs }
 }

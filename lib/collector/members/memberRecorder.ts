@@ -7,7 +7,7 @@ import type { ClusterRef, LeaderChangeInput, MemberStateInput, StoreWriter } fro
  * are stored. If too many polls are queued, the oldest are dropped, which leaves a gap in the member timeline.
  */
 
-/** How often unchanged states are written, which extends their intervals. */
+/** A member's state is stored as a time interval. An unchanged state is written this often, to extend its interval. */
 const extendEveryMs = 2_000
 const maxQueuedPolls = 120
 const maxQueuedChanges = 1_000
@@ -32,7 +32,7 @@ export class MemberRecorder {
   /** The queued polls. Each extends a member's stored interval if that ended at most `maxGapMs` before the poll. */
   readonly #polls: (PolledStates & { readonly maxGapMs: number })[] = []
   readonly #changes: LeaderChangeInput[] = []
-  /** `#lastQueued` is the last queued poll. `#unchanged` is the latest poll since then with the same states. */
+  /** `#lastQueued` is the last queued poll. `#unchanged` is the newest poll with the same states that is not queued. */
   #lastQueued = { states: '', atMs: Number.NEGATIVE_INFINITY }
   #unchanged: PolledStates | null = null
   #writing: Promise<void> | null = null

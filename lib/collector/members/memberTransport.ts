@@ -14,7 +14,7 @@ export interface MemberStatus extends ResponseHeader {
   readonly leader: string | null
   /** The member is the leader or follows one. */
   readonly hasLeader: boolean | null
-  /** Null if unknown. The flag from the member list applies then. */
+  /** Null if unknown. In that case, the `isLearner` flag from the member list applies. */
   readonly isLearner: boolean | null
   readonly dbSizeBytes: number | null
   readonly dbSizeInUseBytes: number | null

@@ -62,12 +62,11 @@ export interface MemberWatchOptions {
   readonly writer: Pick<StoreWriter, 'observeMembers' | 'recordLeaderChange' | 'newestLeader' | 'writeSamples'>
   readonly clock: Clock
   readonly log: Log
-  /** The cluster's failure log. Defaults to a new one. */
   readonly failureLog?: FailureLog
   readonly membership?: Membership
   readonly namedMetrics?: () => NamedMetrics
   readonly onView: (view: MembersView) => void
-  /** Spreads the clusters of one collector over time. See `untilSlotMs`. */
+  /** An integer that offsets this cluster's polls and scrapes from those of other clusters. See `untilSlotMs`. */
   readonly slot?: number
   readonly overload?: Pick<Overload, 'slowdown' | 'intervalFactor'>
   /** Replaced in tests. */
@@ -148,7 +147,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     return untilSlotMs(clock.nowMs() - tookMs, intervalMs, slot) - tookMs
   }
 
-  /** Tries to confirm the last poll with a single read. Returns false if the members must be polled. */
+  /** If the cluster is healthy and idle, checks with one read that nothing changed. False means a full poll is due. */
   async function confirmQuiet(): Promise<boolean> {
     if (settings.fixedIntervals?.includes('status') || leaderConnection.disconnect !== null) return false
     const startedMs = clock.nowMs()
@@ -181,8 +180,8 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         continue
       }
       try {
-        // The first polls after the leader disconnects time the handover, so they omit the linearizable read, which
-        // could delay them. Later polls include the read, which shows whether the disconnected leader still leads.
+        // The first polls after the leader disconnects measure how long the handover takes. They omit the linearizable
+        // read, which could delay them. Later polls include the read, to show whether that leader still leads.
         const isLeaving =
           leaderConnection.disconnect !== null && latest?.leader?.isLeading && latest.leader.successor === null
         const withRead = isLeaving ? fastPolls >= fastPollsPerRead : fastPolls % fastPollsPerRead === 0
@@ -246,7 +245,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     return expireHealth(result, clock.nowMs() - Math.max(pausedAfterMs(), settings.responseTimeoutMs ?? 0))
   }
 
-  /** Expires outdated health on every call, because a poll can take several seconds to deliver a new view. */
+  /** Returns the view with outdated health reset to unknown. The next poll can take several seconds to replace it. */
   function currentView(): MembersView | null {
     const current = latest && expired(latest)
     if (current !== null && current !== latest) [latest, view] = [current, viewOf(current)]
@@ -310,7 +309,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     ]
   }
 
-  /** Stores a stall as a sample, which explains the gap in the member timeline. */
+  /** Stores a period in which this process did not run as a sample, which explains the gap in the member timeline. */
   async function recordStall({ fromMs, toMs }: Stall): Promise<void> {
     // Shorter stalls leave no gap, and are common on a busy machine.
     if (toMs - fromMs >= pausedAfterMinMs) {

@@ -26,7 +26,7 @@ export interface EventTiming extends Bounds {
   readonly following?: readonly KeyEvent[]
 }
 
-/** Describes complete revisions in order. Previous values are read from the store, which must have the preceding batch. */
+/** Describes complete revisions in order. The preceding batch must already be stored, as it has the previous values. */
 export async function describeEvents(
   received: readonly KeyEvent[],
   timing: EventTiming,
@@ -151,7 +151,6 @@ async function readPrevious(
 ): Promise<void> {
   const wanted: Uint8Array[] = []
   for (const { event, id } of chunk) {
-    // Nothing is loaded for a key whose previous value is already known, or for a put that creates its key.
     if (previous.has(id)) continue
     previous.set(id, null)
     if (event.type === 'delete' || event.version !== 1n) wanted.push(event.key)

@@ -4,7 +4,7 @@ import type { KeyEvent } from '../../etcd'
 export const batchLimits = {
   /** Changes per transaction. The last revision may exceed the limit, because a revision is never split. */
   changes: 2_000,
-  /** Bytes of keys and values in one transaction. On SQLite, member health is not written while one runs. */
+  /** The bytes of keys and values per transaction. On SQLite, a running transaction blocks writes of member health. */
   bytes: 2 * 1024 * 1024,
   /** A transaction starts early once this many bytes are queued. */
   gatherBytes: { live: 2 * 1024 * 1024, catchingUp: 256 * 1024 },

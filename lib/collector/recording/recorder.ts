@@ -9,8 +9,9 @@ import { type FollowedItem, withLookahead } from './withLookahead'
 import type { HeadAt } from './writeTimes'
 
 /**
- * Stores one watch session. Deliveries become ordered transactions, each of which commits changes together with the
- * cursor. `onDurable` reports only what is on disk. See lib/collector/README.md.
+ * Stores one watch session. Each batch of events from the watch (a delivery) is stored in order. A transaction commits
+ * the changes together with the cursor, which is the last recorded revision. `onDurable` reports only what is on disk.
+ * See lib/collector/README.md.
  */
 
 export interface RecorderContext {
@@ -27,7 +28,7 @@ export interface RecorderContext {
   readonly isTimeUncertain?: () => boolean
   /** For an archive, the latest time at which its contents can have been written. */
   readonly notAfterMs?: number | undefined
-  /** The head revision before the keyspace was read in full. It dates the writes that happened during that read. */
+  /** The head revision and time before the last full keyspace read. Later revisions are dated at or after that time. */
   readonly earlierHead?: HeadAt | undefined
 }
 
@@ -94,7 +95,7 @@ export async function recordSession(
       // Wait for more events after a commit, not before it, so that an event after a quiet period is stored at once.
       const { gatherBytes } = batchLimits
       const { commitIntervalMs } = context
-      // Events that are not recorded still count as activity, because advancing the cursor past them needs a commit.
+      // Events that the scope excludes still count as activity, because advancing the cursor past them needs a commit.
       const isQuiet = !items.some(({ kind }) => kind === 'events')
       if (catchingUp || isQuiet || commitIntervalMs === undefined) {
         await inbox.gather(catchUpGatherMs(written), gatherBytes.catchingUp)

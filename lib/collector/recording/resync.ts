@@ -18,9 +18,9 @@ export interface ResyncContext {
 }
 
 /**
- * Stores the keyspace at `pinned`, moves the cursor there, and records `cursor.revision + 1 … pinned` as a gap. It can
- * be rerun after an interruption at any point. If a page contradicts the recorded history, it stops and returns the
- * reason. Otherwise it returns null.
+ * Stores the keyspace at `pinned`, moves the cursor there, and records `cursor.revision + 1 … pinned` as a gap. The
+ * function can be rerun after an interruption at any point. If a page contradicts the recorded history, the function
+ * stops and returns the reason. Otherwise it returns null.
  */
 export async function resync(
   pages: AsyncIterable<ResyncPage>,

@@ -53,7 +53,7 @@ type HeadsBeforeRead = Map<number, HeadAt>
 export async function superviseRecording(source: RecordSource, context: RecordingContext): Promise<void> {
   const { signal, clock, status, failureLog, cluster, lastRevision } = context
   const backoff = createBackoff({ firstMs: 200, limitMs: 10_000 })
-  /** True if the last keyspace read was overtaken by a compaction. The next attempt then runs unthrottled. */
+  /** True if etcd compacted the revision of the last keyspace read before it ended. The retry is not throttled. */
   let wasCompacted = false
   const headsBeforeRead: HeadsBeforeRead = new Map()
   while (!signal.aborted) {

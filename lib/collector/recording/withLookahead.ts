@@ -3,8 +3,9 @@ import type { KeyEvent, WatchItem } from '../../etcd'
 import { lookaheadEvents } from './eventBatch'
 
 /**
- * Attaches the next few events to each backfill delivery. Only later writes reveal a wrong timestamp, and a stored time
- * is never corrected. Order is preserved, nothing is dropped, and live events are not delayed.
+ * Attaches the next few events to each backfilled batch. Backfilled changes are dated by the timestamps in their
+ * objects, and only later writes reveal a wrong timestamp. That check must come first, because a stored time is never
+ * corrected. Order is preserved, nothing is dropped, and live events are not delayed.
  */
 
 /** How long to wait for the next batch. During a backfill, a member sends it sooner than this. */

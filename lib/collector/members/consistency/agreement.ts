@@ -25,7 +25,7 @@ export function agreementOf(
   const own = differences.filter(({ ahead, behind }) => ahead === id || behind === id)
   const compared = members.filter((member) => revisions.has(member.id)).length
   const [first] = own
-  // Blame this member only if it and the members that agree with it are not a majority.
+  // Mark this member as differing only if it and the members that match it are not a majority of those compared.
   if (first !== undefined && (compared - own.length) * 2 <= compared) {
     return { agrees: false, difference: describeRevisionDifference(first, id, members) }
   }

@@ -80,7 +80,7 @@ export async function hashRound(
     const eligible = pinned === null ? [] : targets.filter(({ revision }) => revision >= pinned)
     const round = await requestHashes(eligible, pinned ?? 0n, signal)
     if (round.compactedAt === null) return { ...round, compactedAt }
-    // Retries at a newer revision. etcd before 3.4.27 and 3.5.10 cannot hash even the compact revision itself.
+    // Retry at a newer revision. Before 3.4.27 and 3.5.10, etcd also rejects the compact revision itself as compacted.
     compactedAt = round.compactedAt
   }
 }

@@ -58,7 +58,7 @@ export class HashChecker {
     this.#compactRevision = null
   }
 
-  /** The interval grows with `dbSizeBytes`, so that hashing takes the same share of a member's time at any size. */
+  /** Checks until the signal aborts. The interval grows with the database, so hashing costs the same share of time. */
   async run(shortestMs: number, signal: AbortSignal, dbSizeBytes = () => 0): Promise<void> {
     const scaledMs = () => shortestMs * Math.max(1, dbSizeBytes() / smallDatabaseBytes)
     await this.#clock.sleep(Math.min(firstCheckMs, shortestMs), signal)

@@ -70,11 +70,11 @@ export interface RevisionTarget {
   readonly memberId: string
   /** Null if the member does not respond or Status is denied. The readings then come from `scraped`. */
   readonly status: (() => Promise<MemberStatus>) | null
-  /** Returns the readings from metrics that have not been returned before. */
+  /** Returns the readings that were taken from the member's metrics. Each reading is returned only once. */
   scraped(): readonly IndexReading[]
 }
 
-/** The consecutive Status requests per member. Less time between them lets the check detect smaller differences. */
+/** Status requests per member and round. The closer together they are, the smaller the differences that they reveal. */
 const readingsPerRound = 4
 
 /** Queries all members in lockstep, so that a nearby member does not finish before a distant one starts. */

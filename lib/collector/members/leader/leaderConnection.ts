@@ -5,7 +5,7 @@ import type { KnownMember } from '../polling/knownMembers'
 import type { Disconnect } from './leaderTransition'
 import type { TermLeader } from './leaderView'
 
-/** Reconnect if the leader still responds this long after a disconnect, which a proxy must then have caused. */
+/** If the leader still responds this long after a disconnect, a proxy caused the disconnect, so connect again. */
 const survivedMs = 1_000
 const retryMs = 10_000
 /** A handover takes a few milliseconds, so a poll after this delay normally sees its result. */
@@ -34,7 +34,7 @@ export class LeaderConnection {
     return this.#current?.disconnect ?? null
   }
 
-  /** Connects to the current leader. It is called after each poll, with the members that have their own address. */
+  /** Connects to the current leader. Call it after each poll. `members` must omit those behind a load balancer. */
   follow(
     leader: TermLeader | null,
     members: readonly Pick<KnownMember, 'endpoint' | 'requestedMs' | 'status'>[],

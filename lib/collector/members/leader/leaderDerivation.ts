@@ -7,9 +7,10 @@ import { leadershipOf, type MemberLeaderView, newestReportedLeader, reportsLeade
  * A pure reducer that derives leader changes from each member's (term, leader). `leader_changes_seen_total` is not
  * used, because it resets when a member restarts.
  *
- * A change is reported once two consecutive polls agree on the new leader and the old leader's state is known. It is
- * dated at the first poll that saw the new leader. Elections between two polls appear as skipped terms. The time
- * without a leader is an upper bound, counted from when the old leader was last confirmed, minus collector stalls.
+ * A change is reported once two consecutive polls agree on the new leader (the successor) and the old leader's state is
+ * known, or after `settledAfterMs`. The change is dated at the first poll that saw the successor. Elections between two
+ * polls appear as skipped terms. The time without a leader is an upper bound. It starts when the old leader was last
+ * confirmed, and excludes collector stalls (periods in which this process did not run).
  */
 
 /** The result of polling all members at the same time. */
@@ -36,7 +37,7 @@ export interface LeaderState {
   /** The last time at which it is known to have been the leader. */
   readonly lastLedMs: number
   readonly polledMs: number
-  /** Start of the last poll, if its linearizable read succeeded. */
+  /** The start time of the last poll, if its linearizable read succeeded promptly. Otherwise it is null. */
   readonly readMs: number | null
   /** How long the collector was stalled since `lastLedMs`. */
   readonly unobservedMs: number
@@ -58,7 +59,7 @@ interface Successor {
   readonly afterPause: boolean
   /** True if the linearizable read stalled in the first poll that saw the successor. */
   readonly stalled: boolean
-  /** True if the old leader was much slower than another member in the same poll, so it may have been paused. */
+  /** True if the old leader responded much later than another member in that poll. Its process may have been paused. */
   readonly wasOldLate: boolean
 }
 
@@ -150,13 +151,13 @@ function successorOf(
     (reported.term > leader.term || (reported.term === leader.term && reported.memberId !== leader.memberId)) &&
     (successor === null || reported.term >= successor.leader.term)
   if (!isNewer) {
-    // A successor that still reports the old leader's term after `settledAfterMs` is discarded.
+    // Discard a successor that is still reported with the old leader's term after `settledAfterMs`.
     const isStale = successor?.leader.term === leader.term && poll.atMs - successor.atMs > settledAfterMs
     return isStale ? null : successor
   }
   if (successor?.leader.memberId === reported.memberId) return { ...successor, leader: reported }
   const afterPause = successor?.afterPause ?? poll.startedMs - polledMs > pausedAfterMs
-  // The change is dated at the first response that names the successor. A slow old leader can delay the poll's end.
+  // Use the time of the first response that names the successor, because a slow old leader can delay the poll's end.
   const responsesMs = poll.members.flatMap((m) => (reportsLeader(m, reported) ? (m.respondedMs ?? []) : []))
   const atMs = Math.min(poll.atMs, Math.max(polledMs + 1, Math.min(...responsesMs)))
   return {
@@ -258,7 +259,7 @@ function changeOf(previous: LeaderState, next: Successor, poll: LeaderPoll): Lea
   const boundMs = Math.max(0, atMs - previous.lastLedMs)
   const observedMs = Math.max(0, boundMs - previous.unobservedMs)
   const old = poll.members.find((m) => m.memberId === previous.leader.memberId)
-  // A transfer can also stall one read, so the stall counts as a hang only if the old leader stopped responding.
+  // A leadership transfer can also stall one read. Count the stall as a hang only if the old leader stopped responding.
   const hung = next.stalled && old?.reachable !== true && poll.disconnect === null
   const transition = transitionOf({
     from: previous.leader,

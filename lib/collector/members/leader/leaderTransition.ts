@@ -7,8 +7,9 @@ import type { MemberLeaderView, TermLeader } from './leaderView'
 export interface Disconnect {
   readonly atMs: number
   /**
-   * `announced`: the server sent HTTP/2 GOAWAY. `abrupt`: it did not, although it does so at a graceful shutdown.
-   * `closed`: it did not, but that proves nothing, because etcd 3.4 without TLS never sends GOAWAY.
+   * `announced`: the server sent HTTP/2 GOAWAY, as it does at a graceful shutdown.
+   * `abrupt`: no GOAWAY arrived, although this server would send one at a graceful shutdown.
+   * `closed`: no GOAWAY arrived. That proves nothing, because etcd 3.4 without TLS never sends one.
    */
   readonly kind: 'announced' | 'abrupt' | 'closed'
 }
@@ -23,7 +24,7 @@ export interface Symptoms {
   readonly stalled: boolean
   /** The leader did not respond to a poll. */
   readonly missed: boolean
-  /** Members that still reported the leader after it had stepped down. */
+  /** The IDs of the members that still named the old leader after that leader had stepped down. */
   readonly deserted: readonly string[]
 }
 

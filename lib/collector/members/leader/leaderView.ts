@@ -7,7 +7,7 @@ export interface MemberLeaderView {
   /** False if the member is down, and null if this poll cannot tell. In both cases, `term` and `leader` are null. */
   readonly reachable: boolean | null
   readonly term: bigint | null
-  /** The hex ID of the leader that it reports. Null if it has none or does not identify it. */
+  /** The hex ID of this member's leader. Null if the member has no leader, or does not say which member leads. */
   readonly leader: string | null
   /** True if the member is the leader or follows one. It can be true even if `leader` is null. */
   readonly hasLeader: boolean
@@ -47,7 +47,7 @@ export function newestReportedLeader(
 export type LeadershipStatus =
   /** The leader reports itself, and no majority of the responding voters contradicts it. */
   | 'confirmed'
-  /** The leader does not respond, but most responding voters still report it, as they do until an election timeout. */
+  /** The leader does not respond, but most responding voters still name it. They do so until their election timeout. */
   | 'named'
   /** There is no leader, or the other members contradict its claim. */
   | 'lost'

@@ -44,7 +44,7 @@ function increase(key: string, series: ScrapedSeries, base: Scrape, spanMs: numb
   // A labelled counter starts at 0 on first use, so its first value is an increase. That is only safe to assume if the
   // start time proves that the process has not restarted.
   if (before === undefined && (base.processStart === null || series.zeroIsUnset === true)) return null
-  // Skip the first scrape of a metric that is collected only for a rule. Its total may predate that rule.
+  // This metric is collected only while an alert rule reads it. Its first total may predate the rule, so skip it.
   if (before === undefined && series.isOnDemand === true) return null
   if (before !== undefined && before.kind !== series.kind) return null
   const { metric, labels, kind } = series

@@ -34,7 +34,7 @@ export function namedTotalOf({ metric, labels, value }: ScrapedSeries, { totals 
 
 const refreshMs = 10_000
 
-/** Returns a getter that never waits for the database. It reloads the rules in the background when they are due. */
+/** Returns a getter that never waits for the database. The getter reloads outdated alert rules in the background. */
 export function followNamedMetrics(writer: Pick<StoreWriter, 'ruleDocuments'>, clock: Clock): () => NamedMetrics {
   let named = noNamedMetrics
   let documents = ''

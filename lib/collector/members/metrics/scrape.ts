@@ -16,7 +16,7 @@ export interface ScrapedSeries {
   readonly histogram?: HistogramSample
   /** The series is an index that is 0 until it is first set after a start. No increase is computed from 0. */
   readonly zeroIsUnset?: boolean
-  /** The metric is only collected while a rule names it. */
+  /** The metric is collected only while an alert rule reads it. */
   readonly isOnDemand?: boolean
 }
 

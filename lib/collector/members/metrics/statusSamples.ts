@@ -33,7 +33,7 @@ export function statusSamples(members: readonly KnownMember[], isOverloaded = fa
       // Entries that the most advanced member has and this member has not applied. It is normally close to 0.
       samples.push(gauge('etcdscope_raft_lag_entries', Math.max(0, Number(head - raftAppliedIndex))))
     }
-    // An overloaded collector cannot tell its own delay from the member's, and the sample could open an incident.
+    // Omit a high latency while the collector is overloaded. The delay may be its own, and could open a false incident.
     if (latencyMs !== null && !(isOverloaded && latencyMs >= promptStatusMs))
       samples.push(gauge('etcdscope_status_latency_seconds', latencyMs / 1000))
     return samples

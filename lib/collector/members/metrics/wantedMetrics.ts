@@ -10,7 +10,7 @@ export interface WantedMetric {
   readonly zeroIsUnset?: true
   /** The family has hundreds of mostly unused label sets. Series that are still 0 are omitted. */
   readonly sparse?: true
-  /** The series of unary calls are omitted. Such a call has one message, so they only repeat the number of calls. */
+  /** The series of unary calls are omitted. Each such call has one message, so they would repeat the call count. */
   readonly streamsOnly?: true
 }
 

@@ -4,7 +4,7 @@ import type { ProbedRead } from './readProbes'
 
 /** Decides whether a member is degraded: it responds and has a leader, but serves its clients badly. */
 
-/** The limits tolerate an election (at most one failed read) and a rolling upgrade (one restart per member). */
+/** An election (at most one failed read) and a rolling upgrade (one restart per member) stay below these limits. */
 const failedReadsLimit = 2
 const badReadsLimit = 4
 const restartsLimit = 3

@@ -16,7 +16,7 @@ export interface KnownMember extends ListedMember {
   readonly error: string | null
   /** Whether the member has a leader, according to itself or its peers. Null if unknown. */
   readonly healthy: boolean | null
-  /** When it was last seen alive. Set only while a request is pending, so that an outdated `healthy` can expire. */
+  /** When the member was last seen alive. It is set only while a request is pending, for `expireHealth` to check. */
   readonly evidenceMs?: number
   /** Another cluster responds at its address. */
   readonly isForeign?: boolean
@@ -84,9 +84,9 @@ export function matchMembers(
   const unlisted = own.flatMap((a) => (a.status !== null && !known.has(a.status.memberId) ? [placeholder(a)] : []))
   const all = [...listed, ...uniqueById(unlisted)]
   const responding = new Set(own.map((a) => a.status?.memberId))
-  // An endpoint that has never responded (`unmatched`) cannot be matched to a member by ID. `silent` has the
-  // unresponsive members without a known endpoint. If there are enough unmatched endpoints for all of those members,
-  // assume that the endpoints are theirs.
+  // `unmatched` lists the configured endpoints that have never responded, so their member IDs are unknown. `silent`
+  // lists the unresponsive members that have no known endpoint. If there are at least as many such endpoints as such
+  // members, assume that the endpoints belong to those members.
   const unmatched = own.filter((a) => a.configured && a.status === null && a.memberId === null && !a.shared)
   const silent = all.filter((m) => !responding.has(m.id) && ownRoute(m, own) === null && !hasNotStarted(m))
   const unmatchedRoute = unmatched.length >= silent.length ? (unmatched[0] ?? null) : null

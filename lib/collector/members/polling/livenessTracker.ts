@@ -6,13 +6,14 @@ import type { Vitals, VitalsTracker } from './vitals'
 
 /**
  * Distinguishes members that are down from members that only missed a poll. A member is down if it missed more than one
- * poll, its request failed or is overdue, it showed no other activity, and the collector did not stall meanwhile. In
- * all other cases the member keeps its last known state.
+ * poll, its request failed or is overdue, it showed no other activity, and this process did not stall meanwhile. Until
+ * then, the member keeps its last known state. A member is down at once if it has never started, or if another cluster
+ * responds at its address.
  */
 
 interface LastResponse {
   status: MemberStatus
-  /** Null after the member was seen alive but did not respond to Status, because the latency is then out of date. */
+  /** Null once the member shows activity but does not respond to Status, because the old latency no longer applies. */
   latencyMs: number | null
   endpoint: string
   respondedMs: number
@@ -151,7 +152,7 @@ export class LivenessTracker {
     const silence = this.#silences.get(id) ?? { sinceMs: startedMs, missedPolls: 0, isDown: false }
     this.#silences.set(id, silence)
     if (silent?.silence === 'foreign') {
-      // Another cluster responds at this address, so its metrics do not show that this member is running.
+      // Another cluster responds at this address, so metrics from there do not show that this member is running.
       Object.assign(silence, { sinceMs: startedMs, isDown: true })
       return 'silent'
     }

@@ -14,7 +14,7 @@ export interface StatusRequest {
   readonly settled: Promise<void>
   readonly done: AbortSignal
   outcome: { readonly status: MemberStatus; readonly latencyMs: number } | { readonly error: unknown } | null
-  /** A poll has used the response. */
+  /** True once a poll has used the response. */
   isRead: boolean
 }
 
@@ -24,7 +24,7 @@ export interface MemberRoute {
   readonly source: MemberSource
   /** The member that last responded at this endpoint. Null before the first response. */
   memberId: string | null
-  /** True if another cluster sent the last response. A wiped member can keep its ID, so `memberId` cannot tell. */
+  /** True if another cluster sent the last response. `memberId` cannot show this, as a wiped member can keep its ID. */
   isForeign: boolean
   /** The last response time per member ID. A load balancer or proxy has several entries. */
   readonly respondedMs: Map<string, number>
@@ -45,7 +45,7 @@ export interface MemberRoute {
 const advertisedUrlsLimit = 3
 /** The maximum number of members whose advertised URLs are tried. Real clusters are much smaller. */
 const advertisedMembersLimit = 32
-/** A member that responded at an address within this time may still be one of its backends. */
+/** An address may be a load balancer. A member counts as one of its backends for this long after responding there. */
 const backendTtlMs = 600_000
 
 export class MemberRoutes {

@@ -15,7 +15,7 @@ import { expectedLatencyMs, type Timing } from './statusRound'
 /** The interval while reads are fast. After a slow or failed read, the member is probed with every poll. */
 const idleIntervalMs = 1_900
 const deadlineMs = 3_000
-/** A read is slow if it takes this much longer than the member's fastest Status call, which measures the network. */
+/** A read is slow if it takes this much longer than the fastest recent Status call, which is the network delay. */
 const slowReadMs = 200
 /** The number of recent reads by which a member is judged. */
 const readsKept = 6
@@ -87,7 +87,7 @@ export class ReadProbes {
     probe.startedMs = this.#timing.nowMs()
     const read = await timedRead(route, this.#timing)
     probe.isPending = false
-    // An overloaded collector cannot tell its own delay from the member's.
+    // Ignore a slow or failed read while the collector is overloaded, because the collector may have caused the delay.
     if (read === null || (read.result !== 'fast' && this.#timing.isOverloaded?.())) return null
     probe.recent = [...probe.recent, read].slice(-readsKept)
     probe.unsampled.push(read)
@@ -127,7 +127,7 @@ export class ReadProbes {
     })
   }
 
-  /** Null for a learner, which serves no linearizable reads, and for a member that is down or behind a load balancer. */
+  /** Null for a learner, which serves no linearizable reads, and for a member that is down or behind a balancer. */
   #routeOf({ id, isLearner, liveness, isForeign }: KnownMember): MemberRoute | null {
     if (isLearner || isForeign || liveness === 'silent' || liveness === 'unobserved') return null
     const route = this.#routes.of(id)
@@ -147,7 +147,7 @@ async function timedRead(route: MemberRoute, timing: Timing): Promise<ProbedRead
     (error: unknown) => ({ header: undefined, code: error instanceof AppError ? error.code : 'INTERNAL' }),
   )
   const { runningMs, pausedMs } = stopwatch.stop()
-  // etcd checks the permission after the read index, so a denied read has done the same work.
+  // etcd checks permissions after it confirms the read with a quorum, so a denied read also measures the latency.
   if (code === null || code === 'PERMISSION_DENIED') {
     const distanceMs = route.latenciesMs.length === 0 ? 0 : Math.min(...route.latenciesMs)
     return { result: runningMs - distanceMs >= slowReadMs ? 'slow' : 'fast', latencyMs: runningMs, header }

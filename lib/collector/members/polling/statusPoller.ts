@@ -213,7 +213,7 @@ export class StatusPoller {
     return this.#listed.length > 0 ? this.#listed : [...this.#responders.values()]
   }
 
-  /** Picks the route for the linearizable read. The leader is fastest. After a failure, the voters take turns. */
+  /** Picks the route for the linearizable read: the leader, which is fastest. After a failure, voters take turns. */
   #reader(polledRoutes: readonly MemberRoute[]): MemberRoute | null {
     const { routes } = this.#options
     const leader = this.#leader?.isLeading ? routes.of(this.#leader.leader.memberId) : null
@@ -260,7 +260,7 @@ export class StatusPoller {
     this.#missedRead = !read.ok
   }
 
-  /** An unresponsive member may only be busy. The next poll uses its metrics to decide. */
+  /** Scrapes unresponsive members. The next poll uses their metrics to tell a busy member from one that is down. */
   #probeUnresponsive(members: readonly KnownMember[]): void {
     const { timing, vitals } = this.#options
     const late = members.filter(
@@ -297,7 +297,7 @@ export class StatusPoller {
         const listed = await routes.find((route) => route.endpoint === endpoint)?.source.memberList(clusterId)
         this.#isListDenied = false
         if (clusterId !== this.#clusterId) return
-        // A gRPC proxy lists itself, without an id.
+        // A gRPC proxy lists itself as a member with ID 0.
         const members = (listed ?? []).filter(({ id }) => id !== '0')
         // A load balancer may have sent this request to another cluster.
         if (!members.some(({ id }) => id === memberId)) continue

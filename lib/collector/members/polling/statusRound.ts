@@ -48,7 +48,7 @@ export interface Timing extends Clock {
   isOverloaded?(): boolean
 }
 
-/** The minimum time that a poll waits. It is far above a healthy latency, and below one second. */
+/** How long a poll waits at least for a missing response. It is far above a healthy latency, and below one second. */
 export const minPollWaitMs = 800
 /** The bounds of the adaptive response timeout, which applies if none is configured. */
 export const responseTimeoutBoundsMs = { min: 2_000, max: 10_000 } as const
@@ -57,7 +57,7 @@ export const overloadedTimeoutMs = 20_000
 const secondReadMs = 150
 /** The number of recent latencies that are used to predict the next one. */
 const latenciesKept = 30
-/** How often a denied Status is retried. The role may have been granted, but etcd counts each denial. */
+/** How often a denied Status is retried, in case the role was granted. Retries are rare, as etcd counts each denial. */
 const deniedRetryMs = 300_000
 /** An advertised address that has never responded is polled less often after this many failures. */
 const unreachableAfterFailures = 3
@@ -104,7 +104,7 @@ export function expectedLatencyMs(latenciesMs: readonly number[]): number {
   return Math.max(sorted[Math.floor((sorted.length - 1) * 0.75)] ?? 0, latenciesMs.at(-1) ?? 0)
 }
 
-/** The median of the expected latencies. One stalled member does not change it, so it cannot slow down the polls. */
+/** Returns the median of the expected latencies, so that one stalled member cannot slow down the polls. */
 export function typicalLatencyMs(routes: readonly MemberRoute[]): number {
   const expected = routes.flatMap(({ latenciesMs }) => (latenciesMs.length === 0 ? [] : expectedLatencyMs(latenciesMs)))
   return expected.sort((a, b) => a - b)[expected.length >> 1] ?? 0
@@ -251,7 +251,7 @@ export async function probeQuorum(route: MemberRoute, deadlineMs: number, timing
     await Promise.race([read, late.then(() => read)])
     return outcome(true, null)
   } catch (error) {
-    // etcd checks the permission after the read index, so a denial also proves a quorum.
+    // etcd checks permissions only after it confirms the read with a quorum, so a denial also proves a quorum.
     if (error instanceof AppError && error.code === 'PERMISSION_DENIED') return outcome(true, null)
     // The collector stalled during the read, so the quorum is unknown.
     if (timing.stallCount() !== stallCount) return null

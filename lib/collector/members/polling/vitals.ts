@@ -2,9 +2,9 @@ import type { Clock } from '../../../core/clock'
 import type { MemberStatus, MemberTransport, ScrapedFamily } from '../memberTransport'
 
 /**
- * A member's state according to `/metrics`, which needs no authentication and responds while Status waits for a lock.
- * It identifies the leader if Status is denied, and shows that a busy member is alive. Regular scrapes update it, and
- * `refresh` makes additional ones.
+ * A member's state according to `/metrics`. That endpoint needs no authentication, and it responds even while Status
+ * waits for a lock. The vitals therefore identify the leader if Status is denied, and show that a busy member is alive.
+ * Regular scrapes update the vitals, and `VitalsTracker.refresh` scrapes on demand.
  */
 
 export interface Vitals {
@@ -97,7 +97,6 @@ export class VitalsTracker {
     return this.#versions.get(memberId)?.version ?? null
   }
 
-  /** Runs `work` with a timeout, and ignores its errors. */
   async #withTimeout(limitMs: number, work: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
     const done = new AbortController()
     const late = new AbortController()
@@ -106,7 +105,7 @@ export class VitalsTracker {
     done.abort(null)
   }
 
-  /** Whether any of the `witnesses` has a peer connection to the member. Null if none has recently reported its peers. */
+  /** Whether any member in `witnesses` is connected to `memberId`. Null if none has recently reported its peers. */
   seenByPeers(memberId: string, witnesses: readonly string[]): boolean | null {
     const reports = witnesses
       .flatMap((id) => (id === memberId ? [] : (this.#known.get(id) ?? [])))
