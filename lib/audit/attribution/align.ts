@@ -1,4 +1,4 @@
-/** `slotsOf[item]` lists every slot that a best alignment gives the item. It is empty if any of them skips the item. */
+/** `slotsOf[item]` lists the item's slots in all best alignments. It is empty if any best alignment skips the item. */
 export interface Alignment {
   readonly score: number
   readonly slotsOf: readonly (readonly number[])[]

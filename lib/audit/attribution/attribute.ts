@@ -7,9 +7,12 @@ import { type Sequence, sequencesOf } from './sequences'
 import { type AuditedVersion, backlogMs, type RecordedChange } from './versions'
 import { succeeded, userOf, type Write, writesOf } from './writes'
 
-/** Decides which request made each change. docs/adr/0022-attribution.md explains the method. */
+/**
+ * Decides which API request made each change (docs/adr/0022-attribution.md). A version is the object as one change left
+ * it. A step is a version with its neighbours. A write is a storage operation that a request may have made.
+ */
 
-/** A change with more candidate users than this gets none, because so long a list does not identify the author. */
+/** If a change has more candidate users than this, none is stored. So long a list does not identify the author. */
 const maxCandidates = 10
 
 /** Returns one attribution for every version. The result does not depend on the order of `requests`. */
@@ -75,7 +78,8 @@ async function decide(
   let possible = firstPass
   let prompt = candidatesOf(steps, writes, recorded)
   let evidence: Evidence[] = []
-  // Timing and order usually identify every author. The stored values are read only if they do not.
+  // `prompt` assumes that changes were recorded right after they were written, and `possible` allows for any delay.
+  // Timing and order usually identify every author. Otherwise, the stored values are read for more evidence.
   const isSettled =
     prompt.score === possible.score &&
     steps.every((step, index) => isUnambiguous(step, possible.matching[index], prompt.remaining[index]))
@@ -96,8 +100,7 @@ async function decide(
       if (allowingDelay.score === possible.score) prompt = allowingDelay
     }
   }
-  // `prompt` assumes that changes were recorded right after they were written, and `possible` allows for any delay. Use
-  // the narrower `prompt` result only if it explains this object's changes equally well.
+  // Use the narrower `prompt` result only if it explains this object's changes as well as `possible` does.
   const remaining = prompt.score === possible.score ? prompt.remaining : withDisputedWrites(possible, prompt)
   return steps.map(({ version }, index) => {
     const { revision, origin } = version.change
@@ -108,7 +111,7 @@ async function decide(
     const only = onlyOf(remaining[index])
     const isTimeConfirmed =
       only !== undefined && (evidence[index]?.stamp !== undefined || overlaps(only.during, window))
-    // A value found by the re-list after a gap can combine several writes, so its author is never exact.
+    // A value that was read again after a gap in history can combine several writes, so its author is never exact.
     const isExact = isTimeConfirmed && origin !== 'resync' && isCertain(only, index, revision, possible)
     return {
       revision,
@@ -129,7 +132,7 @@ function lateSteps(steps: readonly VersionInContext[], prompt: Candidates, possi
   return steps.map(({ version }) => lateMs.some((atMs) => Math.abs(atMs - version.change.atMs) <= backlogMs))
 }
 
-/** Returns the unmatched updates that fall in a gap in history. The value re-listed after the gap includes them. */
+/** Returns the unmatched updates that fall in a gap in history. The value read after the gap includes their effects. */
 function missedWrites(
   step: VersionInContext | undefined,
   writes: readonly Write[],
@@ -157,8 +160,9 @@ function isUnambiguous(
 /**
  * Guards against a request that is missing from the log, which can shift every author by one version. Suppose that
  * write W and version V match only each other by recorded time (`prompt`), but the alignment in `possible` does not
- * pair them. W is then disputed. W is added to V's candidates, unless V has none. Another version that has W as a
- * candidate loses all its candidates, unless it has such an exclusive match of its own.
+ * pair them. W is then disputed, which has two effects:
+ * - V gains W as a candidate, unless V has no candidates.
+ * - Any other version with W as a candidate loses all its candidates, unless it has an exclusive match of its own.
  */
 function withDisputedWrites(possible: Candidates, prompt: Candidates): (readonly Write[])[] {
   const pinned = prompt.matching.map((matches, index) => {

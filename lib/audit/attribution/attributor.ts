@@ -8,9 +8,10 @@ import { maxPauseMs, toleranceMs, versionsOf } from './versions'
 import { writesOf } from './writes'
 
 /**
- * Keeps the stored authors of one cluster's changes up to date. Audit requests are stored in groups called pages. A
- * page is open until its evaluation is final. Each change that an open page's requests could have caused is evaluated
- * again against all stored requests, so the order in which requests arrive does not matter.
+ * Keeps the stored authors of one cluster's changes up to date. Audit requests are stored in groups called pages. To
+ * evaluate a page is to find the author of each change that its requests could have caused. All stored requests are
+ * considered, so their order of arrival does not matter. A page stays open, and is evaluated again, until the recorded
+ * history extends `toleranceMs` past its last request.
  */
 
 export interface AttributorOptions {
@@ -35,7 +36,7 @@ const rowsPerRead = 1_000
 export function createAttributor({ reader, store, cluster, signal }: AttributorOptions): Attributor {
   const readEvidence = createEvidenceReader(reader, cluster)
 
-  /** Reads every change that could have been written within the interval, and one change before them. */
+  /** Reads the changes that could have been written in the interval, and one before them. Stops at `maxChanges`. */
   async function changesAround(epoch: number, { fromMs, toMs }: Interval): Promise<ChangeRow[]> {
     const start = await reader.revisionAt(cluster, epoch, fromMs - toleranceMs)
     const startMs = start === null ? null : await reader.timeOf(cluster, epoch, start)
@@ -79,8 +80,8 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
       const row = open.length === 0 ? null : await reader.cluster(cluster.name)
       const recordedMs = row === null ? null : recordedThrough(row)
       if (row === null || recordedMs === null) return true
-      // The newest pages are always still open, so they fill the first batch of every run. The time budget applies only
-      // after two batches, so that older pages are evaluated too.
+      // Process at least two batches, even over budget. Every run starts with the newest pages, so stopping after one
+      // batch would never reach older pages.
       for (let batches = 0; open.length > 0 && !signal.aborted; ) {
         if (batches >= 2 && performance.now() - startedMs > budgetMs) return false
         const batch = leadingBatch(open)
@@ -92,7 +93,6 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
             if (overlaps(widen(history, maxPauseMs), span)) await evaluate(epoch, span, row.gaps)
           }
         }
-        // Close a page only once the history is recorded past the page's last request.
         await store.closePages(
           cluster,
           due.filter(({ lastMs }) => lastMs + toleranceMs <= recordedMs),
@@ -103,7 +103,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
     },
   }
 
-  /** Returns the time ranges that contain writes. A page's own range can span days if the log is quiet. */
+  /** Returns the time ranges of the pages' write requests. A whole page can span days if the audit log is quiet. */
   async function changeSpansOf(pages: readonly OpenPage[]): Promise<Interval[]> {
     const writes = (await store.requestsOf(cluster, pages)).flatMap(writesOf).map(({ during }) => during)
     const spans: Interval[] = []

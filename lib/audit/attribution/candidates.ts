@@ -14,7 +14,7 @@ export interface Candidates {
   readonly remaining: readonly (readonly Write[])[]
 }
 
-/** `writes` must be sorted by start time. `windows` are the intervals in which each step could have been written. */
+/** `writes` must be sorted by start time. `windows[i]` is when the version in `steps[i]` could have been written. */
 export function candidatesOf(
   steps: readonly VersionInContext[],
   writes: readonly Write[],
@@ -50,7 +50,7 @@ export function candidatesOf(
 
 /**
  * Narrows the time window of each version. If an update's audit event names a version, that version was current during
- * the request. It was therefore written before the request ended, and the next version after the request began.
+ * the request. So that version was written before the request ended, and the next one after the request began.
  */
 function tightenWindows(
   steps: readonly VersionInContext[],
@@ -74,7 +74,7 @@ function tightenWindows(
   return bounds
 }
 
-/** Returns the writes after which another request still found the object. They cannot have removed it. */
+/** Returns the writes that cannot have removed the object, because a later request still found the object. */
 function outlivedWrites(writes: readonly Write[]): ReadonlySet<Write> {
   const outlived = new Set<Write>()
   let [existedMs, createdMs] = [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY]
@@ -101,7 +101,7 @@ function concurrentGroups(writes: readonly Write[]): Write[][] {
 
 /**
  * If a version has only one candidate write, removes that write from the candidates of the other versions. If a write
- * is the only candidate of two versions, both lose it.
+ * is the only candidate of two versions, both versions lose that write.
  */
 function eliminate(candidates: readonly (readonly Write[])[]): (readonly Write[])[] {
   const needed = new Map<Write, number>()

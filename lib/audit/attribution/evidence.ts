@@ -26,7 +26,7 @@ export function createEvidenceReader(reader: Pick<StoreReader, 'valueAt'>, clust
     if (op === 'delete')
       return { wasTerminating: hasDeletionTimestamp(object) || row?.summary?.includes(deletionRequested) === true }
     if (object === null) return {}
-    // A write through the scale subresource records no time, which makes the result NaN.
+    // A write through the scale subresource records no time in managedFields. `fromMs` is then NaN.
     const fromMs = Math.max(
       ...managersOf(object).flatMap((entry) => (entry.manager === manager ? Date.parse(entry.time) : [])),
     )

@@ -12,17 +12,17 @@ export interface VersionInContext {
 }
 
 /**
- * The weight of a match. The bonus is added if the field manager or the audit event confirms it. The bonus is small, so
- * that two unconfirmed matches outweigh one confirmed match.
+ * The weight of a match. The bonus is added if the field manager or the audit event confirms the match. The bonus is
+ * small, so that two unconfirmed matches outweigh one confirmed match.
  */
 const matchWeight = 10
 const confirmationBonus = 3
 
-/** Scores how well a write explains a version, ignoring time and order. 0 means that it cannot be the cause. */
+/** Scores how well a write explains a version, ignoring time and order. 0 means that the write is not the cause. */
 export function weightOf(step: VersionInContext, write: Write): number {
   if (!matchesEffect(step, write) || !matchesClaim(step, write)) return 0
   if (write.effect === 'remove' && write.claim?.kind === 'removed') return matchWeight + confirmationBonus
-  // This version is an ordinary update. A delete request only sometimes causes one, so it gets a lower weight.
+  // This version is an ordinary update. A delete request only sometimes causes an update, so the match weighs less.
   if (write.effect !== 'update' && step.version.change.op === 'update' && !step.version.startsDeletion)
     return matchWeight - confirmationBonus
   const agrees = managersAgree(step.version, write)
@@ -82,6 +82,6 @@ function managersAgree({ change }: AuditedVersion, { request, effect }: Write): 
     const [client = ''] = request.agent.split('/')
     return (client !== '' && change.manager.startsWith(client)) || null
   }
-  // The manager of a redacted update was guessed without the previous value, so a mismatch proves nothing.
+  // For a redacted update, `change.manager` was guessed without the previous value, so a mismatch proves nothing.
   return request.manager === change.manager || (change.op === 'update' && change.fingerprint !== null ? null : false)
 }

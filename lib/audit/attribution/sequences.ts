@@ -3,7 +3,7 @@ import type { VersionInContext } from './matchWeight'
 import { type AuditedVersion, collectionOf, objectOf } from './versions'
 import type { Write } from './writes'
 
-/** The versions in revision order, and the writes that may have produced them in order of start time. */
+/** `steps` are object versions in revision order. `writes` may have produced them, and are sorted by start time. */
 export interface Sequence {
   readonly steps: readonly VersionInContext[]
   readonly writes: readonly Write[]
@@ -13,8 +13,8 @@ export interface Sequence {
 const maxSteps = 100
 
 /**
- * Builds one sequence per object. The log has no object name for a `generateName` request. If no create request names
- * an object, its creation therefore goes into an extra sequence, of which there is one per resource and namespace.
+ * Builds one sequence per object, plus one per resource and namespace for creations that no create request names. The
+ * extra sequences are needed because the audit log has no object name for a `generateName` request.
  */
 export function sequencesOf(versions: readonly AuditedVersion[], writes: readonly Write[]): Sequence[] {
   const sorted = writes.toSorted(

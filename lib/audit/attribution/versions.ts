@@ -36,7 +36,7 @@ export const toleranceMs = 40_000
 export const backlogMs = 5_000
 export const maxPauseMs = 3_600_000
 const promptMs = { before: 500, after: 100 }
-/** Inferred times come from timestamps in whole seconds. */
+/** The margin for a change whose time was inferred from the object's timestamps, which are in whole seconds. */
 const inferredMs = 1_000
 
 /**
@@ -51,11 +51,11 @@ export function versionsOf<Change extends RecordedChange>(changes: readonly Chan
     const { atMs, revision } = change
     while ((changes[earlier + 1]?.atMs ?? atMs) <= atMs - backlogMs) earlier++
     while ((changes[later]?.atMs ?? Number.POSITIVE_INFINITY) <= atMs) later++
-    // Authors are stored per revision, so changes that share a revision are skipped. Only a re-list produces them.
+    // Authors are stored per revision, so skip changes that share one. That happens only when objects are re-listed.
     const isShared = changes[index - 1]?.revision === revision || changes[index + 1]?.revision === revision
     if (change.name === null || isApplicationResource(change.resource) || isShared) continue
 
-    // A deletion starts at the first summary with this phrase. For a redacted object, every later summary repeats it.
+    // Only the first summary with `deletionRequested` starts a deletion. A redacted object's later summaries repeat it.
     const object = objectOf(change)
     const hasPhrase = change.summary?.includes(deletionRequested) === true
     const startsDeletion = change.op === 'update' && hasPhrase && !terminating.has(object)

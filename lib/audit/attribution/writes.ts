@@ -4,8 +4,8 @@ import { dryRun, writeVerbs } from '../requestOf'
 import { type Interval, widen } from './interval'
 
 /**
- * One storage write that a request may have made. A deletion can make several: it marks the object as terminating and
- * then removes it, and an eviction first adds a Pod condition.
+ * One storage write that a request may have made. A delete request can make two: `mark` sets the object to terminating,
+ * and `remove` deletes the object. An eviction first makes a third, `condition`, which adds a Pod condition.
  */
 export interface Write {
   readonly stored: StoredRequest
@@ -18,7 +18,7 @@ export interface Write {
 
 /** A request's interval is widened by this much, because the clocks of several API servers can differ. */
 const serverSkewMs = 5
-/** Widens a request with no duration. Google Cloud Audit Logs give only one time, which can be its start or end. */
+/** The margin for a request with no duration. Google Cloud Audit Logs give one time, which can be the start or end. */
 const withoutDurationMs = 1_000
 /** These requests look like writes but store nothing. */
 const unstored =
