@@ -2,8 +2,8 @@
 export const receiveLimitBytes = 64 * 1024 * 1024
 
 /**
- * The HTTP/2 window, which bounds how much a member can send ahead of the reader. Node's default of 64 KiB stalls a
- * catch-up on every round trip.
+ * The HTTP/2 window, which bounds how much a member can send ahead of the reader. With Node's default of 64 KiB, a
+ * watch that is catching up would stall on every round trip.
  */
 export const flowControlWindowBytes = 8 * 1024 * 1024
 
@@ -20,7 +20,7 @@ export const watchOpenDeadlineMs = 10_000
 /** The deadline for the probe that diagnoses a failed connection. */
 export const probeDeadlineMs = 3_000
 
-/** The largest backlog of changes that a watch may make etcd load into memory. etcd's peak is several times this. */
+/** The largest backlog of changes that a watch may make etcd load. etcd's peak memory use is several times this. */
 export const historyLimitBytes = 1024 ** 3
 
 /** The target size of one keyspace page. */

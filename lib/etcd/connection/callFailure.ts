@@ -76,7 +76,7 @@ function connectErrorOf(details: string): string | undefined {
   return cause?.[1]?.replace(/ \(\d{4}-[\dT:.-]+Z\)$/, '')
 }
 
-/** May probe the endpoint, because gRPC often hides why a connection failed. */
+/** Explains a failed call. It may open a test connection, because gRPC often hides why a connection failed. */
 export async function explainFailure(failure: Failure): Promise<AppError> {
   const { endpoint, settings, error } = failure
   const at = endpoint.authority

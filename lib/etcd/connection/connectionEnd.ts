@@ -8,8 +8,8 @@ import { parseEndpoint } from './endpoint'
 export type ConnectionEnd = 'announced' | 'closed' | 'failed'
 
 /**
- * Holds an idle HTTP/2 connection until it ends or the signal aborts. It carries no request, so it cannot delay a
- * shutdown. It is separate from the gRPC channels because grpc-js does not expose why a connection ended.
+ * Holds an idle HTTP/2 connection until the server ends it or the signal aborts. The connection carries no request, so
+ * it cannot delay etcd's shutdown. A gRPC channel is not used, because grpc-js does not expose why a connection ended.
  */
 export function connectionEnd(url: string, tls: TlsSettings | null, signal: AbortSignal): Promise<ConnectionEnd> {
   return new Promise((resolve) => {

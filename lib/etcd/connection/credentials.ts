@@ -34,7 +34,7 @@ export const channelOptions: ChannelOptions = {
   'grpc.max_reconnect_backoff_ms': 2_000,
   // Channels do not share connections, so a hung connection affects only its own channel.
   'grpc.use_local_subchannel_pool': 1,
-  // The collector's supervisor retries. Retries inside gRPC would hide failures from it.
+  // The collector retries failed calls itself. Retries inside gRPC would hide failures from the collector.
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
   // Channelz collects statistics for every call, and etcdscope does not use them.

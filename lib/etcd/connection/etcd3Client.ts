@@ -24,8 +24,8 @@ export async function callEtcd3<Response>(
   signal: AbortSignal,
 ): Promise<Response> {
   let failure: Error | undefined
-  // Hide the real status from etcd3. Otherwise it would close the shared channel on UNAVAILABLE, and retry an expired
-  // token forever.
+  // Hide the real status from etcd3. Otherwise etcd3 would close the shared channel on UNAVAILABLE, and retry an
+  // expired token forever.
   const onReceiveStatus = (result: StatusObject, next: (result: StatusObject) => void) => {
     if (result.code === status.OK) return next(result)
     failure = Object.assign(new Error(result.details), result)

@@ -11,7 +11,7 @@ import type { Endpoint } from './endpoint'
 // gRPC reports UNAVAILABLE for a wrong CA, a wrong host name, a missing client certificate and plain HTTP alike.
 // These probes open a separate socket to the endpoint to find out which one applies.
 
-/** Returns why a connection fails, or null if it succeeds. `setting` names the setting that has the endpoint. */
+/** Returns why a connection fails, or null if it succeeds. Error messages tell the user to correct `setting`. */
 export async function probeFailure(
   endpoint: Endpoint,
   tls: TlsSettings | null,

@@ -85,7 +85,6 @@ export function createLogin(): Login {
 
 const logins = new WeakMap<ClusterSettings, Login>()
 
-/** The login that all connections of these settings share. */
 export function loginOf(settings: ClusterSettings): Login {
   const login = logins.get(settings) ?? createLogin()
   logins.set(settings, login)

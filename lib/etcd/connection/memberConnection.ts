@@ -69,7 +69,7 @@ export interface CallOptions {
 /** One attempt at a unary call. It rejects with a gRPC status, and ends when the signal aborts. */
 type Send<Response> = (token: string | null, signal: AbortSignal) => Promise<Response>
 
-/** Most etcd versions serve these methods without a login, so a login happens only after a call is rejected. */
+/** Most etcd versions serve these methods without a login. For them, a login happens only after a call is rejected. */
 const openMethods: ReadonlySet<string> = new Set(['Status', 'MemberList'])
 
 /** The delay before retrying a call whose token the member may not know yet. */
@@ -162,7 +162,7 @@ export function connectMember(
         const shouldRetry = auth && attempt < 4 && isServiceError(error) && isStaleToken(error)
         if (!shouldRetry) throw await explain(method, error, options)
       }
-      // A new token may not have reached this member yet, so wait once. Any other rejected token is discarded.
+      // A new token may not have reached this member yet, so keep it and wait once. Otherwise, drop the rejected token.
       if (!waited && login.isNew(token, clock.nowMs())) await clock.sleep(newTokenWaitMs, options.signal)
       else login.drop(token)
       waited = true

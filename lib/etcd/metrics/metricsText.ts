@@ -1,6 +1,6 @@
 /**
- * Parses the Prometheus text format that members serve at `/metrics`. Most of its 1,500 to 2,500 lines are not needed,
- * so unwanted families are skipped as a block.
+ * Parses the Prometheus text format that members serve at `/metrics`. A family is all series of one metric. Most of the
+ * 1,500 to 2,500 lines are not needed, so unwanted families are skipped as a block.
  */
 
 export type MetricType = 'counter' | 'gauge' | 'histogram' | 'summary' | 'untyped'

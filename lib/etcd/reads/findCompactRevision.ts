@@ -5,8 +5,9 @@ import { watchOpenDeadlineMs } from '../limits'
 import { probeOf } from './keyRanges'
 
 /**
- * Returns the compact revision, or 0n if the cluster was never compacted. etcd has no call for it. A read at revision 1
- * shows whether there was a compaction, and a watch from revision 1 is canceled with the compact revision.
+ * Returns the compact revision, or 0n if the cluster was never compacted. etcd has no call that returns it. A read at
+ * revision 1 fails if there was a compaction. etcd then cancels a watch from revision 1, and reports the compact
+ * revision in the cancellation.
  */
 export async function findCompactRevision(connection: MemberConnection, call: CallOptions = {}): Promise<bigint> {
   try {

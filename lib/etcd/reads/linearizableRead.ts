@@ -3,8 +3,8 @@ import type { ResponseHeader } from '../wire/header'
 import { probeOf } from './keyRanges'
 
 /**
- * Checks health with a read that needs a leader and a quorum. A partitioned member fails it, but still serves Status.
- * The header contains the cluster's true head revision at some point during the call.
+ * Checks health with a read that needs a leader and a quorum. Unlike Status, this read fails on a partitioned member.
+ * The header contains a revision that was the cluster's newest at some point during the call.
  */
 export async function linearizableRead(connection: MemberConnection, call?: CallOptions): Promise<ResponseHeader> {
   return (await connection.range(probeOf(connection), call)).header

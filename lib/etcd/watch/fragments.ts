@@ -9,7 +9,7 @@ import type { WatchResponse } from '../wire/watch'
 export interface FragmentPlan {
   /** Whether a connection's watchers start with fragments. If null, it depends on how far behind they are. */
   readonly fragment: boolean | null
-  /** The multiplier for the stall timeout. */
+  /** Multiplies the time that a watch may be silent during catch-up before it is checked for a stall. */
   readonly timeoutFactor: number
 }
 
@@ -18,7 +18,7 @@ export const noFragments: FragmentPlan = { fragment: false, timeoutFactor: 1 }
 
 /** This many revisions with values of the maximum size fit into one unfragmented response. */
 export const maxUnfragmentedRevisions = 32n
-/** A live watcher that receives a larger batch has fallen behind. */
+/** A watcher that had caught up is considered behind again if it receives a larger batch than this. */
 export const maxUnfragmentedBytes = 4 * 1024 * 1024
 
 const maxTimeoutFactor = 64

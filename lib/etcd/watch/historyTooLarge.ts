@@ -8,9 +8,9 @@ import type { StatusResponse } from '../wire/status'
 
 /**
  * Estimates whether catching up on missed changes could exhaust etcd's memory. etcd loads a watcher's entire backlog
- * into memory, and reloads it for every 1,000 revisions that it sends. Returns null if catching up is safe. Otherwise
- * returns the last revision to skip (`through`) and the backlog's estimated size. The skip leaves a backlog of half the
- * limit, so that the next check does not skip again.
+ * into memory, and reloads that backlog for every 1,000 revisions that it sends. Returns null if catching up is safe.
+ * Otherwise returns the last revision to skip (`through`) and the backlog's estimated size. The skip leaves a backlog
+ * of half the limit, so that the next check does not skip again.
  */
 export async function historyTooLarge(
   connection: MemberConnection,

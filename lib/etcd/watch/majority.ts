@@ -7,8 +7,8 @@ import { linearizableRead } from '../reads/linearizableRead'
 import type { ResponseHeader } from '../wire/header'
 
 /**
- * Determines the cluster's head when members differ: the newest revision that more than half of the responding voters
- * have reached. A lagging or partitioned member cannot lower it, and a diverged member cannot raise it. With two
+ * Determines the cluster's head: the newest revision that more than half of the responding voters have reached. A
+ * lagging or partitioned member cannot lower the head. A member whose data has diverged cannot raise it. With two
  * members the lower revision counts, because both agree up to there.
  *
  * Comparing two members' revisions depends on the order of the reads. Once a linearizable read has returned revision R,
@@ -28,7 +28,7 @@ export interface MajorityOptions {
   readonly signal?: AbortSignal
   /** Returns the newest revision that a majority has reached, or null if it is unknown. */
   readonly headRevision?: (() => bigint | null) | undefined
-  /** Returns the newest revision of any member. It distinguishes a stalled watch from an idle cluster. */
+  /** Returns the newest revision of any member. If that is ahead of a silent watch, the watch may have stalled. */
   readonly newestRevision?: (() => bigint | null) | undefined
   /** True for an endpoint whose member is known to have diverged from the majority. */
   readonly hasDiverged?: ((endpoint: string) => boolean) | undefined
@@ -51,7 +51,7 @@ export async function isUnconfirmed(
   // Without a majority, all members may be marked as diverged. There is then no better member to switch to.
   const better = hasDiverged?.(endpoint) ? otherEndpoints.filter((other) => !hasDiverged(other)) : []
   if (better.length > 0) {
-    // Switch if any other member responds. Revisions are not compared, because equal revisions can hide different data.
+    // Switch if any of these members responds. Revisions are not compared, as equal revisions can hide different data.
     const { holding, lacking } = await countConfirmations(header, better, options)
     if (holding + lacking > 1) return true
   }

@@ -14,7 +14,7 @@ interface Lane {
 
 /**
  * Merges the watches of disjoint ranges into revision order. Only the watch that is furthest behind is read, so each of
- * the others holds at most one item. Ends when one of them ends.
+ * the others holds at most one item. The merge ends when any of the watches ends.
  */
 export async function* mergeWatches(
   watches: readonly AsyncIterable<WatchItem>[],

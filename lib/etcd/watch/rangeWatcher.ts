@@ -14,9 +14,9 @@ const confirmations = { live: 1, catchingUp: 6 } as const
 const batchRevisions = 1_000n
 
 /**
- * Watches one key range. While its keys do not change, only etcd's progress responses advance its revision. Before etcd
- * 3.4.31 and 3.5.13, a progress response can arrive before events that it covers. Progress is therefore trusted only
- * after later responses confirm it. If an event still arrives for a confirmed revision, it is delivered as `late`.
+ * Watches one key range. While no key in the range changes, only etcd's progress responses advance `through`. Before
+ * etcd 3.4.31 and 3.5.13, a progress response can arrive before events that it covers. Progress is therefore trusted
+ * only after later responses confirm it. An event that still arrives for a confirmed revision is reported as `late`.
  */
 export class RangeWatcher {
   readonly #range: KeyRange

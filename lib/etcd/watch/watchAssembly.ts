@@ -9,19 +9,20 @@ import { type Run, WatchSegment } from './watchSegment'
 /**
  * Combines the watchers of one stream into one ordered sequence, without timers or I/O. etcd sends a lagging watcher at
  * most 1,000 revisions about every 100 ms. To catch up faster, several watchers each cover one segment of revisions. A
- * reorder buffer releases the segments in order, and the last, open-ended segment is the live watcher.
+ * reorder buffer releases the segments in order, and the last, open-ended segment belongs to the live watcher, which
+ * receives new writes.
  *
  * `etcd grpc-proxy` assigns its own watch IDs and merges watchers of equal ranges, which loses events for the slower
  * one. Behind the proxy, only one watcher is opened. A stream therefore starts with one watcher, and adds more only
  * after the first response has shown that there is no proxy.
  *
- * Invariants: segments are contiguous and do not overlap. A run is released only after all earlier runs. The reorder
- * buffer stays below `reorderBytes`, plus what the first watcher needs.
+ * Invariants: segments are contiguous and do not overlap. A run (revisions received together) is released only after
+ * all earlier runs. The reorder buffer stays below `reorderBytes`, plus what the first watcher needs.
  */
 
 export interface AssemblyOutput {
   send(request: WatchRequest): void
-  /** Delivers complete revisions in order. Those before `liveFrom` count as backfilled. If it is null, all do. */
+  /** Delivers complete revisions in order. Those from `liveFrom` on are live. With null, all are part of a catch-up. */
   deliver(run: Run, liveFrom: bigint | null): void
   compacted(compactRevision: bigint): void
   /** These revisions were skipped, although later ones arrived. */
@@ -103,7 +104,7 @@ export class WatchAssembly {
       this.#byId.set(first.watchId, first)
     }
     const segment = this.#byId.get(response.watchId)
-    // Use the known head, because a proxy's response header may contain the requested revision instead.
+    // Use the newest revision seen so far, because a proxy's response header may contain the requested revision.
     if (segment) segment.createdAtHead ??= this.#head
   }
 
@@ -220,7 +221,7 @@ export class WatchAssembly {
     if (this.#byId.delete(segment.watchId)) this.#out.send({ cancel: segment.watchId })
   }
 
-  /** Sets the number of watchers to the number of full segments that fit into half of the reorder buffer. */
+  /** Learns the mean size of a revision, and moves the watcher count towards what fits in half the reorder buffer. */
   #learnSize(run: Run): void {
     const first = run.events[0]
     const last = run.events.at(-1)

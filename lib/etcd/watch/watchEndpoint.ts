@@ -19,11 +19,11 @@ import type { Run } from './watchSegment'
 import type { WatchStream } from './watchStream'
 
 /**
- * One attempt of a watch session at one member. It verifies that the member continues the recorded history, watches,
- * detects stalls, and returns the reason to switch endpoints or to stop.
+ * Runs one attempt to watch one member. The attempt first verifies that the member continues the recorded history. It
+ * then watches until an error or a stall, and returns the reason to switch endpoints or to stop.
  */
 
-/** The revision of an empty etcd. No change ever has it. */
+/** The revision of an empty etcd. The first change has revision 2. */
 const emptyRevision = 1n
 
 const progressEveryMs = 500
@@ -71,7 +71,7 @@ export async function watchAt(attempt: WatchAttempt): Promise<AttemptEnd> {
   const { connection, signal } = attempt
   const opened = { value: false }
   try {
-    // The read is linearizable, so that a lagging or partitioned member cannot make the head appear to decrease.
+    // The read is linearizable, so that a lagging or partitioned member cannot make the revision appear to decrease.
     const header = await linearizableRead(connection, { signal })
     const contradiction = await attempt.contradiction(header)
     if (contradiction?.kind === 'restored') return contradiction

@@ -9,12 +9,13 @@ export interface Run {
 }
 
 /**
- * One watcher and the revisions `[from, end)` that it delivers. The live watcher has no end. The last revision of a
- * fragment is buffered until it is complete. Events that are outside the range or already delivered are dropped.
+ * One watcher and the revisions `[from, end)` that it delivers. The live watcher, which receives new writes, has no
+ * end. The last revision of a fragment is buffered until it is complete. Events that are outside the range or already
+ * delivered are dropped.
  *
  * Every revision changes a key, so a watch of the whole keyspace sees every revision number. A revision that a server
- * bug or proxy lost is detected as soon as a later one arrives. Only events advance the segment. Progress responses do
- * not, and neither do headers, which contain the head while the watcher is still catching up.
+ * bug or proxy lost is detected as soon as a later one arrives. Only events advance the segment, never progress
+ * responses or headers. A header has the member's newest revision even while the watcher is catching up.
  */
 export class WatchSegment {
   /** The requested ID, unless a gRPC proxy assigned its own. */
@@ -29,7 +30,7 @@ export class WatchSegment {
   compactRevision: bigint | null = null
   /** Set if the revisions from `next` up to this one were skipped. */
   missingThrough: bigint | null = null
-  /** The head when the watcher was created. Later revisions are live. */
+  /** The member's newest revision when the watcher was created. Later revisions count as live writes. */
   createdAtHead: bigint | null = null
   /** Runs that wait for earlier segments. */
   waitingRuns: Run[] = []

@@ -35,7 +35,7 @@ function withOneMessageBuffer<T>(open: () => T): T {
 }
 
 export function openWatchStream(client: Client, metadata: Metadata, parts: StreamParts): WatchStream {
-  // Without this, a partitioned member keeps the stream open but sends nothing.
+  // Make etcd end the stream if the member has no leader. Otherwise a partitioned member would only go silent.
   metadata.set('hasleader', 'true')
   const call = withOneMessageBuffer(() =>
     client.makeBidiStreamRequest('/etcdserverpb.Watch/Watch', encodeWatchRequest, decodeWatchResponse, metadata),

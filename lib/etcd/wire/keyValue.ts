@@ -18,7 +18,6 @@ export interface KeyEvent extends KeyValue {
 
 const none = new Uint8Array(0)
 
-/** Reads a key-value pair as a put event. */
 export function readKeyValue(reader: Reader): KeyEvent {
   return readFields(reader, 'put')
 }

@@ -1,8 +1,8 @@
 import { hexOfId } from '../../core/int64'
 
 /**
- * Reads the protobuf wire format. Byte fields are slices of the input, so keeping one retains the whole message. It
- * runs for every field of every watch event, so it uses bigint arithmetic only for values above 49 bits.
+ * Reads the protobuf wire format. Byte fields are slices of the input, so keeping one retains the whole message. The
+ * reader runs for every field of every watch event, so it uses bigint arithmetic only for values above 49 bits.
  */
 
 export class WireError extends Error {
@@ -145,7 +145,6 @@ export class Reader {
     this.end = outer
   }
 
-  /** Skips the value of an unknown field. */
   skip(tag: number): void {
     switch (tag & 7) {
       case wireVarint:
