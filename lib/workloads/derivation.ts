@@ -25,12 +25,12 @@ import { type RevisionTime, RolloutTracker } from './rollouts'
 import { departuresIn, emptyStep, leavesCurrent, podStepOf, sameInsights, samePodStep, sameStep, stepOf } from './steps'
 
 /**
- * Derives workload rows from the ordered changes of one epoch. It performs no I/O: {@link Derivation.take} returns the
- * rows to store. Invariant: the same changes produce the same state and rows, even if the derivation is stopped and
- * restored between any two revisions.
+ * Derives workload rows, such as status transitions, rollouts and insights (detected problems), from the ordered
+ * changes of one epoch. It performs no I/O: {@link Derivation.take} returns the rows to store. Invariant: the same
+ * changes produce the same state and rows, even if the derivation is stopped and restored between any two revisions.
  */
 
-/** The number of recent run durations to compare the next run with. */
+/** How many recent Job durations are kept, to detect a Job that runs unusually long. */
 const maxRuns = 20
 
 export type Derived = Omit<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
@@ -79,8 +79,8 @@ export class Derivation {
       const resource = this.#model.entries.get(known.keyId)?.resource
       const track = this.#createTrack(known, resource === undefined || hasRollouts(resource), known)
       const relevantGaps = gaps.filter((gap) => gapAffects(gap, resource ?? ''))
-      // Only status transitions after the last gap count towards flapping. Select them by revision, because a gap of a
-      // single revision leaves no transition that would mark it.
+      // Only status transitions after the last gap in history count towards flapping. Find that gap by its revision,
+      // because a gap of a single revision leaves no `unrecorded` transition.
       const continuousFrom = relevantGaps.map(({ toRevision }) => toRevision).reduce(maxBigInt, 0n)
       track.last = known.recent.at(-1) ?? null
       track.insights = track.last?.insights ?? noInsights
@@ -163,7 +163,7 @@ export class Derivation {
 
   /** Marks all objects as unrecorded until {@link begin} is called. */
   beginGap(at: RevisionTime): void {
-    // After a rewind, stored insights can refer to times later than `at`. Advancing also removes those insights.
+    // If revisions are being derived again, stored insights can start later than `at`. `advance` removes those too.
     this.advance(at.atMs)
     for (const [keyId, track] of this.#tracks) {
       if (track.last !== null) this.#close(keyId, 'unrecorded', at, track)
@@ -431,7 +431,7 @@ export class Derivation {
   }
 }
 
-/** Returns a rollout's outcome, or null while it runs. Health counts too, as the status often turns Current early. */
+/** Returns a rollout's outcome, or null while it runs. Checks health too, because the status can turn Current early. */
 function outcomeOf({ status, health: { health, reason }, integers }: ObjectFacts): 'converged' | 'failed' | null {
   // Many operators report Ready=False while they work, so only an explicit failure ends a rollout.
   if (status.status === 'Failed' || (health === 'Degraded' && /fail|error|exceeded|abort/i.test(reason ?? '')))

@@ -22,10 +22,11 @@ import { flapWindowMs } from './insights'
 import { createScriptedHealth } from './scripts/scriptedHealth'
 
 /**
- * Derives and stores workload state from a cluster's stored changes, resuming from its cursor. It handles live changes,
- * backfills, older databases and imported archives in the same way. It works in bounded batches and yields between
- * them. Invariant: the rows and `derivedThrough` commit in one transaction. Only the rows at the end of a gap can
- * commit earlier, and they are deleted if the derivation resumes before that gap.
+ * Derives and stores workload state from a cluster's stored changes, in bounded batches with yields between them. Live
+ * changes, backfills, older databases and imported archives are all handled in the same way. Work resumes from a
+ * cursor, `derivedThrough`, which is the last revision processed.
+ * Invariant: the rows and the cursor commit in one transaction. The exception is the rows for the end of a gap in
+ * history, which can commit before the cursor. They are deleted if the derivation resumes before that gap.
  */
 
 export interface DeriverContext {
@@ -46,8 +47,8 @@ interface AppendedBatch {
 
 export interface Deriver {
   /**
-   * Signals that changes were stored. Pass the batch if it came from the watch. The history then includes every write up
-   * to now, and the batch's values are neither read nor decoded again.
+   * Signals that changes were stored. Pass the batch if it came from the watch. The deriver then assumes that the
+   * history includes every write up to now, and reuses the batch's values instead of reading and decoding them again.
    */
   wake(appended?: AppendedBatch): void
   /** Processes all stored changes. Resolves when it is done or the signal aborts. */
@@ -64,7 +65,7 @@ const batchesPerWrite = 20
 const objectsPerWrite = 2_000
 /** Changes that arrive during this delay share one transaction. */
 const debounceMs = 200
-/** A rewind processes changes again from an earlier revision. It is expensive, so this is the minimum interval. */
+/** The minimum interval between rewinds. A rewind derives again from an earlier revision, which is expensive. */
 const minRewindIntervalMs = 5_000
 /** The minimum interval between cursor writes that have no derived rows. */
 const idleWriteMs = 1_000
@@ -80,7 +81,7 @@ interface Position {
   readonly derivation: Derivation
   through: bigint
   written: bigint
-  /** The last hash chain entry that was checked for late changes, which a resync inserts at processed revisions. */
+  /** The last hash chain link that was checked for late changes: those inserted at revisions already processed. */
   chainSeq: number
 }
 
@@ -133,8 +134,8 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   /**
-   * Rewinds to before the changes that a resync inserted. If they are inside a gap, it rewinds to before the gap,
-   * because a gap is always processed as a whole.
+   * Rewinds to `below`, the revision before the first late change. If that revision is inside a gap, rewinds to before
+   * the gap, because a gap is always processed as a whole.
    */
   async function rewind({ epoch, gaps, chainSeq }: DerivationEpoch, below: bigint): Promise<void> {
     const enclosing = gaps.find((gap) => gap.resources === null && gap.fromRevision <= below && below < gap.toRevision)

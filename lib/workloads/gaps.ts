@@ -1,6 +1,6 @@
 import type { DerivationGap } from '../store'
 
-/** A gap without a resource list affects all resources. */
+/** A gap is a range of revisions that were not recorded. Without a resource list, it affects all resources. */
 
 export function gapAffects(gap: DerivationGap, resource: string): boolean {
   return gap.resources?.includes(resource) ?? true

@@ -7,7 +7,7 @@ import { type Entry, podsUnder, type WorkloadModel } from './model'
 
 /** Assesses a workload's health from its own status, its Pods and, for a custom resource, its definition. */
 
-/** Fills in the counts that the scale subresource of a custom resource points to. */
+/** Returns the replica counts. For a custom resource, reads them from the fields that its scale subresource names. */
 export function effectiveReplicaCounts({ resource, facts }: Entry, model: WorkloadModel): PodCounts | null {
   const { replicaCounts, integers } = facts
   const scale = integers && model.scaleOf(resource)

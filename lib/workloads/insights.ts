@@ -192,8 +192,8 @@ const maxZoneOffsetMs = 12 * 3_600_000
 
 /**
  * Returns when the controller should start the next run. A run that was due while the CronJob was suspended or blocked
- * starts when it is unblocked, unless its deadline has passed. A schedule without a time zone uses that of the
- * controller manager. That is usually UTC, but the first run gets extra time in case it is not.
+ * starts when it is unblocked, unless its deadline has passed. A schedule without a time zone uses the controller
+ * manager's zone. That zone is usually UTC, but the first run gets extra time in case the zone is west of UTC.
  */
 function expectedStartMs(cron: CronFacts, createdMs: number | null, unblockedMs: number): number | null {
   const { schedule, timeZone, lastScheduledMs, deadlineMs } = cron

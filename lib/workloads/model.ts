@@ -17,9 +17,9 @@ export interface Entry {
   facts: ObjectFacts
   /** The controlling owner, if it is in the model. */
   parent: Entry | null
-  /** Null until the first one is added, because an empty collection would be larger than the entry. */
+  /** Null until the first child is added, because an empty Set would use more memory than the entry. */
   children: Set<Entry> | null
-  /** For a Pod, the listed workload that it belongs to. */
+  /** For a Pod, the workload that it belongs to: the nearest of the Pod and its owners that passes `isListed`. */
   workload: Entry | null
   /** For a workload, its Pods that have a problem. Null until the first one is added. */
   podProblems: Map<Entry, PodProblem> | null
@@ -83,7 +83,7 @@ export class WorkloadModel {
   }
 
   #replace(entry: Entry, facts: ObjectFacts, touched: Set<Entry>): void {
-    // A node affects its Pods only if its readiness changes.
+    // A node affects its Pods only if the node's readiness changes.
     if (facts.nodeReady !== null && facts.nodeReady === entry.facts.nodeReady) {
       entry.facts = facts
       touched.add(entry)
@@ -114,7 +114,10 @@ export class WorkloadModel {
     return entry
   }
 
-  /** ReplicaSets, Jobs and Pods are listed only if no workload owns them. Other workload kinds are always listed. */
+  /**
+   * Whether the object is listed as a workload. ReplicaSets, Jobs and Pods are listed only if no workload owns them.
+   * Other workload kinds are always listed.
+   */
   isListed(entry: Entry): boolean {
     const listing = listingOf(entry.resource)
     if (listing !== 'bare') return listing !== 'never'

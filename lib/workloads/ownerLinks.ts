@@ -2,7 +2,7 @@ import type { OwnedRow } from '../store'
 import type { Entry } from './model'
 import type { RevisionTime } from './rollouts'
 
-/** Tracks ownership intervals. An owned object has one open row. A new owner opens a new row, a new node updates it. */
+/** Tracks who owns each object, in one row per period of ownership. A change of node updates the current row. */
 export class OwnerLinks {
   readonly #open = new Map<number, OwnedRow>()
   readonly #write: (row: OwnedRow) => void

@@ -7,8 +7,8 @@ import type { AssessedRow } from './scripts/scriptedHealth'
 import { shareFacts } from './shareFacts'
 
 /**
- * Extracts the facts of a stored version, or returns null if it is irrelevant to workloads. An unreadable version keeps
- * the previous facts, with the status Unknown.
+ * Extracts the fields that workload state depends on (the facts) from a stored version. Returns null if the object is
+ * irrelevant to workloads. An unreadable version keeps the previous facts, with the status Unknown.
  */
 export function readFacts(
   row: AssessedRow,

@@ -2,8 +2,8 @@ import type { Desired } from '../kubernetes/kinds/facts'
 import type { RolloutFailure, RolloutRow, StoredCause } from '../store'
 
 /**
- * Tracks the rollouts of one workload. A change of the pod template or replica count starts a rollout. It ends when the
- * workload is Current, fails, is deleted or starts another rollout. Invariant: at most one rollout is open.
+ * Tracks the rollouts of one workload. A change of the pod template or replica count starts a rollout. The rollout ends
+ * when the workload converges, fails, is deleted or starts another one. Invariant: at most one rollout is open.
  */
 
 const maxFailures = 50
@@ -22,7 +22,7 @@ export class RolloutTracker {
   readonly #keyId: number
   readonly #templates: Set<number>
   #open: OpenRollout | null
-  /** True if the open rollout spans a gap, so its duration is unknown. */
+  /** True if the open rollout spans a gap in history, so its duration is unknown. */
   #interrupted = false
 
   constructor(keyId: number, known: { templates: Iterable<number>; open: RolloutRow | null }) {

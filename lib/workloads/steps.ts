@@ -6,7 +6,7 @@ import { effectiveReplicaCounts, healthOf } from './health'
 import type { Entry, WorkloadModel } from './model'
 import type { RevisionTime } from './rollouts'
 
-/** Builds and compares steps. A step is the stored state of an object at a revision. */
+/** Builds and compares steps. A step is the stored status, health and replica counts of an object at a revision. */
 
 const noCounts = { desired: null, current: null, updated: null, ready: null, available: null }
 

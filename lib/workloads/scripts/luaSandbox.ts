@@ -6,7 +6,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import type { HealthAssessment } from '../../kubernetes/kinds/health/assessment'
 import { luaPrelude } from './luaPrelude'
 
-/** Runs Argo CD health scripts within limits. It blocks while a script runs, so the product gives it its own thread. */
+/** Runs Argo CD health scripts within limits. A script blocks its thread, so luaThread.ts runs this in a worker. */
 
 export interface ScriptRun {
   readonly source: string
@@ -24,7 +24,7 @@ const maxMemoryMiB = 32
 /** The time limit stops what the instruction count cannot see, such as a pattern that backtracks. */
 const defaultTimeoutMs = 1_000
 const maxMessageBytes = 2_100
-/** A script gets strikes for exceeding a limit. After this many in a window, it is skipped until the window ends. */
+/** Exceeding a limit earns a script strikes. At this many in a window, the script is skipped until the window ends. */
 const maxStrikes = 20
 const strikeWindowMs = 60_000
 
@@ -65,7 +65,7 @@ export function createLuaSandbox(clock: Clock, timeoutMs = defaultTimeoutMs): Ru
     if (known !== undefined && known.strikes >= maxStrikes)
       return failed(`it was skipped, because on other objects ${known.text}`)
     const first = await attempt(run)
-    // Retry a timeout once. A paused or overloaded process also causes one, which says nothing about the object.
+    // Retry a timeout once, because the cause can be a paused or overloaded process instead of the script.
     const { kind, status = '', message = '' } = first.kind === 'time' ? await attempt(run) : first
     if (kind === 'nothing') return null
     if (kind === 'error') return failed(message || 'it raised an error without a message')
