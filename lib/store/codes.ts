@@ -24,7 +24,7 @@ export const dimensionCodes = [
 ] as const satisfies readonly Exclude<ActivityBy, 'key'>[]
 /**
  * The kinds of hash chain links:
- * - `append`, `resync` and `adopted` (stored before the chain existed) cover changes in revision order.
+ * - `append`, `resync` (a re-read of all keys) and `adopted` (older than the chain) cover changes in revision order.
  * - `late` covers changes that a resync stored at revisions that the history had already passed.
  * - `epoch`, `named` (etcd's cluster ID), `gap`, `horizon` (what will be pruned) and `retention` record actions.
  * - `thinned` replaces links whose changes retention has pruned.

@@ -3,7 +3,7 @@ import type { StreamTopic } from '../contract'
 
 /**
  * Announces commits to all threads of this process. The collector forwards its announcements to the main process. An
- * announcement is only a hint to read the change counters, so it may be repeated or follow a rollback.
+ * announcement only prompts readers to check the database for changes, so it may be repeated or follow a rollback.
  */
 
 const channelName = 'etcdscope commits'

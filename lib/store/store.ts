@@ -125,7 +125,7 @@ export interface StoreWriter
     ClusterLifecycleWriter,
     RetentionWriter,
     WorkloadWriter {
-  /** Finds or creates the cluster, whose first epoch is 1. Rejects with NOT_FOUND for the old name of a renamed cluster. */
+  /** Finds or creates the cluster, whose first epoch is 1. Rejects with NOT_FOUND for a renamed cluster's old name. */
   ensureCluster(name: string, source: 'etcd' | 'apiserver', demo: boolean): Promise<ClusterRef>
   /**
    * Takes or renews the cluster's lease, a database row that lets only one collector write the cluster's history.
@@ -146,8 +146,8 @@ export interface StoreWriter
    * Whether this process has the same fingerprint key as the other collectors on this database. That key is the secret
    * with which redacted values are hashed, so a different key would make every Secret appear changed.
    *
-   * `check` is a short hash of the key. The first call on a database stores it, and later calls compare theirs with the
-   * stored one. Always true on SQLite, where the key file is kept with the database.
+   * `check` is a short hash of the key. The first call on a database stores `check`, and later calls compare their
+   * `check` with the stored one. Always true on SQLite, where the key file is kept with the database.
    */
   matchesFingerprintKey(check: number): Promise<boolean>
   /**

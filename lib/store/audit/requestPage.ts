@@ -4,12 +4,12 @@ import type { AuditRequest } from '../interfaces/audit'
 import { readVarint, varintsOf } from '../value/varint'
 
 /**
- * Encodes a page of audit requests in columns with a string dictionary, and deflates it. The result is a quarter of the
- * size of the gzipped log.
+ * Encodes a batch of audit requests (a page) in columns with a string dictionary, and deflates it. The result is a
+ * quarter of the size of the gzipped log.
  *
  * Format: deflate(varints of the request count, string count and each string's length ‖ strings ‖ varints of each
- * column). IDs do not compress, so they are stored separately as 16 bytes and a byte that is 1 for the stage `started`.
- * Pages that were written before version 6 of the database format have no `manager` column, and those before
+ * column). IDs do not compress, so they are stored separately. Each takes 16 bytes, plus a byte that is 1 for the stage
+ * `started`. Pages that were written before version 6 of the database format have no `manager` column, and those before
  * version 8 have no `denial` column.
  */
 

@@ -1,6 +1,6 @@
 import { bytesPerChecksum } from './linkHasher'
 
-/** Finds the altered change in a link that failed verification, using the link's per-change checksums. */
+/** Finds the altered change in a hash chain link that failed verification. A link stores one checksum per change. */
 
 export interface LinkedRow {
   readonly checksum: number

@@ -11,7 +11,7 @@ export interface HashedLogEntry {
   readonly after: string | null
 }
 
-/** Log entries are hashed as chain links of this kind. No other link uses it, so an entry cannot pass for history. */
+/** Log entries are hashed as chain links of this kind. History links never use it, so the two cannot be confused. */
 const linkKind = 255
 const hasher = createLinkHasher()
 

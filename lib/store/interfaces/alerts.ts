@@ -160,7 +160,7 @@ export interface AlertShare {
 
 /** A method that takes an `ownership` rejects with NOT_OWNER once another process has taken over that lease. */
 export interface AlertWriter {
-  /** Takes or renews the lease of the coordinator, the one process that notifies. Null while another holds it. */
+  /** Takes or renews the lease of the coordinator, the only process that notifies. Null if another process has it. */
   acquireAlerts(owner: string, ttlMs: number, isGone?: (owner: string) => boolean): Promise<Ownership | null>
   releaseAlerts(ownership: Ownership): Promise<void>
   /**

@@ -86,7 +86,7 @@ export interface AuditStore extends LogWriter {
   requestsWithin(cluster: ClusterRef, interval: { fromMs: number; toMs: number }): Promise<StoredRequest[]>
   /** Replaces the stored authors of these revisions. */
   saveAttributions(cluster: ClusterRef, epoch: number, attributions: readonly Attribution[]): Promise<void>
-  /** Empties the pages that end before `beforeMs`, but keeps their hash chain. Returns how many it emptied. */
+  /** Empties the pages that end before `beforeMs`, but keeps their hash chain. Returns the number of emptied pages. */
   drop(cluster: ClusterRef, beforeMs: number): Promise<number>
   close(): Promise<void>
 }

@@ -24,7 +24,7 @@ export interface ClusterLifecycleWriter {
 export interface ClusterOperator {
   /**
    * Also renames the cluster in stored grants, rules, silences and channels. Rejects if a grant lists the new name but
-   * not the old one, because its holder would gain access. `groups` are the grants of the configuration file.
+   * not the old one, because that grant's holder would gain access. `groups` are the grants of the configuration file.
    * Unless `isArchived` is set, the old name is kept as `renamedFrom`, because a configuration may still list it.
    */
   renameCluster(

@@ -3,7 +3,7 @@ import type { ClusterRef, Ownership } from './identity'
 
 /**
  * Retention sorts changes into classes, such as heartbeats. It prunes each class up to a revision, called its horizon.
- * - The newest change of a live key is never removed. The state of each class stays exact from its horizon on.
+ * - The newest change of an existing key is never removed. The state of each class stays exact from its horizon on.
  * - The transaction that removes changes also records a pruned range for the key and a link in the hash chain.
  * - Changes that fail verification against the chain are never removed, because they are evidence.
  */
@@ -48,7 +48,7 @@ export interface RetentionWriter {
   /** Deletes values that no change in any cluster refers to, and returns their size. */
   sweepValues(
     options: Pick<RetainOptions, 'pause' | 'signal'> & {
-      /** Limits the sweep to one cluster if clusters do not share values. */
+      /** Limits the sweep to this cluster. It has no effect if the database shares values between clusters. */
       readonly cluster?: ClusterRef | undefined
     },
   ): Promise<{ bytes: number; isComplete: boolean }>

@@ -41,7 +41,7 @@ export function insightsAt(insights: readonly StoredInsight[], atMs: number): St
   )
 }
 
-/** The object's Pod counts. For a Service, `current` counts its endpoints and `ready` the ready ones. */
+/** The object's Pod counts. For a Service, `current` counts all endpoints and `ready` counts the ready endpoints. */
 export interface StepReplicaCounts {
   readonly desired: number | null
   readonly current: number | null
@@ -194,7 +194,7 @@ export interface DerivationEpoch {
 
 /** The state from which the derivation of a live object resumes. */
 export interface TrackedResumeState extends TrackedInput {
-  /** The transitions from the one in effect `recentMs` ago, oldest first. Empty if the object was deleted. */
+  /** The transition in effect `recentMs` ago and all later ones, oldest first. Empty if the object was deleted. */
   readonly recent: readonly WorkloadStepRow[]
   /** The revision of its newest insight row, or null if it has none. */
   readonly insightRevision: bigint | null
@@ -386,7 +386,7 @@ export interface WorkloadReader {
     epoch: number,
     wanted: WorkloadIdentity | { key: Uint8Array },
   ): Promise<(StoredKeyName & { readonly kind: string; readonly group: string }) | null>
-  /** The transitions from the one in effect at `from` up to `to`, oldest first. `limit` drops the oldest ones. */
+  /** The transition in effect at `from` and the later ones up to `to`, oldest first. `limit` drops the oldest. */
   workloadSteps(
     cluster: ClusterRef,
     epoch: number,

@@ -70,7 +70,7 @@ export function createMetadataClient(databaseUrl: string): MetadataClient {
   }
 }
 
-/** Rebuilds the adapter's PostgresError. Prisma replaces it with an error that keeps only the message and code. */
+/** Rebuilds the adapter's PostgresError, which Prisma replaces with an error that has only the message and code. */
 function unwrapped(error: unknown): unknown {
   if (!(error instanceof Error) || error.name !== 'PrismaClientKnownRequestError') return error
   const { code } = error as Prisma.PrismaClientKnownRequestError

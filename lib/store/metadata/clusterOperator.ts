@@ -25,14 +25,14 @@ async function checkExists(db: Models, { id, name }: ClusterRef) {
 
 type Engine = MetadataClient['engine']
 
-/** On Citus, the lease is in the cluster's schema, which Prisma's models cannot name. */
+/** Returns the table of the collector's lease. On Citus it is in the cluster's schema, which Prisma cannot name. */
 async function leaseTable(db: Models, engine: Engine, clusterId: number): Promise<string> {
   const isShared =
     engine === 'sqlite' || (await db.$queryRaw<unknown[]>`SELECT 1 WHERE to_regclass('lease') IS NOT NULL`).length > 0
   return isShared ? 'lease' : `${schemaOf(clusterId)}.lease`
 }
 
-/** Throws if a running instance lists the cluster. Standby instances are found through their `alert_lease` rows. */
+/** Throws if a running instance is configured with the cluster. A standby instance shows only in `alert_lease`. */
 async function checkUnused(db: Models, engine: Engine, cluster: ClusterRef, nowMs: number): Promise<void> {
   await checkExists(db, cluster)
   const where = { clusterId: cluster.id, expiresMs: { gt: Math.round(nowMs) } }
@@ -57,7 +57,7 @@ async function invalidate(db: Models, announce: Announce): Promise<void> {
   announce('alerts')
 }
 
-/** Changes the lease's token, so that the next write of the collector that held it fails. */
+/** Changes the token of the cluster's lease, so that the next write of the collector that held the lease fails. */
 const revokeLease = async (db: Models, engine: Engine, clusterId: number) =>
   db.$executeRawUnsafe(`UPDATE ${await leaseTable(db, engine, clusterId)}
     SET owner = '', expires_ms = 0, token = token + 1 WHERE cluster_id = ${clusterId}`)

@@ -86,10 +86,10 @@ export function createMetadataReader({ read }: MetadataClient): MetadataReader {
 
 const parse = (json: string | null): unknown => (json === null ? null : JSON.parse(json))
 
-/** Returns null if the matchers cannot be parsed. Ignoring them instead would silence every alert. */
-/** Loaded on first use, so that threads that only read history do not have to load it. */
+/** The schemas load on first use, so that threads that only read history never load them. */
 let schemas: Promise<typeof import('@/lib/contract/alerts/alertExpression')> | undefined
 
+/** Returns null if the matchers cannot be parsed. Ignoring them instead would silence every alert. */
 async function silenceOf(row: Silence): Promise<SilenceRow | null> {
   schemas ??= import('@/lib/contract/alerts/alertExpression')
   const { labelMatcher } = await schemas

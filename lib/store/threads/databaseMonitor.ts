@@ -18,8 +18,9 @@ interface MonitorOptions {
 }
 
 /**
- * Polls the change counters and announces the commits of other instances and of the CLI. Returns a function that
- * reports whether a poll is overdue, which means that the database accepts connections but does not respond.
+ * Polls the change counters, which commits increment, and announces the commits of other instances and of the CLI.
+ * Returns a function that reports whether a poll is overdue, which means that the database accepts connections but does
+ * not respond.
  */
 export function monitorDatabase({ readCounters, pollMs, isOpening, onHung, signal }: MonitorOptions): () => boolean {
   let seen: ReadonlyMap<StreamTopic, number> | null = null

@@ -8,7 +8,7 @@ export type StoreName = 'reader' | 'writer' | 'ingest' | 'operator' | 'audit' | 
 
 export interface ThreadData {
   readonly databaseUrl: string
-  /** Is 1 while the running read should stop. It is shared memory, because a blocked thread receives no messages. */
+  /** Contains 1 if the running read should stop. It is shared memory, because a blocked thread receives no messages. */
   readonly cancelled: Int32Array
   readonly postgresDriver: MessagePort | undefined
 }

@@ -21,7 +21,7 @@ type ClusterMethod<Store> = {
 }[Method<Store>]
 
 interface Routes<Store> {
-  /** Blocking SQL. The main process runs it in the thread pool, and the collector in its maintenance thread. */
+  /** Blocking SQL. The main process runs it in the thread pool, and the collector in its `general` thread. */
   readonly general?: readonly Method<Store>[]
   /** Prisma's calls do not block each other, so they share one thread. */
   readonly prisma?: readonly Method<Store>[]

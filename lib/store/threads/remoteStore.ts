@@ -3,7 +3,7 @@ import { databasePath, engineOf } from '../sql/engine/openDatabase'
 import type { CallTarget } from './messages'
 import type { MethodTable, ThreadRoute } from './methods'
 
-/** Sends a call to the thread of its route. */
+/** Sends a call to a thread. The route, which methods.ts lists for each method, selects the thread. */
 export type Dispatch = (route: ThreadRoute, target: CallTarget, args?: readonly unknown[]) => Promise<unknown>
 
 /** Opens a store in its threads, and returns a function that builds its proxy. Closing the threads closes the store. */

@@ -25,7 +25,7 @@ type Open = (name: StoreName) => Promise<Store>
  */
 type Opener = (options: WriterOptions, open: Open) => Promise<Store>
 
-/** Runs in a thread. It opens stores on demand and runs their methods. */
+/** Runs in a worker thread. Opens stores on demand, and runs the methods that other threads request. */
 export function serveStores(openers: Partial<Record<StoreName, Opener>>): void {
   const { databaseUrl, cancelled }: ThreadData = workerData
   const stores = new Map<StoreName, Promise<Store>>()

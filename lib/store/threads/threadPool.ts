@@ -13,7 +13,7 @@ interface Job {
 }
 
 const maxQueued = 2_000
-/** The number of threads that may start at once. More would take CPU time from running requests. */
+/** The number of threads that may be starting at the same time. More would take CPU time from running requests. */
 const maxStarting = 3
 const idleMs = 120_000
 
@@ -26,10 +26,7 @@ export class ThreadPool {
   readonly #idle: { readonly thread: Thread; readonly sinceMs: number }[] = []
   readonly #queue: Job[] = []
   readonly #running = new Set<Job>()
-  /**
-   * The newest job.
-   * Until it is dispatched, calls to the same method are added to it, so that the reader can combine their queries.
-   */
+  /** The newest job, until it is dispatched. Calls to the same method join it, so their queries can be combined. */
   #gathering: Job | null = null
   #growing: NodeJS.Timeout | undefined
   #starting = 0

@@ -7,10 +7,7 @@ export type ThreadWriter = Awaited<ReturnType<typeof openThreadWriter>>
 
 type Pause = () => Promise<void>
 
-/**
- * The writer inside a thread.
- * Methods whose options contain functions take flat arguments here, so that the arguments can be sent in a message.
- */
+/** Opens a thread's writer. Options objects that contain functions cannot be sent, so they become flat arguments. */
 export async function openThreadWriter(options: WriterOptions) {
   const writer = await openWriter(options)
   const nowMs = () => options.clock.nowMs()

@@ -27,7 +27,7 @@ export interface EncodedValue {
 const noBytes = new Uint8Array(0)
 /** The size of deflate's window. The DELTA encoding used only this many of the base's last bytes as its dictionary. */
 const windowBytes = 32 * 1024
-/** For smaller values, the references to the sources cost more than they save. */
+/** Smaller values are stored raw, because references to earlier values would cost more than they save. */
 const tinyBytes = 32
 /** Larger values use the fastest compression level, so that they do not delay the batch. */
 const largeBytes = 256 * 1024
@@ -41,8 +41,8 @@ const [earlyCheckBytes, earlyCheckDistinct] = [128, 70]
 const goodShare = 0.25
 const tolerableShare = 0.5
 /**
- * A delta larger than `goodShare` is used only if deflate's output is more than this many times its size.
- * Deflate is preferred, because decoding a delta also needs its sources.
+ * A delta larger than `goodShare` is used only if deflate's output is more than this many times the delta's size.
+ * Deflate is preferred, because decoding a delta also needs the earlier values.
  */
 const deflatePreference = 1.5
 

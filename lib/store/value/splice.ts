@@ -2,10 +2,10 @@ import { digitsOf, isUid, PackedWriter, readPacked, uidLength } from './hexDigit
 import { readVarint } from './varint'
 
 /**
- * Delta-encodes a value as copies from two earlier values. The base is usually its previous version. The aid is a
- * recent value with the same type of change, such as another Pod that started. New UIDs and digests are packed to half
- * their length. On a recorded Kubernetes history, this is half the size of deflate with the base as dictionary, and no
- * slower. Loops use `length`, because `byteLength` is a function call in Node 20.
+ * Delta-encodes a value as copies from two earlier values. The first, the base, is usually the previous version. The
+ * second, the aid, is a recent value with the same type of change, such as another Pod that started. New UIDs and
+ * digests are packed to half their length. On a recorded Kubernetes history, the result is half the size of deflate
+ * with the base as dictionary, and no slower. Loops use `length`, because `byteLength` is a function call in Node 20.
  *
  * Format: a sequence of operations, each a varint (n * 8 + code) followed by its operands:
  *
@@ -32,7 +32,7 @@ const minMatch = 4
 const minDistantMatch = 5
 /** A match of this length at the previous copy's offset is accepted without searching for a better one. */
 const goodAlignedMatch = 16
-/** After this many bytes without a good match, the text is assumed to be random and short matches to be chance. */
+/** After this many bytes without a good match, the text is assumed to be random, and short matches are ignored. */
 const randomAfterBytes = 4096
 /** Sources are indexed by the four bytes at every fourth position. Matches are then extended backwards. */
 const gramBytes = 4
