@@ -4,7 +4,7 @@ import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
 import { type LinkRun, positionAt } from './linkRuns'
 
-/** A change that can be pruned. It is chosen before the deleting transaction, which checks again where necessary. */
+/** A change that can be pruned. It is chosen outside the deleting transaction, so `pruneRun` repeats some checks. */
 export interface PrunableChange {
   readonly revision: bigint
   readonly ordinal: number
@@ -53,8 +53,8 @@ export function choosePrunable(
 }
 
 /**
- * `previous` and `next` are the key's stored revisions just outside the run. The other two fields describe a range of
- * the key's changes that is already pruned. There is one row for each such range after its first change in the run.
+ * `previous` and `next` are the key's stored revisions just outside the run. The other two fields describe an already
+ * pruned range of the key. The query returns one row per range that ends after the key's first change in the run.
  */
 type Around = Record<'next' | 'previous' | 'beforeRevision' | 'firstRevision', bigint | null>
 

@@ -32,7 +32,7 @@ interface Tally {
   sampledBytes: number
 }
 
-/** One pass over an epoch. `limits` and `tallies` are indexed by class code, and `events` is the label of Events. */
+/** One pass over an epoch. `limits` and `tallies` are indexed by class code. `events` is the label ID of Events. */
 interface Scan {
   readonly statements: Statements
   readonly cluster: ClusterRef
@@ -81,7 +81,7 @@ function costOf(tally: Tally | undefined): ClassCost {
   }
 }
 
-/** Counts by significance. Events are identified by their key, so {@link countEvents} reclassifies them later. */
+/** Counts changes by significance. Only the key identifies a Kubernetes Event, so `countEvents` moves those later. */
 async function countChanges({ statements, epoch, limits, tallies, signal }: Scan): Promise<void> {
   const counts = significanceCodes.map((_, code) => ({
     changes: int(`count(CASE WHEN significance = ${code} THEN 1 END)`),
@@ -184,7 +184,6 @@ async function subtractCurrent({ statements, cluster, epoch, events, limits, tal
 const firstRevision = (statements: Statements, epoch: EpochBounds) =>
   statements.select(int64('revision')).from('change WHERE epoch_id = ? ORDER BY revision LIMIT 1').get(epoch.id)
 
-/** Samples the sizes of stored changes at evenly spaced revisions of the epoch. */
 async function sampleBytes({ statements, epoch, tallies }: Scan): Promise<void> {
   const first = firstRevision(statements, epoch)
   if (first === undefined) return

@@ -4,8 +4,8 @@ import { int, int64, mapped } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
 /**
- * The revision up to which one class of changes is pruned.
- * Retention scans the hash chain links after `revisitSeq`, up to `visitedSeq`, for changes of this class.
+ * The revision up to which one class of changes is pruned. `visitedSeq` is the last hash chain link that ends at or
+ * before that revision. `revisitSeq` is the previous pass's `visitedSeq`. The next pass scans from after `revisitSeq`.
  */
 export interface Horizon {
   readonly class: RetentionClass

@@ -6,9 +6,9 @@ import { blob, int, int64, mapped, type RowOf, unchecked } from '../engine/colum
 import type { Statements } from '../engine/statements'
 
 /**
- * A run is a series of consecutive hash chain links that retention prunes as one batch. It ends before a link that
- * records an action, such as a gap, because those are kept. It also ends where a key's resource, namespace or name
- * changed.
+ * A run is a series of consecutive hash chain links (see lib/store/chain/README.md) that retention prunes as one batch.
+ * A run ends before a link that records an action, such as a gap, because those links are kept. A run also ends where a
+ * key's resource, namespace or name changed.
  */
 export interface LinkRun {
   readonly epochId: number

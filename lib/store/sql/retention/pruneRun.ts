@@ -18,8 +18,9 @@ export interface PruneParts {
 }
 
 /**
- * Prunes one run in a single transaction. It deletes the changes, records their ranges, replaces the run's links with
- * one `thinned` link and appends a `retention` link. Returns the number of keys that were removed entirely.
+ * Prunes one run of hash chain links (see linkRuns.ts) in a single transaction. It deletes the changes, records their
+ * ranges, replaces the links with a `thinned` link and appends a `retention` link. Returns the number of keys that have
+ * no changes left in the epoch.
  */
 export function pruneRun(
   parts: PruneParts,

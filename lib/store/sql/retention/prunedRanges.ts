@@ -4,9 +4,10 @@ import { blob, int, int64, type RowOf } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 
 /**
- * The ranges of a key's changes that were pruned between two retained changes. The hash chain stores their checksum:
- * the sum of the ranges' hashes modulo 2^512, which retention can update incrementally. A sum is easier to forge than a
- * hash. That does not matter, because the chain has no secret and an attacker could recompute it anyway.
+ * A pruned range describes a key's pruned changes, from revision `first` to `last`. `before` is the revision of the
+ * key's next retained change. The hash chain stores a checksum of all ranges, which is the sum of their hashes modulo
+ * 2^512. Retention can update a sum incrementally. A sum is easier to forge than a hash. That does not matter, because
+ * the chain has no secret and an attacker could recompute it anyway.
  */
 export const prunedRangeColumns = {
   before: int64('before_revision'),

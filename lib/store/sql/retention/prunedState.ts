@@ -18,9 +18,9 @@ export const unknownSql = `EXISTS (SELECT 1 FROM removed AS r
   WHERE r.key_id = k.id AND r.epoch_id = ? AND r.before_revision > ? AND r.first_revision <= ?)`
 
 /**
- * Determines whether a key's state at a revision is still known. The state is unknown within a pruned range.
- * It is also unknown if the revision is at or below the horizon and the key has no retained change up to that revision.
- * Revisions above all horizons need no extra queries.
+ * Determines whether a key's state at a revision is still known. The state is unknown within a pruned range. It is also
+ * unknown if the key has no retained change up to the revision, and the revision is at or below the horizon (the
+ * revision up to which retention has pruned). Revisions above all horizons need no extra queries.
  */
 export function createPrunedState(statements: Statements) {
   const greatest = statements.select(int64.orNull('max(revision)')).from('horizon WHERE epoch_id = ?')
@@ -40,8 +40,8 @@ export function createPrunedState(statements: Statements) {
   }
 
   /**
-   * For a key with no retained change up to `revision`, returns the horizon of the class of the key's next change.
-   * Without a next change, it returns the epoch's horizon. The key may have had pruned changes up to that revision.
+   * For a key with no retained change up to `revision`, returns how far the key's history may have been pruned. That is
+   * the horizon of the retention class of the key's next change, or the epoch's horizon if there is no next change.
    */
   function lostBelow(keyId: number, resourceId: number | null, epoch: EpochHorizon, revision: bigint): bigint {
     const { epochId, horizon } = epoch

@@ -92,8 +92,8 @@ function declareHorizons(
     chain.recordAction(cluster.id, epoch, 'horizon', horizonBody(now))
     counters.bump(cluster.id, 'state')
   })
-  // Returns the old `revisitSeq`, so that the links from the previous retention pass are scanned again.
-  // That pass kept each key's newest change, which a later change may have made prunable since.
+  // The previous pass kept each key's newest change, but a later change may have made that change prunable.
+  // Returning the old `revisitSeq` makes this pass scan the hash chain links of the previous pass again.
   return now.map((each) => ({ ...each, revisitSeq: known.get(each.class)?.revisitSeq ?? 0 }))
 }
 
@@ -161,7 +161,7 @@ function membership(removed: readonly PrunableChange[]): (position: ChainPositio
   return ({ revision, ordinal }) => positions.has(`${revision}.${ordinal}`)
 }
 
-/** Reads the checksum of the pruned ranges from the newest `retention` link. The table itself could be forged. */
+/** Reads the checksum of the pruned ranges from the hash chain, because the `removed` table could have been forged. */
 function newestSum(statements: Statements, clusterId: number, epoch: LinkEpoch): bigint {
   const body = statements
     .select(unchecked('body'))

@@ -8,7 +8,7 @@ import type { Statements } from '../engine/statements'
 
 const sampleCount = 2_000n
 const samplesPerBatch = 500
-/** The size of a change row with its index entries. It and `valueHeaderBytes` were measured on Kubernetes histories. */
+/** The size of a change row with its index entries. Both sizes below were measured on Kubernetes histories. */
 export const rowBytes = 78
 const valueHeaderBytes = 22
 

@@ -5,7 +5,7 @@ import type { Statements } from '../engine/statements'
 export interface SweepState {
   /** The sweep's number. It increases with each sweep. */
   readonly sweepId: number
-  /** Values up to this ID may be deleted now. 0 if no sweep is running. */
+  /** The running sweep may delete values with an ID up to this one. It is 0 if no sweep is running. */
   readonly through: number
   /** Increases with each transaction of a purge, which replaces summaries that a writer may have cached. */
   readonly purges: number

@@ -11,7 +11,7 @@ import { createSweepLease, SweepEnded } from './sweepLease'
  * sources), so it is re-encoded before a source is deleted. The newest value is kept, so that its ID is not reused.
  * Writing can safely continue during a sweep:
  * - This process marks each value that it uses.
- * - Other processes do not refer to values from before the sweep.
+ * - Other processes add no references to values that were stored before the sweep began.
  * - Values stored after the sweep began are not deleted.
  */
 
@@ -44,7 +44,7 @@ interface Sweep extends SweepParts, SweepOptions {
   readonly used: Bitset
 }
 
-/** Waits for any sweep in another process, then sweeps. Without the wait, the size check would see no freed space. */
+/** Waits for another process's sweep instead of skipping, because the size check that follows must see freed space. */
 export async function sweepValues(
   parts: SweepParts,
   options: SweepOptions,
@@ -191,8 +191,8 @@ function basesOf(statements: Statements, ids: readonly number[]): Map<number, nu
 }
 
 /**
- * Re-encodes a value against the nearest base in its delta chain that is not being deleted. The value then substitutes
- * for the bases that it skipped. If B and C are deltas of an unused A, B is encoded against A's base, and C against B.
+ * Re-encodes a value against the nearest base in its delta chain that is not being deleted. Later values use this value
+ * in place of the skipped bases. If B and C are deltas of an unused A, B is encoded against A's base, and C against B.
  */
 function reencode(
   sweep: Sweep,

@@ -6,8 +6,8 @@ import { emptyRangesSum, sumOf } from './prunedRanges'
 import { type RetentionEntry, readRetentionEntry, readThinnedLink } from './retentionEntry'
 
 /**
- * The retention state according to the links verified so far. At the end, it is compared with the tables. A `thinned`
- * link replaces pruned links, and is verified through the `retention` link that describes it.
+ * The retention state according to the hash chain links verified so far. `checkPruning` compares it with the tables.
+ * A `thinned` link replaces pruned links, and is verified through the `retention` link that describes it.
  */
 export interface PruningProgress {
   readonly retentionLinks: { readonly seq: number; readonly links: readonly [number, number] }[]
@@ -73,7 +73,7 @@ interface PruningFinding {
   readonly reason: string
 }
 
-/** Compares the collected progress with the tables, after the last link. */
+/** Compares the collected progress with the tables. Call it after the last link. */
 export function checkPruning(progress: PruningProgress, facts: EpochFacts): PruningFinding | null {
   const epochFinding = (reason: string) => ({ revision: 0n, toRevision: facts.cursor, reason })
   if (progress.horizons !== facts.horizons)

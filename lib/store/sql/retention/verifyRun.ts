@@ -13,7 +13,7 @@ import { readRetentionEntry, readThinnedLink } from './retentionEntry'
 export interface RunRemainder {
   readonly hash: Buffer
   readonly checksums: readonly number[]
-  /** The first revision and last time of all changes that the run covered, including the pruned ones. */
+  /** The revision of the run's first change and the time of its last change. Pruned changes count too. */
   readonly firstRevision: bigint | null
   readonly lastMs: number | null
 }
@@ -21,8 +21,8 @@ export interface RunRemainder {
 export class RunMismatch extends Error {}
 
 /**
- * Recomputes the run's links from the stored changes, and hashes the changes that will remain. Throws {@link
- * RunMismatch} if a link does not match. Its changes were then altered and must not be pruned.
+ * Recomputes a run of hash chain links (see linkRuns.ts) from the stored changes, and hashes those that will remain.
+ * Throws {@link RunMismatch} if a link does not match, because altered changes must not be pruned.
  */
 export async function verifyRun(
   parts: { statements: Statements; rows: ChainRows },
