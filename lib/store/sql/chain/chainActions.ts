@@ -4,7 +4,10 @@ import type { Statements } from '../engine/statements'
 import { beforeAll } from './chainRows'
 import type { ChainWriter, LinkEpoch } from './chainWriter'
 
-/** Builds the hash chain links for events such as a new epoch or a gap. Verification rebuilds them from the tables. */
+/**
+ * Builds the bodies of the hash chain links that record an action, such as a new epoch or a gap (see
+ * lib/store/chain/README.md). Verification rebuilds these bodies from the tables.
+ */
 
 /** The field order is part of the hashed link body. */
 export const epochIdentity = { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }
@@ -36,7 +39,7 @@ export function gapBody({ from, to, reason, atMs, keyPrefixes }: RowOf<typeof ga
   return { from: String(from), to: String(to), reason, atMs, ...(keyPrefixes === null ? {} : { keyPrefixes }) }
 }
 
-/** Builds the chain once over history that was stored before the chain existed. It is verifiable from then on. */
+/** Builds the hash chain for history that predates the chain. Edits to that history are detectable from then on. */
 export function adoptHistory(statements: Statements, chain: ChainWriter, cluster: ClusterRef): void {
   const epochs = statements
     .select({ identity: epochIdentity, id: int, cursor: int64('cursor_revision') })

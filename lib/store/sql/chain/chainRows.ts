@@ -11,7 +11,7 @@ import { createValueReader } from '../values/valueReader'
 
 export type ChainRows = ReturnType<typeof createChainRows>
 
-/** The link whose changes are read. Keys get the resource, namespace and name that they had when it was written. */
+/** The hash chain link to read. Keys are read with their resource, namespace and name as of that link. */
 export interface LinkOfRows {
   readonly epochId: number
   readonly seq: number
@@ -43,7 +43,7 @@ export const keyOfRow = ({ key }: ChainRow): Buffer | null => (key instanceof Ui
 
 /** Selects the resource, namespace or name that the key had when the link was written. */
 const asLinked = (column: string) => `CASE WHEN b.key_id IS NULL THEN k.${column} ELSE b.${column} END`
-/** Only revisions and ordinals are checked on loading. Other corrupt cells make `read` fail for just that row. */
+/** Loading a page checks only revisions and ordinals. Any other corrupt cell makes `read` fail for only that row. */
 const columns = {
   ...ofTable('c', { revision: int64, ordinal: int, valueId: unchecked, summaryId: unchecked }),
   ...ofTable('k', { clusterId: unchecked, key: unchecked }),

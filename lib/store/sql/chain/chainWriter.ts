@@ -122,9 +122,9 @@ export function createChainWriter(statements: Statements) {
       return own.seq
     },
     /**
-     * Builds links over the stored rows after `after` and up to `through`, without writing them. Yields after each row,
-     * because large values are slow to hash. `timeAt` overrides the time of the row at an index. A resync needs that,
-     * because it stores its final times only together with the links.
+     * Builds links over the stored rows after `after` and up to `through`, without writing the links. Yields after each
+     * row, because large values are slow to hash. `timeAt` overrides the time of the row at an index. A resync needs
+     * the override, because its final times are not stored until the links are written.
      */
     *buildLinks(
       clusterId: number,
@@ -147,8 +147,8 @@ export function createChainWriter(statements: Statements) {
         links.push(built)
         open = nextLink(own, open, built.hash)
       }
-      // Reading as of the next link gives each key its current resource, namespace and name.
-      // If those change in the meantime, the chain grows, and `write` rejects these links.
+      // Using the next link's number reads each key with its current resource, namespace and name.
+      // Changing one of those adds a link to the chain, so `write` would then reject the links built here.
       const now = { epochId: epoch.id, seq: afterSeq + 1 }
       let index = 0
       for (const page of pagesAfter(after, (from) => rows.inOrder(now, from, endOfRevision(through)))) {

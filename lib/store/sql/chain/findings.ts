@@ -12,7 +12,7 @@ export interface ChainFinding {
   readonly reason: string
 }
 
-/** The state of an epoch according to the links verified so far. `checkEpoch` finally compares it with the tables. */
+/** An epoch's state according to the hash chain links verified so far. `checkEpoch` compares it with the tables. */
 export interface EpochProgress {
   readonly facts: EpochFacts
   /** The last covered revision. If a link ends within a revision, the next link continues it. */
@@ -49,7 +49,7 @@ export function findingAt(
   return { epoch: progress.facts.epoch, revision, toRevision, key: null, reason }
 }
 
-/** Applies an action link to the progress. Returns a message if the link contradicts the tables. */
+/** Applies a link that records an action instead of changes. Returns a message if the link contradicts the tables. */
 export function applyActionLink(
   progress: EpochProgress,
   kind: 'epoch' | 'named' | 'gap',

@@ -6,8 +6,8 @@ import type { Statements } from '../engine/statements'
 const logged = z.object({ id: z.number(), name: z.string() })
 
 /**
- * Returns the cluster's current and former names, because an `epoch` link has the name from when it was written.
- * Former names come only from the operator log, which has its own hash chain, by following the renames backwards.
+ * Returns the cluster's current and former names, because a hash chain link of kind `epoch` keeps the name that it was
+ * written with. Former names are taken only from renames in the operator log, which has its own hash chain.
  */
 export function namesOf(statements: Statements, cluster: ClusterRef): string[] {
   const entries = statements

@@ -19,11 +19,11 @@ export interface EpochFacts {
   readonly identity: EpochIdentity
   readonly firstRevision: bigint | null
   readonly lastMs: number | null
-  /** The link body of each gap, keyed by its first revision. */
+  /** The hash chain link body that each stored gap should have, keyed by the gap's first revision. */
   readonly gaps: ReadonlyMap<string, string>
   /** The revision of a late change (stored below the cursor by a resync) that no link covers. Null if there is none. */
   readonly strayLate: bigint | null
-  /** How far each class is pruned, and the checksum of the pruned ranges, in the form that the chain stores. */
+  /** How far each retention class is pruned, and the checksum of the pruned ranges, as the hash chain stores them. */
   readonly horizons: string
   readonly prunedRangesSum: bigint
 }

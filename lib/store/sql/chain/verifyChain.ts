@@ -51,8 +51,8 @@ export interface ChainWalk {
 }
 
 /**
- * Recomputes every link up to the head from the stored rows, and returns the first mismatch. Keeps only one page of
- * changes and one link's checksums in memory.
+ * Recomputes every hash chain link (see lib/store/chain/README.md) up to the head from the stored rows, and returns the
+ * first mismatch. Keeps only one page of changes and one link's checksums in memory.
  */
 export async function verifyChain(statements: Statements, walk: ChainWalk): Promise<ChainFinding | null> {
   const { cluster, head, signal } = walk
@@ -68,7 +68,7 @@ export async function verifyChain(statements: Statements, walk: ChainWalk): Prom
     for (const row of page) {
       seq++
       const [found, of] = [row.seq, progressByEpoch.get(row.epochId)]
-      // Link numbers are consecutive, except that one `thinned` link replaces all links since its `from` number.
+      // Link numbers are consecutive, except that a `thinned` link replaces all links from number `from` to its own.
       if (found !== seq && readThinnedLink(row.body)?.from !== seq)
         return broken(progress, `hash chain link ${seq} is missing`)
       seq = found
@@ -128,7 +128,7 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
     const from = progress.through
     hasher.begin(previous)
     let changes = 0
-    /** The digest that a later link declares for this link's rows, if retention or a purge changed them. */
+    /** If retention or a purge changed this link's rows, a later link stores their new hash. This is that hash. */
     let statedDigest: string | null = null
     let lastPrunedMs: number | null = null
     if (kind === 'epoch' || kind === 'named' || kind === 'gap') {
