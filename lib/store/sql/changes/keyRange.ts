@@ -2,7 +2,6 @@ import { blob, int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
 /** The end of an unbounded key range. Throughout the store, an empty end means "to the last key". */
-
 export const NO_END = new Uint8Array(0)
 
 /** The first key after all keys with this prefix. Empty if there is none. */
@@ -42,8 +41,8 @@ export const keysPerPage = 2_000
 /** Splits a range into batches of a few thousand keys, and yields to the event loop between them. */
 export async function* keyBatches(statements: Statements, clusterId: number, from: Uint8Array, to: Uint8Array) {
   for (let start = from; ; await new Promise(setImmediate)) {
-    // The search for `end` excludes `start`. PostgreSQL's index does not order long keys with the same beginning,
-    // so the search could otherwise return `start` itself, and the loop would not advance.
+    // The search for `end` must exclude `start`, or it could return `start` and the loop would never advance.
+    // That can happen because PostgreSQL's index does not order long keys that have the same beginning.
     const { sql, values } = keysWithin(statements, clusterId, justAfter(start), to)
     const end = statements
       .select(blob('key'))

@@ -130,7 +130,7 @@ function hexList(texts: readonly string[]): string {
   return `["${each.join('","')}"]`
 }
 
-/** If the key ends with the name, returns the name's length in bytes, which is stored instead of the name. */
+/** If the key ends with the name, returns the name's length in bytes. That length is stored instead of the name. */
 function tailOf(key: string, name: string | null): number | null {
   if (name === null || name === '') return null
   const bytes = /^[ -~]*$/.test(name) ? name : byteText(Buffer.from(name))

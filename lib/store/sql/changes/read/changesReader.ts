@@ -19,7 +19,7 @@ export type ChangesReader = Pick<StoreReader, 'changes'>
 
 /** If a filter matches at most this many keys, their histories are merged. With more, scanning revisions is faster. */
 const maxMergedKeys = 200
-/** The rows read per history in one batch. A single history is read in batches of up to `maxHistoryBatch`. */
+/** The rows read per key in one batch. If only one key matches, its batches can have up to `maxHistoryBatch` rows. */
 const historyBatch = 32
 const maxHistoryBatch = 256
 /** The number of revisions in a scan's first batch. It doubles as long as batches stay fast. */
@@ -57,7 +57,7 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     return order === 'desc' ? spans.reverse() : spans
   }
 
-  /** The IDs of the keys that match the filter, or null if there are too many or the filter allows all. */
+  /** The IDs of the keys that match the filter. Null if too many match, or if the filter does not restrict keys. */
   async function fewKeys(cluster: ClusterRef, filter: ChangeFilter, sql: FilterSql): Promise<number[] | null> {
     // This filter also matches changes outside its resources, so it cannot be reduced to a set of keys.
     if (filter.orUnnamedWriter === true) return null

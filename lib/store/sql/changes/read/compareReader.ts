@@ -188,7 +188,7 @@ export function createCompareReader(
 
 const yieldToEventLoop = () => new Promise(setImmediate)
 
-/** Only this prefix of a fingerprint is compared. It is the HMAC of the value, and older rows store no more. */
+/** Only a fingerprint's first bytes are compared. They are the value's HMAC, which is all that older rows store. */
 const wholeFingerprintBytes = 16
 const valueFingerprintOf = (change: ChangeRow | null): Uint8Array =>
   change?.fingerprint?.subarray(0, wholeFingerprintBytes) ?? new Uint8Array(0)

@@ -77,7 +77,7 @@ export function createKeysReader({ statements, epochs, labels, pruned }: ReadPar
     delimiter: number,
     namespaceSql: string,
   ) {
-    // `size` is null for a key that does not exist at the revision. As a subquery, it needs half the seeks of a join.
+    // `size` is null if the key does not exist at the revision. A subquery needs half the index seeks of a join.
     return statements
       .select({
         prefix: blob('branch'),

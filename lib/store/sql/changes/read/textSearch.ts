@@ -23,7 +23,7 @@ export interface SearchedSpan {
 const filtersPerBatch = 1_024
 const maxBits = 32
 const pagesPerBatch = 64
-/** Pages are unpacked in batches that double from one up to this size. One page is enough for a common text. */
+/** Pages are unpacked in batches that double up to this size. The first has one page, enough for a common text. */
 const maxUnpackedPages = 16
 const revisionsPerBatch = 1_024n
 

@@ -1,7 +1,7 @@
 import { dimensionCodes, FIRST_INSIGNIFICANT } from '../../../codes'
 import type { Insert, Statements } from '../../engine/statements'
 
-/** The widths of the rollup buckets in seconds. The rollup serves any step that is a multiple of one of them. */
+/** The bucket widths of the activity rollup in seconds. It can serve a chart whose step is a multiple of a width. */
 export const activityWidths = [10, 600] as const
 /** The label ID for a change without a resource, namespace or manager. */
 export const NO_LABEL = 0
@@ -34,7 +34,7 @@ const activityRows: Insert = {
 /** Counts the changes of one transaction in memory and adds them to the roll-up in the same transaction. */
 export function createActivityTally(statements: Statements) {
   const upsert = statements.inserter(activityRows)
-  // width -> bucket -> label * dimensions + dimension -> sum
+  // Each width maps a bucket number to that bucket's sums. A sum's key is `label * dimensions + dimension`.
   const widths = activityWidths.map((seconds) => ({ seconds, buckets: new Map<number, Map<number, Sum>>() }))
   const dimensions = dimensionCodes.length
 

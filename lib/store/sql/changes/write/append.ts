@@ -22,7 +22,10 @@ export interface WriteParts {
   readonly chain: ChainWriter
 }
 
-/** Appends complete revisions and advances the cursor. Must run in one transaction, so that both commit together. */
+/**
+ * Appends complete revisions and advances the cursor (the last recorded revision). Call it in one transaction, so that
+ * the revisions and the cursor commit together.
+ */
 export function appendInTransaction(parts: WriteParts, batch: AppendBatch): AppendResult {
   const { statements, owners, epochs, rows, summaries, tally, counters, chain } = parts
   const clusterId = batch.cluster.id

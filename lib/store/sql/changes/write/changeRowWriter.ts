@@ -74,7 +74,7 @@ export function createChangeRowWriter(
   }
 
   return {
-    /** Prefetches the keys, labels and values for `insert`. One query per change would cost more than the insert. */
+    /** Prefetches the keys, labels and values for `insert`, because a query per change costs more than its insert. */
     *prepare(clusterId: number, epochId: number, changes: readonly ChangeInput[]): Iterable<Keyed<ChangeInput>> {
       for (let from = 0; from < changes.length; from += prefetchBatchSize) {
         yield* prepare(clusterId, epochId, changes.slice(from, from + prefetchBatchSize))

@@ -10,9 +10,9 @@ import type { WriteParts } from './append'
 import { readStagedRows } from './stagedRows'
 
 /**
- * Makes the rows that a resync stored above the cursor part of the history. One transaction stores their times, records
- * the gap and advances the cursor. The rows can total gigabytes, so they are first hashed in small batches, which lets
- * member polling continue. An interruption leaves the rows unchanged.
+ * Completes a resync (a new read of all keys). Its rows above the cursor (the last recorded revision) join the history.
+ * One transaction stores their times, records the gap and advances the cursor. The rows can total gigabytes, so they
+ * are first hashed in small batches, which lets member polling continue. An interruption leaves the rows unchanged.
  */
 
 export interface ResyncEnd {

@@ -6,8 +6,8 @@ import type { WriteParts } from './append'
 import { newestRows } from './liveKeys'
 
 /**
- * Stores one page of a resync, which reads all keys again. Rows above the cursor are not part of the history until
- * `finishResync` runs. Storing a page twice is safe, even with different ordinals, because existing rows are skipped.
+ * Stores one page of a resync, which reads all keys again. Rows above the cursor (the last recorded revision) join the
+ * history in `finishResync`. Existing rows are skipped, so a page can be stored twice, even with different ordinals.
  */
 export function appendResyncInTransaction(
   parts: WriteParts & { keys: KeyWriter },

@@ -7,7 +7,7 @@ import { int, int64 } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 import type { Yielder } from '../../engine/yielder'
 
-/** The rows that a resync staged above the cursor, with times that never decrease as revisions increase. */
+/** The rows that a resync stored above the last recorded revision. Their times never decrease as revisions increase. */
 export interface StagedRows {
   /** Null if no rows are staged. */
   readonly first: { readonly revision: bigint; readonly ms: number } | null
