@@ -17,7 +17,7 @@ import { createPurgedDigests } from './purgeEntry'
 export interface LinkPlan {
   readonly seq: number
   readonly epoch: LinkEpoch
-  /** The link's body at planning time. Writing compares it, because retention can replace the link in between. */
+  /** The link's body at planning time. The purge checks it before writing, because retention may replace the link. */
   readonly body: string | null
   readonly replaced: readonly (ChainPosition & PurgedFields)[]
   readonly checksums: readonly number[]

@@ -4,8 +4,8 @@ import { parseStored, unchecked } from '../engine/columns'
 import type { Cell, Statements } from '../engine/statements'
 
 /**
- * A purge does not change a link's hash, so the chain and any saved hashes stay valid. Instead, the link points to a
- * later `purge` link, which stores the digest of the redacted changes.
+ * A purge redacts stored changes, but keeps the hash of each hash chain link, so the chain and saved hashes stay valid.
+ * Each affected link points to a later `purge` link, which stores the digest of the redacted changes.
  */
 
 const entryShape = z.strictObject({

@@ -12,8 +12,8 @@ interface NewSummary {
 }
 
 /**
- * Gives changes new summaries, and removes texts that no change uses any more from pages and search filters. A new text
- * gets a new ID, because readers cache pages. Runs inside a transaction. `changes` are ascending.
+ * Gives changes new summaries, and removes unused texts from summary pages and search filters. A new text gets a new
+ * ID, because readers cache pages. Call it inside a transaction, with `changes` in ascending order of revision.
  */
 export function replaceSummaries(statements: Statements, epochId: number, changes: readonly NewSummary[]): void {
   const here = 'epoch_id = ? AND revision = ? AND ordinal = ?'
