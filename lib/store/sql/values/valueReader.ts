@@ -26,7 +26,7 @@ export function createValueReader(statements: Statements, cacheBytes: number) {
   const select = statements.select(valueColumns).from('value WHERE id = ?')
   const small = `value WHERE length(bytes) <= ${fetchedBytes}`
   const own = () => statements.select(valueColumns).from(`${small} AND id ${dialect.inIntegers}`)
-  /** Selects values and, recursively, the values that they are deltas of. Prepared lazily, as SQLite rejects it. */
+  /** Selects values and, recursively, their delta sources. SQLite rejects this SQL, so it is prepared on demand. */
   const closure = () =>
     statements
       .select(
@@ -131,7 +131,6 @@ function decodeRecord(record: ValueRecord, decoded: ReadonlyMap<number, StoredVa
   return { id: record.id, raw, hash: record.hash, depth: depthOver(base, aid) }
 }
 
-/** The depth of a value that is encoded against these sources. */
 export function depthOver(base: StoredValue | null, aid: StoredValue | null): number {
   return Math.max(base?.depth ?? -1, aid?.depth ?? -1) + 1
 }

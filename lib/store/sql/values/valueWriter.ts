@@ -55,7 +55,7 @@ const keyCacheBytes = 32 * 1024 * 1024
 const familyCacheBytes = 8 * 1024 * 1024
 const changeTypeCacheBytes = 16 * 1024 * 1024
 const readCacheBytes = 8 * 1024 * 1024
-/** Larger values are not used to compress other keys. They rarely resemble them, and would flood the cache. */
+/** Larger values are not used to compress other keys' values. They are rarely similar, and would flood the cache. */
 const sharedLimitBytes = 128 * 1024
 /**
  * The maximum lengths of delta chains (ADR 0004). A chain through one key's versions can be long, because these are
@@ -70,7 +70,7 @@ const largeBytes = 64 * 1024
 const largeDepth = 16
 /** Only this many values with the same hash are compared. More collisions can only come from crafted values. */
 const candidateLimit = 4
-/** Smaller deltas are not indexed for deduplication. The entry would be as large as the delta and cost a page write. */
+/** Smaller deltas get no deduplication index entry, which would be as large as the delta and cost a page write. */
 const indexedFromBytes = 32
 
 const valueRows: Insert = {
@@ -225,7 +225,7 @@ export function createValueWriter(statements: Statements): ValueWriter {
   return writer
 }
 
-/** The cache keys under which similar values are found. `groupChange` is the type of change. The most specific key wins. */
+/** The cache keys for finding similar values. The `Change` keys include the type of change. The most specific wins. */
 type SimilarityKeys = Readonly<Record<'familyChange' | 'groupChange' | 'family' | 'group', string>>
 
 function similarityKeysOf({ group, family, changeType }: ValueContext): SimilarityKeys {
