@@ -22,7 +22,7 @@ import type { ValueReader } from '../values/valueReader'
 import { epochIdOf } from './derivedWriter'
 import { insightsColumn, keyNameColumns, ownedColumns, rolloutColumns, stepColumns } from './workloadColumns'
 
-/** The reads that workload derivation performs on the writer's connection. */
+/** The reads for workload derivation, which computes workload state from changes. They use the writer's connection. */
 
 type Reads = Omit<WorkloadWriter, 'writeDerived' | 'rewindDerived'>
 
@@ -186,7 +186,7 @@ export function createDerivationReader(parts: {
   }
 
   /**
-   * Returns the lowest revision at which a resync inserted a change or a gap into the past, since chain link `seq`.
+   * Returns the lowest revision at which a resync added a past change or gap after hash chain link number `seq`.
    * The last change before a gap counts even if the filter excludes it, because the gap starts at that change's time.
    */
   function lateFrom(

@@ -40,7 +40,7 @@ export class PageCollector {
     sectionCounts: { notConverged: 0, other: 0, withInsight: 0, converged: 0 },
   }
   readonly #kept: Ranked[] = []
-  /** The end of the page so far. An object that sorts after it is dropped at once. */
+  /** The last object of the page so far. Any object that sorts after it is dropped at once. */
   #last: Ranked | undefined
 
   constructor(private readonly query: TrackedQuery) {}

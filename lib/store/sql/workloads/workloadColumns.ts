@@ -35,7 +35,7 @@ export const insightsAt = (keyId: string, epochId: string, revision: string) =>
     insightsOfText,
   )
 
-/** Older rows have no health, and cannot be derived again once pruned. Their health is mapped from their status. */
+/** Older rows have no health, so it is mapped from the status. Rows of pruned history cannot be derived again. */
 const healthSql = 'coalesce(s.health, CASE WHEN s.status = 3 THEN 1 WHEN s.status > 3 THEN 4 ELSE s.status END)'
 
 export const needsAttentionSql = `${healthSql} IN (${healthCodes.filter(needsAttention).map((one) => codeOf(healthCodes, one))})`
