@@ -114,8 +114,8 @@ export function createSampleMaintenance(statements: Statements, write: <T>(work:
     if (rolledMs === null) return 0
     const [name, before] = [`dropped:${level}`, Math.min(nowMs - keptMs, rolledMs)]
     if (Math.abs(before - (mark(name) ?? Number.NEGATIVE_INFINITY)) < dropEveryMs) return 0
-    // Set the mark before deleting, so that readers switch to the next level first.
-    // This does not use `moveMark`, because a clock correction must be able to lower the mark.
+    // Set the progress marker before deleting, so that readers switch to the next level first.
+    // This does not use `moveMark`, because a clock correction must be able to lower the marker.
     write(() => statements.upsert('upkeep', 'name', 'value').run(name, before))
     const dropped = await inBatches(seriesPerBatch.rolled, (ids, clusterId) =>
       pages.drop(ids, level, before, level === 0 ? keptRaw(clusterId) : -1),

@@ -2,7 +2,7 @@ import { packSamples, unpackSamples } from '../../samples/samplePage'
 import { blob, bytesOf, int, mapped, type RowOf, type RowShape, real } from '../engine/columns'
 import type { BoundSelect, Select, Statements } from '../engine/statements'
 
-/** Includes `fromMs` and excludes `toMs`. */
+/** Includes `fromMs` and excludes `toMs`. `level` is 0 for raw samples, or a rollup's bucket width in seconds. */
 export type SampleRange = [seriesId: number, level: number, fromMs: number, toMs: number]
 
 const rawColumns = { tMs: int, value: real, spanMs: int, histogram: blob.orNull }
@@ -178,7 +178,6 @@ function pageOf(level: number, startMs: number, rows: readonly SampleRow[]): Buf
   return packSamples({ columns, histograms: rows.map(({ histogram }) => histogram) })
 }
 
-/** Returns the rows of a page from `fromMs` up to, but not including, `toMs`. */
 function rowsOfPage(level: number, page: Page, fromMs: number, toMs: number) {
   const { columns, histograms } = unpackSamples(page.samples)
   const rows: SampleRow[] = []

@@ -21,7 +21,7 @@ const aggsOf: Readonly<Record<SampleKind, readonly Agg[]>> = {
 }
 /** The number of series per batch grows while batches return fewer than `rowsPerBatch` rows. */
 const [minSeries, maxSeries, rowsPerBatch] = [3, 48, 1_000]
-/** A series with at most `shortMs` to read has few rows, so many fit in one batch. Live readers ask for such series. */
+/** Live readers request at most `shortMs` of each series. Such a read has few rows, so many series fit in one batch. */
 const [shortMs, maxShortSeries] = [120_000, 500]
 
 /** A time range and the level (raw samples or one of the rollups) that it is read from. */
