@@ -14,7 +14,7 @@ export const limitOf = ({ kind }: LogEntry): number => (kind === 'other' ? 100 :
 
 const sizeTiers = [100_000, 1_000_000, 10_000_000]
 
-/** The tier is the log level for kind `other`, and else a size class, so small requests cannot crowd out large ones. */
+/** Kind `other` is tiered by log level. The rest are tiered by size, so small requests cannot hide large ones. */
 export function tierOf({ kind, level, fields }: LogEntry): number {
   if (kind === 'other') return logLevels.indexOf(level)
   const bytes = Math.max(fields.responseBytes ?? 0, fields.requestBytes ?? 0)

@@ -4,7 +4,7 @@ import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
 const rowsPerStep = 2_000
-/** These explain why a member stopped or started, so the size limit removes them last, together with errors. */
+/** The size limit removes these kinds and errors last, because they explain why a member stopped or started. */
 const lifecycleKinds: readonly LogKind[] = ['starting', 'signal', 'stopped', 'process-exited']
 const isRoutine = `level < ${logLevels.indexOf('error')} AND kind NOT IN ('${lifecycleKinds.join("', '")}')`
 
