@@ -20,7 +20,7 @@ export const hasClusterSchemas = (db: Database): boolean => db.engine === 'postg
 export const hasCitus = (db: Database): boolean =>
   db.prepare("SELECT 1 FROM pg_extension WHERE extname = 'citus' AND current_schema() = 'public'").get() !== undefined
 
-/** Returns whether the database uses a schema per cluster. A new one does if it has the Citus extension. */
+/** Returns whether the database uses a schema per cluster. A new database gets that layout if Citus is installed. */
 export function chooseLayout(db: Database): boolean {
   if (db.engine !== 'postgresql' || !hasCitus(db)) return hasClusterSchemas(db)
   db.writeTransaction(() => {

@@ -11,7 +11,7 @@ const coordinatorTables = new Set([
   'channel', 'channel_health', 'notification', 'notification_alert', 'notify_group', 'notify_state', 'silence',
 ])
 
-/** `upkeep` is in both places, because it has the heartbeats of collectors and the progress of a cluster's maintenance. */
+/** `upkeep` is in both places. The coordinator's has collector heartbeats, and a cluster's has maintenance progress. */
 const isIn = (place: TableLocation, table: string): boolean =>
   table === 'upkeep' || coordinatorTables.has(table) === (place === 'coordinator')
 
