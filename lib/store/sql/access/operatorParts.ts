@@ -18,7 +18,6 @@ export function operatorParts(db: Database, path: string, clock: Clock) {
     clock,
     /** The current time for leases. It comes from the database server if there is one, because host clocks differ. */
     leaseMs: () => db.serverMs() ?? clock.nowMs(),
-    /** Runs `work` in a write transaction. Throws UNREACHABLE if the database stays busy. */
     write<T>(work: () => T, cluster?: number): T {
       try {
         return db.writeTransaction(work, cluster)
