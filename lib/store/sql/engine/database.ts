@@ -8,7 +8,7 @@ import type { StoreUsage } from '../../interfaces/retention'
 export type SharedLock = 'words' | 'pulses' | 'metadata'
 
 /**
- * The transaction scope for process heartbeats. A transaction scope is a number for the rows that may be written.
+ * The transaction scope for process heartbeats. A scope is a number that identifies the rows a transaction may write.
  * PostgreSQL runs transactions of different scopes concurrently. A cluster's history uses the cluster ID as its scope.
  */
 export const HEARTBEAT_SCOPE = 0
@@ -16,8 +16,6 @@ export const HEARTBEAT_SCOPE = 0
 export const METADATA_SCOPE = -1
 /** The scope for a cluster's lease, member states and samples. It is separate, so history writes cannot delay it. */
 export const statusScope = (clusterId: number): number => -1 - clusterId
-
-/** The synchronous database interface of the store. engine/sqlite.ts and engine/postgresql implement it. */
 
 /** One value of a row. Integers are numbers, or bigint if the statement was prepared with `bigIntegers`. */
 export type Cell = bigint | number | string | Uint8Array | null
@@ -43,6 +41,7 @@ export interface Insert {
 
 export type BoundStatement = readonly [statement: Statement, ...values: unknown[]]
 
+/** The synchronous database interface of the store. engine/sqlite.ts and engine/postgresql implement it. */
 export interface Database {
   readonly engine: 'sqlite' | 'postgresql'
   readonly open: boolean

@@ -14,7 +14,7 @@ export interface Select<T> {
 
 /** A statement and a value for each of its placeholders. */
 export type BoundSelect<T = Row> = readonly [select: Select<T>, ...values: unknown[]]
-/** Writes one row. `run` takes a value for each column. `save` takes the fields that are named after them in camel case. */
+/** Writes one row. `run` takes a value per column. `save` takes an object with the column names in camel case. */
 type RowWrite = Pick<Statement, 'run'> & { save(row: object): ReturnType<Statement['run']> }
 
 type Results<Q> = { -readonly [At in keyof Q]: Q[At] extends BoundSelect<infer T> ? T[] : never }

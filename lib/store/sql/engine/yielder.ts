@@ -6,7 +6,6 @@ export type Yielder = ReturnType<typeof createYielder>
 export function createYielder() {
   let sinceMs = performance.now()
   return {
-    /** Yields to the event loop if `maxBlockMs` has passed since the last yield. Otherwise resolves immediately. */
     async next(): Promise<void> {
       if (performance.now() - sinceMs < maxBlockMs) return
       await new Promise(setImmediate)

@@ -69,8 +69,8 @@ function cellsOf(rows: Iterable<readonly unknown[]>, bigIntegers: boolean): Cell
 }
 
 /**
- * Serves one store's connection in the connection thread. Statements without a result are pipelined. The first one that
- * fails is reported in the next response, and its transaction is rolled back.
+ * Serves one store's connection in the driver thread (thread.ts). Statements without a result are pipelined. The first
+ * one that fails is reported in the next response, and its transaction is rolled back.
  */
 export function serveConnection(options: DriverSettings): void {
   const { url, schema, readOnly, lockTimeoutMs, completed, responses } = options

@@ -2,7 +2,7 @@ import { AppError } from '@/lib/core/errors'
 import type { Row } from '../database'
 import { schemaOf } from './messages'
 
-/** A failure that takes this long counts as a timeout. A refused connection fails faster than a silent host. */
+/** A failure that takes this long counts as a timeout. A refused connection fails sooner, and does not count. */
 const slowMs = 1_000
 const avoidMs = 30_000
 
