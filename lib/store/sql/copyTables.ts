@@ -24,7 +24,7 @@ export function notEmptyError(name: string): AppError {
   return badRequest('to', `${name} already contains etcdscope data. Specify an empty database.`)
 }
 
-/** `copyRest` copies the tables missing from `to.tables()`, in the same snapshot. With it, a copy cannot be resumed. */
+/** `copyRest` copies the tables that `to.tables()` lacks, in the same snapshot. Such a copy cannot be resumed. */
 export function copyTables(from: Database, to: Database, name: string, copyRest?: () => void): void {
   const tables = [...to.tables()]
     .filter(({ table }) => !table.startsWith('_') && !table.startsWith('sqlite_'))

@@ -15,7 +15,7 @@ interface Waiting {
   readonly failed: (error: unknown) => void
 }
 
-/** Limits how long a PostgreSQL transaction holds the lock on the change counters, for which history writers wait. */
+/** Limits how long a PostgreSQL transaction locks the change counters, because that lock blocks history writers. */
 const maxWritesPerCommit = 64
 
 /** The writes of different clusters share a transaction too. `write` receives the cluster of the first one. */

@@ -102,7 +102,7 @@ export async function upgradeDatabase(options: WriterOptions): Promise<void> {
 const heartbeatPrefix = 'collector '
 const keyCheck = 'fingerprint key'
 
-/** Caches the values that derivation has just read, because a key's next version is encoded against one of them. */
+/** Caches the values that workload derivation has read, because a key's next version is a delta against one of them. */
 const derivationCacheBytes = 8 * 1024 * 1024
 
 export function createWriter(db: Database, path: string, clock: Clock): StoreWriter {
@@ -131,10 +131,10 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     values: createValueReader(statements, derivationCacheBytes),
   })
 
-  /** Converts a local time to the database server's clock, which leases use because host clocks differ. */
+  /** Converts a local time to the database server's clock. Leases use that clock, because host clocks differ. */
   const toServerTime = (nowMs: number) => Math.round(nowMs + (db.serverMs() ?? clock.nowMs()) - clock.nowMs())
 
-  /** Runs a transaction (see `Database.writeTransaction`). A rollback clears the caches, which may hold its rows. */
+  /** Runs `Database.writeTransaction`. A rollback clears the caches, because they may contain rolled-back rows. */
   function write<T>(work: () => T, scope?: Pick<ClusterRef, 'id'>): T {
     try {
       return db.writeTransaction(() => {
@@ -335,8 +335,8 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
       const id = found
       statements.run('UPDATE cluster SET source = ?, demo = ? WHERE id = ?').run(source, demo ? 1 : 0, id)
       if (!chain.isEmpty(id)) return id
-      // The chain is empty, so the history predates the chain, or the cluster is new and has its own schema.
-      // In the second case, its row already exists but its first epoch does not.
+      // An empty hash chain has two causes. Either the history predates the chain, or the cluster is new and has its
+      // own schema. In the second case, the `cluster` row already exists but the first epoch does not.
       if (db.clusterId === null || epochs.query(id)[0].get(id)) adoptHistory(statements, chain, { id, name })
       else startHistory({ id, name })
       return id
