@@ -14,8 +14,8 @@ import { historyFor, subjectOf, symptomOf } from './explain'
 import { type ExplainPoint, keyTextOf, type ObjectHistory } from './objectHistory'
 
 /**
- * Lists what broke because of a change. It explains each object that had a problem afterwards, and keeps those whose
- * causes include the change. A change's effects therefore always agree with the explanations of those objects.
+ * Lists what broke because of a change. Each object that had a problem after the change is explained, and is listed if
+ * its causes include the change. The list therefore always agrees with the explanations of those objects.
  */
 
 type Effects = ResponseOf<'effects'>
@@ -27,13 +27,13 @@ interface Candidate {
   readonly atMs: number
 }
 
-/** Problems that begin later than this are not searched for. */
+/** Problems that begin more than this long after the change are not searched for. */
 const horizonMs = 86_400_000
 /** The time that a problem takes to appear fully in an object's status and Events. */
 const settleMs = 600_000
 const maxCandidates = 60
 const maxDeletions = 20
-/** These resources have no derived health. They are examined if a Service changed or has no ready endpoints. */
+/** etcdscope tracks no health for these resources. They are examined if a Service changed or has no ready endpoints. */
 const dependents = ['mutatingwebhookconfigurations', 'validatingwebhookconfigurations']
 
 export async function effects(scope: Scope, input: InputOf<'effects'>): Promise<Effects> {
@@ -166,7 +166,7 @@ async function candidatesAfter(history: ObjectHistory, row: ChangeRow) {
   }
 }
 
-/** Returns when to examine an object: during its longest problem since `fromMs`, and at `untilMs` if one remains. */
+/** Returns when to examine an object: during its longest problem since `fromMs`, and at `untilMs` if still broken. */
 function problemTimes({ steps }: StatusLane, fromMs: number, untilMs: number): number[] {
   const spans = steps
     .map((step, index) => ({ step, endMs: steps[index + 1]?.atMs ?? untilMs }))

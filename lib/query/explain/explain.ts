@@ -85,7 +85,7 @@ export async function explainDenial(scope: Scope, cluster: ClusterRow, point: Ex
 }
 
 export async function subjectOf(history: ObjectHistory, key: string, revision: bigint) {
-  // Fall back to the latest version. A workload first recorded by a list can have a later revision than its Pod.
+  // Fall back to the latest version. If a workload was found by listing all objects, its Pod can be recorded first.
   const row = (await history.rowAt(key, revision)) ?? (await history.rowAt(key, history.now.revision))
   const version =
     row && (await history.at(key, row.op === 'delete' ? row.revision - 1n : maxBigInt(revision, row.revision)))
@@ -153,7 +153,7 @@ async function recentChanges(history: ObjectHistory, { subject, since }: ObjectF
     keys.map((key) => history.changes({ ...filter, key: bytesOfText(key) }, maxRecentChanges)),
   )
   const newestFirst = (a: ChangeRow, b: ChangeRow) => Number(b.revision - a.revision)
-  // Probable causes come first, so that the limit drops other changes instead, even newer ones.
+  // Put the probable causes first, so that `maxRecentChanges` cuts off other changes instead, even newer ones.
   const all = [...history.suspects, ...lists.flat().sort(newestFirst)].filter((row) => !history.isRelisted(row))
   const rows = [...new Map(all.map((row) => [row.revision, row])).values()].slice(0, maxRecentChanges).sort(newestFirst)
   const byOf = await authorsOf(history.scope, history.cluster, rows)

@@ -4,9 +4,9 @@ import { lastBreakOf } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
 import type { ObjectChange, ObjectVersion } from './version'
 
-/** Lets one rule call another. Rules are recursive, so these calls go through `history.rules`. */
+/** Helpers with which one rule calls another. The calls go through `history.rules` to avoid circular imports. */
 
-/** The chain that ends with a change. If a controller made the change, the chain starts with what it reacted to. */
+/** Returns the causes that lead to a change. A controller's change is traced back to the change that triggered it. */
 export const originOf = async (history: ObjectHistory, change: ObjectChange | null | undefined): Promise<Chain> =>
   change == null ? noCause : history.rules.traceChange(history, change)
 
@@ -16,7 +16,7 @@ export const podsProblemOf = (
   at: bigint,
 ): Promise<ObjectFinding | null> => history.rules.podsFinding(history, workload, at)
 
-/** Returns a Service's problem. It checks each Service only once, as two applications can call each other. */
+/** Returns a Service's problem, or null if it was already checked. Applications that call each other would loop. */
 export async function backendProblemOf(history: ObjectHistory, namespace: string, name: string, at: bigint) {
   const id = `${namespace}/${name} ${at}`
   if (history.followed.has(id)) return null

@@ -17,9 +17,9 @@ export interface KeySource {
   readonly isPrefix?: boolean
   /** Skips status writes, which are most of a workload's versions. */
   readonly isSpecOnly?: boolean
-  /** Ignores later versions, such as templates that a Pod was not created from. */
+  /** Versions after this revision are ignored, such as templates that were written after a Pod was created. */
   readonly until?: bigint
-  /** Does not undo changes up to this revision. */
+  /** The search undoes only changes after this revision. */
   readonly after?: bigint
 }
 
@@ -32,7 +32,7 @@ const maxUndone = 1_000
 const pageSize = 24
 const specWrites: readonly Significance[] = ['spec', 'metadata']
 const allWrites: readonly Significance[] = [...specWrites, 'status']
-/** Limits a search of a large prefix that includes status writes, because no index covers such a search. */
+/** How far back to search a large prefix if status writes are included. No database index covers such a search. */
 const maxScannedRevisions = 300_000n
 
 export const specOf = ({ key }: { readonly key: string }): KeySource => ({ key, isSpecOnly: true })
@@ -44,7 +44,7 @@ export async function readObjectChange(history: ObjectHistory, row: ChangeRow): 
   return { key, revision: row.revision, atMs: row.atMs, row, before, after }
 }
 
-/** The change that made the condition true. Null if it is false at the revision, or if that change was not recorded. */
+/** Returns the change that made `isBroken` true. Null if nothing is broken at `revision` or the change is unknown. */
 export async function lastBreak(
   history: ObjectHistory,
   sources: readonly KeySource[],
@@ -80,7 +80,10 @@ export async function onsetOf(
   return found?.after ?? version
 }
 
-/** Like {@link lastBreak}, but may return a change found by a re-list, which dates a state but is never its cause. */
+/**
+ * Like {@link lastBreak}, but may return a change that was found by listing all objects again. Such a change shows when
+ * a state began. It is never a cause, because it may combine several writes.
+ */
 export async function firstSeen(
   history: ObjectHistory,
   sources: readonly KeySource[],
@@ -128,7 +131,7 @@ export async function firstSeen(
     cursor.isDone = cursor.rows.length < pageSize
     cursor.to = (cursor.rows.at(-1)?.revision ?? 0n) - 1n
     if (isScan && cursor.isDone) floor = revision - maxScannedRevisions
-    // Concurrent reads share a round trip, and the loop below then finds them in the cache.
+    // Prefetch the previous versions in one database round trip. The loop below then finds them in the cache.
     await Promise.all(cursor.rows.map((row) => history.rowAt(keyTextOf(row), row.revision - 1n)))
   }
 

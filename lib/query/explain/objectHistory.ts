@@ -35,7 +35,7 @@ interface Listed {
 }
 const listedByScope = new WeakMap<Scope, Listed>()
 
-/** Returns the cache of listed objects. A request's explanations share it, as each can list thousands of Nodes. */
+/** Returns the cache of listed objects. All explanations of a request share it, as each can list thousands of Nodes. */
 export function listedBy(scope: Scope): Listed {
   const listed = listedByScope.get(scope) ?? { versions: new Map(), reads: 0 }
   listedByScope.set(scope, listed)
@@ -152,8 +152,8 @@ export class ObjectHistory {
   }
 
   /**
-   * Whether a missing key proves that the object did not exist. It does not if the resource is hidden from the caller,
-   * or is not recorded.
+   * Whether a missing key proves that the object did not exist. A missing key proves nothing if the resource is hidden
+   * from the caller or is not recorded.
    */
   async canSee(resource: string, namespace: string | null): Promise<boolean> {
     const hasAny = (prefix: string) =>
@@ -180,7 +180,8 @@ export class ObjectHistory {
 
   /**
    * Whether a version was found by listing all objects again. If so, it may combine several changes by unknown authors.
-   * An event from a lagging API server watch also has the origin `resync`, but it is a single change outside any gap.
+   * The origin `resync` alone does not show this. A single change from a lagging API server watch has that origin too,
+   * but is outside any gap in the history.
    */
   isRelisted(row: ChangeRow): boolean {
     if (row.origin !== 'resync') return false

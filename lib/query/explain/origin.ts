@@ -12,7 +12,7 @@ import { taintCause } from './rules/nodeState'
 import { soleCause, suspectsIn } from './suspects'
 import type { ObjectChange, ObjectVersion } from './version'
 
-/** A controller reacts to its owner's change within this time. */
+/** A controller is assumed to react to a change, such as an edit of an object's owner, within this time. */
 const reactionMs = 120_000
 
 /** Traces a controller's write back to the change that triggered it. Any other change is its own root cause. */
@@ -77,7 +77,7 @@ async function ownerCause(history: ObjectHistory, change: ObjectChange): Promise
     const isBroken = isReplaced(owner.object) ? isReplaced : hasSameSize
     return originOf(history, await lastBreakOf(history, specOf(owner), revision, isBroken))
   }
-  // Ignore owner edits from before the controller's previous write of this object, as it has already handled them.
+  // The controller has already handled the owner's edits from before its previous write of this object. Ignore them.
   const since = await history.revisionBefore(change, reactionMs)
   const previous = change.before && (await editsOf(history, after.key, since, revision - 1n)).at(-1)
   const edits = await suspectsIn(history, owner.key, previous?.revision ?? since, revision, (object) => object?.spec)

@@ -88,7 +88,7 @@ export async function templateSourceOf(
   const isOutdated =
     owner !== null && owner.key !== workload.key && !hasSameTemplate(owner.object, current?.object ?? null)
   const until = isOutdated ? await createdAt(history, owner) : created
-  // After a re-list, the workload can have a later revision than its Pod. The range must still include it.
+  // If a workload was found by listing all objects, its Pod can be recorded first. `until` must include the workload.
   const first = await createdAt(history, workload)
   return { key: workload.key, isSpecOnly: true, until: maxBigInt(until, first) }
 }
@@ -108,7 +108,7 @@ function findTracked(history: ObjectHistory, { key }: ObjectVersion) {
   )
 }
 
-/** The derived health of a workload up to the revision, oldest first. Empty if the object is not tracked. */
+/** Returns a workload's health transitions up to `to`, oldest first. Empty if etcdscope does not track its health. */
 export async function healthStepsOf(
   history: ObjectHistory,
   workload: ObjectVersion,
@@ -131,7 +131,7 @@ export function podsOf(
 ): Promise<PodLifetime[]> {
   return history.cached(`pods ${from} ${to} ${workload.key}`, async () => {
     const { scope, cluster, now } = history
-    // A ReplicaSet or Job with an owner has no records of its own, so use those of the owner.
+    // The Pods of an owned ReplicaSet or Job are tracked under its owner, so look them up there.
     const own = await findTracked(history, workload)
     const tracked = own ?? (await findTracked(history, await workloadOf(history, workload, to)))
     if (tracked === null) return []

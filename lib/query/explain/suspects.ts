@@ -70,7 +70,7 @@ export async function limitRangeEdits(
   return lastingChanges(await Promise.all(rows.map((row) => readObjectChange(history, row))), project)
 }
 
-/** Blames the only suspect. Several suspects are listed as recent changes instead. */
+/** Blames the suspect if there is exactly one. If there are several, the response lists them as recent changes. */
 export async function soleCause(history: ObjectHistory, suspects: readonly (ObjectChange | null)[]): Promise<Chain> {
   const distinct = [...new Map(suspects.filter((one) => one !== null).map((one) => [one.revision, one])).values()]
   if (distinct.length === 1) return originOf(history, distinct[0])
@@ -80,7 +80,7 @@ export async function soleCause(history: ObjectHistory, suspects: readonly (Obje
 
 const isIndex = (part: string) => /^\[\d+\]$/.test(part)
 
-/** Whether one field path contains the other. A list index matches any name, as both may mean the same element. */
+/** Whether one field path is a prefix of the other. A list index matches any name, as both may mean one element. */
 const overlap = (a: Difference, b: Difference) =>
   a.path.every((part, index) => {
     const other = b.path[index] ?? part

@@ -17,7 +17,7 @@ import type { PodRejection } from './rejection'
 import { webhookFailureCause } from './webhookFailure'
 import { interceptionStart, webhookEdits, webhooksOf, workloadParts } from './webhookMatch'
 
-/** Explains why the API server rejects the objects that a workload creates. Its message selects the rule. */
+/** Explains why the API server rejects the objects that a workload creates. The error message selects the rule. */
 
 type Rule = (history: ObjectHistory, rejection: PodRejection, names: readonly string[]) => Promise<Chain>
 

@@ -12,7 +12,7 @@ import { policyOrTemplate } from './policy'
 import type { PodRejection } from './rejection'
 import { coversCreation } from './webhookMatch'
 
-/** Explains a denial by a ValidatingAdmissionPolicy. Its CEL is not evaluated, but it shows which fields can matter. */
+/** Explains a denial by a ValidatingAdmissionPolicy. The CEL is not run, only searched for the fields that it reads. */
 
 /** The field paths that the expressions read from `params`. A path ends before a method call or a computed index. */
 const parameterPaths = (code: string): string[][] =>

@@ -90,7 +90,7 @@ async function metricsCause(history: ObjectHistory, autoscaler: ObjectVersion, a
   return outage === null ? noCause : chainTo(outage)
 }
 
-/** Reports a workload that was scaled below its autoscaler's minimum, as by a manifest that omits `replicas`. */
+/** Reports a workload scaled below its autoscaler's minimum, for example by a manifest that omits `replicas`. */
 export async function belowMinimumFinding(
   history: ObjectHistory,
   workload: ObjectVersion,

@@ -14,7 +14,7 @@ export const latentMs = 3_600_000
 
 const consumers = [...workloadResources, 'replicasets', 'jobs', 'pods']
 
-/** Whether the workload was ever healthy after its creation. If not, its creation can be the cause. */
+/** Whether the workload was ever healthy. If it was not, the creation of the workload can be the cause. */
 async function wasHealthy(history: ObjectHistory, workload: ObjectVersion, at: bigint): Promise<boolean> {
   const created = await createdAt(history, workload)
   const steps = await healthStepsOf(history, workload, at)

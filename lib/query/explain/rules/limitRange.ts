@@ -40,7 +40,7 @@ export async function resourceBreak(
   return change !== null && change.revision > (admitted ?? 0n) ? change : null
 }
 
-/** Blames `change` if the workload ever had a Pod. Otherwise, the workload's own creation can be the cause too. */
+/** Blames `change`, if any. If the workload never had a Pod, the creation of the workload can be the cause instead. */
 const blame = (history: ObjectHistory, rejection: PodRejection, change: ObjectChange | null): Promise<Chain> =>
   change !== null && rejection.admitted !== null
     ? originOf(history, change)

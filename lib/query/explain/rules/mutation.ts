@@ -19,8 +19,8 @@ import { type Admitted, interceptionStart, intercepts, webhooksOf } from './webh
 const minCollisions = 3
 
 /**
- * Finds the changes after the revision `after` that made a mutating webhook intercept the object. If `after` is 0, the
- * result is empty unless history has such a change for every matching webhook.
+ * Finds the changes after revision `after` that made a mutating webhook intercept the object. If `after` is 0 and such
+ * a change is not recorded for one of the matching webhooks, the result is empty.
  */
 async function webhookStarts(history: ObjectHistory, admitted: Admitted, after: bigint, at: bigint) {
   const namespace = await history.get('namespaces', null, admitted.namespace ?? '', at)

@@ -7,7 +7,7 @@ import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import type { ObjectChange, ObjectVersion } from '../version'
 
-/** Explains Node failures, cordons and taints. No edit causes a failure, so it is a root cause without an author. */
+/** Explains Node failures, cordons and taints. A Node failure is a root cause with no author, as no edit causes it. */
 
 const pressures = ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'NetworkUnavailable']
 

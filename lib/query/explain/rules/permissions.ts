@@ -70,7 +70,7 @@ export async function denialFinding(
     const chain = await permissionCause(history, access, at)
     const last = chain.steps.at(-1)
     const row = last && (await history.rowAt(last.key, last.revision))
-    // A change is observed shortly after it takes effect, so its first denial can have an earlier time.
+    // Allow one second of slack. etcdscope sees a change after it takes effect, so the first denial can appear earlier.
     const first = row && requests.findLast(({ atMs }) => atMs >= row.atMs - 1_000)
     if (!row || !first) continue
     const revision = await history.revisionBefore(first, 0)

@@ -95,7 +95,7 @@ async function preemptionCause(history: ObjectHistory, victim: ObjectVersion, at
       (path) =>
         !isSame(valuesAt(podSpecOf(before?.object ?? null), path), valuesAt(podSpecOf(after?.object ?? null), path)),
     )
-  // Ignore edits from before the workload was last healthy. Their Pods were already scheduled by then.
+  // Ignore edits from before the workload was last healthy. The Pods that those edits created were already scheduled.
   const steps = await healthStepsOf(history, workload, created)
   const settled = steps.findLast(({ health }) => health === 'Healthy')?.revision ?? 0n
   const since = maxBigInt(settled, await history.revisionBefore(pod, drainMs))

@@ -24,7 +24,7 @@ export async function podSecurityCause(history: ObjectHistory, rejection: PodRej
   await history.canSee('namespaces', null)
   const key = history.keyOf('namespaces', null, rejection.workload.namespace ?? '')
   const present = labelIn((await history.at(key, at))?.object, 'enforce')
-  // The `enforce` levels that reject the Pod. `present` counts even if unset, as the cluster default then applies.
+  // The `enforce` levels that reject the Pod. The current label is one, even if unset: the cluster default applied.
   const rejecting = [present, 'restricted', ...(baselineViolations.test(rejection.message) ? ['baseline'] : [])]
   return policyOrTemplate(history, rejection, {
     start: await lastBreakOf(history, specOf({ key }), at, (object) => rejecting.includes(labelIn(object, 'enforce'))),

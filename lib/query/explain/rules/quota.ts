@@ -55,7 +55,7 @@ export async function quotaCause(
     namespaces: [workload.namespace ?? ''],
   })
 
-  /** Whether the Pod exceeded the quota right after this change. `status.used` comes from the quota's next version. */
+  /** Whether the Pod exceeded the quota right after this change. The usage is read from the quota's next version. */
   async function leftNoRoom({ key, revision }: ObjectChange): Promise<boolean> {
     const [next] = await history.changes({ key: bytesOfText(key), fromRevision: revision + 1n }, 1, 'asc')
     const then = objectIn((await history.at(key, next?.revision ?? revision))?.object, 'status.used')[resource ?? '']

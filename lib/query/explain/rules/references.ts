@@ -9,7 +9,7 @@ import { templateSourceOf } from '../ownership'
 import type { ObjectVersion } from '../version'
 import { claimFinding } from './storage'
 
-/** Explains a reference to a missing object. The cause is the reference or the deletion, whichever came later. */
+/** Explains a reference to a missing object. Blames the later change: adding the reference or deleting the object. */
 
 export interface Dependency {
   readonly resource: string

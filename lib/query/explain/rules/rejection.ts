@@ -7,6 +7,6 @@ export interface PodRejection {
   readonly message: string
   /** The first rejection. */
   readonly onset: Pick<ObjectVersion, 'revision' | 'atMs'>
-  /** The creation of the last Pod that was admitted. Null if none ever was. */
+  /** The revision at which the last admitted Pod was created. Null if no Pod was ever admitted. */
   readonly admitted: bigint | null
 }

@@ -29,7 +29,7 @@ import { releaseOf } from './release'
  * these rules compare the Pod with the last one that worked, and blame a change only if it stands out.
  */
 
-/** A Pod counts as working if it stays ready this long. Without a probe, even one about to crash is briefly ready. */
+/** A Pod counts as working if it stays ready this long. A Pod without a probe is briefly ready even before a crash. */
 const provenMs = 30_000
 const programFields =
   /^(containers|initContainers|volumes|securityContext|serviceAccountName|hostNetwork|dnsPolicy|dnsConfig|hostAliases|automountServiceAccountToken|activeDeadlineSeconds)$/
@@ -76,7 +76,7 @@ async function siblingsOf(history: ObjectHistory, pod: ObjectVersion): Promise<P
   return podsOf(history, await workloadOf(history, pod, pod.revision), 0n, history.now.revision)
 }
 
-/** The changes to entries that the Pod reads, with those entries' differences. */
+/** Returns the edits of the Pod's ConfigMaps and Secrets. `found` covers only the entries that the Pod reads. */
 async function configEdits(history: ObjectHistory, pod: ObjectVersion, after: bigint) {
   const references = referencesOf(podSpecOf(pod.object)).filter(({ resource }) => resource !== 'persistentvolumeclaims')
   const byKey = groupBy(references, ({ resource, name }) => history.keyOf(resource, pod.namespace, name))
@@ -194,7 +194,7 @@ function rankOf(difference: Difference, message: string): number {
   return mentions(message, difference) ? 1 : 0
 }
 
-/** Explains an image that cannot be pulled: by the image itself if it never worked, and otherwise by the credentials. */
+/** Explains a failed image pull. Blames the image if it never worked, and otherwise the pull credentials. */
 export async function imageCause(
   history: ObjectHistory,
   pod: ObjectVersion,

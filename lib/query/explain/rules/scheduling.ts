@@ -33,7 +33,7 @@ export async function schedulingCause(history: ObjectHistory, pod: ObjectVersion
   const nodes = { key: history.keyOf('nodes', null), isPrefix: true }
   const template = await templateSourceOf(history, pod)
   const volumes = await volumeAffinities(history, pod)
-  // Cache the results. The search reevaluates after each change, which affects one of possibly thousands of Nodes.
+  // Cache the result per Node. `lastBreak` checks thousands of Nodes after each change, but only one has changed.
   const results = new Map<JsonObject, Map<JsonObject, boolean>>()
   const fitting = (spec: JsonObject, { under }: Pick<Objects, 'under'>) => {
     const known = results.get(spec) ?? new Map<JsonObject, boolean>()

@@ -60,7 +60,7 @@ async function classCause(history: ObjectHistory, claim: ObjectVersion, at: bigi
     const isDifferent = deletion?.before && deletion.before.object.provisioner !== current.object.provisioner
     return isDifferent ? originOf(history, creation) : noCause
   }
-  // If the class never existed, the cause is the creation of the claim, or of the StatefulSet that it is a part of.
+  // Blame the deletion of the class. If the class never existed, blame the creation of the claim or its StatefulSet.
   if ((await history.rowAt(key, at)) !== null) return deletionOf(history, key, at)
   const owner = (await history.all('statefulsets', claim.namespace, at)).find((one) =>
     claim.name.replace(/-\d+$/, '').endsWith(`-${one.name}`),

@@ -7,7 +7,7 @@ import type { ObjectVersion } from '../version'
 import { controllerOutageCause } from './controller'
 import { dependencyFinding } from './dependencies'
 
-/** Explains an object whose deletion has not finished: by what blocks it, or else by the request to delete it. */
+/** Explains an unfinished deletion. Blames whatever blocks the deletion, or else the request to delete the object. */
 
 /** Kubernetes removes these finalizers itself. */
 const builtInFinalizer = /^(foregroundDeletion|orphan)$|(^|\.)(kubernetes|k8s)\.io\//

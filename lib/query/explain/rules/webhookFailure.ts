@@ -24,7 +24,7 @@ interface Failure {
   readonly at: bigint
 }
 
-/** A webhook whose calls last failed longer ago than this may have recovered. */
+/** If a webhook's last failed call is older than this, the webhook may have recovered. */
 const failingMs = 300_000
 
 export async function webhookFailureCause(
@@ -111,8 +111,8 @@ export async function webhookFinding(
       (await backendFinding(history, textIn(service, 'namespace'), textIn(service, 'name'), since)) !== null
     )
       continue
-    // The audit log does not keep the error, so only an edit just before the first failure is linked to it.
-    // A new webhook often fails until its backend has started, so its creation is not blamed.
+    // The audit log does not keep the error, so an edit is blamed only if it came just before the first failure.
+    // The creation of a webhook is not blamed, because a new webhook often fails until its backend has started.
     const cause = async () => (edit?.before && first.atMs - edit.atMs <= failingMs ? originOf(history, edit) : noCause)
     return problem(
       configuration,

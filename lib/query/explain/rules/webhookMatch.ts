@@ -28,7 +28,7 @@ export function intercepts(webhook: JsonObject, admitted: Admitted, namespace: J
   )
 }
 
-/** Finds the change since which both are true: the webhook intercepts `admitted`, and `fields` are as they are now. */
+/** Finds the change since which the webhook has intercepted `admitted` and has had its current values of `fields`. */
 export function interceptionStart(
   history: ObjectHistory,
   { configuration, webhook }: { readonly configuration: ObjectVersion; readonly webhook: JsonObject },

@@ -30,7 +30,7 @@ import { noNodesFinding } from './scheduling'
 import { detachedFinding } from './service'
 import { terminatingFinding } from './terminating'
 
-/** Finds a workload's symptom. Of several, the earliest is explained, because later ones cannot have caused it. */
+/** Finds a workload's symptom. If there are several, explains the earliest, as later ones cannot have caused it. */
 
 const maxExaminedPods = 12
 /** An Event older than this is stale, because controllers retry a rejected creation at least every 17 minutes. */
@@ -110,7 +110,7 @@ export async function podsFinding(
   const ignored = ['ready', 'succeeded', ...(hasFailed ? [] : ['failed'])]
   // A terminating Pod is a problem only for a StatefulSet, which cannot replace it until it is gone.
   if (workload.resource !== 'statefulsets') ignored.push('terminating')
-  // Include Pods on failed Nodes in any phase. Such a Node reports nothing, so they can stay ready or terminating.
+  // Include Pods on failed Nodes in any phase. A failed Node reports nothing, so its Pods stay ready or terminating.
   const stranded = step?.healthReason === 'NodeNotReady' ? await podsOnFailedNodes(history, pods, at) : []
   const unready = pods
     .filter((one) => stranded.includes(one) || !ignored.includes(one.steps.at(-1)?.phase ?? ''))
@@ -151,7 +151,7 @@ export async function podsFinding(
   }
   if (step === undefined || !needsAttention(step.health)) return null
   const isStalled = step.health === 'Degraded'
-  // A health script's message is not part of `steps`, so read it from the stored record.
+  // The message of a custom resource's health script is not in `steps`, so read it from the database.
   const { scope, cluster, now } = history
   const stored = workload.resource.includes('.')
     ? await scope.reader.trackedStep(cluster, now.epoch, step.keyId, at)
