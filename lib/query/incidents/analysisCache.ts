@@ -35,9 +35,9 @@ interface Present {
 
 interface ClusterCache {
   readonly chunks: Map<number, Analysis>
-  /** Identifies the log sources. A new or imported log adds evidence to past chunks. */
+  /** Identifies the cluster's log sources. If they change, `chunks` is cleared, because a new log adds evidence. */
   logVersion: string
-  /** How far back the backfill from Prometheus had read at the last check. */
+  /** The oldest time that the import of past samples from Prometheus had reached when `dropBackfilled` last ran. */
   backfilledMs: number
   readonly issuedIds: Map<string, Span>
   present: Present | null
@@ -65,7 +65,7 @@ const chunkStartOf = (ms: number) => Math.floor(ms / chunkMs) * chunkMs
 
 const withContext = (chunks: Span) => widened(chunks, baselineMs, settleMs)
 
-/** Shortens a long range to `maxRangeMs`. The result ends at the last time in the range when members were observed. */
+/** Shortens a range that exceeds `maxRangeMs`. The shortened range ends when members were last observed within it. */
 export async function clampAnalysisRange({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, wanted: Span) {
   const range = { fromMs: Math.min(wanted.fromMs, nowMs), toMs: Math.min(wanted.toMs, nowMs) }
   if (range.toMs - range.fromMs <= maxRangeMs) return { range, truncatedBeforeMs: null }
@@ -78,7 +78,7 @@ export async function clampAnalysisRange({ reader, nowMs }: AnalysisScope, clust
   }
 }
 
-/** Returns the analysis of all chunks that overlap the range. Something that spans several chunks is listed for each. */
+/** Returns the analysis of all chunks that overlap the range. A finding or symptom is listed once per chunk. */
 export async function analysisOf(scope: AnalysisScope, cluster: ClusterRef, range: Span): Promise<Analysis> {
   const cache = cacheOf(scope.reader, cluster)
   await dropBackfilled(scope, cluster, cache)
@@ -166,8 +166,9 @@ async function pastOf(scope: AnalysisScope, cluster: ClusterRef, cache: ClusterC
 }
 
 /**
- * Analyzes consecutive chunks, and returns the results by their start. The first pass reads quiet series from rollups.
- * Those are too coarse to explain a problem, so the chunks that may have one are analyzed again from raw samples.
+ * Analyzes consecutive chunks, and returns the results by chunk start time. The first pass reads rollups (10-minute
+ * aggregates) for the series that cannot trigger a detector. Rollups are too coarse to explain a problem, so a second
+ * pass analyzes the chunks that may have a problem from raw samples.
  */
 async function analyzeChunks(
   { reader, nowMs }: AnalysisScope,

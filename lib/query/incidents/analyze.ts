@@ -15,7 +15,7 @@ import type { Timeline } from './timeline/timeline'
 
 type TimedOperation = Span & Pick<Operation, 'kind' | 'summary'> & { readonly members: readonly string[] }
 
-/** The results of all detectors for a period. They are small, so they are kept while the samples are not. */
+/** The results of all detectors for a period. The results are small, so they are cached instead of the samples. */
 export interface Analysis {
   readonly findings: readonly DetectorFinding[]
   readonly symptoms: readonly Symptom[]

@@ -47,7 +47,7 @@ export async function comparisonOf(
   const timeline = await readTimeline(reader, cluster, grid, nowMs)
   const valuesOf = (signal: Signal, member: string) => {
     if (signal !== 'roundTrip') return [timeline.usual(signal, member, fromMs), timeline.mean(signal, member, during)]
-    // Use the round-trip times that the peers measure to this member, because those show when it stalls.
+    // Use the round-trip times that the peers measure to this member, because those times rise when the member stalls.
     const peers = timeline.othersThan(member)
     return [
       meanOf(peers.map((peer) => timeline.usual(signal, peer, fromMs, member))),

@@ -32,13 +32,13 @@ export interface Suspicion extends Span {
 
 export interface Detector {
   readonly kind: CauseKind
-  /** Causes that are known to produce this condition. If one is found, this is listed only as an observation. */
+  /** Causes that can produce this condition. If one is found, the condition is listed only as an observation. */
   readonly effectOf?: readonly CauseKind[]
   /** The condition can last for days. Problems that begin later get an incident of their own. */
   readonly isChronic?: true
   /** The condition affects every member, whichever members it names. */
   readonly isClusterWide?: true
-  /** Describes harm to clients that the read probes cannot show, because they use one established connection. */
+  /** Describes harm to clients that etcdscope's read probes miss, because the probes use one established connection. */
   readonly unprobedImpact?: (names: string) => string
   readonly detect: (timeline: Timeline) => readonly Suspicion[]
 }
@@ -76,7 +76,7 @@ export function listText(items: readonly string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
 }
 
-/** Compares a signal on some members in a period with the time before and with the other members. */
+/** Compares a signal (a metric) in `where` with its earlier values, and with its values on the other members. */
 export function compareWithBaseline(
   timeline: Timeline,
   signal: Signal,

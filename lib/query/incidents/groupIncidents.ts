@@ -7,7 +7,7 @@ import { hullOf, overlaps, type Span } from './timeline/span'
 
 /** An incident ends after this long without trouble. */
 const quietMs = 20_000
-/** The same problem on the same member continues its incident if it returns within this time. */
+/** If the same problem returns on the same member within this time, it belongs to the same incident. */
 export const recurrenceMs = 60_000
 /** A problem joins the incident of a long-lasting (chronic) condition only within this time of the incident's start. */
 const onsetMs = 60_000

@@ -20,7 +20,7 @@ export function timeOfId(id: string): number {
 
 function isSame(known: Span, incident: Span): boolean {
   if (!overlaps(widened(known, 5_000), incident)) return false
-  // Only a limited period is analyzed, so a very long incident appears to start later over time. Allow for that.
+  // Only a limited period is analyzed, so a very long incident appears to start later over time. Allow a day for that.
   return known.fromMs >= incident.fromMs - (lengthOf(incident) > dayMs ? dayMs : shiftMs)
 }
 

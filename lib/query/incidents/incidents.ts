@@ -8,7 +8,7 @@ import { findIncidents } from './findIncidents'
 import { timeOfId } from './incidentIds'
 
 const maxIncidents = 500
-/** An old incident is derived from rollups, which can move its start by this much. */
+/** An old incident is derived from aggregated samples, which can move its start time by this much. */
 const toleranceMs = 2 * 60_000
 
 /** Lists the incidents that overlap a time range, newest first. */

@@ -1,11 +1,11 @@
 import { convincingScore, type DetectorFinding } from './finding'
 import { lengthOf, type Span, widened } from './timeline/span'
 
-/** An effect can outlast its cause by this time. It can also be reported up to half this time before its cause. */
+/** An effect can outlast its cause by this time. An effect can also appear to precede its cause by half this time. */
 const effectLagMs = 30_000
 /** A cause explains another finding only if its score is at most this much lower. */
 const scoreMargin = 0.2
-/** Findings with this score prove that the cluster is unusable, so they rank first even if they began last. */
+/** A finding with this score, such as a lost quorum, is nearly certain. It ranks first even if it began last. */
 const decisiveScore = 0.95
 
 const sharedMs = (a: Span, b: Span) => Math.min(a.toMs, b.toMs) - Math.max(a.fromMs, b.fromMs)

@@ -8,7 +8,7 @@ import { leaderlessSpans, outagesOf } from './timeline/outages'
 import { lengthOf, type Span } from './timeline/span'
 import { lowest, sumOf, type Timeline } from './timeline/timeline'
 
-/** Symptoms are what clients experienced. They give an incident its impact, and open one even if no cause is found. */
+/** Symptoms are what clients experienced. They set an incident's impact, and can open one even if no cause is found. */
 
 export interface Symptom extends Span {
   readonly kind: 'reads' | 'errors' | 'raft' | 'outage' | 'leaderless' | 'quorum' | 'election'
@@ -83,7 +83,7 @@ function slowRaft(timeline: Timeline): Symptom[] {
   })
 }
 
-/** These symptoms open no incident. The corresponding detectors decide that, as they know which cases are routine. */
+/** Of these symptoms, only a lost quorum opens an incident. For the others, detectors decide what is routine. */
 function absences(timeline: Timeline): Symptom[] {
   const symptom = (kind: Symptom['kind'], span: Span, members: readonly string[], text: string): Symptom[] =>
     lengthOf(span) < 2_000

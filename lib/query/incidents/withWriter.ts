@@ -5,7 +5,7 @@ import { prefixOfKey } from '../common/prefixOfKey'
 import type { DetectorFinding } from './finding'
 import { heaviest } from './timeline/logLines'
 
-/** Metrics do not say which keys were written, but the recorded history does. A sample of it keeps the cost bounded. */
+/** Metrics do not show which keys were written, so recorded changes are read instead. This limit bounds the cost. */
 
 const sampleSize = 500
 

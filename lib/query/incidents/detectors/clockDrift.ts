@@ -52,7 +52,7 @@ export const clockDrift: Detector = {
         nextStep: `Check time synchronization on ${names}, for example with \`chronyc tracking\`.`,
         clues: [
           offset?.clue(0.65) ?? false,
-          // The kernel reports no offset if nothing synchronizes its clock, so a small value proves nothing.
+          // Only a large offset is evidence, because the kernel reports none if nothing synchronizes its clock.
           Math.abs(host.during) >= maxDriftS / 10 && host.clue(0.15),
           logClue(offset ? 0.1 : 0.6, lines[0]),
           ...(offset ? [] : doubtsAbout(timeline, lines, span, driftMs / 1000)),

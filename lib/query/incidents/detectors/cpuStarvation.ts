@@ -6,7 +6,7 @@ import { stepMs } from '../timeline/sampleGrid'
 import { chained, hullOf, lengthOf, overlaps, widened } from '../timeline/span'
 import { highest, lowest, middle, sumOf, type Timeline } from '../timeline/timeline'
 
-/** A Status call does almost no work. If it is slow on one member only, that process is probably not running. */
+/** A Status call does almost no work. If only one member is slow to respond, that member probably gets no CPU time. */
 const slowStatusS = 0.03
 /** A shorter outage is just one late response, and does not count as a pause. */
 const minPauseMs = 1_500

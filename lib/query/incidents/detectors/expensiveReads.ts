@@ -22,7 +22,7 @@ export const expensiveReads: Detector = {
     const isBusy = surgeOf(timeline, 'cpu', { floor: 0.15, times: 3 })
     const heavy = linesIn(timeline, timeline.span, 'slow-apply', 'slow-call').filter(isHeavyRead)
     const isReading = (member: string, step: number, sinceMs: number) => {
-      // Require three times the load that writes explain. Writes also send watch events and read keys in transactions.
+      // Writes also cause traffic and reads, through watch events and transactions. Require three times that load.
       const puts = timeline.at('puts', member, step) || 0
       const written = sumOf(timeline.members.map((one) => timeline.at('bytesIn', one, step)))
       const fanOut = Math.max(1, timeline.at('watchEvents', member, step) / Math.max(1, puts) || 1)

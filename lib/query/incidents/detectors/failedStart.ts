@@ -17,7 +17,7 @@ export function failedStartsOf(timeline: Timeline, outage: MemberOutage) {
   )
 }
 
-/** etcd logs the first message if a known member starts with an empty data directory. The second is a Raft panic. */
+/** "Already bootstrapped" means that a known member has an empty data directory. The other message is a Raft panic. */
 const lostData = /has already been bootstrapped|Was the raft log corrupted, truncated, or lost/
 
 export const failedStart: Detector = {

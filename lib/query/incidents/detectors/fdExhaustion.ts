@@ -6,9 +6,10 @@ import { outagesOf } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import { contains, hullOf, lengthOf, overlaps, widened } from '../timeline/span'
 
-/** etcd's own alert becomes critical at this share. etcd also stops accepting clients 150 descriptors below its limit. */
+/** etcd's own alert becomes critical when this share of the file descriptor limit is in use. */
 const criticalShare = 0.9
 const highShare = 0.75
+/** etcd stops accepting clients this many file descriptors below its limit. */
 const reservedFiles = 150
 
 export const fdExhaustion: Detector = {

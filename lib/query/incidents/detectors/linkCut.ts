@@ -34,7 +34,7 @@ function cutsFromLeader(timeline: Timeline): Suspicion[] {
     }))
 }
 
-/** Finds followers whose messages do not reach the leader. They still receive its messages, so they notice nothing. */
+/** Finds followers whose messages do not reach the leader. They still hear the leader, so they notice nothing. */
 function oneWayCuts(timeline: Timeline): Suspicion[] {
   return timeline.members.flatMap((member) =>
     timeline.othersThan(member).flatMap((leader) => {

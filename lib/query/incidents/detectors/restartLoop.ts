@@ -18,7 +18,7 @@ export const restartLoop: Detector = {
       return chained(ended, maxIntervalMs).flatMap((outages) => {
         const span = { ...hullOf(outages), members: [member] }
         const restarts = outages.filter(({ end }) => end === 'restarted').length
-        // One restart fewer is enough, because the member may still be down in the newest outage.
+        // Accept one restart fewer than `minRestarts`, because the member may still be down in the newest outage.
         if (outages.length < minRestarts || restarts < minRestarts - 1) return []
         const intervalMs = ((outages.at(-1)?.fromMs ?? 0) - span.fromMs) / (outages.length - 1)
         const clean = outages.filter(({ isClean }) => isClean)

@@ -4,7 +4,7 @@ import { episodesWhere, sustainedMs } from '../timeline/episodes'
 import { widened } from '../timeline/span'
 import { highest } from '../timeline/timeline'
 
-/** While etcdscope lags, up to this many slow watchers may be its own. It has one watch per recorded prefix. */
+/** etcdscope has one watch per recorded prefix. While it lags, up to this many slow watchers may be those watches. */
 const maxOwnWatchers = 10
 
 export const slowWatchers: Detector = {

@@ -11,7 +11,10 @@ import type { Timeline } from '../timeline/timeline'
 const certificateError = /x509|certificate|tls: .{0,100}does not match/i
 const minLines = 3
 
-/** Finds periods of TLS errors. Older etcd does not name the listener, so a peer failure is inferred from health. */
+/**
+ * Finds periods of TLS errors. Older etcd versions do not log whether a peer or a client was rejected. In that case,
+ * the errors are attributed to peers if a member had no leader at the time.
+ */
 function failuresOf(timeline: Timeline) {
   const lines = linesIn(timeline, timeline.span, 'connection-rejected', 'peer-unhealthy').filter((line) =>
     certificateError.test(textOf(line)),

@@ -5,8 +5,8 @@ import type { Span } from '../timeline/span'
 import { type Election, leaderOf, rollingRestartWindowMs, type Voter } from './election'
 
 /**
- * Causes that follow from what happened to members. `find` returns null without evidence. The texts use durations
- * instead of clock times, because the server does not know the reader's time zone.
+ * A rule that infers the cause of a leader change from member events, such as a crash. `find` returns null without
+ * evidence. The texts use durations instead of clock times, because the server does not know the user's time zone.
  */
 interface EventRule {
   readonly kind: string
@@ -176,7 +176,7 @@ export const eventRules: readonly EventRule[] = [
   },
 ]
 
-/** Returns when the old leader restarted, or null. A restart after it had responded again is unrelated. */
+/** Returns when the old leader restarted, or null. A restart is unrelated if the leader had already responded again. */
 function restartOf(election: Election): number | null {
   const leader = leaderOf(election)
   if (leader === null || leader.respondedMs === null) return null

@@ -7,7 +7,7 @@ import { highest, type Timeline } from './timeline'
 /** An episode is a period in which a condition was true on some members. */
 export interface Episode extends Span {
   readonly members: readonly string[]
-  /** For how long the condition was true on one member. Short interruptions do not end an episode. */
+  /** How long the condition was true on the most affected member. Short interruptions do not end an episode. */
   readonly activeMs: number
 }
 
@@ -22,8 +22,8 @@ export function severityOfLoad(episode: Episode, isHeavy: boolean) {
 }
 
 /**
- * Returns the periods in which `isActive` is true. It is called for each 5-second step of the timeline.
- * Its `sinceMs` is the start of the episode in progress, or the start of the step if there is no such episode.
+ * Returns the periods in which `isActive` is true. `isActive` is called for each 5-second step of the timeline.
+ * `sinceMs` is the start of the episode in progress, or the start of the step if there is no such episode.
  */
 export function episodesOf(
   timeline: Timeline,

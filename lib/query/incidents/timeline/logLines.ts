@@ -4,7 +4,7 @@ import type { LogEntry } from '../../../store/interfaces/logs'
 import type { ClusterRef, StoreReader } from '../../../store/store'
 import { contains, type Span } from './span'
 
-/** The log lines that detectors read. Each group has its own limit, so that a flood of one cannot hide another. */
+/** The log lines that detectors read. Each of the `groups` has its own limit, so that one cannot crowd out another. */
 
 export type TimelineLogLine = Pick<LogEntry, 'atMs' | 'member' | 'kind' | 'message' | 'fields'>
 

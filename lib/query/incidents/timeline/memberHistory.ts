@@ -75,7 +75,7 @@ function lifetimesOf(processStarts: Float64Array, fromMs: number): ProcessLifeti
 function outagesOf(down: readonly Span[], lifetimes: readonly ProcessLifetime[], scrapeMs: number): Outage[] {
   const restarts = lifetimes.flatMap(({ startMs, firstSeenMs }, index) => {
     const before = lifetimes[index - 1]
-    // The scrape times are used where possible, because the start time comes from the member's own clock.
+    // Date a restart by the scrapes around it where possible, because `startMs` comes from the member's own clock.
     return before === undefined ? [] : [{ startMs, afterMs: before.lastSeenMs - stepMs, byMs: firstSeenMs + scrapeMs }]
   })
   const isWithin = (span: Span, { afterMs, byMs }: (typeof restarts)[number]) =>

@@ -14,8 +14,8 @@ export const stepMs = 5_000
 /** Limits one read, measured as number of metrics × period. A large result blocks the thread that receives it. */
 const maxMetricMs = 20 * 3_600_000
 /**
- * Caps `scrapeMs()`, by which `episodesOf` shortens episodes. A sample that covers more time than this is a long
- * average, so most of the time that it covers should count towards an episode.
+ * The upper limit of `scrapeMs()`. `episodesOf` shortens each episode by about one scrape interval. A sample that
+ * covers more time than this limit is a long average, so most of its time should still count towards the episode.
  */
 const maxScrapeMs = 20_000
 const slowObservationS = 0.016
@@ -57,7 +57,7 @@ export class SampleGrid {
     }
   }
 
-  /** Returns the first `length` values of a signal, with NaN where there is none. Without `peer`, links are added up. */
+  /** Returns the first `length` values of a signal, with NaN where there is none. Without `peer`, sums all peers. */
   values(signal: Signal, member: string, peer: string | undefined, length: number): Float64Array {
     const values = new Float64Array(length).fill(Number.NaN)
     for (const track of this.#tracks.get(signal)?.values() ?? []) {
@@ -76,7 +76,7 @@ export class SampleGrid {
     return Math.min(maxScrapeMs, Math.max(1, Math.round(usualMs / stepMs)) * stepMs)
   }
 
-  /** With `rollupMs`, each sample stands for that much time. */
+  /** Adds the samples of a series to the grid. If `rollupMs` is set, each sample is a rollup that covers that long. */
   add(series: StoredSeries, rollupMs?: number): void {
     const { id } = series
     const fed = signalsOf(series)

@@ -42,7 +42,7 @@ const keepsItsRole: IsQuiet = (rate) =>
 /** For signals that never reveal a problem by themselves, but only add detail to one. */
 const always: IsQuiet = () => true
 
-/** A signal that is not listed is quiet only if it is a constant gauge, or counts nothing. */
+/** A signal that is not listed here is quiet only if it is a constant gauge, or a counter or histogram with rate 0. */
 const quietWhen: Partial<Record<Signal, IsQuiet>> = {
   readLatency: below(0.05),
   readProbes: always,
