@@ -11,7 +11,7 @@ import { ifAllowed, selectClusters } from './selectClusters'
 const dayMs = 86_400_000
 /** Clusters are read in batches, because concurrent reads of one kind reach the database thread in one message. */
 const clustersPerBatch = 25
-/** How long to trust the alert engine's report that a cluster has no incident. It is renewed every few seconds. */
+/** How long to trust the alert engine's report that a cluster has no incident. The engine reports every few seconds. */
 const summaryValidMs = 60_000
 const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])
 

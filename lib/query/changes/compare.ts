@@ -136,7 +136,7 @@ async function describe(
 }
 
 /**
- * Guesses the significance from the nearest retained version.
+ * Guesses the class of a pruned difference, such as `spec` or `heartbeat`, from the nearest retained version.
  * The version next to a pruned heartbeat is usually a heartbeat too.
  */
 function significanceOf({ before, after }: DifferenceRow): CompareItem['significance'] {

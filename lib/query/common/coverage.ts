@@ -79,7 +79,7 @@ function rangesBetweenGaps(epoch: EpochRow, gaps: readonly GapRow[], step: 0n | 
   return found
 }
 
-/** Returns an epoch's first revision. It includes an initial gap, in which the preexisting keys were last written. */
+/** Returns an epoch's first revision. An initial gap counts, because the preexisting keys were last written in it. */
 function firstRevisionOf(epoch: EpochRow, gaps: readonly GapRow[]): bigint {
   const first = epoch.firstRevision ?? epoch.storedRevision
   const firstGap = gaps[0]

@@ -11,7 +11,7 @@ export interface RecordedSnapshot {
   readonly fresh: boolean
 }
 
-/** An older snapshot is stale. The collector normally writes every two seconds, so this leaves room for one slow write. */
+/** A snapshot older than this is stale. The collector writes every two seconds, so this allows for one slow write. */
 export const staleAfterMs = 5_000
 /** Replaces `staleAfterMs` if the collector has reported that it is overloaded. */
 export const overloadedStaleAfterMs = 60_000

@@ -86,7 +86,7 @@ export function syncAt({ tool, kind }: SyncSource, object: JsonObject, atMs: num
     objectAt(object, 'spec'),
   ]
   const synced = [result, wanted].find((one) => one.revision || one.revisions) ?? {}
-  // The result has the sources of that sync. The spec may have changed since.
+  // Prefer the sources in the sync's result, because the spec may have changed since the sync.
   const sources = [synced, spec].map(sourcesIn).find((list) => list.length > 0) ?? []
   return [synced.revisions || synced.revision].flat().flatMap((commit, index): Sync | [] => {
     if (typeof commit !== 'string') return []

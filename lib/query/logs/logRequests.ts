@@ -12,7 +12,7 @@ const maxNames = 10
 const bytesOf = ({ requestBytes = 0, responseBytes = 0 }: LogFields) => requestBytes + responseBytes
 const clientOf = ({ remote }: LogFields) => (remote === undefined ? undefined : hostOf(remote))
 
-/** Groups the large requests that etcd logged as slow. Small ones were delayed by others, so they are only counted. */
+/** Groups the large requests that etcd logged as slow. Small ones waited for other work, so they are only counted. */
 export async function logRequests(scope: Scope, input: InputOf<'logRequests'>): Promise<ResponseOf<'logRequests'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const filter = { ...parseRange(input, scope.nowMs), member: input.member, kinds: slowRequestKinds }

@@ -17,7 +17,7 @@ const enoughHistoryMs = 3 * hourMs
 const reachFactor = 24
 /** Forecasts beyond this horizon are discarded. */
 const horizonMs = 365 * dayMs
-/** Finding the growing prefix reads every key. It is done only if the quota is half used or due within this time. */
+/** Finding the growing prefix reads every key, so it runs only if the quota is half used or fills within this time. */
 const prefixWithinMs = 14 * dayMs
 
 type Forecast = Omit<Cluster['quota'], 'reclaimableBytes'>

@@ -71,7 +71,7 @@ async function byDestination(scope: Scope, cluster: ClusterRef, links: readonly 
   })
 }
 
-/** Looks up a metric. `known` is false if it is in the catalogue but has no samples. Other names are a BAD_REQUEST. */
+/** Looks up a metric. `known` is false for a catalogue metric without samples. Rejects other names with BAD_REQUEST. */
 async function metricOf(scope: Scope, cluster: Awaited<ReturnType<typeof clusterOf>>, name: string) {
   const recorded = (await recordedMetrics(scope, cluster)).find((metric) => metric.name === name)
   if (recorded) return { ...recorded, known: true }

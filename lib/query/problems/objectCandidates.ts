@@ -12,7 +12,7 @@ const rolloutMs = 30_000
 const unusedServiceMs = 7 * dayMs
 /** How many recent transitions of an empty Service are searched to see whether it once had a ready endpoint. */
 const stepsPerService = 50
-/** This limit is far above the number that a search examines, because some workloads are in a normal rollout. */
+/** Far more unhealthy workloads are read than a search examines, because those in a normal rollout are dropped. */
 const maxUnhealthy = 2_000
 const maxWebhookConfigurations = 100
 

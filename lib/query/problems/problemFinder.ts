@@ -23,9 +23,9 @@ const sourcesByType: Readonly<Record<ProblemSymptom['type'], readonly CandidateS
 const maxCandidatesPerSource = 200
 /** Concurrent examinations share round trips to the store, but each holds its objects in memory. */
 const examinedAtOnce = 4
-/** A search with `ExaminationLimits` also ends once it has read this many objects for lists, mostly of Nodes. */
+/** A search with `ExaminationLimits` also ends once it has read this many objects (mostly Nodes) to build lists. */
 const maxListedReads = 2_500
-/** A new result is checked again soon, because Events and authors arrive late. The interval then doubles. */
+/** A new result is rechecked after this time, because Events and audit data arrive late. The interval then doubles. */
 const firstRecheckMs = 15_000
 const maxRecheckMs = 120_000
 

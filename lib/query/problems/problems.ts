@@ -77,7 +77,7 @@ export async function currentProblems(
   searches.set(cluster.id, search)
   const end = (found: FoundProblems | null) => {
     search.known = found
-    // A failed search is not reused. It also fails if the request that started it is closed.
+    // A failed search is not reused. A search also fails if closing the request that started it cancels its reads.
     search.untilMs = found === null ? Number.NEGATIVE_INFINITY : nowMs + (found.isUnfinished ? 1 : reuseMs)
   }
   result.then(end, () => end(null))

@@ -108,7 +108,7 @@ export function maskedReader(
     return { ...step, alert: withTexts(step.alert, mask), summary: mask(step.summary) }
   }
 
-  // Inherit from the reader instead of copying its methods, because it replaces them after a failover.
+  // Inherit from the reader instead of copying its methods, because the reader replaces its methods after a failover.
   return Object.assign(Object.create(reader), masked)
 }
 

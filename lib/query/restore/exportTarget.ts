@@ -59,7 +59,6 @@ export async function readRow(
   return row
 }
 
-/** The latest recorded state of a key. */
 interface LatestState {
   readonly isExisting: boolean
   readonly object: JsonObject | null

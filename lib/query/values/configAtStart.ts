@@ -36,8 +36,8 @@ async function itemOf(use: ConfigUse, pod: ValueRow, prefix: string, versions: C
   const startedMs = Date.parse(use.startedAt)
   const rows = await versions.of(key)
   const current = rows[0]
-  // If `atSource` is `bound`, the write may be later than `atMs`. It then counts as preceding the container's start
-  // only if its revision is lower than the Pod's.
+  // If `atSource` is `bound`, `atMs` is only a lower bound on the time of the write. Such a write counts as preceding
+  // the container's start only if its revision is lower than the Pod's.
   const atStart = rows.find((row) => row.atMs <= startedMs && (row.atSource !== 'bound' || row.revision < pod.revision))
   const existing = current === undefined || current.op === 'delete' ? null : current
   return {

@@ -88,7 +88,7 @@ async function stateAt(scope: Scope, cluster: ClusterRow, span: EpochSpan, found
   return item ?? null
 }
 
-/** A step for a deletion or a gap has no replica counts, and its reason is `Deleted` or `NotRecorded`. */
+/** The entry for a deletion or a recording gap has no replica counts, and its reason is `Deleted` or `NotRecorded`. */
 function timelineStep(step: WorkloadStepRow): ResponseOf<'workload'>['timeline'][number] {
   const reason = step.status === 'gone' ? 'Deleted' : step.status === 'unrecorded' ? 'NotRecorded' : step.reason
   return {
