@@ -28,7 +28,7 @@ export const leaderRules: readonly BuiltInRule[] = [
   ),
   rule(
     'etcdHighNumberOfLeaderChanges',
-    // Count only unplanned changes. etcd's counter includes handovers and restarts, so a rolling upgrade would fire.
+    // Count only unplanned changes. With etcd's own counter, the handovers of a rolling upgrade would fire this rule.
     stateMeasure('recent-leader-changes'),
     '>=',
     [['warning', 4, 5 * minute]],

@@ -48,7 +48,7 @@ const failedRequestsRunbook = {
 export const performanceRules: readonly BuiltInRule[] = [
   rule(
     'etcdHighNumberOfFailedGRPCRequests',
-    // Require more than 3 calls in 5 minutes. Otherwise, one denied call, such as our own HashKV, is a 100% failure.
+    // Require more than 3 calls in 5 minutes. Otherwise, one denied call, such as etcdscope's HashKV, fires the rule.
     failedShareAbove(0.01),
     '>',
     [

@@ -3,7 +3,7 @@ import { incidentFreeAtMs } from '../evaluation/states/incidentState'
 import type { EngineOptions } from './options'
 import { RuleErrorList } from './ruleErrorList'
 
-/** A cluster whose rules this process evaluates. Each new lease creates a new object, which reloads the rule state. */
+/** A cluster whose rules this process evaluates. Each new lease gets a new object, so its rule state is reloaded. */
 export interface LeasedCluster {
   readonly cluster: ClusterRef
   readonly lease: AlertLease

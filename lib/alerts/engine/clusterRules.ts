@@ -37,7 +37,7 @@ interface RuleEntry {
 }
 
 const yieldEveryMs = 8
-/** A new rule is skipped for up to this long while `lacksSamples` is true. It is Prometheus' default rule interval. */
+/** A new rule that detects missing series waits up to this long (Prometheus' default rule interval) for samples. */
 const firstSamplesMs = 60_000
 
 export class ClusterRules {

@@ -68,8 +68,8 @@ async function coordinate(ownership: Ownership, held: AbortSignal, options: Coor
   let storedRules: EngineSettings['rules'] | null = null
   let configured: string | null = null
   /**
-   * Applies the configuration at startup and after a reload. It also ends orphaned alerts whenever the set of
-   * configured clusters changes, which covers a reload by another instance.
+   * Stores the configured rules at startup and after a reload. Whenever the set of configured clusters changes, it also
+   * ends the alerts of clusters that are no longer in the set. That includes a reload by another instance.
    */
   async function syncConfiguration() {
     const { rules } = options.settings()

@@ -10,8 +10,8 @@ import type { EngineOptions } from './options'
 import type { RuleCache, RuleGroup } from './ruleCache'
 
 /**
- * Evaluates one group of rules on each leased cluster. A cluster is evaluated after a change to its data that the rules
- * read, and at least once per interval.
+ * Evaluates one group of rules on each cluster that this process holds the lease for. A cluster is evaluated after a
+ * commit to one of `topics`, and after `idleIntervals` intervals without such a commit.
  */
 
 export interface LoopOptions extends EngineOptions {
@@ -37,7 +37,7 @@ const earlyMs = 5
 const cpuShareDivisor = 4
 /** Caps the pause after a cycle. With many clusters, an uncapped pause would delay every alert by over a minute. */
 const maxPauseMs = 10_000
-/** Caps `tookMs`. A longer time suggests a paused process, and a pause must not count toward a pending period. */
+/** Caps `ClusterEntry.tookMs`. A longer time suggests a paused process, which must not advance pending alerts. */
 const maxEvaluationMs = 2_000
 
 interface ClusterEntry {

@@ -13,8 +13,8 @@ import { advanceRuleState, maxStepOf, type RuleCondition, type TransitionOptions
 
 /**
  * A backtest replays a rule over stored data with the same evaluator and state machine as live alerting. It evaluates
- * at multiples of the interval. It starts early by the rule's longest pending period (the warm-up), to find conditions
- * that were already true. An alert that fired before the range is reported from the start of the range.
+ * at multiples of the interval. To find conditions that were already true, it starts early by the rule's longest
+ * pending period (the warm-up). An alert that fired before the range is reported from the start of the range.
  */
 
 export interface BacktestOptions {

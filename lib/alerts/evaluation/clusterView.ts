@@ -26,7 +26,7 @@ export interface FeedOptions {
 
 /** In live mode, the database rows behind a `RecordedState` are read again after this time. */
 const liveStateMs = 1_000
-/** A cluster is quiet after this long with changes only to metrics and alerts. Most state caches expire by then. */
+/** A cluster is quiet once only its metrics and alerts have changed for this long. Most state caches expire by then. */
 const quietAfterMs = 60_000
 /** Replaces `liveStateMs` on a quiet cluster, for a `RecordedState` whose last result was empty or all zeros. */
 const quietStateMs = 30_000

@@ -22,7 +22,7 @@ export function ruleDependencies(expressions: readonly Expression[]): Dependenci
   return dependencies
 }
 
-/** `earlierMs` is how long before the evaluation time the node is evaluated, because of offsets and subqueries. */
+/** Offsets and subqueries evaluate a node in the past. `earlierMs` is how far in the past. */
 function add(dependencies: Dependencies, node: Expression, earlierMs = 0): void {
   const metric = (name: string, windowMs: number) =>
     dependencies.metrics.set(name, Math.max(earlierMs + windowMs, dependencies.metrics.get(name) ?? 0))

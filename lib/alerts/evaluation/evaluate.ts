@@ -22,7 +22,7 @@ import { windowValue } from './windowFunctions'
 
 /** More series than this indicate a mistake in the rule, and each one would become an alert. */
 const seriesLimit = 1_000
-/** A state can have a series for each failing workload. A large cluster can have thousands without any mistake. */
+/** A state (a computed rule input) can have one series per failing workload, so thousands of series are plausible. */
 const stateSeriesLimit = 20_000
 
 /** Throws BAD_REQUEST if vector matching is ambiguous or there are too many series. */

@@ -4,7 +4,7 @@ import type { MetricView, SampleSeries } from './view'
 
 /**
  * Returns a gauge's newest value. Returns null if that value is too old or its member has since stopped responding.
- * Counters give null, because their totals are not stored. Validation rejects rules that need those totals.
+ * Counters give null, because only their increases are stored. Validation rejects rules that need a counter's total.
  */
 export function latestOf(series: SampleSeries, view: MetricView): number | null {
   if (series.kind !== 'gauge') return null

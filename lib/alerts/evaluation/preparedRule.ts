@@ -28,15 +28,15 @@ export interface Evaluated extends RuleUpdate {
   readonly measured: readonly Measured[]
 }
 
-/** Members count as unobserved after this long without a sample, or `unobservedAfterScrapes` scrapes if longer. */
+/** A scrape is overdue after this time, or after `unobservedAfterScrapes` scrape intervals if that is longer. */
 const unobservedAfterMs = 15_000
 const unobservedAfterScrapes = 2.5
 const intervalSamples = 10
 
 /**
- * Decides whether the time since the last evaluation counts toward the pending period. For a rule that reads member
- * metrics, it does not count while no member is being scraped. Samples stay valid for minutes to tolerate slow scrapes,
- * so without this check, stale samples could make a pending alert fire.
+ * Decides whether the time since the last evaluation counts toward the pending period. If a rule reads member metrics
+ * and no member is being scraped, `maxStepMs` is 0, so that no time counts. Samples stay valid for minutes to tolerate
+ * slow scrapes. Without this check, stale samples could make a pending alert fire.
  */
 export function stepOptionsAt(
   { dependencies }: PreparedRule,

@@ -40,7 +40,7 @@ function measureEach(
   return [...found.values()]
 }
 
-/** Caches `selectedLabels` by selector and series. An entry is recomputed when the cluster's `ScrapeTarget` changes. */
+/** Caches `selectedLabels` by selector and series. An entry is recomputed when the cluster's `TargetLabels` change. */
 const selections = new WeakMap<Selector, WeakMap<SampleSeries, { target: TargetLabels; selected: (Labels | null)[] }>>()
 
 /** Returns one label set for the series, or one per histogram bucket. An entry is null if the selector rejects it. */

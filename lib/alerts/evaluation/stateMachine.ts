@@ -5,11 +5,11 @@ import { type Labels, labelsKey, type Measured } from './measured'
 import type { AlertState, AlertTransition, RuleState, RuleUpdate } from './ruleState'
 
 /**
- * The alert state machine (inactive → pending → firing → resolved) as a pure function. The live engine and backtests
- * both use it.
+ * The alert state machine (inactive → pending → firing → resolved) is a pure function for live rules and backtests.
  *
- * Only observed time counts toward the pending period. A step longer than `maxStepMs`, caused by a restart, a pause or
- * a clock jump, adds no time. A step backwards is ignored. Neither can make an alert fire.
+ * Only observed time counts toward the pending period. If a restart, a pause or a clock jump puts two evaluations more
+ * than `maxStepMs` apart, that time does not count. If the clock goes back, the evaluation is ignored. Neither case can
+ * make an alert fire.
  */
 
 export type RuleCondition = Pick<AlertRuleInput, 'comparison' | 'thresholds' | 'missingData'>
@@ -159,7 +159,7 @@ function seriesInputs(
   return [...inputs.values()]
 }
 
-/** Whether a series without data is still evaluated. With `missingData: 'fire'`, that ends when it leaves `known`. */
+/** Whether a series without data is still evaluated. With `missingData: 'fire'`, the series must be in `known`. */
 function stillMissing(
   rule: RuleCondition,
   labels: Labels,

@@ -5,7 +5,7 @@ import { TargetLabels } from './scrapeTarget'
 
 const refreshMs = 10_000
 
-/** Keeps a cluster's `ScrapeTarget` up to date. The object is a cache key, so it is replaced only if it has changed. */
+/** Keeps a cluster's `TargetLabels` up to date. `current` is a cache key, so it is replaced only on a change. */
 export class TargetReader {
   current: TargetLabels
   readonly #reader: Pick<StoreReader, 'cluster'>

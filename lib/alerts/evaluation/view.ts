@@ -17,7 +17,7 @@ export interface MetricView {
   state(state: AlertStateName, windowMs: number): readonly Measured[]
   /** The cluster as PromQL sees it. */
   readonly target: TargetLabels
-  /** Leaf results that the rules of this evaluation share, keyed by expression. */
+  /** Caches the results of expressions without operands (leaves), so that all rules of this evaluation share them. */
   readonly memo: Map<string, readonly Measured[]>
 }
 
@@ -73,7 +73,7 @@ export class SampleSeries {
   }
 }
 
-/** A cluster's change counters. Each differs after a commit of its topic. */
+/** A cluster has one counter per topic, such as `changes` or `metrics`. Each commit to a topic changes its counter. */
 export type ChangeCounters = Readonly<Partial<Record<StreamTopic, number>>>
 
 /** Loads the data of one cluster incrementally. It is kept between evaluations. */

@@ -45,7 +45,7 @@ export async function changeSilence(scope: WriteScope, { id, body }: InputOf<'ch
   return itemOf(scope, row)
 }
 
-/** Expires an active silence, which stays listed. Deletes a pending or expired one. */
+/** Ends an active silence but keeps it in the list. Deletes a pending or expired silence. */
 export async function deleteSilence(
   scope: WriteScope,
   { id }: InputOf<'deleteSilence'>,

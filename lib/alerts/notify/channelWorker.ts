@@ -9,11 +9,11 @@ import { maxRetryDelayMs, notSent, type SendOutcome } from './sendOutcome'
 
 /**
  * Sends the outbox messages of one channel. Each channel has its own worker, so a failing channel delays no other.
- * Messages of one group are sent in order, and different groups are sent concurrently.
+ * Messages of one alert group are sent in order, and different groups are sent concurrently.
  *
  * While the channel fails, the worker sends one message at a time with backoff, fewest attempts first. A message that
- * keeps failing while others succeed gets its own backoff. After repeated failures that may be specific to a message,
- * the next message of its group is tried. If that one succeeds, the older one is dropped as outdated.
+ * keeps failing while others succeed gets its own backoff. If a message fails repeatedly and its content may be the
+ * cause, the worker tries the group's next message. If the next message succeeds, the older one is dropped as outdated.
  */
 export interface WorkerOptions {
   readonly reader: Pick<StoreReader, 'channelHealth'>
@@ -22,7 +22,7 @@ export interface WorkerOptions {
   readonly clock: Clock
   readonly random: () => number
   readonly externalUrl: string
-  /** Returns false while another process is the coordinator. */
+  /** Returns false while another process is the coordinator, which is the only process that sends notifications. */
   readonly isCoordinator: () => boolean
   readonly log: Log
 }
@@ -42,7 +42,7 @@ const messageSpecificStatuses: ReadonlySet<number | null> = new Set([403, 500])
 export const giveUpAfterMs = 24 * 3_600_000
 /** How often a worker with waiting messages checks whether a user has reset the channel's backoff. */
 const pollIntervalMs = 1_000
-/** The planner wakes the worker for each new message, so an empty outbox is rarely checked. */
+/** How often an empty outbox is checked. This can be rare, because the planner wakes the worker for each message. */
 const idleMs = 15_000
 
 interface MessageFailure {

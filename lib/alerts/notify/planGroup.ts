@@ -104,8 +104,9 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
 }
 
 /**
- * Tests whether an unsent alert has the same `problem` annotation as a firing alert that was already sent and is at
- * least as severe. The unsent alert then triggers no message, but is included in the group's next message.
+ * Tests whether an unsent alert of a built-in rule adds nothing new. That is the case if a firing alert with the same
+ * `problem` annotation and at least the same severity was already sent. The unsent alert then triggers no message, but
+ * is included in the group's next message.
  */
 export function isKnownProblem({ alert, told }: GroupMember, members: readonly GroupMember[]): boolean {
   const { problem } = alert.annotations
@@ -133,8 +134,8 @@ export function flushTime(group: GroupDocument, unsent: readonly GroupMember[], 
 }
 
 /**
- * Tests whether a new alert is more severe than every alert that the channel still considers firing. If there is no
- * such alert, it compares with the last message's severity, so that a flapping alert does not count as an escalation.
+ * Tests whether a new alert is more severe than every alert that the channel still considers firing. If the channel
+ * considers none firing, the last message's severity is used instead, so that a flapping alert is not an escalation.
  */
 function isEscalation(unsent: readonly GroupMember[], { members, lastSeverity = 'info' }: GroupDocument): boolean {
   const rankOf = ({ alert }: GroupMember) => severityRank[alert.severity]

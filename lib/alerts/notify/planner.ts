@@ -10,9 +10,9 @@ import { type ChannelRoute, documentOf, emptyGroup, routesOf } from './routes'
 import { compileSilences, type Silencing } from './silencing'
 
 /**
- * Turns alert transitions into outbox messages. Each transition is processed once, because the cursor, the group state
- * and the outbox commit in one transaction. At startup and after a silence or channel changes, the planner also
- * reconciles all firing alerts with each channel's state, so that a new channel receives them.
+ * Turns alert transitions into outbox messages. A cursor marks the last processed transition. Each transition is
+ * processed once, because the cursor, the alert groups and the outbox commit in one transaction. At startup and after a
+ * silence or channel changes, the planner also routes all firing alerts again, so that a new channel receives them.
  */
 
 export interface PlannerOptions {
@@ -39,7 +39,7 @@ export interface PlanResult {
 const transitionsPerCycle = 500
 /** The maximum number of waiting messages per channel. Further changes are merged into later messages. */
 export const outboxLimit = 500
-/** How often an inhibited alert is checked again, because the end of an inhibition causes no transition. */
+/** How often an alert that a more severe one inhibits is checked again. No transition marks the end of inhibition. */
 const inhibitionCheckMs = 15_000
 
 interface TouchedGroup {
@@ -65,7 +65,7 @@ export class Planner {
     return this.#routes.map((route) => route.channel)
   }
 
-  /** Rejects with NOT_OWNER if another process is the coordinator. */
+  /** Rejects with NOT_OWNER if another process has taken over sending notifications. */
   async plan(nowMs: number, ownership: Ownership): Promise<PlanResult> {
     const { reader, writer } = this.#options
     const { cursor, revision: before } = await reader.notifyState()

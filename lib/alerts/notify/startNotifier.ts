@@ -17,7 +17,7 @@ export interface NotifierOptions {
   readonly deliver: Deliver
   /** Adds the cluster's health and the likely cause to alerts. By default, both are read from the database. */
   readonly contextAt?: PlannerOptions['contextAt']
-  /** Returns the coordinator lease, or null while this process does not hold it. */
+  /** Returns the lease that allows one process to send notifications, or null while this process does not hold it. */
   readonly ownership: () => Ownership | null
   /** The public URL of etcdscope, without a trailing slash. */
   readonly externalUrl: string

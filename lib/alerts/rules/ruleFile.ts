@@ -93,7 +93,7 @@ function escapeTemplate(text: string): string {
 /** Escapes a value for a Go template. Even a single `{` is escaped, because the text after it may begin with `{`. */
 const inlined = (value: string) => value.replace(/\{+/g, '{{ "$&" }}')
 
-/** Matches the Go template actions that users commonly copy from Prometheus. They run no queries, so they are kept. */
+/** Matches Go template actions that users often copy from Prometheus. They run no queries, so they are not escaped. */
 const safeActions = /^\{\{\s*\$(value|labels\.\w+)(\s*\|\s*(humanize\w*|toUpper|toLower|title|stripPort))*\s*\}\}$/
 
 /** Prints values below 1 as decimals, because `humanize` would print 0.5 as `500m`. */

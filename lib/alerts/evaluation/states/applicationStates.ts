@@ -98,7 +98,7 @@ async function readApplicationHistories(
   return histories
 }
 
-/** Runs an application's checks at each change, newest first. Stops once all checks pass at a time before the range. */
+/** Runs an application's checks at each change, newest first, until all pass at a change that precedes the range. */
 async function checkResultsOf(
   place: EpochSource,
   found: DiscoveredApplication,

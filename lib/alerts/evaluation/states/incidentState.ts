@@ -12,7 +12,10 @@ const freshForMs = 5_000
 
 const latest = new WeakMap<ClusterRef, { atMs: number; incidents: readonly Incident[] }>()
 
-/** When live analysis last ran, or 0 if it found an open incident. The overview uses this to skip its own analysis. */
+/**
+ * Returns when the live rules last searched for incidents, or 0 if they never did or found an open one. If this time is
+ * recent, the overview of all clusters skips its own search.
+ */
 export function incidentFreeAtMs(cluster: ClusterRef): number {
   const known = latest.get(cluster)
   return known?.incidents.every(({ to }) => to !== null) ? Math.round(known.atMs) : 0

@@ -7,8 +7,8 @@ import type { RecordedState, StateView } from './state'
 
 /**
  * These rule inputs count all leader changes in the window, or only the unplanned ones. An observed handover is
- * planned, and an observed failure is unplanned. In older or imported data, neither may have been observed. Such a
- * change counts as planned if the old leader restarted, unless that member is in a crash loop.
+ * planned, and an observed failure is unplanned. Older or imported data may show neither a handover nor a failure. Such
+ * a change counts as planned if the old leader restarted, unless that member is in a crash loop.
  */
 
 const processStart = 'process_start_time_seconds'
@@ -18,9 +18,9 @@ const clockSlackMs = 2_000
 const stopLagMs = 15_000
 /** How long to wait for a new scrape of the old leader before a leader change counts as unplanned. */
 const unknownForMs = 30_000
-/** The longest usual scrape interval. A leader change that is inferred from samples uses it as `leaderlessMs`. */
+/** The longest usual scrape interval. It is the assumed `leaderlessMs` of a leader change inferred from samples. */
 const maxScrapeIntervalMs = 60_000
-/** A rolling restart restarts each process once, or twice with a retry. More restarts in this time are a crash loop. */
+/** `crashLoopRestarts` restarts within this time are a crash loop. A rolling restart causes only one or two. */
 const crashLoopMs = 3_600_000
 const crashLoopRestarts = 3
 const failures = new Set<LeaderChangeInput['transition']>(['crash', 'unresponsive', 'isolated', 'timeout'])

@@ -10,7 +10,8 @@ import type { RecordedState, StateEvaluator, StateRange } from './state'
 const backtestStepMs = 5 * 60_000
 
 /**
- * The age of each symptom of one type. The alert's `details` omit the cause, because the cause can be in a namespace
+ * Measures the age in seconds of each symptom of one type. A symptom is a failing Kubernetes object, and a problem
+ * groups the symptoms that share a cause. The alert's `details` omit the cause, because the cause can be in a namespace
  * that a reader of the alert cannot access.
  */
 export const problemSeconds = (type: ProblemSymptom['type']): RecordedState => ({
@@ -86,8 +87,8 @@ export async function sharedProblems(reader: StoreReader, cluster: Pick<ClusterR
   const found = row && (await liveProblems(reader, row, range.fromMs).catch(() => null))
   const idOf = ({ kind, namespace, name }: Pick<ProblemSymptom, 'kind' | 'namespace' | 'name'>) =>
     `${kind} ${namespace} ${name}`
-  // Keep the problems that can raise several alerts. A single symptom can do so if its type is not `workload`: runaway
-  // ReplicaSets raise one alert, and their workload may raise another.
+  // Keep the problems that can raise several alerts. A problem with one symptom qualifies if that symptom's type is not
+  // `workload`. For example, runaway ReplicaSets raise one alert, and their workload may raise another.
   const shared = (found?.items ?? []).filter(({ symptoms }) => symptoms.length > 1 || symptoms[0]?.type !== 'workload')
   const details = new Map(shared.flatMap(({ id, symptoms }) => symptoms.map((one) => [idOf(one), { problem: id }])))
   return (workload: Parameters<typeof idOf>[0]) => details.get(idOf(workload))

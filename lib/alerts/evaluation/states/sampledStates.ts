@@ -69,7 +69,7 @@ export const appliedLag = votersOnly(newestOf('etcdscope_raft_lag_entries', asIs
 /** 1 for each active alarm. A cleared alarm is sampled as 0 and omitted. */
 const raised = newestOf('etcdscope_alarm', (value) => (value > 0 ? 1 : null), ['member', 'type'])
 /**
- * Adds the member's name as `raisedBy`. It is "etcd" if the alarm has no member. That happens for CORRUPT when etcd
+ * Adds the member's name as `raisedBy`, or "etcd" if the alarm has no member. A CORRUPT alarm has no member when etcd
  * cannot tell which member's data is wrong.
  */
 export const alarm: SampledState = {
@@ -95,7 +95,7 @@ export const clusterIdMismatch: SampledState = {
 }
 export const failuresTolerated = newestOf('etcdscope_failures_tolerated', asIs, [])
 
-/** A collector is down after this long without a sample, or after `downAfterIntervals` of its intervals if longer. */
+/** A collector is down after this long without a sample, or after `downAfterIntervals` sample intervals if longer. */
 const downAfterMs = 15_000
 const downAfterIntervals = 3
 /** This metric has a sample only while the collector is overloaded. */

@@ -5,7 +5,7 @@ import { keyTextOf } from '../../../query/explain/objectHistory'
 import { resolveTimedPoint } from '../../../query/workloads/span'
 import type { NotifiedAlert } from '../notification'
 
-/** Gives the chain from a workload's symptom to its cause. Returns null if the alert is not about a failing workload. */
+/** Describes the chain of causes behind a workload's failure. Returns null if the alert has no failing workload. */
 export async function workloadContext(scope: Scope, { cluster, labels }: NotifiedAlert): Promise<string | null> {
   const { kind, namespace = null, name } = labels
   if (kind === undefined || name === undefined) return null

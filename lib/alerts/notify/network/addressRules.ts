@@ -29,7 +29,7 @@ const blockedV4: readonly (readonly [string, number])[] = [
   ['224.0.0.0', 4],
   ['240.0.0.0', 4],
 ]
-/** The public IPv6 range. `blockedV6` lists the exceptions: protocol assignments, documentation and 6to4 (IPv4). */
+/** The public IPv6 range. `blockedV6` excludes protocol assignments, documentation and 6to4, which embeds IPv4. */
 const publicV6 = ['2000::', 3] as const
 const blockedV6: readonly (readonly [string, number])[] = [
   ['2001::', 23],

@@ -4,7 +4,7 @@ import { proxyFor } from '../../../core/outbound/proxyFor'
 import { type AddressCheck, compilePolicy, type TargetPolicy } from './addressRules'
 import { BlockedTargetError, checkedAddresses, checkProxiedTarget, type Resolve } from './checkedTarget'
 
-/** An API request waits for this check. A slow or failed lookup is reported by the first delivery instead. */
+/** The timeout is short because an API request is waiting. The first delivery reports a slow or failed lookup. */
 const lookupTimeoutMs = 1_000
 
 /** Returns why the policy would block deliveries to this target, or null. Nothing is sent to the target. */

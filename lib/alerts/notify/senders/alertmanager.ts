@@ -4,7 +4,7 @@ import { annotationsOf, isoOf, type NotifiedAlert } from '../notification'
 import { type SendOutcome, sent } from '../sendOutcome'
 
 export const resendMs = 60_000
-/** A sent alert expires after this time unless it is resent, as in Prometheus. This tolerates two lost resends. */
+/** As with Prometheus, a sent alert expires after this time unless it is resent. The time allows two lost resends. */
 const validForMs = 4 * resendMs
 const alertsPerRequest = 100
 

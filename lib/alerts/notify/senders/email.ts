@@ -9,7 +9,7 @@ import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, se
 
 /**
  * Maps a delivery key to the recipients that accepted the email while other recipients deferred it. A retry skips the
- * ones that accepted. After a restart, they receive the email again, with the same Message-ID.
+ * ones that accepted. A restart clears this map, so they then receive the email again, with the same Message-ID.
  */
 const acceptedBy = new Map<string, ReadonlySet<string>>()
 const maxTrackedEmails = 1_000

@@ -3,8 +3,9 @@ import type { Severity } from '@/lib/contract'
 import type { Notification } from '../notification'
 
 /**
- * A request to PagerDuty or Opsgenie. There, a group's firing alerts form one incident with their highest severity. If
- * the severity rises, a new incident replaces the old one, because an acknowledged incident would not page again.
+ * A request to PagerDuty or Opsgenie. A group's firing alerts form one incident there, with their highest severity. If
+ * the severity changes, a new incident replaces the old one. An acknowledged incident would otherwise not page again
+ * when the severity rises.
  */
 export interface IncidentStep {
   readonly action: 'trigger' | 'acknowledge' | 'resolve'
