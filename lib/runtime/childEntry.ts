@@ -12,8 +12,8 @@ export interface ChildContext {
 
 /**
  * Runs the main function of a child process or thread. In a process, `signal` aborts on SIGTERM or when the IPC channel
- * closes, which happens even if the parent is killed. SIGINT and SIGHUP can reach the whole process group, and are left
- * to the parent. A thread gets no signals, so it stops on the message `stop`.
+ * closes. The channel closes even if the parent is killed. The child ignores SIGINT and SIGHUP, because they can reach
+ * the whole process group and the parent handles them. A thread gets no signals, so it stops on the message `stop`.
  */
 export function runChild(main: (context: ChildContext) => Promise<void>): void {
   const abort = new AbortController()

@@ -11,7 +11,7 @@ export interface ChildSettings {
   follow(apply: (settings: Settings) => void): Promise<void>
 }
 
-/** Waits for the settings from the main process. Null if the process is stopped first. */
+/** Waits for the settings from the main process. Returns null if this child is stopped before they arrive. */
 export async function receiveSettings({ nextMessage }: ChildContext): Promise<ChildSettings | null> {
   const first = await nextMessage()
   if (first === null) return null

@@ -123,7 +123,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
   }
 }
 
-/** Loads the settings, and records in `input` which files and DNS records it read. If DNS fails, `known` is used. */
+/** Loads the settings and saves the files and DNS records it read in `input`. `known` has fallback DNS records. */
 async function load(input: SettingsInput, known: SettingsInput['srvRecords']): Promise<Settings> {
   const settings = withFileContents(input.files, () => loadSettings(input.variables, input))
   checkSettingsRules(settings)

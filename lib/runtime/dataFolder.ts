@@ -51,8 +51,8 @@ export function existingFingerprintKey(
 }
 
 /**
- * Returns the configured encryption keys, followed by the key in the data directory. That key is generated only if none
- * is configured.
+ * Returns the keys for channel secrets: the configured keys first, then the key file in the data directory if it
+ * exists. The key file is generated only if no key is configured.
  */
 export function loadSecretKeys({ dataDir, secretKeys }: Pick<Settings, 'dataDir' | 'secretKeys'>): SecretKeys {
   const [first, ...others] = secretKeys

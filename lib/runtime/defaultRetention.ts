@@ -4,7 +4,7 @@ import type { Clock } from '../core/clock'
 import type { Log } from '../core/log'
 import { openWriter, type ServerStores } from '../store'
 
-/** Applies the recommended retention to clusters that configure none, if no cluster but the demo is stored yet. */
+/** On a new installation (no stored cluster but the demo), sets the recommended retention where none is configured. */
 export async function setDefaultRetention(settings: Settings, stores: ServerStores, clock: Clock, log: Log) {
   const clusters = settings.clusters.filter(({ retention }) => retention === undefined)
   if (settings.role === 'web' || clusters.length === 0) return

@@ -16,7 +16,7 @@ export async function demoMessageFor(settings: Settings, reader: StoreReader, cl
 }
 
 const pollMs = 100
-/** After this many polls, the pages show the collector's state and error instead of the starting state. */
+/** After this many polls, the UI stops showing the demo as starting, and shows the collector's state and error. */
 const maxPolls = 150
 
 /** Resolves when the demo cluster is healthy and recorded live, after `maxPolls` polls, or when the signal aborts. */

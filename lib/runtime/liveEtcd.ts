@@ -61,7 +61,7 @@ export function createLiveEtcd(
         return { found: await work(connection), problem: null }
       } catch (error) {
         const code = error instanceof AppError ? error.code : 'INTERNAL'
-        // UNSUPPORTED means a learner or an old etcd. It does not replace another member's more informative error.
+        // UNSUPPORTED comes from a learner or an old etcd. Keep an earlier member's error, which is more informative.
         if (problem === '' || code !== 'UNSUPPORTED') problem = errorMessage(error).replace(/\.$/, '')
         if (authErrorCodes.has(code)) break
       } finally {

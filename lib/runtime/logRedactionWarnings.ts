@@ -17,9 +17,9 @@ interface Options {
 }
 
 /**
- * Once the collector has caught up, logs redaction rules that match nothing or were added after matching data was
- * stored. Otherwise, a mistyped rule would go unnoticed. A cluster is checked again when a reload changes it. Returns a
- * function that stops the checks.
+ * Logs the redaction rules that match nothing, so that a mistyped rule is noticed. Also logs the rules that were added
+ * after matching data was stored. A cluster is checked once its collector has caught up, and again when a reload
+ * changes its settings. Returns a function that stops the checks.
  */
 export function logRedactionWarnings(options: Options): () => Promise<void> {
   const { configuration, log } = options

@@ -16,7 +16,7 @@ export type SettingsInput = z.infer<typeof settingsInput>
 
 /** Sent to the collector and the alert engine at startup and after each reload. They never read the file themselves. */
 export const configureMessage = z.object({
-  /** The input at startup. Settings that cannot be reloaded keep using it. */
+  /** The input at startup. Settings that need a restart are always computed from this input. */
   started: settingsInput,
   reloaded: settingsInput.nullable(),
   demoEndpoints: z.array(z.string()).nullable(),

@@ -23,7 +23,7 @@ export function onStopSignals(handlers: Handlers): void {
     }
   }
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, receive)
-  // Closing a terminal also sends SIGHUP. That stops the service, so that it does not keep running unseen.
+  // Closing the terminal also sends SIGHUP. In that case, stop instead of reloading, so that no process is left over.
   const hadTerminal = isatty(1)
   process.on('SIGHUP', () => (hadTerminal && !isatty(1) ? receive() : (handlers.onReload ?? receive)()))
 }

@@ -82,7 +82,8 @@ export function superviseChild({ clock, log, name, start, message, onReport }: C
       configure()
       const exitReason = await waitForExit(child)
       child = null
-      // A signal to the process group can end the child before the parent. Wait briefly in case the parent stops too.
+      // A signal to the process group can end the child before the parent. Wait briefly for the parent to stop too, so
+      // that a normal shutdown is not logged as a crash.
       if (exitReason === 'exit code 0' || exitReason === 'SIGTERM') await clock.sleep(groupStopMs, abort.signal)
       if (abort.signal.aborted) return
       // SIGHUP ends a child that has not installed its handler yet. This is not a crash, so restart it immediately.
