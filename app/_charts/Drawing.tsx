@@ -188,7 +188,7 @@ function Bars({ points, color, width }: { points: readonly LinePoint[]; color: s
   return <Bar dataKey={dataKey} barSize={1} shape={shape} isAnimationActive={false} />
 }
 
-/** If the line is in the lower half (`isLow`), its label goes above it, so that it does not overlap the axis. */
+/** Draws the label above a line in the lower half (`isLow`), so that the label does not overlap the time axis. */
 function ThresholdLine({ value, label, severity, isLow }: Threshold & { isLow: boolean }) {
   const text = {
     value: label,

@@ -46,7 +46,7 @@ export function Swatch({
 /** If set, legends show the values at this time, such as the time of an event, instead of the newest values. */
 export const ReadingTime = createContext<number | null>(null)
 
-/** The value under the cursor. Without a cursor, it is the last value up to the `ReadingTime`, or the newest value. */
+/** Returns the value under the cursor. Without a cursor, returns the newest value, up to `ReadingTime` if it is set. */
 export function useReading(series: ChartSeries): number | null {
   const cursorMs = useCursor()
   const eventMs = useContext(ReadingTime)

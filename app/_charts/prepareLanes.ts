@@ -6,8 +6,9 @@ import type { XScale } from './xScale'
 /** Converts member state intervals to lanes. A member has the same colour and line style on every screen. */
 
 /**
- * One interval of a lane, usually an observed member state. Lanes add two states: `leaderless-bound` is an interval
- * within which the cluster lost and regained its leader, and `free` is an application's lock without a holder.
+ * One interval of a lane, usually an observed member state. Two more states exist only in lanes. `leaderless-bound`
+ * means that the cluster lost and regained its leader at some time within the interval. `free` means that an
+ * application's lock has no holder.
  */
 export interface LaneState extends Omit<MemberState, 'state'> {
   readonly state: MemberState['state'] | 'leaderless-bound' | 'free'
@@ -19,7 +20,7 @@ export interface LaneSegment {
   readonly from: number
   readonly width: number
   readonly state: LaneState['state']
-  /** The hover text, with the state and its duration. */
+  /** The accessible name, with the state and its duration. */
   readonly label: string
   /** The text inside the bar. Only leader bars have one. */
   readonly caption: string

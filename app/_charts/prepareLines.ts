@@ -107,7 +107,7 @@ function stepPoints({ points }: ChartSeries, { scale, widthPx, gaps, endMs = sca
   ])
 }
 
-/** Keeps one point beyond each edge, so that lines reach it. Points farther out must not affect the value axis. */
+/** Drops off-plot points, which must not affect the value axis. One stays beyond each edge, so lines reach the edge. */
 function visible(points: readonly LinePoint[]): readonly LinePoint[] {
   return points.filter(({ x, endX }, at) => (endX ?? points[at + 1]?.x ?? x) >= 0 && (points[at - 1]?.x ?? x) <= 1)
 }

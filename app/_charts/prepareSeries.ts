@@ -122,8 +122,8 @@ export function valueAt(series: ChartSeries, ms: number, reachMs: number): numbe
 }
 
 /**
- * Returns the gaps in which samples must be hidden, which is all except `before` gaps. A sample is dated at the start
- * of its bucket, so the first sample can fall before recording began. That sample must stay visible.
+ * Returns the gaps in which samples must be hidden. It leaves out `before` gaps, which mark time outside the recording.
+ * A sample is dated at the start of its bucket, so the first one can fall into such a gap and must stay visible.
  */
 export const gapsOfSamples = (gaps: readonly ChartGap[]) => gaps.filter(({ kind }) => kind !== 'before')
 
@@ -154,7 +154,6 @@ export function readingOf(series: ChartSeries, ms: number | null, gaps: readonly
   return (ms - before[0] <= after[0] - ms ? before : after)[1]
 }
 
-/** The newest value that is not missing. */
 export const newestValue = ({ points }: ChartSeries): number | null =>
   points.findLast(([, value]) => value !== null)?.[1] ?? null
 
