@@ -6,7 +6,7 @@ import { createBoundedCache } from '../../core/boundedCache'
 import { bufferOf, decodeObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { isKubernetesJson, parseContainer } from './recogniseValue'
 
-/** Counts encoded bytes. The decoded objects take about three times as much memory. */
+/** This limit counts encoded bytes. The decoded objects take about three times as much memory. */
 const maxCacheBytes = 2 * 1024 * 1024
 const maxValueBytes = 16 * 1024
 
@@ -22,7 +22,7 @@ export interface DecodedValue {
 /** Lets `decodeOnce` reuse a decoded value. An entry lives as long as its byte array is in use. */
 const described = new WeakMap<Uint8Array, DecodedValue>()
 
-/** Like `decodeValue`, but reuses a cached result for the same array. The caller must not modify the object. */
+/** Like `decodeCached`, but reuses the result that `keep` saved for this array. Do not modify the result. */
 export const decodeOnce = (value: Uint8Array): DecodedValue => described.get(value) ?? decodeCached(value)
 
 export class DecodedObjectCache {
@@ -49,7 +49,7 @@ export class DecodedObjectCache {
   }
 }
 
-/** Decodes protobuf or JSON. For protobuf, the field sets in managedFields stay text. */
+/** Decodes protobuf or JSON, without a cache. For protobuf, the field sets in managedFields stay text. */
 export function decodeCached(value: Uint8Array): DecodedValue {
   if (isKubernetesProtobuf(value)) {
     const decoded = decodeObject(value, { fieldSetsAsText: true })

@@ -107,7 +107,7 @@ export function reencryption(before: StoredForm, after: StoredForm): Reencryptio
   }
 }
 
-/** Treats a re-encryption as a key rotation unless the content length changed. Almost every edit changes it. */
+/** Treats a re-encryption as a key rotation unless the content length changed, as it does in almost every edit. */
 export function describeReencryption({ description: words, isSameLength }: Reencryption): {
   significance: 'spec' | 'metadata'
   summary: string
@@ -127,8 +127,8 @@ function lengthOf({ encryption, bytes }: StoredForm): Encryption['contentBytes']
 }
 
 /**
- * The encryption details are stored after the fingerprint, because the redacted value itself is discarded. The format
- * is a version byte, the content length bounds (two little-endian u32, both 0 if unknown) and `provider\0key`.
+ * A redacted value is discarded, so its encryption details are appended to its fingerprint (redact/fingerprint.ts). The
+ * format is a version byte, the content length bounds (two little-endian u32, 0 if unknown) and `provider\0key`.
  */
 const formatVersion = 2
 

@@ -1,7 +1,7 @@
 /**
- * Compiles each protobuf message type, on first use, to an array of field plans indexed by field number. Fields are
- * collected in the order of the Go struct, which is the order in which Kubernetes prints them. Absent fields get the
- * zero values that the API server shows.
+ * Compiles each protobuf message type on first use. The result has one plan per field, which specifies how to read and
+ * show that field. Fields are collected in the order of the Go struct, which is the order in which Kubernetes prints
+ * them. Absent fields get the zero values that the API server shows.
  */
 import type { JsonObject } from '../../core/json/jsonObject'
 import { fieldsOf, type JsonRule, resolveType, ruleOf } from './tables'

@@ -91,7 +91,7 @@ function toParsedKey(
 
 const maxLabelLength = 100
 
-/** Returns a plain key's first path segment as its chart label. Null if it is the only segment or is too long. */
+/** Returns a non-Kubernetes key's first segment as its chart label. Null if it is the only segment or too long. */
 export function plainResourceOfText(text: string): string | null {
   const end = text.indexOf('/', 1)
   // Keys with a single segment get no label. Each would be its own label, and there can be millions of them.

@@ -41,10 +41,9 @@ const shortNames: Readonly<Record<string, string>> = {
   vac: 'volumeattributesclasses',
 }
 
-/** Longer names are abbreviated where space is limited. */
 const maxUnabbreviatedLength = 9
 
-/** Abbreviates a long name, such as `deployments` to `deploy`. Other names are returned unchanged. */
+/** Abbreviates a long name for narrow displays, such as `deployments` to `deploy`. Other names are unchanged. */
 export function shortNameOf(resource: string): string {
   if (resource.length <= maxUnabbreviatedLength) return resource
   return Object.entries(shortNames).find(([, name]) => name === resource)?.[0] ?? resource

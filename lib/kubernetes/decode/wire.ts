@@ -1,6 +1,6 @@
 /**
- * Reads the protobuf wire format from a buffer. A malformed length, tag or varint throws {@link ProtobufError} instead of
- * reading past the end. The entry points of this directory catch it.
+ * Reads the protobuf wire format from a buffer. A malformed length, tag or varint throws {@link ProtobufError} instead
+ * of reading past the end. The entry points of this directory catch that error.
  */
 import { internText } from './internText'
 

@@ -61,8 +61,8 @@ export function describeRedacted(
 }
 
 /**
- * Detects a change of encryption. It reads the previous fingerprint, because the previous value was discarded. The
- * fingerprint records the content length only for an encrypted value.
+ * Detects a change of encryption at rest. The previous value was discarded, so its encryption is read from its
+ * fingerprint. A fingerprint records the content length only for an encrypted value.
  */
 function detectReencryption({ previousFingerprint, value }: ChangeToDescribe): Reencryption | null {
   if (previousFingerprint === null) return null

@@ -1,6 +1,6 @@
 /**
- * Determines from metadata.managedFields which manager wrote a version. Its timestamps have one-second precision, so
- * writes within the same second are resolved by who owns the changed fields.
+ * Determines from metadata.managedFields which manager wrote a version. The timestamps of its entries have one-second
+ * precision. If several entries have the same second, the manager that owns the changed fields is the writer.
  */
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'

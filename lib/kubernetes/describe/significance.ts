@@ -1,7 +1,7 @@
 /**
- * Classifies a change by significance. `spec` is configuration by users and tools. `status` is state that controllers
- * observe or derive. `metadata` is labels and similar fields. `heartbeat` is routine noise. `none` is a rewrite without
- * a difference. Hiding the last four leaves the changes that matter most.
+ * Classifies a change by significance. `spec` is configuration by users and tools, and matters most. `status` is state
+ * that controllers observe or derive. `metadata` is labels and similar fields. `heartbeat` is routine noise. `none` is
+ * a rewrite without a difference.
  */
 import type { Significance } from '../../contract/history/change'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
@@ -93,7 +93,7 @@ function isDerived(resource: string, object: JsonObject): boolean {
   return bookkeepingResources.has(resource) || (derivedResources.has(resource) && controllerOf(object) !== null)
 }
 
-/** Classifies a create or delete. `object` is null if it is unknown. */
+/** `object` is null if it is unknown. */
 export function significanceOfCreateOrDelete(
   resource: string,
   name: string,

@@ -47,9 +47,9 @@ export interface Desired {
 }
 
 /**
- * `before` contains the facts of the previous version. Its desired state is reused if the generation is unchanged.
- * `scripted` is the result of the object's health script.
- * Returns null for a custom resource that reports no state, because it is not a workload.
+ * `before` contains the facts of the previous version, whose desired state is reused if the generation is unchanged.
+ * `scripted` is the result of the object's Argo CD health script. Returns null for a custom resource that reports no
+ * state, because such a resource is not a workload.
  */
 export function factsOf(
   resource: string,

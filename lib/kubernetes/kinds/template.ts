@@ -12,7 +12,6 @@ export function templateHashOf(object: JsonObject): number | null {
   return hashOf(template)
 }
 
-/** Returns a hash of the spec without the template and replicas. */
 export function restHashOf(object: JsonObject): number {
   const { template: _template, replicas: _replicas, ...rest } = objectAt(object, 'spec')
   return hashOf(rest)

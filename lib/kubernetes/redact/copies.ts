@@ -2,7 +2,7 @@ import type { PathSegments } from './redactPaths'
 
 /** Controllers copy fields to other objects and paths. A rule for the original field also covers those copies. */
 
-/** The path of the copy of a pod template, by resource. */
+/** For each resource, the path at which its objects contain a copy of their owner's pod template. */
 const podTemplates: Readonly<Record<string, PathSegments>> = {
   controllerrevisions: ['data', 'spec', 'template'],
   jobs: ['spec', 'template'],

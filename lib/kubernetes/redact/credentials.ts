@@ -1,14 +1,14 @@
 import { hasPlaceholder } from './placeholder'
 
 /**
- * Heuristics for probable credentials. Summaries are read, searched and sent more widely than values, so they never
- * quote one. The value itself is stored unless a rule redacts it.
+ * Heuristics that detect probable credentials. A change summary never quotes one, because summaries are read, searched
+ * and sent more widely than values. The value itself is still stored, unless a rule redacts it.
  */
 
 /** Names that suggest a credential strongly enough to report the value to the user. */
 const credentialName =
   /pass(word|wd|phrase)|(^|[^a-z])(pass|pwd?)([^a-z]|$)|secret|token|credential|^authorization$|(api|access|private|encryption|signing|license|master)[-_.]?key/i
-/** Names that are often harmless, but too risky to quote. */
+/** Names whose values are often harmless, but are too risky to quote in a summary. */
 const doubtfulName =
   /pass|auth|cookie|session|salt|signature|dsn|connection[-_.]?string|webhook|(^|[^a-z])keys?([^a-z]|$)/i
 /** Names that describe a credential without containing it, such as its location or lifetime. */

@@ -2,12 +2,12 @@ import type { RedactionDefault } from '../../core/cluster/redactionRule'
 import { privateKeys, type TextPattern, urlPasswords } from './redactText'
 import type { RedactionSubject } from './subject'
 
-/** A redaction rule that is on by default. Profiles add more of them. See docs/reference/security.md for the list. */
+/** A redaction rule that is on by default. Application profiles add more. See docs/reference/security.md. */
 
 export interface DefaultRule {
   /** The name by which users disable the rule. Rules from user-defined profiles have no name. */
   readonly name?: RedactionDefault
-  /** Whether the rule applies to `value`. For a null `value`, whether it could. If omitted, the rule always applies. */
+  /** Whether the rule applies to `value`, or to some value if `value` is null. If omitted, the rule always applies. */
   readonly applies?: (subject: RedactionSubject, value: Buffer | null) => boolean
   /** Dotted paths of the strings to redact. `*` is any field or element, and `**` is any depth. */
   readonly fields?: readonly string[]

@@ -28,7 +28,7 @@ const pem = new RegExp(
 )
 const base64Run =
   /(?:[A-Za-z0-9+/]{16}[A-Za-z0-9+/]*(?:\r?\n[ \t]*|\\+(?:r\\+)?n *|\\+\/)?|(?<=\\\/)[A-Za-z0-9+]{0,15}(?:\\+\/)?(?=[A-Za-z0-9+\\=])){1,20000}[A-Za-z0-9+/]{0,15}={0,2}/g
-/** The shortest PEM key, Ed25519, takes 160 characters in base64. */
+/** A safe lower bound for the base64 length of a PEM key. The shortest key, Ed25519, takes 160 characters. */
 const minBase64 = 128
 
 const anyBoundary = (word: string) => `-----${word}[A-Z0-9 +%]{1,30}PRIVATE(?:[ +]|%20)KEY[A-Z0-9 +%]{0,8}-----`

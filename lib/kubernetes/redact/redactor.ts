@@ -30,8 +30,8 @@ export interface RedactorOptions {
 }
 
 /**
- * What to store for a value. Null: the value itself. Bytes: the value with its redacted parts replaced by placeholders.
- * `secret`: only a fingerprint and the Secret's metadata. `whole`: only a fingerprint.
+ * What to store for a value. Null means the unchanged value. Bytes are the value with placeholders for its redacted
+ * parts. `secret` means only a fingerprint and the Secret's metadata. `whole` means only a fingerprint.
  */
 export type Redacted = Uint8Array | 'secret' | 'whole' | null
 
@@ -52,7 +52,7 @@ export interface Redactor {
   redactText(text: string): string
 }
 
-/** Use `createRedactor` of `lib/applications`, which supplies the rules of the profiles. */
+/** Call `createRedactor` in `lib/applications` instead. It adds the redaction rules of the application profiles. */
 export function redactorOf(
   { fingerprintKey, ...options }: RedactorOptions,
   profileRules: readonly DefaultRule[],

@@ -50,9 +50,9 @@ function convertConversionSettings({ conversionReviewVersions, webhookClientConf
 }
 
 /**
- * Makes a v1 definition preserve unknown fields in a way that the API server accepts. `preserveUnknownFields` is
- * allowed only if the live definition already sets it. Otherwise the schema gets
- * `x-kubernetes-preserve-unknown-fields`, without which unknown fields are pruned, even from existing objects.
+ * Makes a v1 CRD preserve unknown fields. The API server accepts `preserveUnknownFields` only if the CRD in the cluster
+ * (`live`) already sets it. Otherwise this function adds `x-kubernetes-preserve-unknown-fields` to the schema. Without
+ * either setting, the API server prunes unknown fields, even from existing objects.
  */
 export function preservingUnknownFields(
   definition: JsonObject,

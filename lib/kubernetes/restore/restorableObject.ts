@@ -84,7 +84,7 @@ function userMetadata(metadata: JsonObject): JsonObject {
   return kept
 }
 
-/** An object that only these managers wrote is not restored. Every cluster creates its own, such as its CA bundle. */
+/** An object that only these managers wrote, such as a CA bundle, is not restored. Each cluster creates its own. */
 const controlPlane = new Set(['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'])
 const kindsOfControlPlane = new Set(['ControllerRevision', 'Event', 'Lease'])
 

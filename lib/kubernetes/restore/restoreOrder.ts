@@ -4,7 +4,7 @@ import { parseKey } from '../decode/parseKey'
 const ranks: readonly (readonly string[])[] = [
   ['namespaces'],
   ['customresourcedefinitions'],
-  // Admission reads these when a Pod or claim is created, and never applies them afterwards.
+  // Admission applies these only when a Pod or claim is created, so they must exist first.
   ['limitranges', 'priorityclasses', 'resourcequotas', 'runtimeclasses', 'storageclasses'],
   ['networkpolicies'],
   ['serviceaccounts'],
