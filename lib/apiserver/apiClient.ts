@@ -29,7 +29,7 @@ export interface ApiClient {
 
 export type SearchParams = Readonly<Record<string, string>>
 
-/** A rejected request that may be retried after `afterMs`. */
+/** The API server rate limited a request. The caller may retry after `afterMs`. */
 export class RetryLater extends AppError {
   readonly afterMs: number
 

@@ -45,6 +45,5 @@ export function resourceName(resource: Pick<ApiResource, 'group' | 'plural' | 'n
   return `${namespace === undefined ? '' : `${namespace}/`}${group === '' ? plural : `${plural}.${group}`}`
 }
 
-/** Narrows the key prefix of a resource to its namespace, if it has one. */
 export const namespacedPrefix = (keyPrefix: string, { namespace }: Pick<ApiResource, 'namespace'>): string =>
   namespace === undefined ? keyPrefix : `${keyPrefix}${namespace}/`

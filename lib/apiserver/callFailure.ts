@@ -45,7 +45,7 @@ export function statusFailure(path: string, status: number): AppError {
   return new AppError('UNREACHABLE', `The apiserver returned status ${status} for ${path}.`)
 }
 
-/** The error for a head revision below an already delivered revision. That happens only if the cluster was restored. */
+/** Reports that the server's latest revision is below one already received. Only a cluster restore causes that. */
 export function rolledBackError(head: bigint, delivered: bigint): AppError {
   const message = `The apiserver's latest revision is ${head}, but revision ${delivered} was already received. The cluster was rolled back.`
   return new AppError('NOT_COVERED', message)

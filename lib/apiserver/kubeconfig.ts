@@ -62,7 +62,7 @@ function completeLogin(config: KubeConfig, file: string, text: string): KubeCred
   return { config, exec, headers: impersonationOf(entry), tls: tlsIdentity(serverName) }
 }
 
-/** Builds the impersonation headers that the library omits. Without the groups, the user has fewer permissions. */
+/** Builds the impersonation headers that the library omits. Omitting the groups would lose their permissions. */
 function impersonationOf(entry: JsonObject): KubeCredentials['headers'] {
   const groups = Array.isArray(entry['as-groups']) ? entry['as-groups'].map(String) : []
   const extra = isJsonObject(entry['as-user-extra']) ? Object.entries(entry['as-user-extra']) : []

@@ -15,11 +15,11 @@ export interface ApiLimits {
   /** The minimum duration of a watch. The requested timeout is randomized, up to twice this value. */
   readonly watchSeconds: number
   /**
-   * Replaces `watchSeconds` for a watch that gets no bookmarks. Its resume revision advances only when the watch ends.
-   * The watch must therefore be short, because the API server keeps only five minutes of history.
+   * Replaces `watchSeconds` for a watch that gets no bookmarks. If the resource is idle, its resume revision advances
+   * only when the watch ends. The watch must be short, because the API server keeps only five minutes of history.
    */
   readonly noBookmarkWatchSeconds: number
-  /** A watch that lasts this long and ends normally is assumed to have delivered all writes from before it opened. */
+  /** If a watch lasts this long and ends normally, it is assumed to have delivered every write that preceded it. */
   readonly backlogMs: number
   /** Bookmarks arrive every minute, so a watch that is silent for this long has a dead connection. */
   readonly silenceMs: number

@@ -49,7 +49,7 @@ export async function* listResource(
   }
 }
 
-/** Returns the head revision, from a list of at most one object. */
+/** Returns the cluster's latest revision. A list with a limit of one object is enough to read it. */
 export async function readHeadRevision(client: ApiClient, resource: ApiResource, signal: AbortSignal): Promise<bigint> {
   return revisionOf(await client.json(pathOf(resource), { limit: '1' }, signal))
 }

@@ -10,12 +10,12 @@ type Change = Extract<WatchLine, { type: 'ADDED' | 'MODIFIED' | 'DELETED' }>
  */
 export class ObjectStream {
   #resource: ApiResource
-  /** The prefix of its etcd keys, such as `/registry/deployments/`. */
+  /** The prefix of the resource's etcd keys, such as `/registry/deployments/`. */
   readonly keyPrefix: string
   /** The last known version of each object, keyed by the part of its etcd key after the prefix. */
   readonly #known: Map<string, KnownObject>
   #frontier: bigint
-  /** The newest revision received. More of its events may follow. */
+  /** The newest revision received. More events with that revision may follow. */
   #newest: bigint
   readonly #seenInNewest = new Set<string>()
   readonly #isRecorded: (key: Uint8Array) => boolean

@@ -72,7 +72,7 @@ export function revisionOf(object: JsonObject): bigint {
   return BigInt(text)
 }
 
-/** Returns the object without its resourceVersion, as etcd stores it. The key's revision carries that number. */
+/** Removes the resourceVersion, as the API server does before it writes to etcd. `modRevision` has that number. */
 export function storedValueOf(text: string): Buffer {
   return Buffer.from(withoutMember(text, ['metadata', 'resourceVersion']))
 }

@@ -12,8 +12,8 @@ const sameTimeWindowMs = 250
 const lastReceivedMs = (events: readonly Received[]) => events.reduce((ms, e) => Math.max(ms, e.receivedAtMs), 0)
 
 /**
- * Converts the merger's output to source items. Live events and events that predate their watch never share an item.
- * Only the last item reports progress up to `released.through`.
+ * Converts the output of `RevisionMerger` to source items. Live events never share an item with events that were
+ * written before their watch opened. Only the last item reports progress up to `released.through`.
  */
 export function* itemsOf(released: Released<Received>, deliveredThrough: bigint): Generator<SourceItem> {
   const { late, events, through } = released

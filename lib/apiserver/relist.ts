@@ -45,9 +45,11 @@ export interface RelistContext<W extends RelistTarget> {
 }
 
 /**
- * Re-lists resources that a watch cannot update: new ones, removed ones, and those whose watch history has expired, as
- * it does at every API server restart. All lists use one revision, and missing objects are deleted at that revision. A
- * gap in history is reported before the first changed object. ADR 0007 specifies which resources the gap covers.
+ * Re-lists the resources that a watch cannot update: new ones, removed ones, and those whose watch history has expired.
+ * That history expires at every API server restart. All lists use the same revision. A known object that is missing
+ * from its list is recorded as deleted at that revision.
+ *
+ * A gap in history is reported before the first changed object. ADR 0007 specifies which resources the gap covers.
  * Retries until all resources are listed or the signal aborts. Rejects if the cluster was rolled back.
  */
 export async function relist<W extends RelistTarget>(targets: readonly W[], context: RelistContext<W>): Promise<void> {
@@ -56,8 +58,8 @@ export async function relist<W extends RelistTarget>(targets: readonly W[], cont
   while (waiting.length > 0 && !signal.aborted) {
     let first: AppError | null = null
     try {
-      // Read this before the head. Other watches keep delivering, so if it were read afterwards, it could exceed the
-      // head and look like a rollback.
+      // Read the delivered revision before the head revision. Other watches keep delivering, so a later reading could
+      // exceed the head and look like a rollback.
       const delivered = deliveredThrough()
       const pinned = await context.readHead()
       if (pinned < delivered) throw rolledBackError(pinned, delivered)

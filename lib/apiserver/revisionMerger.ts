@@ -21,9 +21,9 @@ export interface Released<E> {
 
 interface Stream {
   frontier: bigint
-  /** When it last delivered an event or advanced. */
+  /** When the stream last delivered an event or advanced its frontier. */
   activeMs: number
-  /** When it was closed, or null while it is open. */
+  /** When the stream was added or closed. Null while it is open. */
   unopenedMs: number | null
 }
 
@@ -36,13 +36,13 @@ interface BufferedRevision<E> {
 }
 
 /**
- * Merges the streams of many resources into revision order. Each stream is ordered, and has a frontier up to which it
- * is complete, based on its events and bookmarks.
+ * Merges the streams of many resources into revision order. Each stream is ordered. Its frontier is the revision up to
+ * which it is complete, according to its events and bookmarks.
  *
- * etcd numbers revisions consecutively, so an unseen revision is a hole. A revision is released when there is no
- * earlier hole, or when every frontier has passed that hole. Some revisions appear in no stream, such as the API
- * server's own leases and unreadable resources. A hole therefore blocks only until the streams that have not passed it
- * have been silent for a while. An event that arrives afterwards is late, and is stored at its own revision.
+ * etcd numbers revisions consecutively, so an unseen revision is a hole. A revision is released when no hole precedes
+ * it, or when every frontier has passed the hole. Some revisions appear in no stream, such as writes to unreadable
+ * resources or the API server's own leases. A hole is therefore skipped once the streams that have not passed it have
+ * been silent for a while. If its event arrives afterwards, that event is late, and is stored at its own revision.
  *
  * Invariant: `take` returns complete revisions in ascending order, and each event exactly once, in order or as late.
  */

@@ -12,7 +12,7 @@ export type SourceItem =
       /** True if the events were written before their stream opened. `receivedAtMs` is then only an upper bound. */
       readonly catchingUp: boolean
     }
-  /** Nothing up to `through` is missing. */
+  /** All events up to revision `through` have been delivered. */
   | { readonly kind: 'progress'; readonly through: bigint }
   /** Changes that arrived after a later revision was delivered. The changes of each object are in order. */
   | { readonly kind: 'late'; readonly events: readonly ObjectEvent[]; readonly receivedAtMs: number }

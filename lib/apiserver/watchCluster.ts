@@ -20,9 +20,9 @@ export interface WatchClusterOptions {
   readonly limits: ApiLimits
   /** History is recorded up to this revision. */
   readonly through: bigint
-  /** The head revision at the start. Revisions up to it are not live. */
+  /** The cluster's latest revision at the start. Events up to this revision count as catching up, not as live. */
   readonly head: bigint
-  /** Each stream resumes at its frontier, the revision up to which it is complete. At 0, it starts with a list. */
+  /** Each stream resumes at its frontier, the revision up to which it is complete. A frontier of 0 starts a list. */
   readonly streams: readonly ObjectStream[]
   /** Streams of resources that are no longer served. Their remaining objects are deleted. */
   readonly gone: readonly ObjectStream[]
@@ -47,9 +47,9 @@ interface Watch {
   isGone: boolean
   readonly absentAt: bigint
   watchedMs: number | null
-  /** It is waiting for a re-list, or being re-listed. */
+  /** The resource is waiting for a re-list, or is being re-listed. */
   needsRelist: boolean
-  /** Its path returned 404. Discovery determines whether it was removed or has a new version. */
+  /** The watch request returned 404. Discovery determines whether the resource was removed or has a new version. */
   isNotFound: boolean
   failure: { readonly sinceMs: number; readonly error: AppError } | null
 }
@@ -231,7 +231,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     wake()
   }
 
-  /** Removes a watch. If it still has objects, a final empty re-list first deletes them. */
+  /** Removes a watch. If its stream still has known objects, a final re-list first records their deletion. */
   function removeWatch(watch: Watch): void {
     watch.abort.abort()
     if (watch.needsRelist || !watch.stream.isEmpty) {
@@ -247,8 +247,8 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   async function runDiscovery(): Promise<void> {
     const watched = new Map([...watches].map(([name, { stream }]) => [name, stream]))
     try {
-      // Read this before discovery returns the head. Watches keep delivering, so if it were read afterwards, it could
-      // exceed the head and look like a rollback.
+      // Read the delivered revision before discovery returns the head revision. Watches keep delivering, so a later
+      // reading could exceed the head and look like a rollback.
       const delivered = deliveredThrough
       const { streams, head } = await options.rediscover(watched)
       if (head < delivered) throw rolledBackError(head, delivered)
@@ -281,15 +281,15 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     for (const resume of blockedProducers.splice(0)) resume()
   }
 
-  /** Returns each stream's frontier, capped at `through`. It must be called in the same tick as `merger.take`. */
+  /** Returns each stream's frontier, capped at `through`. Call this function in the same tick as `merger.take`. */
   function frontiersAt(through: bigint): ReadonlyMap<string, bigint> {
     const known = [...watches].filter(([, { stream }]) => stream.frontier > 0n)
     return new Map(known.map(([name, { stream }]) => [name, minBigInt(stream.frontier, through)]))
   }
 
   /**
-   * Returns when the queued re-lists start. Each watch notices a server restart separately, so the wait is longer while
-   * some are disconnected and may still join the queue.
+   * Returns the time at which the queued re-lists start. Each watch notices a server restart separately. The wait is
+   * therefore longer while some watches are disconnected, because they may still join the queue.
    */
   function relistAtMs(): number {
     if (relistQueuedMs === null) return Number.POSITIVE_INFINITY

@@ -14,9 +14,8 @@ import { parseWatchLine, type WatchLine } from './parseObject'
  * (the revision up to which it is complete), so no event is lost. Repeated events are delivered only once.
  */
 export interface WatchSink {
-  /** Resolves when there is capacity for more. The stream is not read until then. */
+  /** Resolves when the sink has capacity for more events. The watch is not read until then. */
   event(event: ObjectEvent, bytes: number): Promise<void>
-  /** Called when the frontier advances. */
   advanced(): void
   opened(): void
   /** `error` is null if the server ended the watch normally. */
