@@ -15,9 +15,9 @@ interface Entry<V> {
 }
 
 /**
- * Approximates an LRU cache with two generations. An entry moves to the young generation when it is used. When that
- * generation reaches half of the limit, the old one is dropped. This avoids deleting single entries from a Map, which
- * is the main cost of an exact LRU cache.
+ * Approximates an LRU cache with two generations. An entry moves to the young generation when it is used. When the
+ * young generation exceeds half of the limit, it replaces the old one. This avoids deleting single entries from a Map,
+ * which is the main cost of an exact LRU cache.
  */
 export function createBoundedCache<K, V>(limit: number | (() => number)): BoundedCache<K, V> {
   const limitBytes = typeof limit === 'number' ? () => limit : limit

@@ -1,6 +1,6 @@
-/** The part of a cluster that is recorded. A key must pass all four lists. An empty list is no limit. */
+/** The part of a cluster that is recorded. A key must pass all four lists. An empty list does not filter. */
 export interface RecordingScope {
-  /** Key prefixes. They are sorted, and none is within another. */
+  /** Key prefixes, in sorted order. No prefix starts with another prefix of the list. */
   readonly include: readonly string[]
   readonly exclude: readonly string[]
   readonly namespaces: readonly string[]

@@ -1,6 +1,6 @@
 /**
- * Whether the resource comes from an application profile, such as `patroni/members`. No other kind of resource name
- * contains a slash, except as its first character.
+ * Whether the resource belongs to an application that stores its own keys in etcd, such as `patroni/members`. Only
+ * these resource names contain a slash after their first character.
  */
 export const isApplicationResource = (resource: string | null): boolean => (resource ?? '').includes('/', 1)
 

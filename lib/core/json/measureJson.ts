@@ -1,4 +1,4 @@
-/** The size of what a JSON text would become if it were parsed or printed. */
+/** The size that a JSON text would have after it is parsed or printed. */
 export interface JsonSize {
   readonly depth: number
   /** The estimated number of values. An empty object or array counts twice. */

@@ -4,7 +4,7 @@ export interface JsonStyle {
   readonly scalar: (value: unknown) => string
 }
 
-/** Writes compact JSON without recursion. `JSON.parse` accepts any depth, but `JSON.stringify` overflows the stack. */
+/** Writes compact JSON without recursion. `JSON.stringify` overflows the stack on depths that `JSON.parse` accepts. */
 export function writeJson(root: unknown, { namesOf, scalar }: JsonStyle): string {
   const parts: string[] = []
   const open: { readonly names: readonly string[] | null; readonly values: readonly unknown[]; next: number }[] = []

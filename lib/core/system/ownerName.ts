@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 
-/** Identifies the host and PID namespace. A lease owner's PID can be checked only if its name starts with this. */
+/** Identifies the host and PID namespace. A lease owner's PID can be checked only if the owner has this prefix. */
 const machine = `${hostname()}/${pidSpace()}`
 
 /** Returns a name for the owner of a lease. It has a random suffix, because PIDs are reused. */
@@ -10,7 +10,7 @@ export function ownerName(): string {
   return `${machine}:${process.pid}:${randomUUID().slice(0, 8)}`
 }
 
-/** True only if the owner ran on this machine and its process has exited. In all other cases it is false. */
+/** True only if the owner ran on this machine and its process has exited. */
 export function isOwnerGone(owner: string, isRunning: (pid: number) => boolean = isProcessRunning): boolean {
   const match = /^(.*):(\d+):[0-9a-f]+$/.exec(owner)
   if (match === null || match[1] !== machine) return false

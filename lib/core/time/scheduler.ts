@@ -25,9 +25,9 @@ const slotCount = 20
 const slotGrainMs = 250
 
 /**
- * Returns the time from the start of a job's run to the start of its next run. `slot` is any integer, and selects a
- * fixed offset within the interval. This spreads jobs that have the same interval. If the run started at that offset,
- * the result is `intervalMs`. Otherwise it is 0.5 to 1.5 intervals, so that the next run starts at the offset.
+ * Returns the time from the start of a job's run to the start of its next run. `slot` is any integer. It selects a
+ * fixed offset within the interval, which spreads out jobs that have the same interval. If the run started at that
+ * offset, the result is `intervalMs`. Otherwise the result is the 0.5 to 1.5 intervals that lead to the offset.
  */
 export function untilSlotMs(startedMs: number, intervalMs: number, slot: number): number {
   // Multiplying by 7 puts consecutive slots far apart. Every position is used, because 7 is coprime to `slotCount`.
@@ -87,12 +87,12 @@ export class Waker {
     return this.#wait((done) => {
       const timer = new AbortController()
       void this.clock.sleep(ms, timer.signal).then(done)
-      // Without a reason, `abort` would create an error with a stack trace.
+      // Pass null as the reason. By default, `abort` creates an error with a stack trace.
       return () => timer.abort(null)
     })
   }
 
-  /** Waits until the next multiple of `intervalMs` at most. */
+  /** Waits until the next multiple of `intervalMs`, or until `wake` is called. */
   nextTick(intervalMs: number): Promise<void> {
     return this.#wait((done) => joinTick(this.clock, intervalMs, done))
   }

@@ -5,8 +5,8 @@ import { type Clock, systemClock } from '../clock'
  * A clock that ignores temporary jumps of the system clock, such as after a VM migration or an operator error. Recorded
  * times never decrease, so one timestamp that is two days ahead would affect all later changes.
  *
- * Drift and time spent suspended are followed immediately. A jump is accepted only after it has persisted for
- * `acceptJumpAfterMs`. Until then, this clock continues from the previous time.
+ * This clock follows drift and time spent suspended immediately. It accepts a jump only after the jump has persisted
+ * for `acceptJumpAfterMs`. Until then, it continues from the time before the jump.
  */
 
 /** Differences up to this size are harmless to history and count as drift. NTP corrects larger ones with a jump. */
@@ -36,7 +36,7 @@ export function createSteadyClock(
 ): Clock {
   const sleptMs = () => uptimeMs() - awakeMs()
   let slept = sleptMs()
-  /** Adding this offset to `awakeMs` gives the time of day. */
+  /** Adding this offset to `awakeMs` gives the time in epoch milliseconds. */
   let offsetMs = wallMs() - awakeMs()
   let pendingJump: { offsetMs: number; readonly sinceMs: number } | null = null
 

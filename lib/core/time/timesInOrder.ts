@@ -28,7 +28,7 @@ export function timesInOrder(claims: readonly (TimeClaim | null)[], floorMs: num
   return times
 }
 
-/** Returns the times of the heaviest non-decreasing subsequence, and NaN elsewhere. Earlier times win a tie. */
+/** Accepts the non-decreasing claims of greatest total weight. Other writes get NaN. Earlier times win a tie. */
 export function acceptedTimes(claims: readonly (TimeClaim | null)[]): Float64Array {
   const values = Float64Array.from(new Set(claims.flatMap((claim) => (claim === null ? [] : [claim.ms])))).sort()
   const rankOf = new Map(Array.from(values, (ms, rank) => [ms, rank]))
