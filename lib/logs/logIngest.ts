@@ -23,7 +23,7 @@ export interface LogIngest {
   report(error: string | null): Promise<void>
 }
 
-/** Parsing this many lines takes about 10 ms. The event loop runs in between. */
+/** Parsing this many lines takes about 10 ms. The parser then yields to the event loop. */
 const linesPerTurn = 300
 
 export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone?: string): LogIngest {

@@ -51,7 +51,7 @@ const internalOperations = new Set<string | undefined>(['linearizable_read_loop'
 const isAboutRequest = ({ kind, fields }: LogEntry) =>
   slowRequestKinds.includes(kind) && !(kind === 'slow-trace' && internalOperations.has(fields.operation))
 
-/** Whether the entry may belong to the request `one`. A transaction needs no key to match, as its trace has none. */
+/** Whether the entry may belong to the request `one`. Transaction traces have no key, so they match any key. */
 const mayBeSame = (one: Merged, { member, kind, fields }: LogEntry) =>
   one.member === member &&
   !one.kinds.includes(kind) &&

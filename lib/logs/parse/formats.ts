@@ -9,7 +9,7 @@ export interface LogRecord {
   readonly atMs: number | undefined
   readonly level: EtcdLogLevel
   readonly message: string
-  /** zap's fields. Absent in a text format, where the message contains all the data. */
+  /** The fields of a line from zap, etcd's logger. Absent in a text format, where the message has all the data. */
   readonly fields?: JsonObject
   /** The timestamp as etcd wrote it. It is more precise than `atMs`, and the same however the line was delivered. */
   readonly stamp?: string
@@ -27,7 +27,7 @@ const levels = new Map<string, EtcdLogLevel>(
 const levelOf = (name: unknown) => (typeof name === 'string' ? levels.get(name.toLowerCase()) : undefined)
 
 const slashTime = String.raw`(?<time>\d{4}/\d\d/\d\d [\d:.]{8,15})`
-/** The formats of capnslog, Raft, gRPC and Go's standard logger. The last has no level and logs only problems. */
+/** The formats of capnslog, Raft, gRPC and Go's logger. Go's logger has no levels and logs only problems. */
 const textFormats = [
   /^(?<time>\d{4}-\d\d-\d\d [\d:.]{8,18}) (?<level>[CEWNIDT]) \| (?:[\w/.-]{1,60}: )?/,
   new RegExp(`^raft ?${slashTime} (?<level>[A-Z]{4,7}): `),

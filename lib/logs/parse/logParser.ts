@@ -65,7 +65,7 @@ export function createLogParser(options: { member: string; timeZone?: string | u
     if (knownMs === undefined) parsed.fields.isTimeEstimated = true
     const stamp = record.stamp ?? String(line.atMs ?? previous?.stamp)
     if (knownMs !== undefined) previous = { atMs: knownMs, stamp }
-    // The key, user and client host may be hidden from a reader. Omit them, or the digest could confirm a guess.
+    // A reader may not be allowed to see the key, user or client host. A digest of them could confirm a guess.
     const { key, prefix, user, remote, ...stored } = parsed.fields
     const identity = JSON.stringify([member, stamp, parsed.message, stored, remote?.split(':').at(-1)])
     const digest = hash('sha256', identity, 'buffer').readUIntBE(0, 6)

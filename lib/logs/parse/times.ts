@@ -8,7 +8,7 @@ const offsetStepMs = 900_000
 
 export interface LogTimeContext {
   readonly nowMs: number
-  /** The IANA zone of times that state none. It defaults to the zone of this process. */
+  /** The IANA time zone for timestamps that do not specify one. The default is the zone of this process. */
   readonly timeZone?: string | undefined
 }
 

@@ -2,14 +2,14 @@ import type { EtcdLogLevel } from '../../contract/clusters/logKinds'
 import type { JsonObject } from '../../core/json/jsonObject'
 import { type LogTimeContext, readLogTime, readSyslogTime } from './times'
 
-/** Removes what container runtimes, journald and log shippers put around a line. */
+/** Removes the prefixes and JSON envelopes that container runtimes, journald and log shippers add to a line. */
 
 export interface Unwrapped {
   readonly text: string
   /** The text as JSON, if it is an object. */
   readonly json?: JsonObject | undefined
   readonly atMs?: number | undefined
-  /** The line continues in the next part of the same stream. */
+  /** True if the line was split and continues in the next part of the same stream. */
   readonly isPartial?: boolean | undefined
   readonly stream?: string | undefined
   /** The program and the level that journald recorded. */
