@@ -12,7 +12,7 @@ export interface Syntax {
   readonly children: readonly Syntax[]
 }
 
-/** An expression or template is invalid or not supported. The message is a clause without the position. */
+/** Thrown for an invalid or unsupported expression or template. The message omits the position: `within` adds it. */
 export class PositionedError extends Error {
   readonly offset: number
 

@@ -26,7 +26,7 @@ import {
   withoutParentheses,
 } from './syntax'
 
-/** Translates PromQL to the evaluator's tree. Anything that it cannot translate exactly is a `PositionedError`. */
+/** Translates PromQL to the evaluator's tree. Throws a `PositionedError` if an exact translation is impossible. */
 
 export interface Translation {
   readonly expression: Expression
@@ -73,7 +73,7 @@ const argumentCounts: Readonly<Record<string, readonly [number, number]>> = {
   ...{ predict_linear: [2, 2], quantile_over_time: [2, 2], quantile: [2, 2], topk: [2, 2], bottomk: [2, 2] },
 }
 
-/** Member labels of some Prometheus setups. etcdscope's series lack them, so `by (pod)` would merge all members. */
+/** Some Prometheus setups name members with these labels. etcdscope does not, so `by (pod)` would merge members. */
 const otherMemberLabels = /^(pod|pod_name|kubernetes_pod_name|node|nodename|host|hostname|member|member_id)$/
 
 const maxDurationMs = 31 * 86_400_000
