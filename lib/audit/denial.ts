@@ -2,8 +2,8 @@ import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { listIn, objectIn, textIn } from './json'
 
 /**
- * Finds what denied a request. The message itself is not stored, because a webhook, policy or validation error can
- * quote the values of the object.
+ * Finds what denied a request from the response's error message. The message itself is not stored, because a webhook,
+ * policy or validation error can quote the values of the object.
  */
 
 /** The first matching pattern applies. Its capture group, if any, names the object that denied the request. */

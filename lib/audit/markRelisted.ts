@@ -1,8 +1,8 @@
 import type { ChangeRow, GapRow } from '../store'
 
 /**
- * Sets `origin: 'resync'` on a change within a gap. The API server source finds such a change by a re-list, but stores
- * it as an ordinary change. It can combine several writes. A re-listed deletion has the revision of the list.
+ * Marks a change within a history gap as `origin: 'resync'`. The API server source finds such a change by a re-list,
+ * but stores it as an ordinary change. The change can combine several writes. A deletion has the revision of the list.
  */
 export function markRelisted(gaps: readonly GapRow[], change: ChangeRow): ChangeRow {
   const { epoch, revision, key } = change

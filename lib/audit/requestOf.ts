@@ -56,7 +56,7 @@ export function requestOf(event: JsonObject): AuditRequest | null {
 export const dryRun = 'dry run'
 export const writeVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection'])
 
-/** The API server's own rule: the `fieldManager` parameter, otherwise the user agent up to its first slash. */
+/** Returns the field manager as the API server does: `fieldManager`, or the user agent up to its first slash. */
 function managerOf(uri: string, userAgent: string): string {
   const [client = ''] = userAgent.split('/')
   return new URLSearchParams(uri.split('?')[1]).get('fieldManager') || client.slice(0, 128)
