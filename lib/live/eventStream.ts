@@ -3,11 +3,11 @@ import type { Frame, Subscription } from './subscription'
 
 /** An idle stream gets a keep-alive this often, because proxies commonly close a connection after 30 idle seconds. */
 const keepAliveMs = 15_000
-/** Streams are closed after this time. That makes reconnecting routine, so a bug in it is noticed. */
+/** Streams are closed after this time. Clients therefore reconnect often, so a bug in reconnecting is noticed. */
 const maxLifetimeMs = 5 * 60_000
 const reconnectAfterMs = 1_000
 
-/** Wraps a subscription as a `text/event-stream` body. Aborting the signal or cancelling the body closes both. */
+/** Wraps a subscription as a `text/event-stream` body. An abort or a cancelled body also closes the subscription. */
 export function eventStream(
   subscription: Subscription,
   options: {
@@ -70,7 +70,7 @@ async function waitWithTimeout(woken: Promise<void>, clock: Clock, ms: number): 
   timer.abort()
 }
 
-/** The keep-alive is an event, because scripts cannot see SSE comments and could not detect a dead connection. */
+/** The keep-alive is an event, not an SSE comment, because browser scripts must see it to detect a dead connection. */
 const keepAliveText = ({ sentThrough }: Subscription): string => `id: ${sentThrough}\nevent: alive\ndata: {}\n\n`
 
 /** JSON has no raw line breaks, so one data line is enough. */

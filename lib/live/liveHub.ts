@@ -5,7 +5,7 @@ import { Subscription, type TopicUpdate } from './subscription'
 
 export interface LiveOptions {
   readonly clock?: Clock
-  /** How often to check for commits that are not announced. */
+  /** How often to poll the database, which finds the commits that `onCommit` does not report. */
   readonly pollMs?: number
 }
 
@@ -13,15 +13,15 @@ export interface LiveOptions {
 export const newestSeq = (updates: readonly Pick<TopicUpdate, 'seq'>[]): string =>
   String(updates.reduce((max, { seq }) => Math.max(max, seq), 0))
 
-/** The shortest time between two reads. Throttled frames are checked at the same interval. */
+/** The shortest time between two database reads. Events that a subscription delays are checked at this interval too. */
 const spacingMs = 20
 const defaultPollMs = 10_000
 /** The poll interval while the database cannot be read. */
 const retryAfterMs = 1_000
 
 /**
- * Notifies subscribers of commits. They share one loop, which sleeps until the next commit is announced. It
- * starts with the first subscriber and stops with the last.
+ * Notifies subscribers of database commits. All subscribers share one loop, which sleeps until the next commit or poll.
+ * The loop starts when the first subscriber arrives, and stops when the last one leaves.
  */
 export class LiveHub {
   readonly #reader: Pick<StoreReader, 'onCommit' | 'changeCounters'>
@@ -44,7 +44,7 @@ export class LiveHub {
 
   /**
    * Rejects if the database cannot be read, so that a stream only opens when it can be served. With `lastEventId`, the
-   * updates since that ID are queued immediately. An ID that this database has not issued causes a resync.
+   * updates since that ID are queued immediately. If this database has not issued the ID, the client must refetch.
    */
   async subscribe(options: {
     cluster: string | null
@@ -69,7 +69,7 @@ export class LiveHub {
       return subscription
     }
     this.#subscriptions.add(subscription)
-    // Make the loop read again. It may have seen a newer state than `updates` before this client was added.
+    // Make the loop read again. Before this client was added, the loop may have read a newer state than `updates`.
     this.#wake()
     this.#start()
     return subscription

@@ -1,16 +1,16 @@
 import type { ChangedFrame, StreamTopic } from '../contract'
 
-/** An event for one client. `id` is the resume cursor: all updates up to it have been sent. */
+/** A server-sent event for one client. `id` is the resume cursor: all updates up to that number have been sent. */
 export type Frame =
   | { readonly event: 'changed'; readonly id: number; readonly data: ChangedFrame }
   | { readonly event: 'resync'; readonly id: number; readonly data: { readonly reason: string } }
 
-/** The latest change to one topic of one cluster, with its global sequence number. */
+/** The latest change to one topic (a kind of data, such as alerts) of one cluster. `seq` orders all updates. */
 export interface TopicUpdate extends ChangedFrame {
   readonly seq: number
 }
 
-/** A topic's first update is sent immediately, and later ones at most this often, which limits refetching. */
+/** The shortest time between two updates of a topic, which limits refetching. The first update is sent immediately. */
 const spacingMs: Readonly<Record<StreamTopic, number>> = {
   changes: 250,
   members: 500,
