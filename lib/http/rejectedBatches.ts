@@ -44,7 +44,7 @@ export class RejectedBatches {
     })
   }
 
-  /** Lists a cluster's rejections. Those for unknown cluster names are included, because they are probably typos. */
+  /** Lists a cluster's rejections, plus those for unknown cluster names, because such names are probably typos. */
   of(cluster: string): BatchRejection[] {
     return [...this.#entries.values()]
       .filter((entry) => entry.cluster === cluster || entry.status === 404)

@@ -14,6 +14,6 @@ export function restorePrefix(request: IncomingMessage, basePath: string): void 
   // lib/access reads this header to build cookie paths and redirects.
   request.headers['x-forwarded-prefix'] = basePath
   if (basePath === '') return
-  // The root becomes "/etcdscope", not "/etcdscope/". Next.js would remove the slash and nginx would add it, in a loop.
+  // The root gets no trailing slash. Next.js redirects to remove that slash and nginx to add it, which would loop.
   request.url = `${basePath}${(request.url ?? '/').replace(/^\/(?=\?|$)/, '')}`
 }

@@ -24,7 +24,6 @@ export function contentSecurityPolicy(dev: boolean, nonce = randomBytes(nonceByt
   ].join('; ')
 }
 
-/** The headers that every response has in addition to the Content Security Policy. */
 export const securityHeaders: ReadonlyMap<string, string> = new Map([
   ['X-Content-Type-Options', 'nosniff'],
   ['X-Frame-Options', 'DENY'],

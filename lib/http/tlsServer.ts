@@ -23,7 +23,7 @@ export function createTlsServer(
   let inUse = read()
   let warned: string | undefined
   const server = createServer({ ...options, ...inUse, handshakeTimeout: options.headersTimeout }, listener)
-  // This runs before the listener that starts the handshake.
+  // This listener is prepended, so that the certificate is replaced before the TLS handshake starts.
   server.prependListener('connection', () => {
     const current = read()
     let error = certificate.reloadError
