@@ -24,7 +24,7 @@ export interface AuditImportResult {
   readonly stored: number
   readonly doubles: number
   readonly leftOut: number
-  /** True if the requests were matched to changes. Otherwise, the collector does that once history has caught up. */
+  /** True if the import matched requests to changes. If false, the collector matches them once it has caught up. */
   readonly isJoined: boolean
 }
 

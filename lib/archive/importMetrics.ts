@@ -46,7 +46,7 @@ export interface MetricImportResult {
 }
 
 const defaultSamplesAtOnce = 2_000_000
-/** The scrapes per transaction. It limits how long other writers are blocked. */
+/** The number of scrapes per transaction. A small number keeps other writers from being blocked for long. */
 const scrapesPerWrite = 480
 const progressEveryMs = 2_000
 /** Only the collector writes this metric, so its first sample marks the start of collected data. */
@@ -108,9 +108,9 @@ async function scanFile(options: MetricImportOptions): Promise<{ survey: FileSca
 }
 
 /**
- * Handles a last line without a line break. In a saved `/metrics` response, the line is skipped, because it ends with a
- * value that may be truncated. Other formats keep the line, because many programs omit the final line break, and the
- * timestamp after the value shows that the value is complete.
+ * Handles a last line without a line break. A line of a saved `/metrics` response ends with its value, which may be
+ * truncated, so that line is skipped. In other formats, a timestamp follows the value and shows that the value is
+ * complete. That line is kept, because many programs omit the final line break.
  */
 function lastLineHandler(reading: MetricReadOptions, onSkipped: () => void): LastLineHandler {
   return (line) => {

@@ -91,7 +91,7 @@ function outOfOrder({ file, settings }: ImportOptions, last: bigint, known: bigi
   )
 }
 
-/** Checks that the snapshot continues the recorded history. The check is skipped if revision `known` was compacted. */
+/** Checks that the snapshot continues the history up to revision `known`, unless that revision was compacted. */
 async function checkSameHistory(settings: ClusterSettings, known: bigint, options: ImportOptions): Promise<void> {
   const { reader, writer, clock } = options
   const cluster = await reader.cluster(settings.name)

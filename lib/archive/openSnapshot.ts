@@ -19,7 +19,7 @@ export interface PlainSnapshot {
   readonly file: string
   /** `etcdctl snapshot save` appends a checksum. A copied database has none. */
   readonly hasChecksum: boolean
-  /** The file's modification time. No write in the snapshot is later. It is undefined if that time is implausible. */
+  /** The file's modification time, which no write in the snapshot is later than. Undefined if it is implausible. */
   readonly notAfterMs: number | undefined
 }
 
@@ -33,7 +33,7 @@ interface Options {
   readonly roomBytes?: number
 }
 
-/** Limits nesting, in case an archive contains itself. It allows a compressed snapshot in a .tar.gz, plus one layer. */
+/** Limits nesting, in case an archive contains itself. A compressed snapshot in a .tar.gz needs three layers. */
 const maxLayers = 4
 /** File times before the release of etcd 3.0 are ignored. Reproducible archives date their files to 1970 or 1980. */
 const firstRelease = Date.UTC(2016, 5, 30)
@@ -67,7 +67,6 @@ function unsupportedFile(inputPath: string, why: string): AppError {
   return new AppError('UNSUPPORTED', `${inputPath} ${why}.`, { subject: 'FILE' })
 }
 
-/** Returns null if the path does not exist. */
 async function statOf(path: string): Promise<Stats | null> {
   try {
     return await stat(path)
@@ -214,7 +213,7 @@ function decoderOf(program: Unpacker, env: Options['env']): Transform | Decoder 
   }
 }
 
-/** Fails the stream if it exceeds the size limit, or if it begins like neither a snapshot nor an archive. */
+/** Fails the stream if it exceeds the size limit, or if its first bytes match no known file format. */
 function validateUnpacked(roomBytes: number, tooMuch: () => AppError): Transform {
   let head: Buffer | null = Buffer.alloc(0)
   let bytes = 0

@@ -13,15 +13,15 @@ import { openSnapshot } from './openSnapshot'
 import { runTool } from './runTool'
 
 /**
- * A temporary etcd that serves a restored snapshot on a free loopback port. The snapshot file is not modified. The
- * member name, cluster token and peer URL are constant, so the cluster ID is too, and successive snapshots of a cluster
- * continue one epoch.
+ * A temporary etcd that serves a restored snapshot on a free loopback port. The snapshot file is not modified. Every
+ * restore uses the same member name, cluster token and peer URL, and therefore gets the same cluster ID. As a result,
+ * successive snapshots of a cluster continue one epoch.
  */
 export interface RestoredEtcd {
   readonly endpoint: string
   /** The latest revision in the snapshot. */
   readonly lastRevision: bigint
-  /** An upper bound for the times of its writes, from the file's modification time. */
+  /** No write in the snapshot is later than this time, which is the file's modification time. */
   readonly notAfterMs: number | undefined
   /** Stops etcd and removes its directory. */
   stop(): Promise<void>

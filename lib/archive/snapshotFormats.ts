@@ -54,13 +54,12 @@ function textHex(text: string): string {
   return Buffer.from(text, 'latin1').toString('hex')
 }
 
-/** Returns null for an unknown format. */
 export function formatOf(head: Buffer): SnapshotFormat | null {
   const found = [...readable, ...refused].find(
     ([offset, hex]) => head.toString('hex', offset, offset + hex.length / 2) === hex,
   )
   if (found) return found[2]
-  // Gardener can write zlib, whose two-byte header is a multiple of 31. The gzip decoder reads it too.
+  // Gardener's backups can use zlib, whose two-byte header is a multiple of 31. The gzip decoder also reads zlib.
   const isZlib = head[0] === 0x78 && head.length > 1 && head.readUInt16BE(0) % 31 === 0
   return isZlib ? { kind: 'compressed', program: 'gzip' } : null
 }

@@ -11,7 +11,7 @@ const mebibyte = 1024 * 1024
 
 export interface TextLineOptions {
   readonly openEnd?: LastLineHandler | undefined
-  /** Skips longer lines instead of failing. */
+  /** If this is set, a line that is too long is skipped instead of causing an error. */
   readonly skip?: { readonly longerThan: number; readonly onSkipped: () => void }
 }
 

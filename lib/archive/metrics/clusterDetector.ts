@@ -91,7 +91,7 @@ class PeerGroups {
   /** The parent links of a union-find structure over member IDs and targets. */
   readonly #parents = new Map<string, string>()
   readonly #labels = new Map<string, Labels>()
-  /** The targets that reported their own ID. `#connected` has those that reported a peer. */
+  /** `#known` has the targets that reported their own member ID. `#connected` has those that reported a peer. */
   readonly #known = new Set<string>()
   readonly #connected = new Set<string>()
 

@@ -103,7 +103,7 @@ export class FileScanner {
     this.#samplesPerBucket.set(bucket, (this.#samplesPerBucket.get(bucket) ?? 0) + 1)
   }
 
-  /** Throws BAD_SETTING if the file is truncated or contains several clusters, whose members may share addresses. */
+  /** Throws BAD_SETTING if the file is truncated or has several clusters. Clusters can share member addresses. */
   result(): FileScan {
     if (this.#reader.inSeconds && !this.#isEnded) {
       const message =

@@ -35,7 +35,7 @@ export class MemberLane {
   }
 }
 
-/** Returns null if the scrape has none of these metrics. */
+/** Returns null if the scrape shows neither that the member is down nor whether it has a leader. */
 function stateOf(values: ReadonlyMap<string, number>): MemberStateInterval['state'] | null {
   if (values.get('up') === 0) return 'down'
   const [isLeader, hasLeader] = [values.get('etcd_server_is_leader'), values.get('etcd_server_has_leader')]

@@ -19,7 +19,7 @@ import { type ClusterIdentity, noTargetsMessage } from './targets'
  */
 const settleMs = 15_000
 const pollMs = 10_000
-/** The longest period that is read at once. One page of the metric store covers this much of a series. */
+/** The longest period that is read at once. The store keeps this much of a series in one storage page. */
 const periodMs = 2 * 3_600_000
 /** After an outage, at most this much is copied, because the store keeps raw samples for only a day. */
 const maxCatchUpMs = 12 * 3_600_000
@@ -46,7 +46,7 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
   const lastScrapedMs = new Map<string, number>()
   let firstLeader: RoleReport | null = null
 
-  /** Returns when etcdscope last scraped the member. If it has not scraped it yet, returns `runningSinceMs`. */
+  /** Returns when etcdscope last scraped the member, or `runningSinceMs` if there has been no scrape yet. */
   function scrapedUntilMs(memberId: string, { startedMs }: PrometheusCursor): number {
     if (members === null) return startedMs - 1
     // The time is remembered, because the scraper forgets a member as soon as it is removed.
@@ -102,9 +102,9 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
     return data
   }
 
-  /** Reads the newest samples if they are due, and one period of the backfill. Returns true if more is waiting. */
+  /** Reads the newest samples if they are due, and one period of the backfill. Returns true if more remains to read. */
   async function step(): Promise<boolean> {
-    // `namedMetrics` loads the alert rules in the background. Call it now to start that before the first read.
+    // This call starts loading the alert rules in the background, so that the loading begins before the first read.
     context.namedMetrics()
     const current = members?.view()?.members ?? null
     if (members !== null && !current?.length) return false

@@ -12,7 +12,7 @@ export interface RoleReport {
   readonly member: ImportedMember
   readonly atMs: number
   readonly isLeader: boolean
-  /** How many leaders the member's process has learned of. NaN if unknown. */
+  /** The number of leader changes that the member has seen since its process started. NaN if unknown. */
   readonly changesSeen: number
 }
 
@@ -36,7 +36,7 @@ export function leaderChangesOf(reports: readonly RoleReport[]): LeaderChangeInp
     const before = previous.get(member.id)
     previous.set(member.id, report)
     if (!report.isLeader) continue
-    // The difference is not positive after a restart, which resets the counter.
+    // A restart resets the member's counter, so this difference can be zero or negative.
     const counted = report.changesSeen - (before?.changesSeen ?? Number.NaN)
     const isSameLeader = leader === undefined || leader.member.id === member.id
     const isElected = before === undefined ? !isSameLeader : !before.isLeader || counted > 0 || counted < 0

@@ -113,7 +113,7 @@ export async function readPeriod(query: InstantQuery, request: PeriodRequest): P
 }
 
 let converted = 0
-/** Lets other work run after every few scrapes. A pause after each one would starve the backfill in a busy process. */
+/** Yields to the event loop every few scrapes. Yielding after each one would starve the backfill in a busy process. */
 const pause = () => (++converted % scrapesPerSlice === 0 ? new Promise(setImmediate) : undefined)
 
 /** Lets other work run between the items. */
@@ -136,8 +136,8 @@ async function readRoles(query: InstantQuery, identity: ClusterIdentity, period:
 }
 
 /**
- * A failed scrape often means only that Prometheus cannot reach the metrics port. A member counts as down if a peer
- * also reported the loss of its connection to it, within `withinMs`.
+ * Returns a function that tests whether a member was down at a time. A failed scrape often means only that Prometheus
+ * cannot reach the metrics port. So a peer must also report a lost connection to the member within `withinMs`.
  */
 function downReports(
   scrapes: readonly Scrape[],

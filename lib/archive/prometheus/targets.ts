@@ -93,7 +93,8 @@ function withoutDuplicates(targets: readonly PrometheusTarget[]): PrometheusTarg
   const startsAfter = (one: PrometheusTarget, other: PrometheusTarget) =>
     (one.scrapesMs[0] ?? 0) > (other.scrapesMs.at(-1) ?? 0)
   const kept: PrometheusTarget[] = []
-  // Prefer the target with more scrapes. Ignore a difference of one, so that consecutive periods use the same replica.
+  // Prefer the target with more scrapes. A difference of one scrape is ignored, so that consecutive periods are read
+  // from the same Prometheus replica.
   const lead = (a: PrometheusTarget, b: PrometheusTarget) => Math.trunc((b.scrapesMs.length - a.scrapesMs.length) / 2)
   for (const target of targets.toSorted((a, b) => lead(a, b) || selector(a.labels).localeCompare(selector(b.labels)))) {
     const others = kept.filter(({ id }) => id === target.id)
