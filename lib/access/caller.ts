@@ -1,6 +1,6 @@
 import type { Grant } from '../contract'
 
-/** The identity and permissions of a request. */
+/** The identity of a request's sender, and its grant: a role and the clusters and namespaces that it may access. */
 export interface Caller extends Grant {
   /** Null for an anonymous caller. */
   readonly name: string | null

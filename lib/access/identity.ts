@@ -14,7 +14,7 @@ export interface Identity {
 
 export type Claims = Readonly<Record<string, unknown>>
 
-/** `sources` are the ID token and, if requested, the UserInfo response. Each claim comes from the first that has it. */
+/** `sources` are the ID token and, if requested, the UserInfo response. The first source that has a claim wins. */
 export function identityOfClaims(
   sources: readonly Claims[],
   { issuer, groupsClaim }: Pick<OidcSettings, 'issuer' | 'groupsClaim'>,
@@ -62,9 +62,8 @@ function domainOf(email: string | null): string | null {
   return /^[^@]+@([^@]+)$/.exec(email ?? '')?.[1] ?? null
 }
 
-/** Accepts a list, or a string with commas or semicolons. */
 function groupsOf(claim: unknown): string[] | null {
-  // Treat the groups as unknown if the list contains an object. Its format is unknown, so it could name any group.
+  // An object in the list has an unknown format and could name any group, so the user's groups count as unknown.
   if (Array.isArray(claim) && claim.some((entry) => typeof entry === 'object')) return null
   const entries = Array.isArray(claim) ? claim.map(String) : typeof claim === 'string' ? claim.split(/[,;]/) : null
   return entries?.map((entry) => entry.trim()).filter((entry) => entry !== '') ?? null

@@ -250,7 +250,7 @@ function countsOf(alerts: readonly AlertRow[]): Awaited<ReturnType<StoreReader['
   return [...counts.values()]
 }
 
-/** Removes inaccessible names from a rule's `clusters`. Returns null if all are removed. An empty list is kept. */
+/** Removes inaccessible names from a rule's `clusters`. Returns null if the rule named only inaccessible clusters. */
 function restrictRuleClusters(document: unknown, isAllowed: (cluster: { name: string }) => boolean): unknown {
   if (typeof document !== 'object' || document === null || !('clusters' in document)) return document
   if (!Array.isArray(document.clusters) || document.clusters.length === 0) return document

@@ -18,8 +18,8 @@ export function matchGrant(entries: readonly GroupGrant[], identity: Identity): 
     const isMatch = matches(entry, identity)
     if (isMatch === null) undecided.push(entry)
     if (isMatch !== true) continue
-    // With `hasGroupOverage`, an undecided group entry blocks every later match, even one that grants less. A user with
-    // that many groups may well be in the undecided group.
+    // `hasGroupOverage` means that the user has too many groups for the token, and may well be in the undecided group.
+    // An undecided group entry then blocks every later match, even one that grants less.
     const blocking = undecided.find(
       (earlier) => !isWithin(entry, earlier) || (identity.hasGroupOverage && earlier.group !== undefined),
     )

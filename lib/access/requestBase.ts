@@ -1,4 +1,4 @@
-/** These functions read the browser's URL from forwarding headers. The server overwrites those, so they are trusted. */
+/** These functions can trust the forwarding headers for the browser's URL, because lib/http overwrites them. */
 
 export const isHttps = (request: Headers): boolean => request.get('x-forwarded-proto') === 'https'
 

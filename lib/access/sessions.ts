@@ -29,9 +29,10 @@ export function createSessions(options: {
   settings: Pick<AccessSettings, 'sessionIdleMs' | 'sessionMaxMs' | 'groups'>
 }): Sessions {
   const { store, clock, settings } = options
-  // Each SSO session's secret ends with this digest, and `find` rejects a secret with another digest. Changing
-  // `settings.groups` thus ends all SSO sessions, whose roles cannot be recomputed without the provider's claims. A
-  // browser cannot swap the digest, because the session is looked up by the hash of the whole secret.
+  // The secret of each SSO session ends with this digest, and `find` rejects a secret with another digest. A change to
+  // `settings.groups` therefore ends all SSO sessions. This is needed because their roles cannot be recomputed without
+  // the provider's claims. A browser cannot swap the digest, because a session is found by the hash of its whole
+  // secret.
   const grantsDigest = hashOfSecret(JSON.stringify(settings.groups)).slice(0, 16)
 
   const attributes = (request: Headers) =>

@@ -2,12 +2,12 @@ import type { AccessOperator, AccessStore, UserRow } from '../store'
 import { hashOfSecret, newSecret } from './secret'
 
 const hourMs = 3_600_000
-/** The first admin's link is printed to the terminal, which may be a shared log, so it expires sooner. */
+/** The first admin's link expires sooner, because it is printed to the terminal, which may be a shared log. */
 const firstAdminLinkMs = hourMs
 const userLinkMs = 72 * hourMs
 
 export interface SignInLink {
-  /** Relative to the base URL. The secret is in the fragment, so it reaches no server or proxy log. */
+  /** The path is relative to the base URL. The secret is in the fragment, so no server or proxy can log it. */
   readonly path: string
   readonly endsMs: number
 }

@@ -24,7 +24,7 @@ export interface SignInThrottle {
 const windowS = 15 * 60
 /** The maximum attempts per window for each counter. `pair` counts by IP address and username together. */
 const maxAttempts = { pair: 5, browser: 10, address: 50, name: 100 } as const
-/** The limit per address and name while that name is under a distributed attack. */
+/** The lower limit for `pair` that applies once a username has reached `maxAttempts.name` across all addresses. */
 const maxPairAttemptsUnderAttack = 2
 
 export function createSignInThrottle(): SignInThrottle {
