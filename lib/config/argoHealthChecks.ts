@@ -5,7 +5,7 @@ import { badSetting } from './badSetting'
 import { parseYaml } from './file/configFile'
 import { listNamedDirectory, localPath, type NamedFile, readTextFile } from './file/namedFile'
 
-/** The size limit of the Lua scripts in `argoHealthChecks`. It is needed because each cluster's writer gets a copy. */
+/** The size limit for the Lua scripts in `argoHealthChecks`. The scripts are copied once for each recorded cluster. */
 const maxTotalMiB = 4
 
 /** The order of the result matters, because the first matching wildcard applies. */

@@ -30,7 +30,7 @@ export function reloadedSettings(running: Settings, read: Settings): Settings {
   return { ...running, clusters, alerts: { ...read.alerts, notify } }
 }
 
-/** The file's names for settings that are named differently in the code. */
+/** Maps the names of settings in the code to their names in the configuration file, where the two differ. */
 const namesInFile: Readonly<Record<string, string>> = {
   externalUrls: 'externalUrl',
   secretKeys: 'secretKeyFile',

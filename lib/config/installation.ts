@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** The directory with `package.json`, `.next` and `dist`. It is searched for, because bundling moves this file. */
+/** The directory with `package.json`, `.next` and `dist`. Bundling moves this file, so no fixed path would work. */
 export const projectDir = findPackageRoot(dirname(fileURLToPath(import.meta.url)))
 
 /** True in a source checkout. An installed package is already built and lacks the build scripts. */

@@ -8,13 +8,13 @@ export type * from './access/accessSettings'
 
 /** The TLS settings of a cluster connection or of the web server. */
 export interface TlsSettings {
-  /** PEM contents. They change when the files do, so read them for each connection. */
+  /** The PEM contents. These fields change when the files change, so read them again for each connection. */
   readonly ca: Buffer | null
   readonly cert: Buffer | null
   readonly key: Buffer | null
   /** Why the files cannot be used at present. The last valid contents apply meanwhile. */
   readonly reloadError?: string | undefined
-  /** The CA, certificate and key paths. They let a reload detect a new path even if the contents are equal. */
+  /** The CA, certificate and key paths. A reload compares them to detect a new file that has the same contents. */
   readonly paths?: readonly (string | null)[]
   /** The name to verify in the server certificate, if it differs from the endpoint host. */
   readonly serverName: string | null
@@ -128,7 +128,6 @@ export interface AuditSettings {
 export type AddressRule = (typeof addressRules)[number]
 export const addressRules = ['whole', 'network', 'none'] as const
 
-/** Where history is recorded from. etcd is preferred if it has endpoints. */
 export function sourceOf({ endpoints }: Pick<ClusterSettings, 'endpoints'>): 'etcd' | 'apiserver' {
   return endpoints.length > 0 ? 'etcd' : 'apiserver'
 }

@@ -36,6 +36,6 @@ export const labelNamePattern = /^[A-Za-z0-9][A-Za-z0-9._/-]{0,62}$/
 export const maxLabelChars = 100
 export const clusterNameRule = 'letters, digits, ".", "_" and "-", at most 63'
 
-/** Rules are evaluated when their input changes, and at least this often, so that missing data is detected. */
+/** Alert rules are evaluated when their input changes, and at least this often, so that missing data is detected. */
 export const alertIntervalMs = 5_000
 export const alertIntervalBoundsMs = { min: 500, max: 60_000 } as const

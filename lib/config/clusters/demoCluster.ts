@@ -16,7 +16,6 @@ export const demoMessage = z.object({
 })
 export type DemoMessage = z.infer<typeof demoMessage>
 
-/** The path of the demo's audit log, given the demo's directory. */
 export const auditLogIn = (folder: string): string => join(folder, 'audit.log')
 
 /** The settings of the demo cluster. If the demo's directory is given as `folder`, its audit log is read too. */

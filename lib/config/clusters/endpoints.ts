@@ -30,7 +30,7 @@ function entriesOf(text: string): string[] {
   })
 }
 
-/** Returns the client URLs in a line of `etcdctl member list`, '' for a table's frame or header, or else null. */
+/** Returns the client URLs in a line of `etcdctl member list`. A table border or header gives '', other text null. */
 function clientUrlsOf(line: string): string | null {
   if (/^\s*\+[-+]+\+\s*$|^\s*\|\s*ID\s*\|/.test(line)) return ''
   const cells = line.includes('|') ? line.split('|').slice(1) : line.split(', ')

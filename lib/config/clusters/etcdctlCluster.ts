@@ -25,7 +25,7 @@ export function etcdctlCluster(env: Environment, name: string, cwd: string): Clu
   const ca = namedFile(env, 'ETCDCTL_CACERT', 'ETCDCTL_CA_FILE')
   const cert = namedFile(env, 'ETCDCTL_CERT', 'ETCDCTL_CERT_FILE')
   const key = namedFile(env, 'ETCDCTL_KEY', 'ETCDCTL_KEY_FILE')
-  // Setting this variable to "false" forces TLS. etcdctl's default, "true", only means that TLS is optional.
+  // ETCDCTL_INSECURE_TRANSPORT=false forces TLS. etcdctl's default, "true", only means that TLS is optional.
   const isForced = readText(env, 'ETCDCTL_INSECURE_TRANSPORT') !== null && !readFlag(env, 'ETCDCTL_INSECURE_TRANSPORT')
   const tlsGiven = ca !== null || cert !== null || key !== null || skipVerify || isForced
   const discovery = discoveryOf(env)

@@ -41,7 +41,7 @@ export function parseYaml(text: string) {
   const document = parseDocument(tooLong === null ? text : '', options)
   const failed = (fault: { at: string; reason: string }) => ({ document, lines, value: null, fault })
   if (tooLong !== null) return failed(located(text, tooLong))
-  // The parser only warns about a line that begins with %. Report that warning, because it causes the next error.
+  // The parser only warns about a line that begins with %. That line causes the next error, so report the warning.
   const broken = document.warnings.find(({ code }) => code === 'BAD_DIRECTIVE') ?? document.errors[0]
   const fault = broken === undefined ? structureError(document) : { offset: broken.pos[0], reason: yamlReason(broken) }
   // Check for non-breaking spaces even without an error: a list that is indented with them parses as one string.

@@ -2,7 +2,7 @@ import { type Document, isAlias, isCollection, isMap, isNode, isPair, isScalar, 
 
 /** Limits that keep the time and memory for one YAML document bounded, whatever it contains. */
 
-/** The parser needs up to 400 bytes of memory for each token. 2,000 clusters with TLS and labels have about 200,000. */
+/** The parser needs up to 400 bytes per token. A file of 2,000 clusters with TLS and labels has about 200,000. */
 const maxTokens = 500_000
 const maxDepth = 64
 /** Aliases are limited because the YAML library resolves each one with a linear search. */
@@ -17,7 +17,7 @@ export interface YamlError {
   readonly reason: string
 }
 
-/** Rejects a text with too many tokens. It needs almost no memory, so it runs before the parser. */
+/** Rejects a text with too many tokens. This check needs almost no memory, so it runs before the parser. */
 export function lengthError(text: string): YamlError | null {
   let [tokens, offset] = [0, 0]
   for (const token of new Lexer().lex(text)) {

@@ -1,7 +1,6 @@
 import { z } from 'zod'
 
 export const text = z.string().min(1)
-/** A single string is accepted as a list with one element. */
 export const list = z.preprocess((written) => (typeof written === 'string' ? [written] : written), z.array(text).min(1))
 /** A duration or a size, which is parsed later. YAML reads a value without a unit as a number. */
 export const quantity = z.preprocess((written) => (typeof written === 'number' ? String(written) : written), text)
