@@ -95,7 +95,7 @@ export class Cluster {
     this.#wake()
   }
 
-  /** Commits an entry and waits until `member` has applied it. Rejects with any error that `run` threw there. */
+  /** Commits an entry and waits until `member` has applied it. Rejects if `run` throws on that member. */
   async propose<T>(member: Member, run: (state: MemberData) => Applied<T>): Promise<T> {
     await this.#waitForLeader(member)
     const outcome = await new Promise<Outcome>((resolve) => this.#commit(run, { member, resolve }))

@@ -66,8 +66,8 @@ interface Written {
 }
 
 /**
- * Rejects a transaction that changes a key twice. As in etcd, the check misses a delete of all keys from a given key
- * on. Such a delete has the range end `\0`, which sorts before all other keys, so its range appears empty.
+ * Rejects a transaction that changes a key twice. As in etcd, the check misses a delete whose range has no upper bound.
+ * Such a delete has the range end `\0`, which sorts before all other keys, so its range appears empty.
  */
 function checkOverlaps(ops: readonly RequestOp[]): Written {
   const deletes = ops.flatMap(({ deleteRange }) => {

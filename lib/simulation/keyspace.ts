@@ -50,7 +50,7 @@ export class Keyspace {
   readonly #leases = new Map<bigint, MutableLease>()
   #valueBytes = 0
 
-  /** Rebuilds a keyspace from `retainedCommits` and later commits. `leases` maps IDs to TTLs in seconds. */
+  /** Rebuilds a keyspace from `retainedCommits` and later commits. `leases` maps lease IDs to TTLs in seconds. */
   static load(commits: readonly Commit[], leases: ReadonlyMap<bigint, number>, compactRevision: bigint): Keyspace {
     const keyspace = new Keyspace()
     for (const [id, ttlSeconds] of leases) keyspace.grant(id, ttlSeconds)
@@ -252,7 +252,7 @@ export class Transaction {
     return this.events.length > 0 ? this.revision : this.revision - 1n
   }
 
-  /** Returns the previous version. */
+  /** Writes the key and returns its previous version. */
   put(key: Uint8Array, value: Uint8Array, leaseId: bigint): MvccVersion | null {
     if (leaseId !== 0n && this.#keyspace.lease(leaseId) === null) throw etcdError('leaseNotFound')
     const text = textOfKey(key)
@@ -263,7 +263,7 @@ export class Transaction {
     return before
   }
 
-  /** Returns the previous version. If there is none, it returns null and writes nothing. */
+  /** Deletes the key and returns its previous version. For a missing key, it returns null and writes nothing. */
   delete(text: string): MvccVersion | null {
     const before = this.#keyspace.newest(text)
     if (before === null) return null

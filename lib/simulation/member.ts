@@ -6,7 +6,7 @@ export interface RaftEntry {
   readonly index: bigint
   readonly term: bigint
   readonly committedMs: number
-  /** Applies the entry to a member's state. It must be deterministic. An error that it throws goes to the proposer. */
+  /** Applies the entry to a member's state, and must be deterministic. A thrown error is sent to `proposer`. */
   readonly run: (state: MemberData) => Applied<unknown>
   /** The member that received the request, and the callback for the result. */
   readonly proposer: { readonly member: Member; readonly resolve: (result: Outcome) => void } | null
@@ -40,7 +40,7 @@ export class Member {
   readonly config: MemberConfig
   id: bigint
   state: MemberData = { keyspace: new Keyspace(), alarms: new Map() }
-  /** 0n while it has no leader. */
+  /** The ID of the leader that this member knows, or 0n if it knows none. */
   leaderId = 0n
   /** The term of the last applied entry. It appears in every response header. */
   term = 0n

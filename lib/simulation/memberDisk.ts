@@ -11,8 +11,8 @@ import { event } from './wire/messages'
 
 /**
  * A member's storage, modelled on etcd. Each entry is written to a log before it is acknowledged. A state file receives
- * the entries in batches, and is rewritten at each compaction. Together they contain everything that was applied,
- * however the process ended. Both are synced.
+ * the entries in batches, and is rewritten at each compaction. Both files are synced to disk. Together they contain
+ * every applied entry, even after a crash.
  */
 
 const lease = { id: one(1, 'int64'), ttl: one(2, 'int64') }

@@ -4,8 +4,8 @@ import { type MvccVersion, textOfKey } from './keyspace'
 import type { Member } from './member'
 
 /**
- * The watchers of one member. Synced watchers receive each revision as it is applied. As in etcd, the others catch up
- * in batches of limited size.
+ * The watchers of one member. A watcher that has caught up is synced, and receives each revision as it is applied. As
+ * in etcd, unsynced watchers catch up in batches of limited size.
  */
 
 export interface Watcher {
@@ -13,7 +13,7 @@ export interface Watcher {
   readonly rangeEnd: Uint8Array
   /** 0n starts after the current revision. */
   readonly startRevision: bigint
-  /** `revision` goes into the response header. While catching up, it is the newest revision, not the last event's. */
+  /** `revision` goes into the response header. During a catch-up, it is the member's revision, not the last event's. */
   send(events: readonly MvccVersion[], revision: bigint): void
   compacted(compactRevision: bigint, revision: bigint): void
 }

@@ -31,7 +31,6 @@ export interface Method {
   readonly handle: UntypedHandleCall
 }
 
-/** Builds a response header. `revision` defaults to the member's current revision. */
 export function headerOf({ cluster, member }: ServiceContext, revision: bigint | null = null): Init<typeof header> {
   return {
     clusterId: cluster.id,
@@ -66,8 +65,8 @@ export function unary<Q extends Shape, A extends Shape & { readonly header: { re
 }
 
 /**
- * Returns the revision that a handler set in its response header, or null. A write sets it, because other writes may
- * advance the member's revision before the response is sent.
+ * Returns the revision that a handler set in its response header, or null. Write handlers set that revision, because
+ * other writes may advance the member's revision before the response is sent.
  */
 function revisionOf({ header: sent }: { readonly header?: unknown }): bigint | null {
   const revision = typeof sent === 'object' && sent !== null && 'revision' in sent ? sent.revision : null
