@@ -2,7 +2,7 @@ import { type Cluster, hasLeader } from '../contract/plain'
 import type { StatusTone } from './statusTone'
 import { formatBytes, formatRoundedDuration, formatTimestamp, plural } from './units'
 
-/** A cluster's health as text. Overview, Members and `status` all take their headline from here. */
+/** A cluster's health as text. It is the headline of the Overview and Members pages and of `etcdscope status`. */
 
 export interface HealthLabel {
   readonly tone: StatusTone
@@ -21,7 +21,7 @@ export const staleCollectorPrefix = 'No collector has reported for'
 
 export const overloadNotice = 'etcdscope is overloaded, so its data may be delayed'
 
-/** A collector starts in the state `reconnecting`. Without an error, that state is not a problem for this long. */
+/** A collector starts in the state `reconnecting`. That state counts as a problem after this time or after an error. */
 const connectingMs = 30_000
 const quotaWarnMs = 14 * 86_400_000
 const quotaCriticalMs = 2 * 86_400_000

@@ -62,7 +62,7 @@ export function backfillProgress({ backfill, revision, storedRevision }: Cluster
   return `${formatCount(Math.max(0, Number(BigInt(revision) - BigInt(storedRevision))))} revisions to go`
 }
 
-/** A shorter lag is normal, because changes are committed in groups. */
+/** A lag counts as a backlog from this length on. A shorter lag is normal, because changes are committed in groups. */
 const backlogFromMs = 5_000
 
 /** Returns a phrase such as "40 s behind" while a connected collector has a backlog, and otherwise null. */
@@ -92,7 +92,7 @@ export interface WorkloadsStatus {
 
 export const notConverged = ({ Degraded, Progressing }: HealthCounts): number => Degraded + Progressing
 
-/** Workload states normally trail the recording slightly, so a lag up to this many revisions is not reported. */
+/** Workload states are derived from changes, so they lag. A lag of up to this many revisions is not reported. */
 const maxNormalLag = 1_000n
 
 /** Says that workload states are incomplete or behind the recorded history. Null if they are up to date. */

@@ -1,6 +1,6 @@
 import type { Explanation, ExplanationStep, KubernetesProblem } from '../contract'
 
-/** The text of an explanation, shared by the pages, the CLI and notifications. */
+/** Formats explanations, which trace a symptom to its root cause in steps, for the web UI, CLI and notifications. */
 
 /** Formats `Kind namespace/name`. A User's `namespace` is omitted: it only says where the requests were denied. */
 export const objectName = ({ kind, namespace, name }: Pick<ExplanationStep, 'kind' | 'namespace' | 'name'>): string =>
@@ -35,7 +35,7 @@ const maxNamedObjects = 10
 /** The cause of a problem and everything that it affects. */
 export function problemText(problem: KubernetesProblem): string {
   const chain = chainText({ causes: problem.causes, evidence: [] })
-  // If the symptom is a client's denied request, it is not one of the causes' steps, so it is prepended here.
+  // A client's denied request is a symptom that `problem.causes` does not contain, so it is prepended here.
   const [first] = problem.symptoms
   const symptom = first?.type === 'client' ? `${first.summary} → ` : ''
   const names = problem.symptoms.slice(0, maxNamedObjects).map(objectName)

@@ -103,7 +103,7 @@ function replaceMember(
   return [{ title, isUrgent, steps }]
 }
 
-/** A member that responds but has no leader is cut off from its peers. A restart or a replacement does not repair that. */
+/** A member that responds but has no leader is cut off from its peers. Restarting or replacing it does not help. */
 function reconnect({ name, peerUrls }: Member): Procedure {
   const steps = [
     {
@@ -119,7 +119,7 @@ function reclaimSpace(cluster: Cluster, healthyVoters: readonly Member[], source
   const procedure = (...steps: Step[]) => {
     return { title: isFull ? 'Clear the NOSPACE alarm' : 'Compact and defragment', isUrgent: isFull, steps }
   }
-  // A full cluster already rejects writes, so a member that is down is no reason to wait.
+  // With a NOSPACE alarm, the cluster already rejects writes, so the procedure does not wait for unhealthy members.
   const isWeakened = healthyVoters.length < cluster.quorum.voters || cluster.degraded !== undefined
   if (cluster.diverged.length > 0 || (!isFull && isWeakened)) {
     return procedure({ text: 'Wait until all voting members are healthy and have the same data.' })

@@ -3,7 +3,6 @@ import type { StatusTone } from './statusTone'
 
 export const severitiesDescending: readonly Severity[] = ['critical', 'warning', 'info']
 
-/** A higher number is more severe. */
 export const severityRank: Readonly<Record<Severity, number>> = { info: 0, warning: 1, critical: 2 }
 
 export const severityTone: Readonly<Record<Severity, StatusTone>> = {

@@ -168,7 +168,7 @@ export function formatTimestamp(ms: number, nowMs: number): string {
   return dayOf(ms) === dayOf(nowMs) ? formatClock(ms) : `${formatDay(ms)} ${formatClock(ms)}`
 }
 
-/** Formats a time with milliseconds for a tooltip: the local time, unless the chosen zone is UTC, and then UTC. */
+/** Formats a time with milliseconds for a tooltip. Local time comes before UTC, unless the chosen zone is UTC. */
 export function exactTimestamp(ms: number): string {
   const text = (date: Date) => date.toISOString().replace('T', ' ').replace('Z', '')
   return `${zone === 'utc' ? '' : `${text(wallClock(ms))} local, `}${text(new Date(ms))} UTC`
