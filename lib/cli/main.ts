@@ -3,7 +3,6 @@ import { fileURLToPath } from 'node:url'
 import { runCommandLine } from './runCommandLine'
 import { openTerminal } from './terminal/terminal'
 
-/** Runs a command line and sets the exit code of the process. */
 export async function run(args: readonly string[]): Promise<void> {
   // Hide deprecation warnings. They come from libraries such as gRPC, so users cannot act on them.
   if (!args.includes('--dev') && !process.noDeprecation) process.noDeprecation = true

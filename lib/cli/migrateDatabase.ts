@@ -49,7 +49,7 @@ async function compareDatabases(from: string, to: string, signal: AbortSignal): 
     const clusters: MigrationResult['clusters'][number][] = []
     for (const { name } of await target.clusters()) {
       const { checkedChanges, chain, firstBad } = await verifyCluster(target, name, signal)
-      // The source may have grown since the copy, so its chain only has to contain the copy's head.
+      // The source may have grown since the copy, so its hash chain only has to contain the copy's newest hash.
       const sourceResult = await verifyCluster(source, name, signal, chain.head)
       if (sourceResult.firstBad === null && (firstBad !== null || sourceResult.chain.holdsKnownHead !== true)) {
         throw new AppError(

@@ -4,7 +4,6 @@ import { shortNameOf } from '../kubernetes/decode/typedResource'
 import type { CommandSpec } from './command'
 import type { Source } from './source/source'
 
-/** The KEY argument of commands that work on one key. */
 export const keyArgument = {
   placeholder: 'KEY',
   help: 'an etcd key, or an object as KIND/NAME or KIND/NAMESPACE/NAME',

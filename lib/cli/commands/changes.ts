@@ -13,7 +13,7 @@ import { visibleJson } from '../terminal/visibleText'
 import { parseTimeOption } from '../timeOptions'
 
 const defaultLimit = 50
-/** With several clusters, changes are buffered so that they can be printed oldest first. This limits the buffer. */
+/** The maximum number of buffered changes. Changes of several clusters are buffered to print them oldest first. */
 const maxBufferedChanges = 100_000
 const olderChangesNote = 'There are older changes. Use --limit or --from to show more.'
 const noChangesNote = 'No matching changes were recorded.'

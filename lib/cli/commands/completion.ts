@@ -23,7 +23,7 @@ export const completion = command(
   ({ shell }, { terminal }) => terminal.write(scripts[shell]),
 )
 
-/** The shell calls this command on each Tab. `commands` is a function, because the list includes this command. */
+/** The shell calls this command on each Tab. `commands` is a function, because its result includes this command. */
 export const completeLine = (commands: () => readonly Command[]): Command =>
   command(
     {

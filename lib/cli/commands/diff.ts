@@ -65,7 +65,7 @@ export async function latestChangeRange(
   if (newest === undefined)
     throw new AppError('NOT_FOUND', 'No version of this key was recorded at or before that point.')
   const { epoch, revision } = newest
-  // Prefer the previous version's revision to `revision - 1`, which is unreadable if history is incomplete there.
+  // Prefer the revision of the key's previous version. `revision - 1` cannot be read if the history has a gap there.
   const from = before?.epoch === epoch ? before.revision : String(BigInt(revision) - 1n)
   return { epoch, from, to: revision }
 }

@@ -44,7 +44,7 @@ export const history = queryCommand(
   },
 )
 
-/** Unless `all` is set, returns only spec and metadata changes. If there are none, as for a Lease, returns all. */
+/** Returns only spec and metadata changes. Returns every change if `all` is set or there are none, as for a Lease. */
 async function versionsOf(source: Source, parameters: KeyArgument & { cluster: string }, count: number, all: boolean) {
   const newest = (limit: number) => firstItems((page) => source.request('history', { ...parameters, ...page }), limit)
   if (all) return newest(count)

@@ -4,7 +4,7 @@ import { visibleJson } from '../terminal/visibleText'
 
 const maxBytes = 40_000
 const maxDepth = 40
-/** Links the two limits: if lists are cut to N items, strings are cut to N times this many characters. */
+/** When lists are cut to N items, strings are cut to N times this many characters. */
 const charactersPerItem = 100
 
 export const fits = (value: unknown): boolean => Buffer.byteLength(visibleJson(value)) <= maxBytes

@@ -51,7 +51,7 @@ async function locate(source: Source, input: z.infer<z.ZodObject<typeof object>>
   return { cluster: name, ...(await resolveKey(source, name, input.key, input.namespace)) }
 }
 
-/** Repeats the request with a lower limit if the page is too large. Truncating it would make the cursor skip items. */
+/** Requests a page again with a lower limit if it is too large. A truncated page's cursor would skip items. */
 async function page(
   limit: number,
   request: (limit: number) => Promise<{ nextCursor: string | null }>,

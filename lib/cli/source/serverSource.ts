@@ -88,7 +88,7 @@ async function get({ url, token }: Server, path: string, accept: string, signal:
   })
 }
 
-/** Converts the server's error code. One that is not in `errorCodes`, as for a wrong Host, is mapped by HTTP status. */
+/** Returns the server's error code if `errorCodes` has it. Otherwise, as for a wrong Host, the HTTP status decides. */
 function codeOf(code: string, status: number): ErrorCode {
   return errorCodes.find((known) => known === code) ?? (status >= 500 ? 'UNREACHABLE' : 'PERMISSION_DENIED')
 }

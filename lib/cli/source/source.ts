@@ -1,6 +1,5 @@
 import type { ChangedFrame, EndpointName, InputOf, ResponseOf } from '../../contract'
 
-/** The API endpoints that commands can query. */
 export const queryEndpoints = [
   'clusters',
   'members',
@@ -53,7 +52,7 @@ export interface Source {
   download<N extends Download>(name: N, parameters: Parameters<N>): AsyncIterable<string | Uint8Array>
   /**
    * Yields the cluster's change notifications and reconnects automatically. It yields null at the start and after each
-   * reconnection, because anything may have changed before.
+   * reconnection, because the caller may have missed notifications.
    */
   notifications(cluster: string, signal: AbortSignal): AsyncIterable<ChangeNotification | null>
   /** Compares the latest recorded state with etcd. Returns null if this process has no settings for the cluster. */
