@@ -28,7 +28,7 @@ interface WorkloadOptions {
   readonly signal: AbortSignal
 }
 
-/** Creates all clients of the demo's etcd. The generated history and the live demo pass their own clock and writer. */
+/** Creates all clients of the demo's etcd. The history generator and the live demo each pass a clock and a writer. */
 export function createWorkload({ writer, audit, script, seed, clock, signal }: WorkloadOptions): Workload {
   const random = createRandom(seed)
   const nowMs = () => clock.nowMs()

@@ -8,7 +8,7 @@ const clusterFile = z.object({
   seed: z.number().int(),
   /** The token from which a simulated cluster derives its IDs. Null if the members are real. */
   simulated: z.object({ token: z.string() }).nullable().default(null),
-  /** The demo process that runs the cluster. Its command line is saved to detect a reuse of its PID. */
+  /** The demo process that runs the cluster. The command line shows whether another process has reused the PID. */
   owner: z.object({ pid: z.number().int(), commandLine: z.string() }).nullable(),
   members: z.array(
     z.object({

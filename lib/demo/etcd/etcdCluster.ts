@@ -128,7 +128,7 @@ async function waitUntilReady(endpoints: readonly string[], clock: Clock, signal
   }
 }
 
-/** Kills the members that a killed run left behind. Both the PID and the data directory must match. */
+/** Kills the members that a killed demo left behind. A process must match a member's PID and its data directory. */
 async function stopLeftOvers(earlier: ClusterFile, options: Options): Promise<void> {
   const { folder, clock, log } = options
   const leftOvers = earlier.members.flatMap(({ name, pid }) =>

@@ -3,7 +3,6 @@ import { startEtcdCluster } from './etcdCluster'
 import type { LocalCluster, LocalClusterOptions } from './localCluster'
 import { startSimulatedCluster } from './simulatedCluster'
 
-/** Starts real etcd members if etcd is installed, and simulated members otherwise. */
 export async function startLocalCluster(
   options: LocalClusterOptions & { readonly env: Readonly<Record<string, string | undefined>> },
 ): Promise<LocalCluster> {

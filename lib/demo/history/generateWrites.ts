@@ -27,7 +27,7 @@ export interface GeneratedWrites {
 const stepMs = { busy: 1_000, idle: 4_000 }
 const busyForMs = 4_000
 
-/** Runs the workload against a keyspace in memory, on a clock that ends at `endMs`. */
+/** Runs the workload against a keyspace in memory. A simulated clock drives the workload and stops at `endMs`. */
 export async function generateWrites(seed: number, endMs: number): Promise<GeneratedWrites> {
   const keyspace = new Keyspace()
   const commits: GeneratedWrites['commits'][number][] = []

@@ -92,7 +92,7 @@ export async function recordHistory(
       await log.report(null)
     }
     await recordAlerts(past, reader, alerts, signal)
-    // Adds polls for the time that the steps above took. Otherwise that time would appear as not observed.
+    // Add member polls for the time that the steps above took. Otherwise, that time would appear as not observed.
     await recordPolls({ ...past, fromMs: past.toMs, toMs: clock.nowMs() })
   } finally {
     await Promise.all([alerts, audit, reader, writer].map((store) => store.close()))

@@ -2,7 +2,7 @@ import { deriveLeader, type LeaderState } from '../../collector/members/leader/l
 import { type HistoryContext, readingAt } from './past'
 
 const pausedAfterMs = 5_000
-/** Like the collector, this polls more often during an election. */
+/** The intervals between generated polls. As in the collector, members are polled more often during an election. */
 const pollMs = { calm: 2_000, election: 150 }
 
 /** Derives and stores leader changes and member states from generated polls, as the collector does from real ones. */

@@ -3,7 +3,7 @@ import type { World } from '../controllers/world'
 import { type DemoEpisode, episodes, type ScheduleAction } from './episodes'
 import type { Scene } from './script'
 
-/** Plays the script once and repeats the routine episodes. Each step also runs every controller. */
+/** Plays each scene of the script once, and repeats the episodes in episodes.ts. Each step runs every controller. */
 export function createDirector(world: World, script: readonly Scene[]): { step(): void } {
   const scheduled = new Set<{ atMs: number; action: () => void }>()
   const schedule: ScheduleAction = (delayMs, action) => void scheduled.add({ atMs: world.nowMs() + delayMs, action })

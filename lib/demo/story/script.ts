@@ -5,7 +5,7 @@ import { upgradePostgresRelease } from './database'
 import { badRelease, type DemoEpisode, disruptNode, editConfigOf, releaseOf } from './episodes'
 import { argo, setupSteps } from './initialWorld'
 
-/** An event of the shop in the generated history. The events of etcd itself are in `history/memberStory.ts`. */
+/** A one-time event in the sample shop's generated history. Events of etcd itself are in `history/memberStory.ts`. */
 export interface Scene {
   /** The time since the start of the script. */
   readonly atMs: number
