@@ -1,9 +1,9 @@
 import { escapeBidi } from '@/lib/core/text/escapeBidi'
 
 /**
- * Escapes bidirectional control characters in all displayed text and tooltips, before the browser paints them. It works
- * on the document, so no component can forget it, and the data behind links, forms and downloads stays exact. Returns a
- * function that stops it.
+ * Escapes bidirectional control characters in all displayed text and tooltips, before the browser paints them. The
+ * escaping is applied to the document, so no component can omit it. The data behind links, forms and downloads stays
+ * exact. Returns a function that stops the escaping.
  */
 export function guardBidi(): () => void {
   const observer = new MutationObserver((records) => {
@@ -17,7 +17,7 @@ export function guardBidi(): () => void {
   return () => observer.disconnect()
 }
 
-/** Returns the nodes that it changed. */
+/** Escapes `root` and its descendants. Returns the nodes that changed. */
 function escapeTree(root: Node): Node[] {
   const walker = document.createTreeWalker(root, NodeFilter.SHOW_ELEMENT | NodeFilter.SHOW_TEXT)
   const changed: Node[] = []

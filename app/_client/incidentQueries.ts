@@ -7,8 +7,8 @@ import { useClustersSelector } from './queries'
 import { useDenialReason } from './session'
 
 /**
- * The stream topics that refetch incidents, in addition to `metrics` in the query key. `metrics` is not enough, because
- * incidents also change while no member can be scraped.
+ * Live updates on these topics refetch incidents, as do updates on the `metrics` topic in the query key. `metrics` is
+ * not enough, because incidents also change while no member can be scraped.
  */
 const refetchOptions = { topics: ['members', 'state', 'leader'], everyMs: 10_000 } as const
 

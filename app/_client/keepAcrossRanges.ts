@@ -3,7 +3,7 @@ import type { Query } from '@tanstack/react-query'
 /** The parameters that select a time or a page. The rest of a query key is its subject: what the data is about. */
 const viewParams: ReadonlySet<string> = new Set(['from', 'to', 'stepMs', 'at', 'offset', 'sort'])
 
-/** The first element of a key is skipped. It is the stream topic, which only controls refetching. */
+/** Skips the first element of a query key. That element is the live update topic, which only controls refetching. */
 const subjectOf = ([, ...subject]: readonly unknown[]): string =>
   JSON.stringify(subject, (name, value) => (viewParams.has(name) ? undefined : value))
 

@@ -7,7 +7,7 @@ import type { KeyName } from '@/lib/contract'
 
 export interface EscapedText {
   readonly text: string
-  /** True if the text contains escapes, so that copying it does not give the key. */
+  /** True if the text contains escapes. Copying such a text does not give the real key. */
   readonly escaped: boolean
 }
 
@@ -29,7 +29,7 @@ export function showText(text: string): EscapedText {
   return { text: text.replaceAll('\\', '\\\\').replace(invisibleCharacters, escapeOf), escaped: true }
 }
 
-/** Escapes a line of a value. It keeps tabs and backslashes. */
+/** Escapes the invisible characters in one line of a value. Tabs and backslashes stay as they are. */
 export function showLine(text: string): string {
   return text.replace(invisibleCharacters, (char) => (char === '\t' ? char : escapeOf(char)))
 }

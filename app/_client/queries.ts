@@ -7,9 +7,9 @@ import { keyParams } from '@/lib/contract/plain'
 import { type QueryParams, type RangeParams, request } from './api'
 import { keepAcrossRanges } from './keepAcrossRanges'
 
-// The query hooks of the UI. Keys have the form `[topic, cluster, name, params]`, so that stream frames can find their
-// queries (see live/refresh.ts). Relative ranges such as `-15m` stay relative in the key, so a live page reuses one
-// cache entry.
+// The query hooks of the UI. Keys have the form `[topic, cluster, name, params]`. A frame is the server's message that
+// a topic changed, and it refetches the queries with that topic (see live/refresh.ts). Relative ranges such as `-15m`
+// stay relative in the key, so a live page reuses one cache entry.
 
 /** Replaces the API's `step` with a bucket width in milliseconds, as used throughout the UI. */
 type WithStep<T> = Omit<T, 'step'> & RangeParams & { readonly stepMs?: number | undefined }
@@ -218,8 +218,8 @@ export const allChangesQuery = (params: QueryParams<'allChanges'>) =>
   })
 
 /**
- * Returns the topic for a query key. If all points are revisions, the data never changes. The topic is then `recorded`,
- * which the stream never sends, so it triggers no refetch.
+ * Returns the topic for a query key. Each point is a time or a revision. If all points are revisions, the data never
+ * changes. The topic is then `recorded`, which the stream never sends, so the query is never refetched for it.
  */
 const topicOf = (...points: readonly (string | undefined)[]) =>
   points.every((point) => point !== undefined && /^\d{1,19}$/.test(point)) ? 'recorded' : 'changes'
@@ -255,7 +255,7 @@ export const useDiff = (cluster: string, params: QueryParams<'diff'>, { enabled 
     }),
   )
 
-/** Without a limit, this reads every page. */
+/** Fetches alerts. If `params` has no limit, it fetches every page. */
 async function readAlerts(params: QueryParams<'alerts'>, signal: AbortSignal): Promise<ResponseOf<'alerts'>> {
   let response = await request('alerts', { limit: 1000, ...params }, signal)
   while (params.limit === undefined && response.nextCursor !== null) {
@@ -340,7 +340,7 @@ export const useMetrics = (cluster: string) =>
     queryFn: async ({ signal }) => (await request('metrics', { cluster }, signal)).items,
   })
 
-/** Backtests a rule. It runs when the input changes and ignores the stream, because a backtest over days is slow. */
+/** Backtests a rule when the input changes. Live updates do not rerun it, because a backtest over days is slow. */
 export const useBacktest = (input: BacktestInput | null) =>
   useQuery({
     queryKey: ['backtest', input?.cluster ?? '*', input],

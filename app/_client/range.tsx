@@ -35,9 +35,9 @@ export interface PageRange {
   readonly outerParams: RangeParams
   /** The URL state for the range controls, with the default range filled in. */
   readonly state: RangeState
-  /** False until the age of history is known, because the default range depends on it. Queries should wait for it. */
+  /** False until the age of history is known. The default range depends on that age, so queries should wait. */
   readonly isSettled: boolean
-  /** True if the user chose the range. Otherwise, it is the screen's default, and lists may extend beyond it. */
+  /** True if the user chose the range. If false, the screen's default applies, and lists may show rows outside it. */
   readonly isChosen: boolean
   /** Zooms in and adds a browser history entry. Null resets the zoom. */
   readonly zoomTo: (span: TimeSpan | null) => void

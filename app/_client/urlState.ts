@@ -172,9 +172,9 @@ export function backfilledSinceMs(cluster: Partial<Pick<Cluster, 'prometheus'>> 
 }
 
 /**
- * Returns the last six hours, or the age of the data if that is shorter. An archive is shown in full.
- * `fits` selects where the data starts: at the first recorded change (`history`), or at the first member sample
- * (`members`), which is from the first connection or from Prometheus. History can be older than the first connection.
+ * Returns a range that covers the last six hours, or only the data if it is younger. An archive is shown in full.
+ * `fits` selects where the data starts. `history` is the first recorded change, which can predate the first connection.
+ * `members` is the first member sample, which comes from the first connection or from Prometheus.
  */
 export function defaultRange(
   cluster:

@@ -11,7 +11,7 @@ const SETTLED_MS = 5000
 function revisionQuery(cluster: string, ms: number) {
   const settled = Date.now() - ms > SETTLED_MS
   return {
-    // 'moment' is not a stream topic, so frames never refetch this query.
+    // 'moment' is not a live update topic, so live updates never refetch this query.
     queryKey: ['moment', cluster, 'revision', ms] as const,
     queryFn: async ({ signal }: { signal: AbortSignal }) => {
       const page = await request('changes', { cluster, to: String(Math.round(ms)), order: 'desc', limit: 1 }, signal)
@@ -33,7 +33,7 @@ export function useRevisionsAt(cluster: string | null, times: readonly number[])
   return found
 }
 
-/** Returns the revision at the cursor. The request is debounced, so that pointer movement does not flood the server. */
+/** Returns the revision at the time `ms`. Requests are debounced, so that moving the pointer sends only a few. */
 export function useDebouncedRevision(cluster: string | null, ms: number | null, debounceMs = 120): string | null {
   const [debouncedMs, setDebouncedMs] = useState<number | null>(null)
   useEffect(() => {

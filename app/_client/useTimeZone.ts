@@ -26,7 +26,7 @@ function subscribe(listener: () => void) {
 /** Null on the server and during hydration. The server must render no time, because its zone is not the user's. */
 export const useTimeZone = (): TimeZone | null => useSyncExternalStore(subscribe, timeZone, () => null)
 
-/** For example "EST", "GMT+1" or "UTC". */
+/** Returns the short name of a time zone, such as "EST", "GMT+1" or "UTC". */
 export function zoneName(zone: TimeZone, atMs: number): string {
   if (zone === 'utc') return 'UTC'
   const parts = new Intl.DateTimeFormat('en-US', { timeZoneName: 'short' }).formatToParts(atMs)

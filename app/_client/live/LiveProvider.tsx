@@ -36,7 +36,7 @@ export function useStreamState(): StreamState {
 let order = 0
 const lastFetchOrders = new WeakMap<Query, number>()
 
-/** Records the sequence number of every fetch. Returns a function that stops it. */
+/** Records the value of `order` at the start of every fetch. Returns a function that stops the recording. */
 const trackFetches = (client: QueryClient) =>
   client.getQueryCache().subscribe((event) => {
     if (event.type === 'updated' && event.action.type === 'fetch') lastFetchOrders.set(event.query, ++order)
@@ -99,7 +99,7 @@ function createRefetchScheduler(client: QueryClient) {
   }
 }
 
-/** The stream position to resume from. It starts at the position when the server rendered the page. */
+/** The stream position to resume from. Its first value is the position at which the server rendered the page. */
 let position = ''
 
 /** Subscribes to the stream. Returns a function that unsubscribes. */

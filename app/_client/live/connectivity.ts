@@ -3,8 +3,8 @@
 import { useSyncExternalStore } from 'react'
 
 /**
- * Whether the server is reachable, according to requests and the stream. While it is not, the UI marks its data as
- * stale.
+ * Whether the server is reachable, according to requests and the live update stream. While the server is unreachable,
+ * the UI marks its data as stale.
  */
 export interface Connectivity {
   /** The time of the last response, or null while the server is reachable. */

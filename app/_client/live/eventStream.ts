@@ -10,7 +10,7 @@ export interface StreamEvents {
   /** Frames may have been missed, so all data may be stale. */
   readonly onResync: () => void
   readonly onOpen: () => void
-  /** A connection attempt failed. The argument is the time of the next one. */
+  /** A connection attempt failed. The argument is the time of the next attempt. */
   readonly onFailed: (nextTryAtMs: number) => void
 }
 

@@ -13,7 +13,7 @@ declare module '@tanstack/react-query' {
   }
 }
 
-/** A query that is still fetching is checked again after this delay. Cancelling it would starve slow queries. */
+/** A query that is still fetching is checked again after this delay. If cancelled, a slow query might never finish. */
 const RECHECK_MS = 30
 
 /**
@@ -32,7 +32,7 @@ export interface WatchedQuery {
   readonly updatedAtMs: number
   /** The sequence number of the query's last request, or 0 if unknown. Frames with a lower number need no refetch. */
   readonly lastFetchOrder: number
-  /** A request is in progress. It may have read before the change, so the query is refetched after it ends. */
+  /** True while a request is in progress. Its response may predate the change, so the query is refetched afterwards. */
   readonly fetching: boolean
 }
 

@@ -3,12 +3,12 @@ import { type OpenStream, openStream, type StreamEvents } from './eventStream'
 
 /**
  * The messages between tabs. Browsers allow only six connections per server, so one stream per tab would leave none for
- * requests. One visible tab owns the stream and forwards its frames. Hidden tabs do not take part, and catch up when
- * they are shown.
+ * requests. One visible tab owns the stream and forwards the server's messages (frames) to the other tabs. Hidden tabs
+ * do not take part, and catch up when they are shown.
  */
 type Message =
   | { readonly kind: 'who' }
-  /** The reply to `who` from the tab that owns the stream. That tab also repeats it as a heartbeat. */
+  /** The tab that owns the stream sends this message in reply to `who`, and repeats it as a heartbeat. */
   | { readonly kind: 'here'; readonly id: number; readonly position: string; readonly nextTryAtMs: number | null }
   | { readonly kind: 'gone' }
   | { readonly kind: 'frame'; readonly frame: ChangedFrame }
