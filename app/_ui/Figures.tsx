@@ -41,7 +41,7 @@ export function Revision({ value }: { value: string | null }) {
 export interface TimeProps {
   /** RFC 3339. */
   readonly value: string | null
-  /** `clock` shows 14:02:11, and `ago` shows 41 min. `moment` adds the date to the clock, unless it is today. */
+  /** `clock` shows 14:02:11, and `ago` shows 41 min. `moment` is like `clock`, but adds the date unless it is today. */
   readonly as?: 'clock' | 'moment' | 'ago'
   /** The current time for `ago`, from useRange(). */
   readonly nowMs?: number

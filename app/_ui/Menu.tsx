@@ -9,7 +9,7 @@ export interface MenuProps {
   readonly trigger: ReactElement
   readonly label: string
   readonly align?: 'start' | 'end'
-  /** {@link MenuItem} and {@link MenuCheck}. */
+  /** The menu's {@link MenuItem} and {@link MenuCheck} elements. */
   readonly children: ReactNode
 }
 

@@ -4,7 +4,7 @@ import type { ReactNode } from 'react'
 import { useSession } from '../_client/session'
 import { UnknownState } from './States'
 
-/** Reports a missing object. If the user is limited to some namespaces, it adds that the object may be in another. */
+/** Reports a missing object. A user who is limited to some namespaces is told that it may be in another namespace. */
 export function NotFound({ title, children }: { title: string; children: ReactNode }) {
   const namespaces = useSession().data?.user?.namespaces
   if (namespaces == null) return <UnknownState title={title}>{children}</UnknownState>

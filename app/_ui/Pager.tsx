@@ -14,7 +14,7 @@ export function usePage(id: string): { readonly offset: number; readonly limit: 
   return { offset: (page - 1) * PAGE_SIZE, limit: PAGE_SIZE }
 }
 
-/** Moves through a list that the server pages. It renders nothing if the list has one page. */
+/** Shows the page controls of a list that is paginated by the server. Renders nothing if the list has one page. */
 export function Pager({ id, total }: { id: string; total: number }) {
   const [, setParam] = useUrlParam(`page-${id}`)
   const { offset } = usePage(id)

@@ -15,7 +15,7 @@ export interface SidePanelProps {
   readonly children: ReactNode
 }
 
-/** A panel beside the content, or below it on screens under 1100 px. Escape closes it and restores the focus. */
+/** A panel beside the content, or below the content under 1100 px. Escape closes the panel and restores the focus. */
 export function SidePanel({ title, label, onClose, actions, foot, takesFocus = true, children }: SidePanelProps) {
   const element = useRef<HTMLElement>(null)
   const close = useRef(onClose)

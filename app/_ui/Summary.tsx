@@ -1,6 +1,6 @@
 import { summaryParts } from '@/lib/format/summaryParts'
 
-/** A one-line change summary. If it must be truncated, the new value is truncated last, because it matters most. */
+/** A one-line change summary. If the line is too long, the new value is truncated last, because it matters most. */
 export function Summary({ text }: { text: string }) {
   // Split at the arrow, so that the old value is truncated first. Do not split a list of changes, because truncating
   // its middle would pair an old value with the wrong new value.

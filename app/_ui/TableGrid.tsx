@@ -27,7 +27,7 @@ export interface ListProps<T> {
 interface TableGridProps<T> extends ListProps<T> {
   /** The parent creates the header cells, so that they do not re-render during scrolling. */
   readonly heads: ReactNode
-  /** The handlers with which the parent detects the pointer or the focus in the table, to keep live rows still. */
+  /** Event handlers that tell the parent when the pointer or focus is in the table, so it can keep live rows still. */
   readonly watch: ReturnType<typeof useDeferredRows>['watch']
 }
 
@@ -182,7 +182,7 @@ const TableRow = memo(function TableRow<T>(props: TableRowProps<T>) {
   )
 }) as <T>(props: TableRowProps<T>) => ReactNode
 
-/** A click on a link or button in a row, or one that selects text, does not open the row. */
+/** True if the click was on a control in the row, or if text is selected. Such a click does not open the row. */
 function isOwnControl(target: EventTarget): boolean {
   const control = target instanceof Element && target.closest('a, button, input') !== null
   return control || (window.getSelection()?.toString() ?? '') !== ''

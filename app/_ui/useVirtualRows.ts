@@ -65,8 +65,8 @@ export function useVirtualRows({ scroller, count, rowPx, keyOf }: VirtualRowsOpt
 }
 
 /**
- * Uses the observer's measurement, or else the cached or estimated height. Measuring each new row would force a layout
- * during scrolling, and on wide screens the estimate is nearly always right.
+ * Returns a row's height from the ResizeObserver, or else its cached or estimated height. Measuring each new row
+ * directly would force a layout during scrolling. On wide screens, the estimate is nearly always right.
  */
 function heightOf(row: Element, entry: ResizeObserverEntry | undefined, list: Virtualizer<HTMLDivElement, Element>) {
   const height = entry?.borderBoxSize[0]?.blockSize

@@ -31,7 +31,7 @@ export function Sidebar({
   const search = useSharedSearch()
   const clusters = useClustersSelector(namesOf)
   const user = useSession().data?.user
-  // Without a selected cluster, links go to the only cluster. If there are several, a menu offers them.
+  // If no cluster is selected and only one exists, links go to that one. If several exist, a menu offers them.
   const target = cluster ?? (clusters?.length === 1 ? (clusters[0] ?? null) : null)
   const hasKubernetes = useHasKubernetes(target)
   const isManaged = useIsManaged(target)
