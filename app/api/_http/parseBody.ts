@@ -41,7 +41,7 @@ function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    // The parser's error message quotes the body, which can contain a secret.
+    // Do not pass on the parser's error message. It quotes the body, which can contain a secret.
     throw badBody('The request body is not valid JSON.')
   }
 }

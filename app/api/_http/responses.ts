@@ -40,7 +40,7 @@ function isClientAbort(error: unknown): boolean {
   return error instanceof Error && ['AbortError', 'ResponseAborted'].includes(error.name)
 }
 
-/** Logs the stack frames. Only a AppError's message is logged, because other messages can quote the input. */
+/** Logs the stack trace. The message is logged only for an AppError, because other messages can quote the input. */
 function logInternalError(error: unknown, endpoint: string): void {
   const detail = error instanceof AppError ? `: ${error.message}` : ''
   const name = error instanceof Error ? error.name : typeof error
