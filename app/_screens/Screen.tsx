@@ -71,7 +71,7 @@ if (initialScreen?.path === '') loadScreen('overview')
 
 const subscribeToNothing = () => () => undefined
 
-/** Loads and renders a screen without Suspense, which delays content by about 300 ms once it has shown a fallback. */
+/** Loads and renders a screen. It avoids Suspense, because Suspense delays content by about 300 ms after a fallback. */
 function LazyScreen({ path, ...props }: ScreenProps & { readonly path: ScreenId }) {
   const [, setLoaded] = useState<ScreenId | null>(null)
   const [failure, setFailure] = useState<{ readonly error: unknown } | null>(null)

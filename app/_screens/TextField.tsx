@@ -3,7 +3,6 @@ import { FormField, type FormFieldProps } from '@/app/_ui/FormParts'
 
 type TextFieldProps = Omit<FormFieldProps, 'children'> & Omit<ComponentProps<'input'>, 'onChange'>
 
-/** A labelled text input, which is marked invalid while it has an error. */
 export function TextField({ label, hint, error, onText, ...input }: TextFieldProps & { onText(text: string): void }) {
   const invalid = error === undefined ? undefined : error !== null
   return (

@@ -100,7 +100,7 @@ function continuousSince(cluster: Cluster | undefined): number | null {
 /**
  * Fills in the URL's comparison times if `from` is missing. `from` becomes the earliest recorded time in the page's
  * range, and `to` defaults to the end of the range. The URL updates asynchronously, so the hook returns the two times
- * until the URL has them. At any other time, it returns null.
+ * until the URL has them. Otherwise, the hook returns null.
  */
 export function useDefaultCompareTimes(cluster: string): RangeParams | null {
   const [from] = useUrlParam('from')

@@ -79,7 +79,7 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
  */
 const AGE_MARGIN_MS = 10_000
 
-/** Returns a default range that covers all history during a search, and otherwise the newest matching change. */
+/** Returns the default range, which covers all history during a search. Otherwise, it covers the newest match. */
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()
   const clusterInfo = useCluster(cluster).data

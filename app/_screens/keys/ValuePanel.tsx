@@ -54,7 +54,7 @@ export function ValuePanel({ cluster, name, shown, onClose }: ValuePanelProps) {
   )
 }
 
-/** Loads and shows the value. The caller remounts it for each key, so that it never shows the previous key's value. */
+/** The caller remounts this component for each key, so that the previous key's value is never shown. */
 function Content({ cluster, name, shown }: Omit<ValuePanelProps, 'onClose'>) {
   const value = useQuery(valueQuery(cluster, name, { at: shown.at }))
   const { error, data } = value

@@ -44,7 +44,7 @@ function cellOf(response: SeriesResponse | undefined, from: NamedMember, to: Nam
   }
 }
 
-/** The `to` label is the peer's name, or its ID while the name is unknown. */
+/** Returns the highest round trip time. A series' `to` label is the peer's name, or its ID if the name is unknown. */
 function maxRoundTrip(response: SeriesResponse | undefined, from: NamedMember, to: NamedMember): number | null {
   const lists = (response?.series ?? [])
     .filter(({ labels }) => labels.member_id === from.id && (labels.to === memberName(to) || labels.to === to.id))

@@ -83,7 +83,6 @@ function seriesOf(response: SeriesResponse | undefined, member: NamedMember) {
   return own.map(({ points }) => points)
 }
 
-/** Builds one line with the maximum over all members. */
 export function maxSeries(response: SeriesResponse | undefined, id: string, name: string, color: string): ChartSeries {
   return { id, name, color, points: maxPoints(response?.series.map(({ points }) => points) ?? []) }
 }

@@ -9,8 +9,8 @@ import type { LeaderChange, MemberState, SeriesResponse } from '@/lib/contract'
 const MIN_GAP_MS = 15_000
 
 /**
- * Replaces `MIN_GAP_MS` if the collector stalled. After a pause longer than this, the collector records a new member
- * state instead of extending the previous one.
+ * Replaces `MIN_GAP_MS` if the collector process stalled. After a stall longer than this, the collector records a new
+ * member state instead of extending the previous one.
  */
 const MIN_STALL_GAP_MS = 5_000
 /**

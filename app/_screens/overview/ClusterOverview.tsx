@@ -69,8 +69,8 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
 }
 
 /**
- * True while the rows of the Problems panel first load, for at most `MAX_WAIT_MS`. The number of rows is unknown, so no
- * space can be reserved for them. The content that they would push down is hidden instead.
+ * True during the first load of the Problems panel, for at most `MAX_WAIT_MS`. The number of its rows is unknown, so no
+ * space can be reserved for them. The content below the panel is hidden instead, so that it does not jump.
  */
 function useIsWaitingForProblems(cluster: string, isLoading: boolean): boolean {
   const { params, isSettled } = useRange()

@@ -5,7 +5,7 @@ import { Swatch, useIsolation, useReading } from '@/app/_charts/Legend'
 import { formatClock, formatMetric, formatShare } from '@/app/_client/format'
 import type { ActivitySeries } from './prepareActivity'
 
-/** The chart's legend as a table, in stack order. It shows rates and shares at the cursor, or else the newest. */
+/** The chart's legend as a table, in stack order. It shows the values at the cursor, or else the newest values. */
 export function ActivityTable({ series, unit }: { series: readonly ActivitySeries[]; unit: string }) {
   const cursorMs = useCursor()
   const total = useTotal(series)

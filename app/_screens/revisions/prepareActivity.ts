@@ -8,7 +8,7 @@ export interface ActivitySeries extends ChartSeries {
   readonly isOther: boolean
 }
 
-/** For each grouping, the name of the series of changes that have no value for it, such as no namespace. */
+/** For each grouping, the name of the series for changes that belong to no group, such as those without a namespace. */
 const unnamed: Readonly<Record<string, string>> = {
   resource: 'no resource',
   namespace: 'no namespace',

@@ -18,7 +18,7 @@ export interface RetentionClassRowProps {
   readonly retention: RetentionResponse
   readonly totalBytes: number
   readonly keptMs: number | null
-  /** The space that the edited policy would free in this class. Undefined until there is an edit and its preview. */
+  /** The space that the edited policy would free in this class. Undefined until the preview of an edit has loaded. */
   readonly freed: RetentionPreview['classes'][number] | undefined
   /** Called with the new retention period, where null means forever. If this prop is null, the row is read-only. */
   readonly onChange: ((keptMs: number | null) => void) | null

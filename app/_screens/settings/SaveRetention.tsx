@@ -16,7 +16,7 @@ export interface SaveRetentionProps {
   readonly onDiscard: () => void
 }
 
-/** Previews and saves a draft policy. Asks for confirmation if it removes changes, because that cannot be undone. */
+/** Previews and saves a draft policy. If the policy would remove changes, which is permanent, the user must confirm. */
 export function SaveRetention({ cluster, draft, changed, preview, onDiscard }: SaveRetentionProps) {
   const client = useQueryClient()
   const [draftToConfirm, setDraftToConfirm] = useState<RetentionPolicy | null>(null)

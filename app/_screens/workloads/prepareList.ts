@@ -50,7 +50,7 @@ export interface ListSummaryInput {
   readonly list: WorkloadsResponse
   /** The time at which the workloads are shown. */
   readonly endMs: number
-  /** A phrase for a past time, such as "at 14:02:11". Empty for now. */
+  /** A phrase for a past time, such as "at 14:02:11". It is empty if the list shows the present. */
   readonly when: string
   /** True if filters limit which workloads are counted. */
   readonly filtered: boolean

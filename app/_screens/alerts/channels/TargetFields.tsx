@@ -14,7 +14,7 @@ const encryptions = [
 export interface TargetFieldsProps {
   readonly draft: ChannelDraft
   readonly change: (part: Partial<ChannelDraft>) => void
-  /** The channel kind whose secret is already stored. Its secret field may be left empty. */
+  /** The channel kind whose secret is already stored. For that kind, the secret field may be left empty. */
   readonly stored: ChannelKind | null
   readonly errorOf: (field: string) => string | null
 }

@@ -69,7 +69,6 @@ export function MeasureFields({ cluster, draft, change, expressionError }: Measu
   )
 }
 
-/** The window selector, displayed as "over 5 min". */
 function OverWindow({ valueMs, onChange }: { valueMs: number; onChange: (windowMs: number) => void }) {
   const offered = windows.includes(valueMs) ? windows : [...windows, valueMs].sort((a, b) => a - b)
   return (

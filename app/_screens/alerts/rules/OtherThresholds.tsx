@@ -48,7 +48,7 @@ const monthDays = 30
 
 /**
  * Suggests the nearest threshold at which the rule fires at most twice a month. Returns null if the current threshold
- * already meets that limit. Also returns null if the range is shorter than `minDays`, because it is not representative.
+ * already meets that limit, or if the range is shorter than `minDays` and therefore not representative.
  */
 export function quieterThreshold(
   rows: OtherThresholdsProps['rows'],

@@ -10,8 +10,8 @@ import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } fr
 const MAX_LINES = 8
 const DEFAULT_INTERVAL_MS = 60_000
 /**
- * The evaluation interval for a backtest whose range is at most `spanMs`. These intervals are closer to live evaluation
- * than the default of 1 minute, which longer ranges use.
+ * A backtest whose range is at most `spanMs` evaluates the rule every `intervalMs`, which is closer to live evaluation
+ * than the default. Longer ranges use the default of 1 minute.
  */
 const fineIntervals: readonly (readonly [spanMs: number, intervalMs: number])[] = [
   [2 * 3_600_000, 15_000],
@@ -30,7 +30,6 @@ export function lookbackSpan(lookback: Lookback, nowMs: number, firstMs = 0): Ti
   return { fromMs: Math.min(fromMs, toMs - gridMs), toMs }
 }
 
-/** Returns `1h` if at most one hour is recorded, or else `24h`. */
 export function defaultLookback(nowMs: number, firstMs: number): Lookback {
   return nowMs - firstMs <= (durationMs('1h') ?? 0) ? '1h' : '24h'
 }
@@ -73,7 +72,7 @@ export function backtestSummary(result: BacktestResponse, lookback: Lookback): {
   }
 }
 
-/** Returns a note that lists the PromQL metrics without samples. An empty backtest would not reveal that cause. */
+/** Returns a note that lists the PromQL metrics without samples, so that the user sees why a backtest is empty. */
 export function missingMetricsNote(result: BacktestResponse | undefined): string {
   const names = (result?.metricsWithoutData ?? []).map((name) => name.replace(/^(.*):total$/, 'the total of $1'))
   if (names.length === 0) return ''
@@ -90,7 +89,7 @@ function missingDataNote(result: BacktestResponse): string {
     : ''
 }
 
-/** Returns one line per series. Above `MAX_LINES` series, returns one line with the maximum, or minimum if `below`. */
+/** Returns one line per series. More than `MAX_LINES` series are merged into their maximum, or minimum if `below`. */
 export function backtestSeries(result: BacktestResponse | undefined, below: boolean): readonly ChartSeries[] {
   const series = result?.series ?? []
   if (series.length <= MAX_LINES) {

@@ -94,7 +94,7 @@ export function templatePreview(template: string): string {
   return template.replace(/\{\{\s*\$?(?:labels\.)?(\w+)\s*(?:\|[^{}]*)?\}\}/g, '‹$1›')
 }
 
-/** "> 500 ms for 10 min (warning), > 1 s for 10 min (critical)" */
+/** Formats the thresholds, such as "> 500 ms for 10 min (warning), > 1 s for 10 min (critical)". */
 export function thresholdsText(rule: Pick<AlertRule, 'comparison' | 'thresholds' | 'unit'>): string {
   return rule.thresholds
     .map(({ severity, value, forMs }) => {

@@ -70,7 +70,7 @@ export function isSearching({ q, texts }: HistoryFilters): boolean {
   return q !== '' || texts.prefix !== '' || texts.key !== '' || texts.keyBase64 !== ''
 }
 
-/** Returns the significances that the log shows, or null for all of them. */
+/** Returns the values of `significance` (such as `spec` or `status`) that the log shows, or null for all values. */
 export function shownSignificances(filters: HistoryFilters): readonly string[] | null {
   if (filters.lists.significance.length > 0) return filters.lists.significance
   return filters.noise || isSearching(filters) ? null : defaultSignificances

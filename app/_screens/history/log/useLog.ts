@@ -19,7 +19,7 @@ export interface ChangeLogState {
 }
 
 /**
- * Loads a paged list of changes, newest first. A `changed` event refetches only the small newest page, so new changes
+ * Loads a paged list of changes, newest first. A live update refetches only the small newest page, so new changes
  * appear quickly and older pages stay loaded (see mergePages.ts).
  */
 export function useLog(

@@ -21,7 +21,7 @@ const percent = (position: number) => `${position * 100}%`
 
 /**
  * Draws versions on a timeline with From and To handles. The handles snap to versions when dragged, and respond to
- * arrow keys. With Shift, they jump to the next configuration change.
+ * arrow keys. With Shift, an arrow key moves the handle to the next configuration change.
  */
 export function VersionTrack({ versions, selection }: { versions: readonly Change[]; selection: VersionSelection }) {
   const { scale } = useChartScope()

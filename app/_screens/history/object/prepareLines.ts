@@ -82,8 +82,8 @@ export function sectionsOfSides(rows: readonly LineRow[]) {
 }
 
 /**
- * Splits a row into a removal and an addition if its two lines differ in their server-managed section. For example, a
- * line diff can match `replicas: 3` under `spec` with the same text under `status`, which would hide a change.
+ * Splits a row into a removal and an addition unless both lines are in the same server-managed field, or in none. For
+ * example, a line diff can match `replicas: 3` under `spec` with the same text under `status`, and hide a change.
  */
 function splitAcrossSections(rows: readonly LineRow[]): readonly LineRow[] {
   const [leftSections, rightSections] = sectionsOfSides(rows)

@@ -78,8 +78,8 @@ export function nearestVersion(
 }
 
 /**
- * The lifespan of a key is the time from its oldest to its newest version. The key is idle if its oldest version is
- * more than this many lifespans old. The time axis of an idle key ends at its newest version instead of now.
+ * The time axis of an idle key ends at its newest version instead of now. A key is idle if the age of its oldest
+ * version is more than this many times the interval between its oldest and its newest version.
  */
 const IDLE_FACTOR = 20
 /** The padding at both ends as a fraction of the span, so that the handles are not clipped. */

@@ -37,7 +37,7 @@ export function useRemoved(cluster: string, named: KeyName): readonly RemovedCha
   return query.data ?? nothingRemoved
 }
 
-/** Loads older pages automatically. `seek` loads more, to find a selected version. Returns true during that search. */
+/** Loads older pages automatically. `seek` loads more to find a selected version. Returns true while it is seeking. */
 export function useAutoLoadOlder({ query, readOlder, olderFailed }: ChangeLogState, seek: boolean): boolean {
   const loadedCount = query.data?.items.length ?? 0
   const more = !olderFailed && query.data !== undefined && query.data.nextCursor !== null

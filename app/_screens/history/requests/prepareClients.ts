@@ -63,8 +63,8 @@ const isFailing = ({ requests, failed }: Pick<Client, 'requests' | 'failed'>) =>
 const isRead = ({ verb }: Client) => verb === 'get' || verb === 'list'
 
 /**
- * Names the client with the most repeatedly failing requests, or returns null. Controllers routinely read objects and
- * kinds that do not exist, so failed reads count only if all requests of that user fail.
+ * Names the client that has the most failed requests among those that fail repeatedly, or returns null. Controllers
+ * routinely read objects and kinds that do not exist, so failed reads count only if all requests of that user fail.
  */
 export function failingClientHeadline(clients: readonly Client[]): string | null {
   // Watches are reported separately, because a watch counts as failed even if it only ended early.

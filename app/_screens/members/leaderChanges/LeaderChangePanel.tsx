@@ -84,7 +84,7 @@ function Incident({ cluster, change, onClose }: { cluster: string; change: Leade
   )
 }
 
-/** On narrow screens the panel is below the content, so scroll to it. Otherwise opening it would seem to do nothing. */
+/** Scrolls to the panel on narrow screens. It is below the content there, so the user would not see it open. */
 function scrollIntoViewIfStacked(inside: HTMLElement | null) {
   if (inside === null || window.matchMedia('(min-width: 1100px)').matches) return
   inside.closest('aside')?.scrollIntoView({ block: 'nearest' })

@@ -46,7 +46,7 @@ interface Rule {
   readonly usual: 'median' | 'highest'
   /** A value below this floor is never highlighted, even if it is far above the baseline. */
   readonly floor: number
-  /** Values at or above this are highlighted as critical. It is the threshold of etcd's own alert for the metric. */
+  /** Values at or above this threshold are highlighted as critical. etcd's own alert uses the same threshold. */
   readonly critical?: number
 }
 

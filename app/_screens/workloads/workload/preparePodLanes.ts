@@ -49,7 +49,7 @@ export interface PodSegment {
 }
 
 export interface PodLane {
-  /** Unique per pod. The key is not, because a StatefulSet re-creates its pods under the same key. */
+  /** Unique per pod. The etcd key is not unique, because a StatefulSet re-creates its pods under the same key. */
   readonly id: string
   readonly key: string
   readonly name: string

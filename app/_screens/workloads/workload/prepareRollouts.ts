@@ -84,7 +84,6 @@ export interface FailureGroup {
   readonly firstAt: string
 }
 
-/** Groups failures by reason and message. */
 export function failureGroups({ failures }: Pick<Rollout, 'failures'>): readonly FailureGroup[] {
   const groups = new Map<string, FailureGroup>()
   for (const { reason, message, object, at } of failures) {
