@@ -7,7 +7,7 @@
  * workloads at random revisions, and read 30 days of one workload with 10,000 changes.
  */
 import { endpoints } from '../../lib/contract'
-import { decodeCached } from '../../lib/kubernetes/decode/decodedObjectCache'
+import { decodeStored } from '../../lib/kubernetes/decode/decodedObjectCache'
 import { statusOf } from '../../lib/kubernetes/kinds/statusOf'
 import { workload } from '../../lib/query/workloads/detail'
 import { workloads } from '../../lib/query/workloads/list'
@@ -100,7 +100,7 @@ const met: boolean[] = []
 const changes = recordedChanges()
 
 const objects = changes.flatMap(({ value, atMs }) => {
-  const object = value === null ? null : decodeCached(value).object
+  const object = value === null ? null : decodeStored(value).object
   return object === null ? [] : [{ object, atMs }]
 })
 let best = 0
@@ -122,7 +122,7 @@ let decoded = 0
 for (let round = 0; round < 3; round++) {
   const start = process.cpuUsage()
   for (const { value, atMs } of changes) {
-    const object = value === null ? null : decodeCached(value).object
+    const object = value === null ? null : decodeStored(value).object
     if (object !== null) statusOf(object, atMs)
   }
   decoded = Math.max(decoded, objects.length / cpuSeconds(start))

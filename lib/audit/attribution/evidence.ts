@@ -1,5 +1,5 @@
 import { createBoundedCache } from '../../core/boundedCache'
-import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { managersOf } from '../../kubernetes/describe/managedFields'
 import { deletionRequested, hasDeletionTimestamp } from '../../kubernetes/describe/phrases'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
@@ -22,7 +22,7 @@ export function createEvidenceReader(reader: Pick<StoreReader, 'valueAt'>, clust
   async function read({ epoch, key, revision, op, manager }: ChangeRow): Promise<Evidence> {
     if (op !== 'delete' && manager === null) return {}
     const row = await reader.valueAt(cluster, epoch, key, op === 'delete' ? revision - 1n : revision)
-    const object = row?.value == null ? null : decodeCached(row.value).object
+    const object = row?.value == null ? null : decodeStored(row.value).object
     if (op === 'delete')
       return { wasTerminating: hasDeletionTimestamp(object) || row?.summary?.includes(deletionRequested) === true }
     if (object === null) return {}

@@ -22,8 +22,8 @@ export interface DecodedValue {
 /** Lets `decodeOnce` reuse a decoded value. An entry lives as long as its byte array is in use. */
 const described = new WeakMap<Uint8Array, DecodedValue>()
 
-/** Like `decodeCached`, but reuses the result that `keep` saved for this array. Do not modify the result. */
-export const decodeOnce = (value: Uint8Array): DecodedValue => described.get(value) ?? decodeCached(value)
+/** Like `decodeStored`, but reuses the result that `keep` saved for this array. Do not modify the result. */
+export const decodeOnce = (value: Uint8Array): DecodedValue => described.get(value) ?? decodeStored(value)
 
 export class DecodedObjectCache {
   readonly #byKey = createBoundedCache<string, { readonly value: Uint8Array; readonly decoded: DecodedValue }>(
@@ -34,7 +34,7 @@ export class DecodedObjectCache {
   decode(key: string, value: Uint8Array): DecodedValue {
     const cached = this.#byKey.get(key)
     if (cached !== undefined && (cached.value === value || bufferOf(cached.value).equals(value))) return cached.decoded
-    return decodeCached(value)
+    return decodeStored(value)
   }
 
   /** Caches the newest version of a key. The bytes are copied because they may be a view of a large message. */
@@ -50,7 +50,7 @@ export class DecodedObjectCache {
 }
 
 /** Decodes protobuf or JSON, without a cache. For protobuf, the field sets in managedFields stay text. */
-export function decodeCached(value: Uint8Array): DecodedValue {
+export function decodeStored(value: Uint8Array): DecodedValue {
   if (isKubernetesProtobuf(value)) {
     const decoded = decodeObject(value, { fieldSetsAsText: true })
     return { object: decoded.object ?? null, failure: decoded.failure ?? null, undecoded: decoded.undecoded }

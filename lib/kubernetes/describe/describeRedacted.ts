@@ -4,7 +4,7 @@
  * are part of the value, so they are discarded too.
  */
 import type { ChangeOp, Significance } from '../../contract/history/change'
-import { decodeCached } from '../decode/decodedObjectCache'
+import { decodeStored } from '../decode/decodedObjectCache'
 import { describeReencryption, type Reencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { compareFingerprints, fingerprintOf, readFingerprint } from '../redact/fingerprint'
 import { entriesSummary } from '../redact/secretEntries'
@@ -32,7 +32,7 @@ export function describeRedacted(
       written: null,
     }
   }
-  const { object } = decodeCached(change.value)
+  const { object } = decodeStored(change.value)
   const fingerprint = fingerprintOf(fingerprintKey, change.value, object, keepMetadata)
   const compared =
     change.created || change.previousFingerprint === null

@@ -3,7 +3,7 @@
  * describeObject.ts does the same for a single write.
  */
 import type { Significance } from '../../contract/history/change'
-import { decodeCached } from '../decode/decodedObjectCache'
+import { decodeStored } from '../decode/decodedObjectCache'
 import { isJsonObject, type JsonObject, kindOf } from '../decode/decodeObject'
 import { describeReencryption, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { compareFingerprints, type ParsedFingerprint, readFingerprint } from '../redact/fingerprint'
@@ -39,8 +39,8 @@ export function describeNet(
 ): NetDescription {
   if (before.fingerprint !== null || after.fingerprint !== null)
     return describeRedacted(subject.resource === 'secrets' ? 'Secret' : 'redacted value', before, after)
-  const old = before.value === null ? null : decodeCached(before.value).object
-  const now = after.value === null ? null : decodeCached(after.value).object
+  const old = before.value === null ? null : decodeStored(before.value).object
+  const now = after.value === null ? null : decodeStored(after.value).object
   const [resource, name] = [subject.resource ?? '', subject.name ?? '']
   if (before.value !== null && after.value !== null) {
     if (old !== null && now !== null) return describeObjects(subject, old, now)

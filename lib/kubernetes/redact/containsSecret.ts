@@ -3,7 +3,7 @@
  * copies in annotations, and manifest files in ConfigMaps or under plain keys. A reference to a Secret does not match,
  * because it has neither data nor metadata.
  */
-import { decodeCached } from '../decode/decodedObjectCache'
+import { decodeStored } from '../decode/decodedObjectCache'
 import { bufferOf, isJsonObject, isKubernetesProtobuf, type JsonObject } from '../decode/decodeObject'
 import type { ObjectType } from '../decode/objectType'
 import { parseContainer } from '../decode/recogniseValue'
@@ -16,7 +16,7 @@ export function containsSecret(value: Uint8Array, type: ObjectType | null): bool
     // Decoding is expensive, so skip values that only have "Secret" in a field name. ConfigMaps are always decoded.
     const mayContain = type?.kind === 'ConfigMap' || /kind\W{1,8}Secret/.test(bytes.toString('latin1'))
     if (!mayContain) return false
-    const { object } = decodeCached(bytes)
+    const { object } = decodeStored(bytes)
     return object === null || isOrContainsSecret(object)
   }
   const text = bytes.toString('utf8')

@@ -3,7 +3,7 @@
  * comparisons. An ambiguous rule covers every meaning: the prefix `app/` matches both `app/x` and `/app/x`.
  */
 import type { RedactionDefault, RedactionRule } from '../../core/cluster/redactionRule'
-import { decodeCached } from '../decode/decodedObjectCache'
+import { decodeStored } from '../decode/decodedObjectCache'
 import { isJsonObject } from '../decode/decodeObject'
 import { keyPrefixes } from '../decode/parseKey'
 import { matchesObjectType, matchesResource } from '../decode/typedResource'
@@ -152,7 +152,7 @@ const helmRelease = /(?:^|\/)sh\.helm\.release\.v\d+\.[^/]*$/
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 
 function containsCredential(value: Uint8Array): boolean {
-  const { object } = decodeCached(value)
+  const { object } = decodeStored(value)
   const { data, binaryData, metadata } = object ?? {}
   const annotations = isJsonObject(metadata) && isJsonObject(metadata.annotations) ? metadata.annotations : {}
   const texts = Object.entries({ ...(isJsonObject(data) ? data : {}), '': annotations[lastApplied] })

@@ -1,6 +1,6 @@
 import { AppError } from '../../core/errors'
 import { builtInResources } from '../../kubernetes/decode/builtInResources'
-import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { storagePrefix } from '../../kubernetes/decode/storagePrefix'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
@@ -216,7 +216,7 @@ function versionOf(row: StoredVersion): ObjectVersion {
   const { namespace, revision, atMs } = row
   const [key, resource] = [keyTextOf(row), row.resource ?? '']
   const name = row.name ?? key
-  const object = (row.value && decodeCached(row.value).object) ?? secretOf(row) ?? { metadata: { name } }
+  const object = (row.value && decodeStored(row.value).object) ?? secretOf(row) ?? { metadata: { name } }
   return { key, resource, namespace, name, revision, atMs, object }
 }
 

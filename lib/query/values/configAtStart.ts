@@ -1,6 +1,6 @@
 import type { PodConfigItem } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
-import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { type ConfigUse, configUsesOf } from '../../kubernetes/kinds/podConfig'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
@@ -20,7 +20,7 @@ export async function configItemsOf(
   versions: ConfigVersions,
   wanted: { readonly kind?: ConfigUse['kind'] | undefined; readonly name?: string | undefined } = {},
 ): Promise<PodConfigItem[]> {
-  const object = pod.value === null ? null : decodeCached(pod.value).object
+  const object = pod.value === null ? null : decodeStored(pod.value).object
   const items: PodConfigItem[] = []
   for (const use of object === null ? [] : configUsesOf(object)) {
     if (wanted.kind !== undefined && use.kind !== wanted.kind) continue
@@ -136,7 +136,7 @@ export class ConfigVersions {
   async #read({ key, revision }: ChangeRow, keys: readonly string[] | null): Promise<string> {
     const row = await this.#scope.reader.valueAt(this.#cluster, this.#point.epoch, key, revision)
     if (row?.fingerprint && row.value === null) return contentOfSecret(row.fingerprint, keys)
-    const object = row?.value ? decodeCached(row.value).object : null
+    const object = row?.value ? decodeStored(row.value).object : null
     if (object === null) return Buffer.from(row?.value ?? []).toString('latin1')
     return stringifyExactJson([object.data, object.binaryData].map((map) => entriesIn(map, keys)))
   }

@@ -1,5 +1,5 @@
 import type { WorkloadResponse } from '../../contract'
-import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { integerAt, objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { timeAt } from '../../kubernetes/kinds/identity'
@@ -73,7 +73,7 @@ export async function eventsAbout(
   return { events: [], eventsCluster: null }
 }
 
-const decoded = (value: Uint8Array | null | undefined): JsonObject => (value && decodeCached(value).object) ?? {}
+const decoded = (value: Uint8Array | null | undefined): JsonObject => (value && decodeStored(value).object) ?? {}
 const regardingOf = (event: JsonObject) =>
   objectAt(event, objectAt(event, 'involvedObject').name === undefined ? 'regarding' : 'involvedObject')
 
@@ -90,7 +90,7 @@ export function prefixOf({ key, namespace, name }: Pick<StoredKeyName, 'key' | '
 }
 
 export function eventOf(row: ObjectRow, wanted: ReadonlySet<string>): EventItem[] {
-  const object = row.value === null ? null : decodeCached(row.value).object
+  const object = row.value === null ? null : decodeStored(row.value).object
   if (object === null) return []
   const regarding = regardingOf(object)
   const name = textAt(regarding, 'name') ?? ''

@@ -1,5 +1,5 @@
 import type { WorkloadItem } from '../../contract'
-import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { timeZoneWarning } from '../../kubernetes/kinds/cronJob'
 import { factsOf } from '../../kubernetes/kinds/facts'
@@ -92,7 +92,7 @@ async function objectParts(
   row: TrackedRow,
 ): Promise<Pick<WorkloadItem, 'message' | 'healthMessage' | 'createdAt' | 'owner'>> {
   const version = await reader.valueAt(cluster, epoch, row.key, revision)
-  const object = version?.value ? decodeCached(version.value).object : null
+  const object = version?.value ? decodeStored(version.value).object : null
   if (version === null || !isJsonObject(object))
     return { message: null, healthMessage: null, createdAt: null, owner: null }
   const owner = controllerOf(object)

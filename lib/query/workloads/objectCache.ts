@@ -1,4 +1,4 @@
-import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import type { ValueRow } from '../../store/store'
 import { bytesOfText } from '../common/keyBytes'
@@ -16,7 +16,7 @@ export function createObjectCache({ reader, cluster, span: { epoch, to } }: Span
     const newest = await reader.valueAt(cluster, epoch, key, to)
     // For a deleted object, use its last version before the deletion.
     const row = newest?.op === 'delete' ? await reader.valueAt(cluster, epoch, key, newest.revision - 1n) : newest
-    const object = row?.value ? decodeCached(row.value).object : null
+    const object = row?.value ? decodeStored(row.value).object : null
     return row !== null && isJsonObject(object) ? { row, object } : null
   }
   return {

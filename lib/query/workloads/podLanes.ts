@@ -1,5 +1,5 @@
 import type { WorkloadPod } from '../../contract'
-import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import type { OwnedRow, PodStepRow } from '../../store/interfaces/workloads'
 import { timeOf, timeOrNull } from '../common/instant'
@@ -73,6 +73,6 @@ function phaseIntervalsOf(steps: readonly PodStepRow[], endMs: number | null): W
 
 async function messageOf({ reader, cluster, span }: SpanSource, key: Uint8Array): Promise<string | null> {
   const version = await reader.valueAt(cluster, span.epoch, key, span.to)
-  const object = version?.value ? decodeCached(version.value).object : null
+  const object = version?.value ? decodeStored(version.value).object : null
   return version === null || object === null ? null : statusOf(object, version.atMs).message
 }

@@ -1,5 +1,5 @@
 import type { WorkloadResponse } from '../../contract'
-import { decodeCached } from '../../kubernetes/decode/decodedObjectCache'
+import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/kinds/fields'
 import { labelsIn, metadataOf, selects } from '../../kubernetes/kinds/identity'
@@ -17,7 +17,7 @@ const maxSteps = 5_000
 export async function workloadServices(source: SpanSource, workload: StoredKeyName): Promise<ServiceItem[]> {
   const { reader, cluster, span } = source
   const version = await reader.valueAt(cluster, span.epoch, workload.key, span.to)
-  const object = version?.value ? decodeCached(version.value).object : null
+  const object = version?.value ? decodeStored(version.value).object : null
   if (object === null) return []
   const template = objectAt(objectAt(object, 'spec'), 'template')
   const labels = labelsIn(metadataOf(workload.resource === 'pods' ? object : template), 'labels')
@@ -25,7 +25,7 @@ export async function workloadServices(source: SpanSource, workload: StoredKeyNa
   const items: ServiceItem[] = []
   for (const service of await reader.trackedAt(cluster, span.epoch, span.to, 'service', { namespaces })) {
     const stored = await reader.valueAt(cluster, span.epoch, service.key, span.to)
-    const spec = objectAt((stored?.value && decodeCached(stored.value).object) || {}, 'spec')
+    const spec = objectAt((stored?.value && decodeStored(stored.value).object) || {}, 'spec')
     if (!selects(labelsIn(spec, 'selector'), labels) && !(await hasSelected(source, service, labels))) {
       continue
     }
@@ -132,7 +132,7 @@ async function specAt(
   revision: bigint,
 ): Promise<JsonObject | null> {
   const row = await reader.valueAt(cluster, span.epoch, key, revision)
-  const object = row?.value ? decodeCached(row.value).object : null
+  const object = row?.value ? decodeStored(row.value).object : null
   return object === null ? null : objectAt(object, 'spec')
 }
 
@@ -155,7 +155,7 @@ async function podChange(
   revision: bigint,
 ): Promise<Cause | null> {
   const before = await reader.valueAt(cluster, epoch, slice, revision - 1n)
-  const object = before?.value ? decodeCached(before.value).object : null
+  const object = before?.value ? decodeStored(before.value).object : null
   const pods = readyPodsOf(object)
   const prefix = Buffer.from(slice)
     .toString('utf8')

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ResponseOf, WorkloadItem } from '@/lib/contract'
 import { endpoints } from '@/lib/contract'
-import { decodeCached } from '@/lib/kubernetes/decode/decodedObjectCache'
+import { decodeStored } from '@/lib/kubernetes/decode/decodedObjectCache'
 import { statusOf } from '@/lib/kubernetes/kinds/statusOf'
 import { workload } from '@/lib/query/workloads/detail'
 import { workloads } from '@/lib/query/workloads/list'
@@ -66,7 +66,7 @@ describe('rollouts', () => {
     }
     for (const change of changes) {
       if (Buffer.from(change.key).toString() !== key) continue
-      const object = change.value === null ? null : decodeCached(change.value).object
+      const object = change.value === null ? null : decodeStored(change.value).object
       if (object === null) {
         end('deleted', change.revision)
         generation = null
@@ -218,7 +218,7 @@ describe('the workload list at a point in time', () => {
       expect(counts.total).toBe(items.length)
       for (const item of items) {
         const stored = await record.reader.valueAt(record.cluster, 1, Buffer.from(item.key), BigInt(at))
-        const object = stored?.value ? decodeCached(stored.value).object : null
+        const object = stored?.value ? decodeStored(stored.value).object : null
         if (stored === null || object === null) throw new Error(`${item.key} is listed but not there`)
         const { status, reason, message } = statusOf(object, stored.atMs)
         expect([item.status, item.reason, item.message], item.key).toEqual([status, reason, message])
@@ -277,7 +277,7 @@ describe('the details of a workload', () => {
     const versions = changes.filter((change) => Buffer.from(change.key).toString() === key && change.value !== null)
     const reference: object[] = []
     for (const change of versions) {
-      const object = decodeCached(change.value ?? new Uint8Array()).object ?? {}
+      const object = decodeStored(change.value ?? new Uint8Array()).object ?? {}
       const { spec = {}, status: reported = {} } = object as {
         spec?: Record<string, number>
         status?: Record<string, number>
