@@ -60,14 +60,17 @@ export function createAccessOperator({ read, change }: LoggedChanges): AccessOpe
       const link = await read((db) => db.signInLink.findFirst({ where }))
       if (link === null) return null
       const owner = await read((db) => findUser(db, { id: link.userId ?? '' }))
-      const user = owner === null ? newUser : { ...owner, password }
+      const user = owner ?? newUser
       if (user === null) throw badRequest('name', 'name is missing.')
+      const alreadyUsed = new Error('The link was already used.')
       return change(userSubject(user.id, 'a new password, by link'), async (db) => {
-        // Two requests can use the link at the same time. Only the one that deletes it may set the password.
-        if ((await db.signInLink.deleteMany({ where })).count === 0) return null
-        await saveUser(db, user)
-        return user
-      })
+        // Two requests can use the link at the same time. The second one rolls back, so that it logs no change.
+        if ((await db.signInLink.deleteMany({ where })).count === 0) throw alreadyUsed
+        // The user is read again, because saving the earlier copy would undo a role change made since.
+        const updated = { ...((await findUser(db, { id: user.id })) ?? user), password }
+        await saveUser(db, updated)
+        return updated
+      }).catch((error: unknown) => (error === alreadyUsed ? null : Promise.reject(error)))
     },
     createToken: (token) =>
       change(tokenSubject(token.id), async (db) => {

@@ -87,3 +87,31 @@ it('detects an entry that was altered or deleted by hand', async () => {
     expect((await reader.verifyOperatorLog()).firstBad?.seq).toBe(seq)
   }
 })
+
+async function userWithLink() {
+  const { databaseUrl, reader } = await testDatabase()
+  const writer = await openOperatorWriter({ databaseUrl, clock: systemClock })
+  onTestFinished(() => writer.close())
+  const operator = writer.as('ada')
+  const user = { id: 'user-1', name: 'bob', subject: null, password: null, createdMs: 1, seenMs: null, ...all }
+  await operator.saveUser({ ...user, role: 'admin' })
+  await operator.addLink({ hash: 'link', userId: user.id, endsMs: 9 })
+  return {
+    useLink: () => operator.useLink('link', 1, { password: 'hash', newUser: null }),
+    demote: () => operator.saveUser(user),
+    newestFirst: () => reader.operatorLog({ limit: 100, beforeSeq: null }),
+  }
+}
+
+it('logs one password change if two requests use a link at the same time', async () => {
+  const { useLink, newestFirst } = await userWithLink()
+  const users = await Promise.all([useLink(), useLink()])
+  expect(users.filter((user) => user !== null)).toHaveLength(1)
+  expect((await newestFirst()).filter(({ note }) => note === 'a new password, by link')).toHaveLength(1)
+})
+
+it('keeps a demotion that commits while the user sets a password by link', async () => {
+  const { useLink, demote, newestFirst } = await userWithLink()
+  await Promise.all([useLink(), demote()])
+  expect((await newestFirst())[0].after).toMatchObject({ role: 'viewer' })
+})
