@@ -8,7 +8,7 @@ import { keyFieldsOf } from '../../query/common/keyBytes'
 import type { StoreReader } from '../../store'
 import type { EtcdComparison } from './source'
 
-/** Compares the latest recorded state with etcd at the same revision. It tries each endpoint until one succeeds. */
+/** Compares the latest recorded state with the first endpoint that responds. Null if nothing is recorded. */
 export async function compareWithEtcd(settings: ClusterSettings, reader: StoreReader): Promise<EtcdComparison | null> {
   let failure = 'no endpoint is set'
   const snapshot = (await reader.cluster(settings.name))?.snapshot

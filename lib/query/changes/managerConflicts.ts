@@ -68,14 +68,20 @@ export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef,
   const contests: ContestedField[] = []
   let truncated = after !== null
   for (const changes of byKey.values()) {
-    const [last] = changes
-    if (last === undefined || changes.length < minReversions + 2) continue
+    const [newest] = changes
+    if (newest === undefined || changes.length < minReversions + 2) continue
     const sample = await mostRevertedField(reader, cluster, changes.slice(0, sampleSize))
     const found = sample && changes.length > sampleSize ? await mostRevertedField(reader, cluster, changes) : sample
     if (found === null) continue
     truncated ||= changes.length === maxWritesPerKey
-    const { resource, namespace, name } = last
-    contests.push({ key: textOfBytes(last.key) ?? '', resource: resource ?? '', namespace, name: name ?? '', ...found })
+    const { resource, namespace, name } = newest
+    contests.push({
+      key: textOfBytes(newest.key) ?? '',
+      resource: resource ?? '',
+      namespace,
+      name: name ?? '',
+      ...found,
+    })
   }
   return { contests, truncated }
 }
@@ -123,7 +129,7 @@ async function fieldsSetBy(
   { op, epoch, key, revision }: ChangeRow,
 ): Promise<[field: string, value: string][]> {
   const sides = await Promise.all([revision - 1n, revision].map((at) => reader.valueAt(cluster, epoch, key, at)))
-  const [before, after] = sides.map((row) => row && (recordedObject(row) ?? secretOf(row.fingerprint)))
+  const [before, after] = sides.map((row) => row && (recordedObject(row) ?? secretStandIn(row.fingerprint)))
   if (op !== 'update') return isHook(after ?? before) ? [] : [[existence, op]]
   if (before == null || after == null) return []
   return structuralDiff(before, after)
@@ -138,8 +144,8 @@ function isHook(object: JsonObject | null | undefined): boolean {
   )
 }
 
-/** A Secret's entries are compared by their fingerprints. */
-function secretOf(fingerprint: Uint8Array | null): JsonObject | null {
+/** Builds an object to compare in place of a redacted Secret, with fingerprints as its values. */
+function secretStandIn(fingerprint: Uint8Array | null): JsonObject | null {
   if (fingerprint === null) return null
   const { entries, secret } = readFingerprint(fingerprint)
   const data = (entries ?? []).map((entry) => [entry.name, Buffer.from(entry.fingerprint).toString('hex')])

@@ -6,7 +6,7 @@ type StateInterval = MemberStateInput & { readonly fromMs: number; readonly toMs
 
 /**
  * Derives `up` from each member's observed states: 1 if it responded, 0 if it did not, and null if it was not observed.
- * `min`, the default, keeps an outage visible that is shorter than a bucket. `avg` is the fraction of observed time.
+ * `agg` combines the states in a bucket. `min` shows even a short outage as 0. `avg` gives the member's uptime ratio.
  */
 export function upSeries(intervals: readonly StateInterval[], grid: TimeGrid, agg: string): SeriesResponse['series'] {
   return [...groupByMember(intervals)]

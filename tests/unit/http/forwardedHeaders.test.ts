@@ -35,13 +35,13 @@ describe('createForwardedHeaders', () => {
     }
   })
 
-  it('drops the headers of other peers, and trusts no proxy by default', () => {
+  it('drops the headers of other peers, and of every peer if no proxy is trusted', () => {
     const plain = { host: 'etcdscope:4380', 'x-forwarded-host': 'etcdscope:4380', 'x-forwarded-proto': 'http' }
     expect(normalized('192.0.2.1', forwardedHeaders)).toEqual({ ...plain, 'x-forwarded-for': '192.0.2.1' })
     expect(normalized('127.0.0.1', forwardedHeaders, [])).toEqual({ ...plain, 'x-forwarded-for': '127.0.0.1' })
   })
 
-  it('reports an untrusted proxy once', () => {
+  it('reports only the first untrusted proxy', () => {
     const reported: string[] = []
     const read = createForwardedHeaders({
       trustedProxies: ['::1'],
