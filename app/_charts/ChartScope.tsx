@@ -1,9 +1,10 @@
 'use client'
 
 import { createContext, type ReactNode, useCallback, useContext, useMemo, useState } from 'react'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { useCluster } from '../_client/queries'
 import { useRange } from '../_client/range'
-import { doubled, MIN_SPAN_MS, type TimeSpan } from '../_client/urlState'
+import { doubled, MIN_SPAN_MS } from '../_client/urlState'
 import { useRevisionsAt } from '../_client/useRevisions'
 import { historyGaps } from './prepareGaps'
 import type { ChartMark } from './prepareMarks'

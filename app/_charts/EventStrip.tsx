@@ -1,5 +1,5 @@
 import { formatClockShort } from '@/app/_client/format'
-import type { TimeSpan } from '@/app/_client/urlState'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { roundTimes } from './xScale'
 
 export interface StripRow {

@@ -1,5 +1,5 @@
 import { useMemo } from 'react'
-import type { TimeSpan } from '../_client/urlState'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import type { ChartGap } from './prepareSeries'
 import { prepareSpark } from './prepareSpark'
 

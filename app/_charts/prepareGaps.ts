@@ -1,8 +1,8 @@
 import type { Cluster } from '@/lib/contract'
 import { gapsWithin } from '@/lib/contract/plain'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { noDataSince } from '@/lib/format/clusterHealth'
 import { recordedSince } from '@/lib/format/clusterStatus'
-import type { TimeSpan } from '../_client/urlState'
 import type { ChartGap } from './prepareSeries'
 
 /**

@@ -1,4 +1,4 @@
-import type { TimeSpan } from '../_client/urlState'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import type { ChartGap } from './prepareSeries'
 
 /** The SVG paths of a sparkline. They break where nothing was measured. */

@@ -1,5 +1,6 @@
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { formatClock, formatClockShort, formatDay, zoneOffsetMs } from '../_client/format'
-import type { Axis, TimeSpan } from '../_client/urlState'
+import type { Axis } from '../_client/urlState'
 
 /**
  * The x scale maps times to positions from 0 (left edge) to 1 (right edge) and back, by time or by revision. The

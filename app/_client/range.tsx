@@ -1,6 +1,7 @@
 'use client'
 
 import { createContext, type ReactNode, useCallback, useContext, useEffect, useMemo, useState } from 'react'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import type { RangeParams } from './api'
 import { useConnectivity } from './live/connectivity'
 import { useClusters } from './queries'
@@ -13,7 +14,6 @@ import {
   type Range,
   type RangeState,
   resolveSpans,
-  type TimeSpan,
   zoomedOut,
 } from './urlState'
 import { useUrlState } from './useUrlState'

@@ -6,6 +6,7 @@
 
 import type { Cluster } from '@/lib/contract'
 import { readDuration } from '@/lib/core/parse/quantity'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 
 export type Axis = 'time' | 'revision'
 
@@ -13,11 +14,6 @@ export type Axis = 'time' | 'revision'
 export type Range =
   | { readonly kind: 'relative'; readonly duration: string }
   | { readonly kind: 'absolute'; readonly fromMs: number; readonly toMs: number }
-
-export interface TimeSpan {
-  readonly fromMs: number
-  readonly toMs: number
-}
 
 export interface UrlState {
   /** The range that the user chose. If it is null, the screen's default applies. */

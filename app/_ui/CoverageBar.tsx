@@ -1,5 +1,5 @@
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import type { ChartGap } from '../_charts/prepareSeries'
-import type { TimeSpan } from '../_client/urlState'
 
 /** Shows how much of a span is recorded. Gaps are hatched. */
 export function CoverageBar({ span, gaps, label }: { span: TimeSpan; gaps: readonly ChartGap[]; label: string }) {

@@ -1,6 +1,7 @@
 import { createCollectorStatus, snapshotOf } from '../collector'
 import { clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
+import type { TimeSpan } from '../core/time/timeSpan'
 import type { ClusterRef, ClusterRow, StoreReader, StoreWriter } from '../store'
 import { badFile } from './badFile'
 import { LineReader } from './metrics/expositionLine'
@@ -176,7 +177,7 @@ async function importSlices(options: MetricImportOptions, plan: ImportPlan): Pro
 async function samplesWithin(
   { file, signal, reading = defaultReadOptions }: MetricImportOptions,
   members: ReadonlyMap<string, ImportedMember>,
-  { fromMs, toMs }: { fromMs: number; toMs: number },
+  { fromMs, toMs }: TimeSpan,
   read: (lines: number) => void,
 ): Promise<SampleBuffer> {
   const held = new SampleBuffer()

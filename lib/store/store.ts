@@ -1,6 +1,7 @@
 import type { CollectorState, StreamTopic } from '../contract'
 import type { LeaderTransition } from '../contract/clusters/leaderTransition'
 import type { RecordingScope } from '../core/cluster/recordingScope'
+import type { TimeSpan } from '../core/time/timeSpan'
 import type { AlertReader } from './interfaces/alerts'
 import type { ApiResourceReader, ApiResourceWriter } from './interfaces/apiResources'
 import type { AuditReader } from './interfaces/audit'
@@ -402,11 +403,7 @@ export interface StoreReader
       agg: 'avg' | 'min' | 'max' | 'last' | 'sum' | 'rate' | 'p50' | 'p90' | 'p99'
     },
   ): Promise<SeriesPoints[]>
-  memberStates(
-    cluster: ClusterRef,
-    fromMs: number,
-    toMs: number,
-  ): Promise<(MemberStateInput & { fromMs: number; toMs: number })[]>
+  memberStates(cluster: ClusterRef, fromMs: number, toMs: number): Promise<(MemberStateInput & TimeSpan)[]>
   leaderChanges(cluster: ClusterRef, fromMs: number, toMs: number): Promise<LeaderChangeInput[]>
 
   /**

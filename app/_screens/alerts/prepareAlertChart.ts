@@ -1,6 +1,6 @@
 import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
-import type { TimeSpan } from '@/app/_client/urlState'
 import type { Alert, BacktestInput, BacktestResponse } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 
 /** Prepares an alert's chart, which is a backtest of its rule over the time before and during the alert. */
 

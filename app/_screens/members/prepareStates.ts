@@ -1,7 +1,7 @@
 import type { LaneState } from '@/app/_charts/prepareLanes'
 import type { ChartGap } from '@/app/_charts/prepareSeries'
-import type { TimeSpan } from '@/app/_client/urlState'
 import type { LeaderChange, MemberState, SeriesResponse } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 
 /** A timeline lane shows each member's recorded states. This file adds the unobserved and leaderless intervals. */
 

@@ -1,6 +1,6 @@
 import { type ChartSeries, type StepPoint, seriesAppearance } from '@/app/_charts/prepareSeries'
-import type { TimeSpan } from '@/app/_client/urlState'
 import type { SeriesResponse } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { memberName, type NamedMember, shortNames } from '../members/memberNames'
 import { bridgeShortGaps } from '../members/prepareMemberSeries'
 

@@ -7,6 +7,7 @@ import { useRange } from '@/app/_client/range'
 import { durationLabel, MIN_SPAN_MS, offeredDurations, type RangeState, type UrlState } from '@/app/_client/urlState'
 import { chooseTimeZone, type TimeZone, zoneName } from '@/app/_client/useTimeZone'
 import { useUrlState } from '@/app/_client/useUrlState'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { Button } from '../Button'
 import { Icon } from '../Icon'
 import { Segmented } from '../Segmented'
@@ -87,7 +88,7 @@ export function RangePicker({ zone }: { zone: TimeZone }) {
 }
 
 interface AbsoluteProps {
-  readonly span: { readonly fromMs: number; readonly toMs: number }
+  readonly span: TimeSpan
   readonly onChoose: (fromMs: number, toMs: number) => void
 }
 

@@ -1,4 +1,5 @@
 import type { AlertRuleInput, BacktestResponse } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { AlertState, AlertTransition, RuleState } from './ruleState'
 import { alertKey } from './stateMachine'
 
@@ -15,11 +16,11 @@ type Firing = BacktestResponse['firings'][number]
 
 export class FiringLog {
   readonly #rule: Pick<AlertRuleInput, 'labels'>
-  readonly #range: { readonly fromMs: number; readonly toMs: number }
+  readonly #range: TimeSpan
   readonly #open = new Map<string, OpenFiring>()
   readonly #ended: { readonly alert: AlertState; readonly firedMs: number; readonly endMs: number }[] = []
 
-  constructor(rule: Pick<AlertRuleInput, 'labels'>, range: { readonly fromMs: number; readonly toMs: number }) {
+  constructor(rule: Pick<AlertRuleInput, 'labels'>, range: TimeSpan) {
     this.#rule = rule
     this.#range = range
   }
@@ -68,7 +69,7 @@ export class FiringLog {
     return this.#spans().reduce((longest, { fromMs, toMs }) => Math.max(longest, toMs - fromMs), 0)
   }
 
-  #spans(): { fromMs: number; toMs: number }[] {
+  #spans(): TimeSpan[] {
     const begin = (firedMs: number) => Math.max(firedMs, this.#range.fromMs)
     return [
       ...this.#ended.map(({ firedMs, endMs }) => ({ fromMs: begin(firedMs), toMs: endMs })),

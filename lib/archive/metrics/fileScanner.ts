@@ -1,3 +1,4 @@
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { badFile } from '../badFile'
 import { ClusterDetector } from './clusterDetector'
 import { InvalidLineError, LineReader } from './expositionLine'
@@ -132,7 +133,7 @@ export class FileScanner {
 /**
  * Splits the file into time ranges of at most `maxSamples` samples, oldest first. A single bucket may exceed the limit.
  */
-export function slicesOf(scan: FileScan, maxSamples: number): { fromMs: number; toMs: number }[] {
+export function slicesOf(scan: FileScan, maxSamples: number): TimeSpan[] {
   const slices: { fromMs: number; toMs: number; samples: number }[] = []
   for (const [fromMs, samples] of [...scan.samplesPerBucket].sort(([a], [b]) => a - b)) {
     const last = slices.at(-1)

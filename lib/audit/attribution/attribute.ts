@@ -1,7 +1,7 @@
+import { intersect, overlaps, type TimeSpan } from '../../core/time/timeSpan'
 import type { Attribution, StoredRequest } from '../../store'
 import { type Candidates, candidatesOf } from './candidates'
 import type { Evidence } from './evidence'
-import { type Interval, intersect, overlaps } from './interval'
 import type { VersionInContext } from './matchWeight'
 import { type Sequence, sequencesOf } from './sequences'
 import { type AuditedVersion, backlogMs, type RecordedChange } from './versions'
@@ -86,7 +86,7 @@ async function decide(
   if (!isSettled) {
     evidence = await Promise.all(steps.map((step, at) => (firstPass.matching[at]?.length ? evidenceOf(step) : {})))
     steps = steps.map((step, index) => ({ ...step, wasTerminating: evidence[index]?.wasTerminating }))
-    const stamped = (window: Interval, index: number) => intersect(window, evidence[index]?.stamp ?? window)
+    const stamped = (window: TimeSpan, index: number) => intersect(window, evidence[index]?.stamp ?? window)
     recorded = recorded.map(stamped)
     const widest = steps.map(({ version }, index) => stamped(version.possible, index))
     possible = candidatesOf(steps, writes, widest)
@@ -198,7 +198,7 @@ const matchesOnly = (write: Write, index: number, { matching }: Candidates) =>
 
 const onlyOf = (writes: readonly Write[] = []) => (writes.length === 1 ? writes[0] : undefined)
 
-const shift = ({ fromMs, toMs }: Interval, byMs: number): Interval => ({ fromMs: fromMs + byMs, toMs: toMs + byMs })
+const shift = ({ fromMs, toMs }: TimeSpan, byMs: number): TimeSpan => ({ fromMs: fromMs + byMs, toMs: toMs + byMs })
 
 /** Returns each user's request that ended closest to the given time, closest first. */
 function onePerUser(writes: readonly Write[], atMs: number): Write[] {

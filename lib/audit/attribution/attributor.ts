@@ -1,9 +1,9 @@
+import { hullOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import type { AuditStore, ChangeRow, ClusterRef, GapRow, OpenPage, StoreReader } from '../../store'
 import { markRelisted } from '../markRelisted'
 import { recordedThrough } from '../recordedThrough'
 import { attribute } from './attribute'
 import { createEvidenceReader } from './evidence'
-import { hullOf, type Interval, overlaps, widen } from './interval'
 import { maxPauseMs, toleranceMs, versionsOf } from './versions'
 import { writesOf } from './writes'
 
@@ -37,7 +37,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
   const readEvidence = createEvidenceReader(reader, cluster)
 
   /** Reads the changes that could have been written in the interval, and one before them. Stops at `maxChanges`. */
-  async function changesAround(epoch: number, { fromMs, toMs }: Interval): Promise<ChangeRow[]> {
+  async function changesAround(epoch: number, { fromMs, toMs }: TimeSpan): Promise<ChangeRow[]> {
     const start = await reader.revisionAt(cluster, epoch, fromMs - toleranceMs)
     const startMs = start === null ? null : await reader.timeOf(cluster, epoch, start)
     const fromRevision = (startMs === null ? null : await reader.revisionAt(cluster, epoch, startMs - 1)) ?? 0n
@@ -58,9 +58,9 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
     return changes
   }
 
-  async function evaluate(epoch: number, span: Interval, gaps: readonly GapRow[]): Promise<void> {
+  async function evaluate(epoch: number, span: TimeSpan, gaps: readonly GapRow[]): Promise<void> {
     // Changes just outside the span help to attribute those inside it. Only the results inside the span are saved.
-    const context = widen(span, toleranceMs)
+    const context = widened(span, toleranceMs)
     const changes = (await changesAround(epoch, context)).map((change) => markRelisted(gaps, change))
     const versions = versionsOf(changes).filter(({ possible }) => overlaps(possible, context))
     const affected = new Set(
@@ -90,7 +90,7 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
         for (const span of await changeSpansOf(due)) {
           for (const { epoch, firstMs, lastMs } of row.epochs) {
             const history = { fromMs: firstMs ?? Number.NaN, toMs: lastMs ?? Number.NaN }
-            if (overlaps(widen(history, maxPauseMs), span)) await evaluate(epoch, span, row.gaps)
+            if (overlaps(widened(history, maxPauseMs), span)) await evaluate(epoch, span, row.gaps)
           }
         }
         await store.closePages(
@@ -104,9 +104,9 @@ export function createAttributor({ reader, store, cluster, signal }: AttributorO
   }
 
   /** Returns the time ranges of the pages' write requests. A whole page can span days if the audit log is quiet. */
-  async function changeSpansOf(pages: readonly OpenPage[]): Promise<Interval[]> {
+  async function changeSpansOf(pages: readonly OpenPage[]): Promise<TimeSpan[]> {
     const writes = (await store.requestsOf(cluster, pages)).flatMap(writesOf).map(({ during }) => during)
-    const spans: Interval[] = []
+    const spans: TimeSpan[] = []
     for (const during of writes.sort((a, b) => a.toMs - b.toMs)) {
       const last = spans.at(-1)
       if (last !== undefined && during.toMs - last.fromMs <= maxSpanMs) spans[spans.length - 1] = hullOf([last, during])

@@ -1,5 +1,5 @@
+import { intersect, overlaps, type TimeSpan } from '../../core/time/timeSpan'
 import { align } from './align'
-import { type Interval, intersect, overlaps } from './interval'
 import { type VersionInContext, weightOf } from './matchWeight'
 import { succeeded, type Write } from './writes'
 
@@ -18,7 +18,7 @@ export interface Candidates {
 export function candidatesOf(
   steps: readonly VersionInContext[],
   writes: readonly Write[],
-  windows: readonly Interval[],
+  windows: readonly TimeSpan[],
 ): Candidates {
   const bounds = tightenWindows(steps, writes, windows)
   const outlived = outlivedWrites(writes)
@@ -55,11 +55,11 @@ export function candidatesOf(
 function tightenWindows(
   steps: readonly VersionInContext[],
   writes: readonly Write[],
-  windows: readonly Interval[],
-): Interval[] {
+  windows: readonly TimeSpan[],
+): TimeSpan[] {
   const indexOf = new Map(steps.map(({ version }, index) => [version.change.revision, index]))
   const bounds = [...windows]
-  const limit = (index: number, { fromMs = -Infinity, toMs = Infinity }: Partial<Interval>) => {
+  const limit = (index: number, { fromMs = -Infinity, toMs = Infinity }: Partial<TimeSpan>) => {
     const bound = bounds[index]
     if (bound !== undefined) bounds[index] = intersect(bound, { fromMs, toMs })
   }

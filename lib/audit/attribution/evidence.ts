@@ -1,14 +1,14 @@
 import { createBoundedCache } from '../../core/boundedCache'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { managersOf } from '../../kubernetes/describe/managedFields'
 import { deletionRequested, hasDeletionTimestamp } from '../../kubernetes/describe/phrases'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
-import type { Interval } from './interval'
 
 /** Evidence from a stored value about the write that produced it. */
 export interface Evidence {
   /** The write's timestamp in managedFields. It is a one-second interval, because the timestamp has no fraction. */
-  readonly stamp?: Interval
+  readonly stamp?: TimeSpan
   /** For a deletion, whether the object was already terminating. */
   readonly wasTerminating?: boolean
 }

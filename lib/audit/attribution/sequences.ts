@@ -1,4 +1,4 @@
-import { hullOf, overlaps } from './interval'
+import { hullOf, overlaps } from '../../core/time/timeSpan'
 import type { VersionInContext } from './matchWeight'
 import { type AuditedVersion, collectionOf, objectOf } from './versions'
 import type { Write } from './writes'

@@ -1,7 +1,7 @@
 import { isApplicationResource } from '../../core/cluster/resourceLabel'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { deletionRequested } from '../../kubernetes/describe/phrases'
 import type { ChangeRow } from '../../store'
-import type { Interval } from './interval'
 
 export type RecordedChange = Pick<
   ChangeRow,
@@ -25,9 +25,9 @@ export interface AuditedVersion<Change extends RecordedChange = RecordedChange> 
   /** True if the change set the object's deletionTimestamp. */
   readonly startsDeletion: boolean
   /** The write happened within this interval, however late it was recorded. */
-  readonly possible: Interval
+  readonly possible: TimeSpan
   /** The write happened within this interval if it was recorded promptly and the clocks agree. */
-  readonly recorded: Interval
+  readonly recorded: TimeSpan
 }
 
 /** The limit for clock skew between etcdscope and the API server, and for a constant recording lag. */

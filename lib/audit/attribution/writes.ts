@@ -1,7 +1,7 @@
+import { type TimeSpan, widened } from '../../core/time/timeSpan'
 import type { AuditRequest, StoredRequest } from '../../store'
 import { type RevisionClaim, readClaim } from '../claim'
 import { dryRun, writeVerbs } from '../requestOf'
-import { type Interval, widen } from './interval'
 
 /**
  * One storage write that a request may have made. A delete request can make two: `mark` sets the object to terminating,
@@ -13,7 +13,7 @@ export interface Write {
   readonly effect: 'create' | 'update' | 'condition' | 'mark' | 'remove'
   readonly claim: RevisionClaim | null
   /** The write happened within this interval, by the API server's clock. */
-  readonly during: Interval
+  readonly during: TimeSpan
 }
 
 /** A request's interval is widened by this much, because the clocks of several API servers can differ. */
@@ -27,7 +27,7 @@ const unstored =
 export function writesOf(stored: StoredRequest): Write[] {
   const { request } = stored
   const { atMs, tookMs } = request
-  const during = widen({ fromMs: atMs, toMs: atMs + tookMs }, tookMs === 0 ? withoutDurationMs : serverSkewMs)
+  const during = widened({ fromMs: atMs, toMs: atMs + tookMs }, tookMs === 0 ? withoutDurationMs : serverSkewMs)
   return effectsOf(request).map((effect) => ({ stored, request, effect, claim: readClaim(request.claim), during }))
 }
 

@@ -6,6 +6,7 @@ import type { Clock } from '../../core/clock'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { untilSlotMs } from '../../core/time/scheduler'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef, SampleInput, StoreWriter } from '../../store'
 import type { Membership } from '../etcd/membership'
 import type { Overload } from '../overload'
@@ -33,7 +34,7 @@ import { expireHealth } from './polling/expireHealth'
 import { MemberRoutes } from './polling/memberRoutes'
 import { QuietCheck } from './polling/quietCheck'
 import { ReadProbes } from './polling/readProbes'
-import { type Stall, StallDetector } from './polling/stallDetector'
+import { StallDetector } from './polling/stallDetector'
 import { type PollResult, StatusPoller } from './polling/statusPoller'
 import { minPollWaitMs, probeQuorum, type Timing } from './polling/statusRound'
 import { VitalsTracker } from './polling/vitals'
@@ -310,7 +311,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   }
 
   /** Stores a period in which this process did not run as a sample, which explains the gap in the member timeline. */
-  async function recordStall({ fromMs, toMs }: Stall): Promise<void> {
+  async function recordStall({ fromMs, toMs }: TimeSpan): Promise<void> {
     // Shorter stalls leave no gap, and are common on a busy machine.
     if (toMs - fromMs >= pausedAfterMinMs) {
       const seconds = Math.round((toMs - fromMs) / 1_000)

@@ -1,4 +1,5 @@
 import type { InputOf, ResponseOf, StorageCost } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
 import { writesRecordedFromMs } from '../common/coverage'
 import { parseRange } from '../common/instant'
@@ -25,7 +26,7 @@ export async function storageCosts(scope: Scope, input: InputOf<'recordCosts'>):
 async function costOf(
   { reader, nowMs }: Scope,
   cluster: ClusterRow,
-  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+  { fromMs, toMs }: TimeSpan,
   limit: number,
 ): Promise<StorageCost> {
   const firstMs = writesRecordedFromMs(cluster) ?? fromMs

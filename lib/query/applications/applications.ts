@@ -1,5 +1,6 @@
 import { replayClaims } from '../../applications/holders'
 import type { Application, InputOf, ResponseOf } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
 import { electedLeases } from '../changes/leaseHolders'
 import { parseRange } from '../common/instant'
@@ -128,7 +129,7 @@ function mergeAcrossGap(
 async function leaseItems(
   scope: Scope,
   cluster: ClusterRow,
-  range: { readonly fromMs: number; readonly toMs: number },
+  range: TimeSpan,
   { source, span }: { readonly source: EpochSource; readonly span: HistorySpan },
 ): Promise<Application[]> {
   const elected = await electedLeases(scope, cluster, { epoch: source.epoch, revision: span.toRevision })

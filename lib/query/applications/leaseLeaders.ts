@@ -1,5 +1,6 @@
 import type { Takeover } from '../../applications/profile'
 import type { HolderChange } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { holderChangeOf } from '../../kubernetes/describe/objectSummary'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { textOfBytes } from '../common/keyBytes'
@@ -23,7 +24,7 @@ export const shortHolder = (holder: string | null): string | null =>
 export async function readLeaseChanges(
   reader: StoreReader,
   cluster: ClusterRef,
-  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+  { fromMs, toMs }: TimeSpan,
 ): Promise<{ readonly leases: ReadonlyMap<string, LeaseHistory>; readonly truncated: boolean }> {
   const filter = { significances: ['metadata'], ops: ['update'], text: 'holder ', fromMs, toMs } as const
   const rows = await reader.changes(cluster, filter, { order: 'desc', limit: rowsLimit, after: null })

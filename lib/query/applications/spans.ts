@@ -1,4 +1,5 @@
 import { maxBigInt, minBigInt } from '../../core/int64'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -9,7 +10,7 @@ import type { HistorySpan } from './leadership'
 export async function spansWithin(
   reader: StoreReader,
   cluster: ClusterRow,
-  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+  { fromMs, toMs }: TimeSpan,
   nowMs: number,
 ): Promise<{ readonly source: EpochSource; readonly span: HistorySpan }[]> {
   // Gaps with `keyPrefixes` affect only some Kubernetes resources, so applications can ignore them.

@@ -1,4 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
 import { parseRange } from '../common/instant'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -63,13 +64,13 @@ function uncoveredBuckets(cluster: ClusterRow, grid: TimeGrid, nowMs: number): S
 }
 
 /** Returns the intervals in which every change was recorded: each epoch from its first change on, minus its gaps. */
-function recordedIntervals(cluster: ClusterRow, nowMs: number): { fromMs: number; toMs: number }[] {
+function recordedIntervals(cluster: ClusterRow, nowMs: number): TimeSpan[] {
   const snapshot = snapshotOf(cluster, nowMs)
   return cluster.epochs.flatMap((epoch, index) => {
     if (epoch.firstMs === null) return []
     const newest = index === cluster.epochs.length - 1
     const seenMs = newest && snapshot?.document.state === 'live' ? snapshot.atMs : 0
-    const spans: { fromMs: number; toMs: number }[] = []
+    const spans: TimeSpan[] = []
     let fromMs = epoch.firstMs
     const gaps = cluster.gaps.filter((gap) => gap.epoch === epoch.epoch).sort((a, b) => a.atMs - b.atMs)
     for (const gap of gaps) {

@@ -1,6 +1,7 @@
 import type { InputOf, ManagerConflict, ResponseOf } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { stringifyExactJson } from '../../core/json/exactJson'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { labelsIn, metadataOf } from '../../kubernetes/kinds/identity'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
@@ -8,7 +9,6 @@ import type { ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../s
 import { parseRange, timeOf } from '../common/instant'
 import { textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
-import type { Span } from '../incidents/timeline/span'
 import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
 
@@ -48,7 +48,7 @@ export async function listManagerConflicts(scope: Scope, input: InputOf<'fights'
   return { items: items.sort((a, b) => b.turns - a.turns), nextCursor: null, truncated }
 }
 
-export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef, range: Span) {
+export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef, range: TimeSpan) {
   const byKey = new Map<string, ChangeRow[]>()
   const filter = { significances: ['spec', 'metadata'] as const, ...range }
   let after: ChangePosition | null = null
@@ -87,7 +87,7 @@ export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef,
 }
 
 /** Counts the reversions within the span. Returns null if there are too few for a conflict. */
-export function summarizeReversions(writes: readonly Write[], { fromMs, toMs }: Span) {
+export function summarizeReversions(writes: readonly Write[], { fromMs, toMs }: TimeSpan) {
   const within = writes.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
   const reversions = reversionsOf(within)
   if (reversions.length < minReversions) return null

@@ -1,6 +1,7 @@
 import { badRequest } from '../../core/errors'
 import { readDuration } from '../../core/parse/quantity'
 import { readTime } from '../../core/parse/readTime'
+import type { TimeSpan } from '../../core/time/timeSpan'
 
 /** Parses the times and durations in requests to milliseconds. A time without a zone is UTC, as in all responses. */
 
@@ -12,7 +13,7 @@ export function parseInstant(text: string, nowMs: number, parameter: string): nu
 }
 
 /** Throws BAD_REQUEST unless `from` is before `to`. */
-export function parseRange(range: { from: string; to: string }, nowMs: number): { fromMs: number; toMs: number } {
+export function parseRange(range: { from: string; to: string }, nowMs: number): TimeSpan {
   const fromMs = parseInstant(range.from, nowMs, 'from')
   const toMs = parseInstant(range.to, nowMs, 'to')
   if (fromMs >= toMs) throw badRequest('from', 'from must be before to.')

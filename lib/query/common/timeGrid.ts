@@ -1,3 +1,4 @@
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { parseDurationMs } from './instant'
 
 /** Chart buckets. They are aligned to multiples of the step since 1970, so responses with the same step line up. */
@@ -41,7 +42,7 @@ const niceStepsMs = [
  * is always a multiple of `grainMs`, the width of the totals that the database stores.
  */
 export function timeGrid(
-  range: { fromMs: number; toMs: number },
+  range: TimeSpan,
   step: string | undefined,
   options: { points: number; minStepMs: number; grainMs?: number },
 ): TimeGrid {

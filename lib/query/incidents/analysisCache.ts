@@ -1,4 +1,5 @@
 import { clusterSnapshot } from '../../contract'
+import { chained, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import type { StoredSeries } from '../../store/interfaces/samples'
 import type { ClusterRef, StoreReader } from '../../store/store'
 import type { Scope } from '../common/scope'
@@ -6,7 +7,6 @@ import { type Analysis, analyze } from './analyze'
 import { sustainedMs } from './timeline/episodes'
 import { SampleGrid } from './timeline/sampleGrid'
 import { fillQuietSeries, readRollups } from './timeline/screening'
-import { chained, hullOf, lengthOf, overlaps, type Span, widened } from './timeline/span'
 import { baselineMs, readTimeline } from './timeline/timeline'
 
 /**
@@ -39,7 +39,7 @@ interface ClusterCache {
   logVersion: string
   /** The oldest time that the import of past samples from Prometheus had reached when `dropBackfilled` last ran. */
   backfilledMs: number
-  readonly issuedIds: Map<string, Span>
+  readonly issuedIds: Map<string, TimeSpan>
   present: Present | null
   /** Settles when the past chunks that are queued for analysis are done. */
   lastTurn: Promise<void>
@@ -63,10 +63,10 @@ export function cacheOf(reader: StoreReader, { id, name }: ClusterRef): ClusterC
 
 const chunkStartOf = (ms: number) => Math.floor(ms / chunkMs) * chunkMs
 
-const withContext = (chunks: Span) => widened(chunks, baselineMs, settleMs)
+const withContext = (chunks: TimeSpan) => widened(chunks, baselineMs, settleMs)
 
 /** Shortens a range that exceeds `maxRangeMs`. The shortened range ends when members were last observed within it. */
-export async function clampAnalysisRange({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, wanted: Span) {
+export async function clampAnalysisRange({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, wanted: TimeSpan) {
   const range = { fromMs: Math.min(wanted.fromMs, nowMs), toMs: Math.min(wanted.toMs, nowMs) }
   if (range.toMs - range.fromMs <= maxRangeMs) return { range, truncatedBeforeMs: null }
   const observed = hullOf(await reader.memberStates(cluster, range.fromMs, range.toMs))
@@ -79,7 +79,7 @@ export async function clampAnalysisRange({ reader, nowMs }: AnalysisScope, clust
 }
 
 /** Returns the analysis of all chunks that overlap the range. A finding or symptom is listed once per chunk. */
-export async function analysisOf(scope: AnalysisScope, cluster: ClusterRef, range: Span): Promise<Analysis> {
+export async function analysisOf(scope: AnalysisScope, cluster: ClusterRef, range: TimeSpan): Promise<Analysis> {
   const cache = cacheOf(scope.reader, cluster)
   await dropBackfilled(scope, cluster, cache)
   const presentMs = chunkStartOf(scope.nowMs - settleMs)
@@ -124,7 +124,7 @@ function presentOf({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, cache:
   return analysis
 }
 
-async function pastOf(scope: AnalysisScope, cluster: ClusterRef, cache: ClusterCache, range: Span) {
+async function pastOf(scope: AnalysisScope, cluster: ClusterRef, cache: ClusterCache, range: TimeSpan) {
   const { reader } = scope
   const sources = await reader.logSources(cluster)
   const logVersion = JSON.stringify(
@@ -133,7 +133,7 @@ async function pastOf(scope: AnalysisScope, cluster: ClusterRef, cache: ClusterC
   if (logVersion !== cache.logVersion || cache.chunks.size > maxChunks) cache.chunks.clear()
   cache.logVersion = logVersion
   const found: Analysis[] = []
-  const missing: Span[] = []
+  const missing: TimeSpan[] = []
   for (const chunk of chunksOf(range)) {
     const known = cache.chunks.get(chunk.fromMs)
     if (known === undefined) missing.push(chunk)
@@ -173,11 +173,11 @@ async function pastOf(scope: AnalysisScope, cluster: ClusterRef, cache: ClusterC
 async function analyzeChunks(
   { reader, nowMs }: AnalysisScope,
   cluster: ClusterRef,
-  span: Span,
+  span: TimeSpan,
   rollups: readonly StoredSeries[],
 ) {
   const parts = new Map<number, Analysis>()
-  const analyzeOn = async (grid: SampleGrid, some: Span) => {
+  const analyzeOn = async (grid: SampleGrid, some: TimeSpan) => {
     const analysis = analyze(await readTimeline(reader, cluster, grid, nowMs))
     for (const chunk of chunksOf(some)) parts.set(chunk.fromMs, partOf(analysis, chunk))
     await new Promise(setImmediate)
@@ -194,7 +194,7 @@ async function analyzeChunks(
 }
 
 /** Returns the periods to reanalyze. Long findings always count, because raw samples may raise their score. */
-function unusualSpansOf({ findings, symptoms, operations, leaderChanges }: Analysis): Span[] {
+function unusualSpansOf({ findings, symptoms, operations, leaderChanges }: Analysis): TimeSpan[] {
   return [
     ...[...findings, ...symptoms].filter((one) => one.opens !== null || lengthOf(one) >= sustainedMs),
     ...symptoms.filter(({ kind }) => kind === 'outage'),
@@ -204,18 +204,18 @@ function unusualSpansOf({ findings, symptoms, operations, leaderChanges }: Analy
   ]
 }
 
-function slicesOf(chunks: readonly Span[], size: number): Span[][] {
+function slicesOf(chunks: readonly TimeSpan[], size: number): TimeSpan[][] {
   return Array.from({ length: Math.ceil(chunks.length / size) }, (_, at) => chunks.slice(at * size, (at + 1) * size))
 }
 
-function chunksOf(span: Span): Span[] {
+function chunksOf(span: TimeSpan): TimeSpan[] {
   return Array.from({ length: lengthOf(span) / chunkMs }, (_, index) => {
     const fromMs = span.fromMs + index * chunkMs
     return { fromMs, toMs: fromMs + chunkMs }
   })
 }
 
-function partOf({ findings, symptoms, operations, leaderChanges, observed }: Analysis, chunk: Span): Analysis {
+function partOf({ findings, symptoms, operations, leaderChanges, observed }: Analysis, chunk: TimeSpan): Analysis {
   const isInside = (atMs: number) => atMs >= chunk.fromMs && atMs < chunk.toMs
   return {
     findings: findings.filter((one) => overlaps(widened(one, 0, one.holdMs ?? 0), chunk)),

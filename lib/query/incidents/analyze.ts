@@ -1,4 +1,5 @@
 import type { Operation } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatCount, formatDuration } from '../../format/units'
 import type { LeaderChangeInput } from '../../store/store'
 import { detectors } from './detectors'
@@ -10,10 +11,9 @@ import { snapshotsOf } from './detectors/snapshotTransfer'
 import { type DetectorFinding, findingOf } from './finding'
 import { type Symptom, symptomsOf } from './symptoms'
 import { outagesOf } from './timeline/outages'
-import type { Span } from './timeline/span'
 import type { Timeline } from './timeline/timeline'
 
-type TimedOperation = Span & Pick<Operation, 'kind' | 'summary'> & { readonly members: readonly string[] }
+type TimedOperation = TimeSpan & Pick<Operation, 'kind' | 'summary'> & { readonly members: readonly string[] }
 
 /** The results of all detectors for a period. The results are small, so they are cached instead of the samples. */
 export interface Analysis {
@@ -22,7 +22,7 @@ export interface Analysis {
   readonly operations: readonly TimedOperation[]
   readonly leaderChanges: readonly LeaderChangeInput[]
   /** The periods in which members were observed. `isProbed` is true if any member was probed with reads. */
-  readonly observed: readonly (Span & { readonly members: readonly string[]; readonly isProbed: boolean })[]
+  readonly observed: readonly (TimeSpan & { readonly members: readonly string[]; readonly isProbed: boolean })[]
 }
 
 export function analyze(timeline: Timeline): Analysis {

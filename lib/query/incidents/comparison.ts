@@ -1,10 +1,10 @@
 import type { IncidentDetail } from '../../contract'
+import { hullOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef } from '../../store/store'
 import { timeOf } from '../common/instant'
 import type { AnalysisScope } from './analysisCache'
 import { SampleGrid, stepMs } from './timeline/sampleGrid'
 import { type Signal, signals } from './timeline/signals'
-import { hullOf, type Span } from './timeline/span'
 import { baselineMs, meanOf, readTimeline } from './timeline/timeline'
 
 /**
@@ -36,7 +36,7 @@ const orNull = (value: number) => (Number.isNaN(value) ? null : value)
 export async function comparisonOf(
   { reader, nowMs }: AnalysisScope,
   cluster: ClusterRef,
-  { fromMs, toMs }: Span,
+  { fromMs, toMs }: TimeSpan,
 ): Promise<Pick<IncidentDetail, 'baseline' | 'comparison'>> {
   const during = { fromMs, toMs: Math.min(Math.max(toMs, fromMs + stepMs), fromMs + maxComparedMs) }
   const reported = { fromMs, toMs: Math.max(during.toMs, fromMs + roundTripLagMs) }

@@ -1,4 +1,5 @@
 import type { Incident, IncidentCause } from '../../contract'
+import { contains, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import type { ClusterRef } from '../../store/store'
 import { timeOf } from '../common/instant'
 import { leaderChangeItem } from '../members/leaderChangeItem'
@@ -8,7 +9,6 @@ import { convincingScore, type DetectorFinding, listText } from './finding'
 import { groupIncidents, type IncidentGroup, recurrenceMs } from './groupIncidents'
 import { withIds } from './incidentIds'
 import type { Symptom } from './symptoms'
-import { contains, hullOf, lengthOf, overlaps, type Span, widened } from './timeline/span'
 import { withWriter } from './withWriter'
 
 /** The entry point of the incident engine, for the API, the overview and the alert rule. */
@@ -24,7 +24,7 @@ const minScore = 0.3
 export async function findIncidents(
   scope: AnalysisScope,
   cluster: ClusterRef,
-  range: Span,
+  range: TimeSpan,
   limit: number,
 ): Promise<Incident[]> {
   const { nowMs } = scope

@@ -1,8 +1,8 @@
 import type { CauseEvidence, CauseKind, Incident } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatMetric } from '../../format/units'
 import { type TimelineLogLine, textOf } from './timeline/logLines'
 import { type Signal, signals } from './timeline/signals'
-import type { Span } from './timeline/span'
 import { meanOf, middle, type Timeline } from './timeline/timeline'
 
 /** Types that all detectors share. A detector reports findings. A finding's score is the sum of its clues' weights. */
@@ -15,7 +15,7 @@ export interface Clue extends Omit<CauseEvidence, 'supports'> {
   readonly weight: number
 }
 
-export interface Suspicion extends Span {
+export interface Suspicion extends TimeSpan {
   readonly members: readonly string[]
   /** The severity of the incident that this finding opens. If null, it opens none, but can explain an existing one. */
   readonly opens: Incident['severity'] | null
@@ -80,7 +80,7 @@ export function listText(items: readonly string[]): string {
 export function compareWithBaseline(
   timeline: Timeline,
   signal: Signal,
-  where: Span & { readonly members: readonly string[] },
+  where: TimeSpan & { readonly members: readonly string[] },
 ) {
   const { label, unit } = signals[signal]
   const { members } = where

@@ -1,9 +1,9 @@
 import type { Incident } from '../../contract'
+import { hullOf, overlaps, type TimeSpan } from '../../core/time/timeSpan'
 import type { Analysis } from './analyze'
 import type { DetectorFinding } from './finding'
 import { isEffect, rankCauses } from './rankCauses'
 import type { Symptom } from './symptoms'
-import { hullOf, overlaps, type Span } from './timeline/span'
 
 /** An incident ends after this long without trouble. */
 const quietMs = 20_000
@@ -16,7 +16,7 @@ const developmentMs = 5 * 60_000
 /** A finding that ended this long before an incident can still be its cause. */
 const leadMs = 10_000
 
-export interface IncidentGroup extends Span {
+export interface IncidentGroup extends TimeSpan {
   readonly severity: Incident['severity']
   /** The incident is over once the cluster has been observed beyond this time. */
   readonly quietAtMs: number
@@ -50,7 +50,7 @@ export function groupIncidents({ findings, symptoms }: Analysis): IncidentGroup[
     const span = hullOf(group)
     const members = new Set(group)
     const beginning = { fromMs: span.fromMs - leadMs, toMs: Math.min(span.toMs, span.fromMs + developmentMs) }
-    const isNear = (one: Span) => overlaps(one, beginning)
+    const isNear = (one: TimeSpan) => overlaps(one, beginning)
     const belongs = (one: Opener) => members.has(one) || (one.opens === null && isNear(one))
     return {
       ...span,

@@ -1,4 +1,4 @@
-import { lengthOf, overlaps, type Span, widened } from './timeline/span'
+import { lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 
 /**
  * An incident's ID is its start time, such as `20270105T140210Z`, so every process derives the same ID without storing
@@ -18,14 +18,17 @@ export function timeOfId(id: string): number {
   return parts === null ? Number.NaN : Date.parse(`${parts[1]}-${parts[2]}-${parts[3]}:${parts[4]}:${parts[5]}`)
 }
 
-function isSame(known: Span, incident: Span): boolean {
+function isSame(known: TimeSpan, incident: TimeSpan): boolean {
   if (!overlaps(widened(known, 5_000), incident)) return false
   // Only a limited period is analyzed, so a very long incident appears to start later over time. Allow a day for that.
   return known.fromMs >= incident.fromMs - (lengthOf(incident) > dayMs ? dayMs : shiftMs)
 }
 
 /** Adds IDs to `incidents`, which must be oldest first. Reuses and updates the cluster's earlier IDs in `issued`. */
-export function withIds<T extends Span>(incidents: readonly T[], issued: Map<string, Span>): (T & { id: string })[] {
+export function withIds<T extends TimeSpan>(
+  incidents: readonly T[],
+  issued: Map<string, TimeSpan>,
+): (T & { id: string })[] {
   const taken = new Set<string>()
   // Assign IDs newest first. Otherwise a long incident could take the ID of a later one that it overlaps.
   const named = incidents.toReversed().map((incident) => {

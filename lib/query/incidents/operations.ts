@@ -1,8 +1,8 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import { overlaps } from '../../core/time/timeSpan'
 import { parseRange, timeOf, timeOrNull } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { analysisOf, clampAnalysisRange } from './analysisCache'
-import { overlaps } from './timeline/span'
 
 const maxOperations = 2_000
 

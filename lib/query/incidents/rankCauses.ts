@@ -1,5 +1,5 @@
+import { lengthOf, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { convincingScore, type DetectorFinding } from './finding'
-import { lengthOf, type Span, widened } from './timeline/span'
 
 /** An effect can outlast its cause by this time. An effect can also appear to precede its cause by half this time. */
 const effectLagMs = 30_000
@@ -8,7 +8,7 @@ const scoreMargin = 0.2
 /** A finding with this score, such as a lost quorum, is nearly certain. It ranks first even if it began last. */
 const decisiveScore = 0.95
 
-const sharedMs = (a: Span, b: Span) => Math.min(a.toMs, b.toMs) - Math.max(a.fromMs, b.fromMs)
+const sharedMs = (a: TimeSpan, b: TimeSpan) => Math.min(a.toMs, b.toMs) - Math.max(a.fromMs, b.fromMs)
 
 export function isEffect(finding: DetectorFinding, all: readonly DetectorFinding[]): boolean {
   const { effectOf = [], isClusterWide } = finding.detector
@@ -27,7 +27,7 @@ export function isEffect(finding: DetectorFinding, all: readonly DetectorFinding
  * Returns the best finding for each kind and set of members, most likely first. A cause comes before its effects and
  * lasts about as long as they do, so late and brief findings rank lower.
  */
-export function rankCauses(findings: readonly DetectorFinding[], incident: Span): DetectorFinding[] {
+export function rankCauses(findings: readonly DetectorFinding[], incident: TimeSpan): DetectorFinding[] {
   const keyOf = ({ detector, members }: DetectorFinding) => `${detector.kind} ${members}`
   const rankOf = (finding: DetectorFinding) => {
     if (finding.score < convincingScore) return finding.score - 1

@@ -1,16 +1,16 @@
 import type { Incident } from '../../contract'
 import { classificationOf } from '../../contract/clusters/leaderTransition'
+import { lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import { formatCount, formatDuration, formatShare } from '../../format/units'
 import { quorumLossesOf } from './detectors/quorumLost'
 import { compareWithBaseline, listText } from './finding'
 import { episodesWhere, surgeOf, sustainedMs } from './timeline/episodes'
 import { leaderlessSpans, outagesOf } from './timeline/outages'
-import { lengthOf, type Span } from './timeline/span'
 import { lowest, sumOf, type Timeline } from './timeline/timeline'
 
 /** Symptoms are what clients experienced. They set an incident's impact, and can open one even if no cause is found. */
 
-export interface Symptom extends Span {
+export interface Symptom extends TimeSpan {
   readonly kind: 'reads' | 'errors' | 'raft' | 'outage' | 'leaderless' | 'quorum' | 'election'
   /** The members whose clients were affected. */
   readonly members: readonly string[]
@@ -85,7 +85,7 @@ function slowRaft(timeline: Timeline): Symptom[] {
 
 /** Of these symptoms, only a lost quorum opens an incident. For the others, detectors decide what is routine. */
 function absences(timeline: Timeline): Symptom[] {
-  const symptom = (kind: Symptom['kind'], span: Span, members: readonly string[], text: string): Symptom[] =>
+  const symptom = (kind: Symptom['kind'], span: TimeSpan, members: readonly string[], text: string): Symptom[] =>
     lengthOf(span) < 2_000
       ? []
       : [

@@ -1,8 +1,9 @@
 import type { SeriesResponse } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { MemberStateInput } from '../../store/store'
 import { bucketsOf, type TimeGrid } from '../common/timeGrid'
 
-type StateInterval = MemberStateInput & { readonly fromMs: number; readonly toMs: number }
+type StateInterval = MemberStateInput & TimeSpan
 
 /**
  * Derives `up` from each member's observed states: 1 if it responded, 0 if it did not, and null if it was not observed.

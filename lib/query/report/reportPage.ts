@@ -1,14 +1,14 @@
 import type { IncidentCause, IncidentDetail, LeaderChange, Member, ResponseOf } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { impactLabels, incidentDuration } from '../../format/incident'
 import { formatBytes, formatMetric, plural } from '../../format/units'
-import type { Span } from '../incidents/timeline/span'
 import { Html, html, table } from './html'
 import type { Mask } from './maskNames'
 import { utcTime } from './svgChart'
 
 export interface ReportData {
   readonly cluster: string
-  readonly span: Span
+  readonly span: TimeSpan
   readonly listed: Pick<ResponseOf<'incidents'>, 'items' | 'truncatedBefore'>
   readonly described: readonly IncidentDetail[]
   readonly charts: readonly (Html | null)[]

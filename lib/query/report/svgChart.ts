@@ -1,7 +1,7 @@
 import type { SeriesResponse } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatMetric } from '../../format/units'
 import { signals } from '../incidents/timeline/signals'
-import type { Span } from '../incidents/timeline/span'
 import { type Html, html } from './html'
 import type { Mask } from './maskNames'
 
@@ -13,9 +13,9 @@ const colors = ['#3f5fc4', '#b8740a', '#0b8a73', '#99438a', '#7a5fd6', '#c2512b'
 const roundTripJoinedMs = 75_000
 
 export interface ChartFrame {
-  readonly span: Span
+  readonly span: TimeSpan
   /** The periods to shade in the chart. */
-  readonly incidents: readonly Span[]
+  readonly incidents: readonly TimeSpan[]
   /** Member names in the order that assigns their colours. */
   readonly members: readonly string[]
   readonly mask: Mask

@@ -1,3 +1,4 @@
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef } from './identity'
 import type { LogWriter } from './logs'
 
@@ -83,7 +84,7 @@ export interface AuditStore extends LogWriter {
   /** The requests in these pages, except get, list and watch requests. */
   requestsOf(cluster: ClusterRef, pages: readonly OpenPage[]): Promise<StoredRequest[]>
   /** The requests that were running at some time in the interval, except get, list and watch requests. */
-  requestsWithin(cluster: ClusterRef, interval: { fromMs: number; toMs: number }): Promise<StoredRequest[]>
+  requestsWithin(cluster: ClusterRef, interval: TimeSpan): Promise<StoredRequest[]>
   /** Replaces the stored authors of these revisions. */
   saveAttributions(cluster: ClusterRef, epoch: number, attributions: readonly Attribution[]): Promise<void>
   /** Empties the pages that end before `beforeMs`, but keeps their hash chain. Returns the number of emptied pages. */

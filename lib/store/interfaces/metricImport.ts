@@ -1,3 +1,4 @@
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef } from './identity'
 import type { SampleInput } from './samples'
 
@@ -36,11 +37,11 @@ export interface MetricImporter {
    */
   importMemberStates(
     cluster: ClusterRef,
-    range: { readonly fromMs: number; readonly toMs: number } | null,
+    range: TimeSpan | null,
     intervals: readonly MemberStateInterval[],
   ): Promise<void>
   /** Ends an import by computing the rollups that charts use for its range. */
-  finishMetricImport(cluster: ClusterRef, range: { readonly fromMs: number; readonly toMs: number }): Promise<void>
+  finishMetricImport(cluster: ClusterRef, range: TimeSpan): Promise<void>
   /** The time of the oldest stored sample of this metric, whether collected or imported. Null if there is none. */
   firstSampleMs(cluster: ClusterRef, metric: string): Promise<number | null>
 }

@@ -1,4 +1,5 @@
 import type { RetentionClass, RetentionPolicy } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef, Ownership } from './identity'
 
 /**
@@ -82,7 +83,7 @@ export interface RetentionReader {
     signal?: AbortSignal,
   ): Promise<Readonly<Record<RetentionClass, ClassCost>>>
   /** The average stored size of a change of each resource in the range, estimated from a sample. */
-  storedSizes(cluster: ClusterRef, range: { fromMs: number; toMs: number }): Promise<ResourceSize[]>
+  storedSizes(cluster: ClusterRef, range: TimeSpan): Promise<ResourceSize[]>
   usage(): Promise<StoreUsage>
   /** The policy that was set in the UI, not validated. */
   uiPolicy(cluster: ClusterRef): Promise<{ policy: unknown; setMs: number } | null>

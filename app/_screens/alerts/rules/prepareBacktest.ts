@@ -2,8 +2,9 @@ import type { Band } from '@/app/_charts/Overlays'
 import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import { roundFigure } from '@/app/_charts/roundFigure'
 import { formatDuration, formatTimestamp, plural } from '@/app/_client/format'
-import { durationMs, type TimeSpan } from '@/app/_client/urlState'
+import { durationMs } from '@/app/_client/urlState'
 import type { AlertRuleInput, BacktestInput, BacktestResponse, LeaderChange } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 
 /** Converts a backtest response to text, chart bands, series and table rows. */
 

@@ -13,6 +13,7 @@ import { IconButton } from '@/app/_ui/Button'
 import { Segmented } from '@/app/_ui/Segmented'
 import type { Change } from '@/lib/contract'
 import type { KeyName } from '@/lib/contract/plain'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { significanceLabel } from '../objectNames'
 import { trackSpan } from './prepareTrack'
 import { shapeOf } from './prepareVersions'
@@ -82,7 +83,7 @@ export function TrackPanel({ cluster, named, versions, more, selection }: TrackP
 
 const shapes = ['spec', 'metadata', 'status', 'delete'] as const
 
-function countShapes(versions: readonly Change[], span: { fromMs: number; toMs: number }) {
+function countShapes(versions: readonly Change[], span: TimeSpan) {
   const counts = { spec: 0, metadata: 0, status: 0, delete: 0 }
   for (const version of versions) {
     const ms = Date.parse(version.at)

@@ -1,6 +1,6 @@
 import type { XScale } from '@/app/_charts/xScale'
-import type { TimeSpan } from '@/app/_client/urlState'
 import type { Change } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { rowIdOf } from '../changeId'
 import { keyLifetimes, type MarkerShape, shapeOf } from './prepareVersions'
 

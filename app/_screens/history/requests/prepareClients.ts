@@ -1,6 +1,7 @@
 import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import { formatCount } from '@/app/_client/format'
 import type { ResponseOf } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { shortUser } from '@/lib/format/author'
 
 type Client = ResponseOf<'clients'>['items'][number]
@@ -27,7 +28,7 @@ const shortClient = ({ user, tool }: Pick<Client, 'user' | 'tool'>) =>
 /** Charts the busiest clients. A minute without requests is 0 if the audit log covers it, and null otherwise. */
 export function clientSeries(
   clients: readonly Client[],
-  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+  { fromMs, toMs }: TimeSpan,
   logged: ResponseOf<'clients'>['span'],
 ): readonly ChartSeries[] {
   const isLogged = (ms: number) =>

@@ -2,9 +2,9 @@
 
 import { formatBytes, formatClockShort, formatCount } from '@/app/_client/format'
 import { useTopWriters } from '@/app/_client/queries'
-import type { TimeSpan } from '@/app/_client/urlState'
 import { LoadingState } from '@/app/_ui/States'
 import type { LedgerRow } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 
 const ROWS = 5
 

@@ -1,5 +1,5 @@
-import type { TimeSpan } from '@/app/_client/urlState'
 import type { LeaderChange, SeriesResponse } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { maxPoints, sumPoints } from '../prepareMemberSeries'
 
 /** Compares metrics in the two minutes around a leader change with their baseline. */

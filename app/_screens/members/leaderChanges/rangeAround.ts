@@ -1,5 +1,5 @@
-import type { TimeSpan } from '@/app/_client/urlState'
 import type { Cluster } from '@/lib/contract'
+import type { TimeSpan } from '@/lib/core/time/timeSpan'
 
 const AROUND_MS = 5 * 60_000
 /** The minimum distance between a leader change and the edge of the charts. */

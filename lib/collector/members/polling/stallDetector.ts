@@ -1,4 +1,5 @@
 import type { Clock } from '../../../core/clock'
+import type { TimeSpan } from '../../../core/time/timeSpan'
 
 /**
  * Detects stalls of this process with a timer that fires late. A process that is paused, swapped out, suspended or
@@ -8,11 +9,6 @@ import type { Clock } from '../../../core/clock'
 const tickMs = 500
 /** A timer that is this late indicates a stall. A busy machine delays timers by a few hundred milliseconds. */
 export const stallThresholdMs = 1_000
-
-export interface Stall {
-  readonly fromMs: number
-  readonly toMs: number
-}
 
 export class StallDetector {
   readonly #clock: Clock
@@ -41,7 +37,7 @@ export class StallDetector {
   }
 
   /** Ticks until the signal aborts. A clock jump counts as a stall, because it also invalidates measurements. */
-  async run(signal: AbortSignal, onStall: (stall: Stall) => void): Promise<void> {
+  async run(signal: AbortSignal, onStall: (stall: TimeSpan) => void): Promise<void> {
     this.#lastTickMs = this.#clock.nowMs()
     while (!signal.aborted) {
       await this.#clock.sleep(tickMs, signal)

@@ -1,8 +1,8 @@
+import { chained, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../../core/time/timeSpan'
 import { formatDuration, formatMetric } from '../../../format/units'
 import { compareWithBaseline, type Detector, listText, logClue, metricClue } from '../finding'
 import { episodesOfLines, episodesWhere, sustainedMs } from '../timeline/episodes'
 import { heaviest, linesIn, type TimelineLogLine } from '../timeline/logLines'
-import { chained, hullOf, lengthOf, overlaps, type Span, widened } from '../timeline/span'
 import { highest, lowest, middle, type Timeline } from '../timeline/timeline'
 
 /** etcd itself warns above one second. */
@@ -70,7 +70,7 @@ function peerOf({ histories }: Timeline, { fields }: TimelineLogLine): string | 
  * Returns the evidence against a logged clock drift. etcd assumes that both directions of a link take equally long,
  * so it mistakes a delayed response for drift.
  */
-function doubtsAbout(timeline: Timeline, lines: readonly TimelineLogLine[], span: Span, driftS: number) {
+function doubtsAbout(timeline: Timeline, lines: readonly TimelineLogLine[], span: TimeSpan, driftS: number) {
   const around = widened(span, repeatMs)
   const tripS = highest(
     lines.flatMap((line) => {

@@ -1,9 +1,9 @@
+import { widened } from '../../../core/time/timeSpan'
 import { formatCount, formatDuration } from '../../../format/units'
 import { type Detector, metricClue } from '../finding'
 import { type Episode, episodesOf, joined } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { stepMs } from '../timeline/sampleGrid'
-import { widened } from '../timeline/span'
 import { highest, type Timeline } from '../timeline/timeline'
 
 export function compactionsOf(timeline: Timeline): Episode[] {

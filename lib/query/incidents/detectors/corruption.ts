@@ -1,8 +1,8 @@
+import { widened } from '../../../core/time/timeSpan'
 import { type Detector, listText, logClue, metricClue, type Suspicion } from '../finding'
 import { episodesOf, episodesWhere, joined } from '../timeline/episodes'
 import { linesIn, textOf } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'
-import { widened } from '../timeline/span'
 import { lowest, type Timeline } from '../timeline/timeline'
 
 /** What etcd and bbolt log when they cannot read their own files. */

@@ -1,9 +1,9 @@
+import { chained, hullOf, lengthOf, overlaps, widened } from '../../../core/time/timeSpan'
 import { formatDuration, formatMetric } from '../../../format/units'
 import { compareWithBaseline, type Detector, listText, metricClue, type Suspicion, stateClue } from '../finding'
 import { type Episode, episodesOf, joined, sustainedMs } from '../timeline/episodes'
 import { receivingPeers } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
-import { chained, hullOf, lengthOf, overlaps, widened } from '../timeline/span'
 import { highest, lowest, middle, sumOf, type Timeline } from '../timeline/timeline'
 
 /** A Status call does almost no work. If only one member is slow to respond, that member probably gets no CPU time. */

@@ -1,9 +1,9 @@
+import { chained, hullOf, lengthOf, widened } from '../../../core/time/timeSpan'
 import { formatBytes, formatDuration } from '../../../format/units'
 import { type Detector, metricClue } from '../finding'
 import { episodesOf } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { stepMs } from '../timeline/sampleGrid'
-import { chained, hullOf, lengthOf, widened } from '../timeline/span'
 import type { Timeline } from '../timeline/timeline'
 
 /** Returns the defragmentations of each member. `tookMs` is NaN until etcd reports it. */

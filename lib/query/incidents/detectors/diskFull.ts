@@ -1,8 +1,8 @@
+import { hullOf, overlaps } from '../../../core/time/timeSpan'
 import { type Detector, listText, logClue, stateClue } from '../finding'
 import { episodesOfLines } from '../timeline/episodes'
 import { systemErrorsOf } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'
-import { hullOf, overlaps } from '../timeline/span'
 
 export const diskFull: Detector = {
   kind: 'disk-full',

@@ -1,9 +1,9 @@
+import { contains, widened } from '../../../core/time/timeSpan'
 import { formatBytes, formatCount } from '../../../format/units'
 import { compareWithBaseline, type Detector, listText, type Suspicion } from '../finding'
 import { type Episode, episodesWhere, severityOfLoad, surgeOf } from '../timeline/episodes'
 import { heaviest, linesIn, remoteHostOf, type TimelineLogLine } from '../timeline/logLines'
 import { stepMs } from '../timeline/sampleGrid'
-import { contains, widened } from '../timeline/span'
 import { sumOf, type Timeline } from '../timeline/timeline'
 
 const largeResponseBytes = 1_000_000

@@ -1,8 +1,8 @@
+import { lengthOf } from '../../../core/time/timeSpan'
 import { formatDuration } from '../../../format/units'
 import { type Detector, logClue, stateClue } from '../finding'
 import { linesIn, textOf } from '../timeline/logLines'
 import { type MemberOutage, outagesOf } from '../timeline/outages'
-import { lengthOf } from '../timeline/span'
 import type { Timeline } from '../timeline/timeline'
 
 /** Returns the errors with which a member exited while it tried to start. */

@@ -1,10 +1,10 @@
+import { contains, hullOf, lengthOf, overlaps, widened } from '../../../core/time/timeSpan'
 import { formatCount } from '../../../format/units'
 import { type Detector, listText, logClue, metricClue } from '../finding'
 import { episodesOfLines, episodesWhere, joined, sustainedMs } from '../timeline/episodes'
 import { systemErrorsOf } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
-import { contains, hullOf, lengthOf, overlaps, widened } from '../timeline/span'
 
 /** etcd's own alert becomes critical when this share of the file descriptor limit is in use. */
 const criticalShare = 0.9

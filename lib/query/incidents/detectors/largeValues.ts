@@ -1,9 +1,9 @@
+import { widened } from '../../../core/time/timeSpan'
 import { formatBytes, formatMetric } from '../../../format/units'
 import { compareWithBaseline, type Detector, listText, metricClue } from '../finding'
 import { episodesWhere, severityOfLoad, surgeOf } from '../timeline/episodes'
 import { heaviest, linesIn, remoteHostOf } from '../timeline/logLines'
 import { stepMs } from '../timeline/sampleGrid'
-import { widened } from '../timeline/span'
 import { sumOf } from '../timeline/timeline'
 import { entryMembersOf } from './writeFlood'
 

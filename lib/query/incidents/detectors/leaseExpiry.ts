@@ -1,8 +1,8 @@
+import { lengthOf, widened } from '../../../core/time/timeSpan'
 import { formatCount, formatDuration } from '../../../format/units'
 import { compareWithBaseline, type Detector, metricClue } from '../finding'
 import { episodesOf } from '../timeline/episodes'
 import { stepMs } from '../timeline/sampleGrid'
-import { lengthOf, widened } from '../timeline/span'
 import { highest, middle, sumOf, type Timeline } from '../timeline/timeline'
 
 const minLeases = 200

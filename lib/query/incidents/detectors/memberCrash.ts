@@ -1,8 +1,8 @@
+import { widened } from '../../../core/time/timeSpan'
 import { compareWithBaseline, type Detector, logClue, stateClue } from '../finding'
 import { linesIn } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
-import { widened } from '../timeline/span'
 
 export const memberCrash: Detector = {
   kind: 'member-crash',

@@ -1,9 +1,9 @@
+import { lengthOf } from '../../../core/time/timeSpan'
 import { formatDuration } from '../../../format/units'
 import { type Detector, listText, metricClue, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
 import { outagesOf, receivingPeers, severityOfOutage } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
-import { lengthOf } from '../timeline/span'
 
 export const memberDown: Detector = {
   kind: 'member-down',

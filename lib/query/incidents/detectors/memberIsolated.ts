@@ -1,10 +1,10 @@
+import { lengthOf, widened } from '../../../core/time/timeSpan'
 import { formatDuration } from '../../../format/units'
 import { compareWithBaseline, type Detector, listText, logClue, metricClue, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { leaderlessSpans, raftTrafficBytes, receivingPeers } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
-import { lengthOf, widened } from '../timeline/span'
 import { middle, type Timeline } from '../timeline/timeline'
 
 const minLeaderlessMs = 8_000

@@ -1,7 +1,7 @@
+import { lengthOf } from '../../../core/time/timeSpan'
 import { formatDuration } from '../../../format/units'
 import { type Detector, logClue, stateClue } from '../finding'
 import { outagesOf, severityOfOutage } from '../timeline/outages'
-import { lengthOf } from '../timeline/span'
 
 export const memberStopped: Detector = {
   kind: 'member-stopped',

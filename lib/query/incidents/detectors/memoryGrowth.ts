@@ -1,8 +1,8 @@
+import { lengthOf, widened } from '../../../core/time/timeSpan'
 import { formatBytes, formatDuration } from '../../../format/units'
 import { type Detector, metricClue, stateClue } from '../finding'
 import { risesOf, sustainedMs } from '../timeline/episodes'
 import { stepMs } from '../timeline/sampleGrid'
-import { lengthOf, widened } from '../timeline/span'
 
 const minGrowthBytes = 200 * 1024 * 1024
 

@@ -1,8 +1,8 @@
+import { chained, hullOf, lengthOf, widened } from '../../../core/time/timeSpan'
 import { formatDuration, formatMetric } from '../../../format/units'
 import { compareWithBaseline, type Detector, listText, metricClue, type Suspicion } from '../finding'
 import { type Episode, episodesOf, episodesWhere, joined, surgeOf, sustainedMs } from '../timeline/episodes'
 import { stepMs } from '../timeline/sampleGrid'
-import { chained, hullOf, lengthOf, widened } from '../timeline/span'
 import { highest, lowest, sumOf, type Timeline } from '../timeline/timeline'
 
 /** etcd reports a moving average of each round trip this often. The average lags when latency rises or falls. */

@@ -1,7 +1,7 @@
+import { chained, hullOf, lengthOf, overlaps, type TimeSpan } from '../../../core/time/timeSpan'
 import { formatDuration } from '../../../format/units'
 import { compareWithBaseline, type Detector, listText, stateClue } from '../finding'
 import { lacksQuorum, votersAt } from '../timeline/outages'
-import { chained, hullOf, lengthOf, overlaps, type Span } from '../timeline/span'
 import type { Timeline } from '../timeline/timeline'
 
 /** An ordinary election ends well within this time. */
@@ -52,7 +52,7 @@ export const quorumLost: Detector = {
     }),
 }
 
-export function quorumLossesOf(timeline: Timeline): Span[] {
+export function quorumLossesOf(timeline: Timeline): TimeSpan[] {
   // The quorum can be lost or regained only when a member's state changes.
   const edges = [
     ...new Set(timeline.histories.flatMap(({ states }) => states.flatMap((one) => [one.fromMs, one.toMs]))),

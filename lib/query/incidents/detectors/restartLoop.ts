@@ -1,8 +1,8 @@
+import { chained, hullOf, lengthOf, widened } from '../../../core/time/timeSpan'
 import { formatDuration } from '../../../format/units'
 import { type Detector, logClue, metricClue } from '../finding'
 import { linesIn } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'
-import { chained, hullOf, lengthOf, widened } from '../timeline/span'
 
 /** A rolling restart restarts each member once, or twice with a retry. */
 const minRestarts = 3

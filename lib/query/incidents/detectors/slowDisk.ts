@@ -1,9 +1,9 @@
+import { overlaps, widened } from '../../../core/time/timeSpan'
 import { compareWithBaseline, type Detector, listText, logClue, metricClue, type Suspicion } from '../finding'
 import { type Episode, episodesWhere, severityOfLoad, surgeOf, sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { raftTrafficBytes } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
-import { overlaps, widened } from '../timeline/span'
 import type { Timeline } from '../timeline/timeline'
 
 /** One heartbeat interval. A leader syncs its WAL before it can send the next heartbeat. */

@@ -1,7 +1,7 @@
+import { widened } from '../../../core/time/timeSpan'
 import { plural } from '../../../format/units'
 import { compareWithBaseline, type Detector, listText, metricClue } from '../finding'
 import { episodesWhere, sustainedMs } from '../timeline/episodes'
-import { widened } from '../timeline/span'
 import { highest } from '../timeline/timeline'
 
 /** etcdscope has one watch per recorded prefix. While it lags, up to this many slow watchers may be those watches. */

@@ -1,9 +1,9 @@
+import { overlaps, widened } from '../../../core/time/timeSpan'
 import { formatBytes, plural } from '../../../format/units'
 import { type Detector, logClue, metricClue } from '../finding'
 import { episodesOf } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { stepMs } from '../timeline/sampleGrid'
-import { overlaps, widened } from '../timeline/span'
 import { highest, type Timeline } from '../timeline/timeline'
 
 /** Returns the snapshots that members sent. `receiver` is null for a backup, which goes to a client. */

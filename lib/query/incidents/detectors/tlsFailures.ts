@@ -1,10 +1,10 @@
+import { lengthOf, overlaps } from '../../../core/time/timeSpan'
 import { plural } from '../../../format/units'
 import { type Detector, listText, logClue, stateClue } from '../finding'
 import { episodesOfLines, sustainedMs } from '../timeline/episodes'
 import { heaviest, linesIn, remoteHostOf, textOf } from '../timeline/logLines'
 import { leaderlessSpans } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
-import { lengthOf, overlaps } from '../timeline/span'
 import type { Timeline } from '../timeline/timeline'
 
 /** Matches only certificate errors. Other errors, such as EOF, also come from port scans and TCP health checks. */

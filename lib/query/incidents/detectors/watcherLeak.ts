@@ -1,8 +1,8 @@
+import { lengthOf, widened } from '../../../core/time/timeSpan'
 import { formatCount, formatDuration, plural } from '../../../format/units'
 import { compareWithBaseline, type Detector, metricClue, stateClue } from '../finding'
 import { risesOf, sustainedMs } from '../timeline/episodes'
 import { stepMs } from '../timeline/sampleGrid'
-import { lengthOf, widened } from '../timeline/span'
 import { sumOf } from '../timeline/timeline'
 
 const minGrowth = 500

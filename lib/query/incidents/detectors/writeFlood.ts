@@ -1,10 +1,10 @@
+import type { TimeSpan } from '../../../core/time/timeSpan'
 import { compareWithBaseline, type Detector, listText } from '../finding'
 import { episodesWhere, severityOfLoad, surgeOf } from '../timeline/episodes'
-import type { Span } from '../timeline/span'
 import { highest, type Timeline } from '../timeline/timeline'
 
 /** Returns the members through which most of the client traffic arrived. */
-export function entryMembersOf(timeline: Timeline, span: Span): string[] {
+export function entryMembersOf(timeline: Timeline, span: TimeSpan): string[] {
   const rates = timeline.members.map((member) => timeline.mean('bytesIn', member, span))
   return timeline.members.filter((_, index) => !((rates[index] ?? 0) < highest(rates) / 3))
 }

@@ -1,10 +1,10 @@
+import { overlaps, widened } from '../../../core/time/timeSpan'
 import type { ClusterRef, LeaderChangeInput } from '../../../store/store'
 import { type AnalysisScope, analysisOf } from '../analysisCache'
 import type { DetectorFinding } from '../finding'
 import { isEffect, rankCauses } from '../rankCauses'
 import type { MemberHistory } from '../timeline/memberHistory'
 import { SampleGrid, stepMs } from '../timeline/sampleGrid'
-import { overlaps, widened } from '../timeline/span'
 import { readTimeline, type Timeline } from '../timeline/timeline'
 
 /** The facts about one leader change: what happened to each voting member, and what the detectors found. */

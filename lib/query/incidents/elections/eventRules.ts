@@ -1,7 +1,7 @@
 import type { CauseKind } from '../../../contract'
+import type { TimeSpan } from '../../../core/time/timeSpan'
 import { formatCount, formatDuration } from '../../../format/units'
 import { convincingScore, listText } from '../finding'
-import type { Span } from '../timeline/span'
 import { type Election, leaderOf, rollingRestartWindowMs, type Voter } from './election'
 
 /**
@@ -209,7 +209,7 @@ function wasUnresponsive(election: Election): boolean {
   return isDownDuring(leaderOf(election), { fromMs: election.lastLedMs, toMs: atMs })
 }
 
-function isDownDuring(member: Voter | null, { fromMs, toMs }: Span): boolean {
+function isDownDuring(member: Voter | null, { fromMs, toMs }: TimeSpan): boolean {
   return member?.down.some((span) => span.fromMs <= toMs && span.toMs > fromMs) ?? false
 }
 

@@ -1,11 +1,11 @@
+import { chained, hullOf, lengthOf, type TimeSpan } from '../../../core/time/timeSpan'
 import type { TimelineLogLine } from './logLines'
 import { stepMs } from './sampleGrid'
 import type { Signal } from './signals'
-import { chained, hullOf, lengthOf, type Span } from './span'
 import { highest, type Timeline } from './timeline'
 
 /** An episode is a period in which a condition was true on some members. */
-export interface Episode extends Span {
+export interface Episode extends TimeSpan {
   readonly members: readonly string[]
   /** How long the condition was true on the most affected member. Short interruptions do not end an episode. */
   readonly activeMs: number
@@ -116,7 +116,7 @@ export function risesOf(timeline: Timeline, signal: Signal, minStep: number) {
   })
 }
 
-function countSteps(timeline: Timeline, span: Span, isActive: (step: number) => boolean): number {
+function countSteps(timeline: Timeline, span: TimeSpan, isActive: (step: number) => boolean): number {
   const first = (span.fromMs - timeline.span.fromMs) / stepMs
   return Array.from({ length: lengthOf(span) / stepMs }, (_, at) => first + at).filter(isActive).length
 }

@@ -1,8 +1,8 @@
 import type { LogKind } from '../../../contract/clusters/logKinds'
+import { contains, type TimeSpan } from '../../../core/time/timeSpan'
 import { hostOf } from '../../../logs/slowRequests'
 import type { LogEntry } from '../../../store/interfaces/logs'
 import type { ClusterRef, StoreReader } from '../../../store/store'
-import { contains, type Span } from './span'
 
 /** The log lines that detectors read. Each of the `groups` has its own limit, so that one cannot crowd out another. */
 
@@ -18,8 +18,12 @@ const groups: readonly (readonly LogKind[])[] = [
 const linesPerGroup = 3_000
 const earlierLines = 50
 
-export async function readLogLines(reader: StoreReader, cluster: ClusterRef, span: Span): Promise<TimelineLogLine[]> {
-  const read = (kinds: readonly LogKind[], range: Span, limit: number) =>
+export async function readLogLines(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  span: TimeSpan,
+): Promise<TimelineLogLine[]> {
+  const read = (kinds: readonly LogKind[], range: TimeSpan, limit: number) =>
     reader.logEntries(cluster, { ...range, kinds, limit, order: 'desc' })
   // One query is enough unless the log is busy.
   const some = await read(groups.flat(), span, linesPerGroup)
@@ -34,7 +38,7 @@ export async function readLogLines(reader: StoreReader, cluster: ClusterRef, spa
 /** Selects the lines of some kinds in a period. If the period has members, only their lines are selected. */
 export function linesIn(
   { logLines }: { readonly logLines: readonly TimelineLogLine[] },
-  where: Span & { readonly members?: readonly string[] },
+  where: TimeSpan & { readonly members?: readonly string[] },
   ...kinds: readonly LogKind[]
 ): TimelineLogLine[] {
   return logLines.filter(

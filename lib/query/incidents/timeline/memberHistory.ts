@@ -1,6 +1,6 @@
+import { chained, hullOf, type TimeSpan } from '../../../core/time/timeSpan'
 import type { MemberStateInterval } from '../../../store/interfaces/metricImport'
 import { stepMs } from './sampleGrid'
-import { chained, hullOf, type Span } from './span'
 
 /** What happened to one member: its states, its processes and the times at which it did not respond. */
 
@@ -16,7 +16,7 @@ export interface ProcessLifetime {
   readonly lastSeenMs: number
 }
 
-export interface Outage extends Span {
+export interface Outage extends TimeSpan {
   /** `resumed` if the same process responded again, and `unknown` until a later scrape identifies the process. */
   readonly end: 'restarted' | 'resumed' | 'unknown'
 }
@@ -27,9 +27,9 @@ export interface MemberHistory {
   /** Oldest first. Each state lasts until the next one, unless there is a gap in observation. */
   readonly states: readonly MemberStateInterval[]
   /** The periods in which the member did not respond. */
-  readonly down: readonly Span[]
+  readonly down: readonly TimeSpan[]
   /** The periods in which the member responded but followed no leader, or wrongly believed that it still led. */
-  readonly leaderless: readonly Span[]
+  readonly leaderless: readonly TimeSpan[]
   /** Oldest first. */
   readonly lifetimes: readonly ProcessLifetime[]
   /** The periods in `down`, and the restarts that were too quick for the member to be seen down. Oldest first. */
@@ -72,13 +72,13 @@ function lifetimesOf(processStarts: Float64Array, fromMs: number): ProcessLifeti
   return lifetimes
 }
 
-function outagesOf(down: readonly Span[], lifetimes: readonly ProcessLifetime[], scrapeMs: number): Outage[] {
+function outagesOf(down: readonly TimeSpan[], lifetimes: readonly ProcessLifetime[], scrapeMs: number): Outage[] {
   const restarts = lifetimes.flatMap(({ startMs, firstSeenMs }, index) => {
     const before = lifetimes[index - 1]
     // Date a restart by the scrapes around it where possible, because `startMs` comes from the member's own clock.
     return before === undefined ? [] : [{ startMs, afterMs: before.lastSeenMs - stepMs, byMs: firstSeenMs + scrapeMs }]
   })
-  const isWithin = (span: Span, { afterMs, byMs }: (typeof restarts)[number]) =>
+  const isWithin = (span: TimeSpan, { afterMs, byMs }: (typeof restarts)[number]) =>
     span.toMs >= afterMs && span.fromMs <= byMs - stepMs
   const seen = down.map((span): Outage => {
     if (restarts.some((restart) => isWithin(span, restart))) return { ...span, end: 'restarted' }

@@ -1,6 +1,6 @@
+import { chained, contains, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../../core/time/timeSpan'
 import { linesIn, type TimelineLogLine } from './logLines'
 import type { Outage } from './memberHistory'
-import { chained, contains, hullOf, lengthOf, overlaps, type Span, widened } from './span'
 import { middle, type Timeline } from './timeline'
 
 /** An outage is seen up to this long after the event that caused it, and log timestamps come from another clock. */
@@ -53,14 +53,14 @@ export function severityOfOutage(timeline: Timeline, outage: MemberOutage) {
 export const raftTrafficBytes = 150
 
 /** Returns the peers that received Raft messages from a member for most of a period, ignoring 5 s at each end. */
-export function receivingPeers(timeline: Timeline, member: string, span: Span): string[] {
+export function receivingPeers(timeline: Timeline, member: string, span: TimeSpan): string[] {
   const inner = widened(span, -5_000)
   if (lengthOf(inner) <= 0) return []
   return timeline.othersThan(member).filter((peer) => middle(timeline.within('peerBytes', peer, inner, member)) > 0)
 }
 
 /** Returns the periods in which a running member had no leader. */
-export function leaderlessSpans(timeline: Timeline, member: string): Span[] {
+export function leaderlessSpans(timeline: Timeline, member: string): TimeSpan[] {
   return chained(timeline.historyOf(member)?.leaderless ?? [], 3_000).map(hullOf)
 }
 

@@ -1,8 +1,8 @@
 import { median } from '../../../core/median'
+import { lengthOf, type TimeSpan } from '../../../core/time/timeSpan'
 import type { StoredSample, StoredSeries } from '../../../store/interfaces/samples'
 import type { ClusterRef, StoreReader } from '../../../store/store'
 import { type Signal, type SignalSource, signals, signalsOf } from './signals'
-import { lengthOf, type Span } from './span'
 
 /**
  * Places samples on a grid of 5-second steps. Detectors then need not know when a sample was taken, or whether it is
@@ -29,7 +29,7 @@ interface Track {
 }
 
 export class SampleGrid {
-  readonly span: Span
+  readonly span: TimeSpan
   readonly #wanted: readonly Signal[]
   readonly #tracks = new Map<Signal, Map<number, Track>>()
   /** The time of each series' newest sample, and the interval before it. */
@@ -38,7 +38,7 @@ export class SampleGrid {
   /** Like `#intervalsMs`, but only for samples that are not rollups. */
   readonly #scrapeIntervalsMs = new Map<number, number>()
 
-  constructor(span: Span, wanted = Object.keys(signals) as readonly Signal[]) {
+  constructor(span: TimeSpan, wanted = Object.keys(signals) as readonly Signal[]) {
     this.span = { fromMs: Math.floor(span.fromMs / stepMs) * stepMs, toMs: Math.ceil(span.toMs / stepMs) * stepMs }
     this.#wanted = wanted
   }

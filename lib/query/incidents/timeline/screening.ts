@@ -1,9 +1,9 @@
+import type { TimeSpan } from '../../../core/time/timeSpan'
 import type { StoredSeries } from '../../../store/interfaces/samples'
 import type { ClusterRef, StoreReader } from '../../../store/store'
 import { raftTrafficBytes } from './outages'
 import type { SampleGrid } from './sampleGrid'
 import { type Signal, signals, signalsOf } from './signals'
-import type { Span } from './span'
 
 /**
  * Finds "quiet" series, whose rollups (10-minute aggregates) show that they cannot trigger any detector. Their raw
@@ -84,7 +84,7 @@ const quietWhen: Partial<Record<Signal, IsQuiet>> = {
 const names = Object.keys(signals) as Signal[]
 
 /** Reads the rollups for all grids within a period. */
-export function readRollups(reader: StoreReader, cluster: ClusterRef, { fromMs, toMs }: Span) {
+export function readRollups(reader: StoreReader, cluster: ClusterRef, { fromMs, toMs }: TimeSpan) {
   const metrics = names.map((name) => signals[name].metric)
   return reader.samples(cluster, { metrics, afterMs: fromMs, toMs: toMs + rollupMs, rollupMs })
 }

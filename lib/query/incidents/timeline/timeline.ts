@@ -1,11 +1,11 @@
 import { median } from '../../../core/median'
+import { contains, overlaps, type TimeSpan, widened } from '../../../core/time/timeSpan'
 import type { MemberStateInterval } from '../../../store/interfaces/metricImport'
 import type { ClusterRef, LeaderChangeInput, StoreReader } from '../../../store/store'
 import { readLogLines, type TimelineLogLine } from './logLines'
 import { type MemberHistory, memberHistory } from './memberHistory'
 import { type SampleGrid, stepMs } from './sampleGrid'
 import type { Signal } from './signals'
-import { contains, overlaps, type Span, widened } from './span'
 
 /**
  * Everything that was recorded about a cluster in a period, as detectors read it. A `step` is the index of a 5-second
@@ -37,7 +37,7 @@ export async function readTimeline(reader: StoreReader, cluster: ClusterRef, gri
 }
 
 export class Timeline {
-  readonly span: Span
+  readonly span: TimeSpan
   readonly length: number
   /** See `SampleGrid.scrapeMs`. */
   readonly scrapeMs: number
@@ -94,22 +94,22 @@ export class Timeline {
   }
 
   /** Returns the known values in a period, oldest first. */
-  within(signal: Signal, member: string, { fromMs, toMs }: Span, peer?: string): number[] {
+  within(signal: Signal, member: string, { fromMs, toMs }: TimeSpan, peer?: string): number[] {
     const first = Math.max(0, Math.floor((fromMs - this.span.fromMs) / stepMs))
     const end = Math.max(0, Math.ceil((toMs - this.span.fromMs) / stepMs))
     return [...this.values(signal, member, peer).subarray(first, end)].filter((value) => !Number.isNaN(value))
   }
 
-  mean(signal: Signal, member: string, span: Span, peer?: string): number {
+  mean(signal: Signal, member: string, span: TimeSpan, peer?: string): number {
     return meanOf(this.within(signal, member, span, peer))
   }
 
-  peak(signal: Signal, member: string, span: Span, peer?: string): number {
+  peak(signal: Signal, member: string, span: TimeSpan, peer?: string): number {
     return highest(this.within(signal, member, span, peer))
   }
 
   /** Returns the increase of a counter in a period. */
-  total(signal: Signal, member: string, span: Span, peer?: string): number {
+  total(signal: Signal, member: string, span: TimeSpan, peer?: string): number {
     return (this.within(signal, member, span, peer).reduce((sum, rate) => sum + rate, 0) * stepMs) / 1000
   }
 
@@ -135,7 +135,7 @@ export class Timeline {
   }
 
   /** Whether the member was down, or had just started, at some time in the period. */
-  wasAbsent(member: string, span: Span): boolean {
+  wasAbsent(member: string, span: TimeSpan): boolean {
     return this.historyOf(member)?.outages.some((one) => overlaps(widened(one, 0, warmUpMs), span)) ?? false
   }
 

@@ -1,3 +1,4 @@
+import type { TimeSpan } from '../../../core/time/timeSpan'
 import type { ResourceSize } from '../../interfaces/retention'
 import type { ClusterRef } from '../../store'
 import { createEpochReader } from '../clusters/epochReader'
@@ -49,7 +50,7 @@ export async function* sampledSizes(
 export async function storedSizes(
   statements: Statements,
   cluster: ClusterRef,
-  range: { readonly fromMs: number; readonly toMs: number },
+  range: TimeSpan,
 ): Promise<ResourceSize[]> {
   const epochs = createEpochReader(statements)
   const sums = new Map<string, { changes: number; bytes: number }>()

@@ -1,4 +1,5 @@
 import { badRequest } from '@/lib/core/errors'
+import type { TimeSpan } from '../../../core/time/timeSpan'
 import { kindCodes } from '../../codes'
 import type { StoredSample, StoredSeries } from '../../interfaces/samples'
 import { decodeHistogram } from '../../samples/histogram'
@@ -42,7 +43,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
     .from(`series WHERE cluster_id = ? AND metric ${statements.dialect.inTexts} ORDER BY id`)
 
   /** The time range [from, to) that each level holds. A range starts at a bucket boundary of the next coarser level. */
-  function rangesByLevel(marks: ReadonlyMap<string, number>): { fromMs: number; toMs: number }[] {
+  function rangesByLevel(marks: ReadonlyMap<string, number>): TimeSpan[] {
     return sampleLevels.map(({ level }, at) => {
       const dropped = marks.get(`dropped:${level}`)
       const widthMs = sampleLevels[at + 1]?.widthMs ?? 1

@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import type { TimeSpan } from '../../../../core/time/timeSpan'
 import {
   codeOf,
   dimensionCodes,
@@ -35,7 +36,7 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
     cluster: ClusterRef,
     by: ActivityBy,
     width: number,
-    range: Range,
+    range: TimeSpan,
     bucketMs: number,
   ): Tallies {
     const widthMs = width * 1000
@@ -72,7 +73,7 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
   async function* counted(
     cluster: ClusterRef,
     by: ActivityBy,
-    range: Range,
+    range: TimeSpan,
     bucketMs: number,
     label = labelSql[by],
   ): Tallies {
@@ -152,11 +153,6 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       return topLabels.map(([, sum], at) => ({ label: names[at] ?? '', ...sum }))
     },
   }
-}
-
-interface Range {
-  readonly fromMs: number
-  readonly toMs: number
 }
 
 /** Collects everything outside the top labels. No real label has this ID. */
