@@ -55,6 +55,10 @@ export function problemMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
 
+/** Whether the request failed because the history does not cover the requested time or revision. */
+export const isNotCovered = (error: unknown): error is ApiProblem =>
+  error instanceof ApiProblem && error.code === 'NOT_COVERED'
+
 /** Connection failures, rate limits and server errors are retried. An invalid request would fail again. */
 export function isRetryable(error: unknown): boolean {
   return error instanceof ApiProblem && (error.status === NO_RESPONSE || error.status === 429 || error.status >= 500)

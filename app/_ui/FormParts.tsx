@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react'
+import { ApiProblem } from '../_client/apiProblem'
 
 export interface FormFieldProps {
   readonly label: string
@@ -38,15 +39,13 @@ export function FieldError({ children }: { children: ReactNode }) {
 }
 
 /** Returns the server's error message if it concerns this field or one of its subfields. */
-export function errorForField(
-  problem: { parameter: string | null; detail: string } | null,
-  field: string,
-): string | null {
-  const at = problem?.parameter
-  if (problem === null || (at !== field && at?.startsWith(`${field}.`) !== true)) return null
+export function errorForField(error: unknown, field: string): string | null {
+  if (!(error instanceof ApiProblem)) return null
+  const { parameter, detail } = error
+  if (parameter !== field && parameter?.startsWith(`${field}.`) !== true) return null
   // Remove the field's name from the start of the message, because the message is shown next to that field.
-  const prefix = [`${at}: `, `${at} `].find((name) => problem.detail.startsWith(name)) ?? ''
-  if (prefix === '') return problem.detail
-  const message = problem.detail.slice(prefix.length)
+  const prefix = [`${parameter}: `, `${parameter} `].find((name) => detail.startsWith(name)) ?? ''
+  if (prefix === '') return detail
+  const message = detail.slice(prefix.length)
   return `${message.charAt(0).toUpperCase()}${message.slice(1)}`
 }

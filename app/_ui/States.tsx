@@ -2,7 +2,7 @@
 
 import type { UseQueryResult } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
-import { ApiProblem, problemMessage } from '../_client/apiProblem'
+import { ApiProblem, isNotCovered, problemMessage } from '../_client/apiProblem'
 import { Button } from './Button'
 import { StatusMark } from './StatusMark'
 
@@ -102,8 +102,7 @@ export function queryState(query: UseQueryResult<unknown>, options: QueryStateOp
   if (query.data === undefined) {
     if (query.isError) {
       const { error } = query
-      const uncovered = error instanceof ApiProblem && error.code === 'NOT_COVERED'
-      if (uncovered) {
+      if (isNotCovered(error)) {
         return (
           <UnknownState plot={plot} title="Not recorded">
             {error.detail}

@@ -3,9 +3,10 @@
 import { useMutation } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { request } from '../_client/api'
-import { ApiProblem, problemMessage } from '../_client/apiProblem'
+import { problemMessage } from '../_client/apiProblem'
 import { Button } from '../_ui/Button'
-import { errorForField, FieldError, FormField } from '../_ui/FormParts'
+import { errorForField, FieldError } from '../_ui/FormParts'
+import { TextField } from '../_ui/TextField'
 
 interface LinkFormProps {
   readonly link: string
@@ -22,8 +23,7 @@ export function LinkForm({ link, name: linkUser, onDone }: LinkFormProps) {
     mutationFn: () => request('signInWithLink', { body: { link, password, ...(linkUser === null ? { name } : {}) } }),
     onSuccess: onDone,
   })
-  const problem = set.error instanceof ApiProblem ? set.error : null
-  const errorOf = (field: string) => errorForField(problem, field)
+  const errorOf = (field: string) => errorForField(set.error, field)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     set.mutate()
@@ -31,30 +31,27 @@ export function LinkForm({ link, name: linkUser, onDone }: LinkFormProps) {
   return (
     <form className="form" onSubmit={submit}>
       <h1>{linkUser === null ? 'Become the first admin' : 'Set your password'}</h1>
-      <FormField label="Name" error={errorOf('name')}>
-        <input
-          className="text-field"
-          autoComplete="username"
-          autoCapitalize="none"
-          spellCheck={false}
-          required
-          readOnly={linkUser !== null}
-          aria-invalid={errorOf('name') !== null}
-          value={name}
-          onChange={(event) => setName(event.target.value)}
-        />
-      </FormField>
-      <FormField label="New password" hint="At least 12 characters" error={errorOf('password')}>
-        <input
-          className="text-field"
-          type="password"
-          autoComplete="new-password"
-          required
-          aria-invalid={errorOf('password') !== null}
-          value={password}
-          onChange={(event) => setPassword(event.target.value)}
-        />
-      </FormField>
+      <TextField
+        label="Name"
+        error={errorOf('name')}
+        autoComplete="username"
+        autoCapitalize="none"
+        spellCheck={false}
+        required
+        readOnly={linkUser !== null}
+        value={name}
+        onText={setName}
+      />
+      <TextField
+        label="New password"
+        hint="At least 12 characters"
+        error={errorOf('password')}
+        type="password"
+        autoComplete="new-password"
+        required
+        value={password}
+        onText={setPassword}
+      />
       {set.isError && errorOf('name') === null && errorOf('password') === null && (
         <FieldError>{problemMessage(set.error)}</FieldError>
       )}

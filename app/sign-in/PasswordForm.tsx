@@ -5,7 +5,8 @@ import { type FormEvent, useState } from 'react'
 import { request } from '../_client/api'
 import { problemMessage } from '../_client/apiProblem'
 import { Button } from '../_ui/Button'
-import { FieldError, FormField } from '../_ui/FormParts'
+import { FieldError } from '../_ui/FormParts'
+import { TextField } from '../_ui/TextField'
 
 interface PasswordFormProps {
   /** True if there is no identity provider, which makes this form's button the primary one. */
@@ -23,27 +24,23 @@ export function PasswordForm({ isPrimary, onDone }: PasswordFormProps) {
   }
   return (
     <form className="form" onSubmit={submit}>
-      <FormField label="Name">
-        <input
-          className="text-field"
-          autoComplete="username"
-          autoCapitalize="none"
-          spellCheck={false}
-          required
-          value={name}
-          onChange={(event) => setName(event.target.value)}
-        />
-      </FormField>
-      <FormField label="Password">
-        <input
-          className="text-field"
-          type="password"
-          autoComplete="current-password"
-          required
-          value={password}
-          onChange={(event) => setPassword(event.target.value)}
-        />
-      </FormField>
+      <TextField
+        label="Name"
+        autoComplete="username"
+        autoCapitalize="none"
+        spellCheck={false}
+        required
+        value={name}
+        onText={setName}
+      />
+      <TextField
+        label="Password"
+        type="password"
+        autoComplete="current-password"
+        required
+        value={password}
+        onText={setPassword}
+      />
       {signIn.isError && <FieldError>{problemMessage(signIn.error)}</FieldError>}
       <Button tone={isPrimary ? 'ink' : 'plain'} type="submit" disabled={signIn.isPending || signIn.isSuccess}>
         {isPrimary ? 'Sign in' : 'Sign in with a password'}

@@ -1,6 +1,6 @@
 'use client'
 
-import { ApiProblem } from '@/app/_client/apiProblem'
+import { isNotCovered } from '@/app/_client/apiProblem'
 import { useHasNoKeys } from '@/app/_client/useContents'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
@@ -19,8 +19,7 @@ export function CompareHeadline({ cluster, other, comparison: { query, shown, mo
   const first = query.data?.pages[0]
   const isEmpty = useHasNoKeys(cluster)
   if (query.isError && !isEmpty) {
-    const uncovered = query.error instanceof ApiProblem && query.error.code === 'NOT_COVERED'
-    return uncovered ? (
+    return isNotCovered(query.error) ? (
       <Headline tone="unknown" sentence="One of the two times is not recorded" />
     ) : (
       <Headline

@@ -1,6 +1,6 @@
 'use client'
 
-import { ApiProblem } from '@/app/_client/apiProblem'
+import { isNotCovered } from '@/app/_client/apiProblem'
 import { formatCount, plural } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useCluster } from '@/app/_client/queries'
@@ -111,7 +111,7 @@ function CompareError({ cluster, comparison: { query }, from, to }: DifferencesP
   const { error } = query
   if (!query.isError) return null
   if (isEmpty) return <EmptyState title="Connected, no keys yet" />
-  if (!(error instanceof ApiProblem) || error.code !== 'NOT_COVERED') {
+  if (!isNotCovered(error)) {
     return (
       <FailedState title="The two times could not be compared" error={error} onRetry={() => void query.refetch()} />
     )

@@ -3,7 +3,7 @@
 import { useInfiniteQuery, useQuery } from '@tanstack/react-query'
 import { useEffect, useRef } from 'react'
 import { type RangeParams, request } from '@/app/_client/api'
-import { ApiProblem } from '@/app/_client/apiProblem'
+import { isNotCovered } from '@/app/_client/apiProblem'
 import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -117,7 +117,7 @@ export function useDefaultCompareTimes(cluster: string): RangeParams | null {
         await request('compare', { cluster, from: at, to: at, limit: 1 }, signal)
         return at
       } catch (error) {
-        if (!(error instanceof ApiProblem) || error.code !== 'NOT_COVERED') throw error
+        if (!isNotCovered(error)) throw error
         const nearest = nearestRecordedPoint({ kind: 'time', ms }, error.nearest, epoch)
         return nearest === null ? at : pointInTimeParam(nearest)
       }

@@ -1,7 +1,7 @@
 'use client'
 
 import { useState } from 'react'
-import { ApiProblem } from '@/app/_client/apiProblem'
+import { isNotCovered } from '@/app/_client/apiProblem'
 import { useCluster } from '@/app/_client/queries'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
@@ -75,7 +75,7 @@ export function KeyTreePanel(props: KeyTreePanelProps) {
 /** Returns a notice if the selected time is not recorded. The notice replaces the tree and offers the nearest time. */
 function useNotRecordedState(cluster: string, shown: SelectedPoint, error: unknown) {
   const epoch = useCluster(cluster).data?.epoch ?? null
-  if (!(error instanceof ApiProblem) || error.code !== 'NOT_COVERED') return null
+  if (!isNotCovered(error)) return null
   const nearest = nearestRecordedPoint(shown.point, error.nearest, epoch)
   return (
     <EmptyState

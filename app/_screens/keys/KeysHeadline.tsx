@@ -1,7 +1,7 @@
 'use client'
 
 import type { UseQueryResult } from '@tanstack/react-query'
-import { ApiProblem } from '@/app/_client/apiProblem'
+import { isNotCovered } from '@/app/_client/apiProblem'
 import { useCluster } from '@/app/_client/queries'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { LinkButton } from '@/app/_ui/Button'
@@ -24,7 +24,7 @@ interface KeysHeadlineProps {
 /** Shows the size of the keyspace at the selected point in time, and the control that selects it. */
 export function KeysHeadline({ cluster, shown, root, prefix }: KeysHeadlineProps) {
   const gap = useGapAt(cluster, shown.revision)
-  const uncovered = root.error instanceof ApiProblem && root.error.code === 'NOT_COVERED'
+  const uncovered = isNotCovered(root.error)
   const headline =
     root.data !== undefined && !root.isError
       ? keysHeadlineText(root.data, prefix)

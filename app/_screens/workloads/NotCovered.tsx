@@ -1,15 +1,12 @@
 'use client'
 
-import { ApiProblem } from '@/app/_client/apiProblem'
+import type { ApiProblem } from '@/app/_client/apiProblem'
 import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { MIN_SPAN_MS } from '@/app/_client/urlState'
 import { useUrlState } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { UnknownState } from '@/app/_ui/States'
-
-export const isNotCovered = (error: unknown): error is ApiProblem =>
-  error instanceof ApiProblem && error.code === 'NOT_COVERED'
 
 /** Explains that the selected time is not recorded, and offers the nearest recorded range. */
 export function NotCovered({ problem }: { problem: ApiProblem }) {

@@ -2,6 +2,7 @@
 
 import type { UseQueryResult } from '@tanstack/react-query'
 import { useMemo } from 'react'
+import { isNotCovered } from '@/app/_client/apiProblem'
 import { formatCount, formatDuration, plural } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { useRange } from '@/app/_client/range'
@@ -12,7 +13,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState, StaleNote } from '@/app/_ui/States'
 import type { WorkloadsResponse } from '@/lib/contract'
 import { workloadHref } from '@/lib/contract/plain'
-import { isNotCovered, NotCovered } from './NotCovered'
+import { NotCovered } from './NotCovered'
 import { groupTitles, type ListRow, prepareListRows, rowRank } from './prepareList'
 import { workloadColumns } from './workloadColumns'
 

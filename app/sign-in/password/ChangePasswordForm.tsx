@@ -3,9 +3,10 @@
 import { useMutation } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { request } from '@/app/_client/api'
-import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
-import { errorForField, FieldError, FormField } from '@/app/_ui/FormParts'
+import { errorForField, FieldError } from '@/app/_ui/FormParts'
+import { TextField } from '@/app/_ui/TextField'
 import { withBasePath } from '@/lib/core/basePath'
 
 export function ChangePasswordForm() {
@@ -15,8 +16,7 @@ export function ChangePasswordForm() {
     mutationFn: () => request('changePassword', { body: { current, password } }),
     onSuccess: () => window.location.replace(withBasePath('/')),
   })
-  const problem = change.error instanceof ApiProblem ? change.error : null
-  const errorOf = (field: string) => errorForField(problem, field)
+  const errorOf = (field: string) => errorForField(change.error, field)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     change.mutate()
@@ -24,28 +24,25 @@ export function ChangePasswordForm() {
   return (
     <form className="form" onSubmit={submit}>
       <h1>Change your password</h1>
-      <FormField label="Current password" error={errorOf('current')}>
-        <input
-          className="text-field"
-          type="password"
-          autoComplete="current-password"
-          required
-          aria-invalid={errorOf('current') !== null}
-          value={current}
-          onChange={(event) => setCurrent(event.target.value)}
-        />
-      </FormField>
-      <FormField label="New password" hint="At least 12 characters" error={errorOf('password')}>
-        <input
-          className="text-field"
-          type="password"
-          autoComplete="new-password"
-          required
-          aria-invalid={errorOf('password') !== null}
-          value={password}
-          onChange={(event) => setPassword(event.target.value)}
-        />
-      </FormField>
+      <TextField
+        label="Current password"
+        error={errorOf('current')}
+        type="password"
+        autoComplete="current-password"
+        required
+        value={current}
+        onText={setCurrent}
+      />
+      <TextField
+        label="New password"
+        hint="At least 12 characters"
+        error={errorOf('password')}
+        type="password"
+        autoComplete="new-password"
+        required
+        value={password}
+        onText={setPassword}
+      />
       {change.isError && errorOf('current') === null && errorOf('password') === null && (
         <FieldError>{problemMessage(change.error)}</FieldError>
       )}

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { ApiProblem } from '@/app/_client/apiProblem'
 import {
   channelFilterText,
   channelState,
@@ -98,7 +99,7 @@ describe('the channel form', () => {
   })
 
   it('shows an error at its field and at the parents of that field', () => {
-    const problem = { parameter: 'target.url', detail: 'no' }
+    const problem = new ApiProblem({ status: 400, code: 'BAD_REQUEST', parameter: 'target.url', detail: 'no' })
     expect(['target.url', 'target', 'name', 'target.u'].map((field) => errorForField(problem, field))).toEqual([
       'no',
       'no',

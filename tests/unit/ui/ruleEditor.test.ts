@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { ApiProblem } from '@/app/_client/apiProblem'
 import { defaultName } from '@/app/_screens/alerts/rules/defaultName'
 import { newRule, newRuleFrom, suggestedThreshold } from '@/app/_screens/alerts/rules/draft'
 import { matchingChannels } from '@/app/_screens/alerts/rules/matchingChannels'
@@ -98,7 +99,7 @@ describe('the rule editor', () => {
     [{ parameter: 'thresholds.0.value', detail: 'Too large.' }, 'thresholds', 'Too large.'],
     [{ parameter: 'name', detail: 'name: give a name' }, 'labels', null],
   ])('shows a server error at its field: %j', (problem, field, expected) => {
-    expect(errorForField(problem, field)).toBe(expected)
+    expect(errorForField(new ApiProblem({ status: 400, code: 'BAD_REQUEST', ...problem }), field)).toBe(expected)
   })
 })
 

@@ -6,12 +6,12 @@ import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
-import { TextField } from '@/app/_screens/TextField'
 import { Button } from '@/app/_ui/Button'
 import { errorForField, FieldError, FormField, FormGroup } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
 import { SidePanel } from '@/app/_ui/SidePanel'
 import { Status } from '@/app/_ui/StatusMark'
+import { TextField } from '@/app/_ui/TextField'
 import { type Channel, severities } from '@/lib/contract/plain'
 import { MatcherFields } from '../MatcherFields'
 import { channelState, deliveryProblemText, lastSentText } from './channelColumns'
@@ -64,7 +64,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
   const denialReason = useDenialReason('changeChannel')
   const readOnly = denialReason !== null || (channel?.readOnly ?? false)
   const problem = save.error instanceof ApiProblem ? save.error : null
-  const errorOf = (field: string) => errorForField(problem, field)
+  const errorOf = (field: string) => errorForField(save.error, field)
   const formError =
     remove.error ?? (save.error !== null && !inlineErrorFields.test(problem?.parameter ?? '') ? save.error : null)
   const submit = (event: FormEvent) => {

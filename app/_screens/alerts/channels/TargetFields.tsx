@@ -1,6 +1,6 @@
-import { TextField } from '@/app/_screens/TextField'
 import { FormGroup } from '@/app/_ui/FormParts'
 import { Select } from '@/app/_ui/Select'
+import { TextField } from '@/app/_ui/TextField'
 import type { ChannelField, ChannelKind } from '@/lib/contract'
 import { channelKindNames, fieldsOf } from '@/lib/contract/plain'
 import { type ChannelDraft, channelKindLabel } from './channelDraft'

@@ -5,7 +5,6 @@ import { Chart } from '@/app/_charts/Chart'
 import { ChartScope } from '@/app/_charts/ChartScope'
 import { leaderMarks } from '@/app/_charts/prepareMarks'
 import { useStableValue } from '@/app/_charts/useStableValue'
-import { ApiProblem } from '@/app/_client/apiProblem'
 import { useBacktest, useCluster, useLeaderChanges } from '@/app/_client/queries'
 import { useClock } from '@/app/_client/range'
 import { backfilledSinceMs } from '@/app/_client/urlState'
@@ -61,7 +60,7 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onExpressionError, 
   useEffect(() => {
     if (result !== undefined && result.unit !== unit) onUnit(result.unit)
   }, [result, unit, onUnit])
-  const expressionError = errorForField(query.error instanceof ApiProblem ? query.error : null, 'measure.expr')
+  const expressionError = errorForField(query.error, 'measure.expr')
   useEffect(() => onExpressionError(expressionError), [expressionError, onExpressionError])
   const summary = result === undefined ? null : backtestSummary(result, lookback)
   const isStale = query.isFetching || query.isError

@@ -2,10 +2,10 @@
 
 import { useState } from 'react'
 import { useClusters } from '@/app/_client/queries'
-import { TextField } from '@/app/_screens/TextField'
 import { FormField } from '@/app/_ui/FormParts'
 import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
+import { TextField } from '@/app/_ui/TextField'
 import { listOf, pairsOf, pairsText } from './draft'
 import type { FieldProps } from './fields'
 

@@ -3,7 +3,7 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { useDeferredValue, useState } from 'react'
 import { request } from '@/app/_client/api'
-import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { goTo } from '@/app/_client/navigation'
 import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
@@ -43,8 +43,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
   const denialReason = useDenialReason('changeAlertRule')
   const readOnly = denialReason !== null || (rule?.readOnly ?? false)
   const changed = rule === null || !isSame(draft, original)
-  const problem = saving.error instanceof ApiProblem ? saving.error : null
-  const errorOf = (field: string) => errorForField(problem, field)
+  const errorOf = (field: string) => errorForField(saving.error, field)
   const hasInlineError = inlineErrorFields.some((field) => errorOf(field) !== null)
   const fieldProps = { draft, change, readOnly, errorOf }
   const named = draft.name.trim() === '' ? { ...draft, name: defaultName(draft.measure, otherNames) } : draft

@@ -5,11 +5,11 @@ import { type FormEvent, useState } from 'react'
 import { request } from '@/app/_client/api'
 import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
 import { useDenialReason, useSession } from '@/app/_client/session'
-import { TextField } from '@/app/_screens/TextField'
 import { Button } from '@/app/_ui/Button'
 import { errorForField, FieldError, FormField, FormGroup } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
 import { SidePanel } from '@/app/_ui/SidePanel'
+import { TextField } from '@/app/_ui/TextField'
 import type { Silence } from '@/lib/contract'
 import { MatcherFields } from '../MatcherFields'
 import {
@@ -58,10 +58,9 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
   })
   const end = useMutation({ mutationFn: (id: string) => request('deleteSilence', { id }), onSuccess: done })
   const problem = save.error instanceof ApiProblem ? save.error : null
-  const errorOf = (field: string) => errorForField(problem, field)
+  const errorOf = (field: string) => errorForField(save.error, field)
   const formError = [save.error, end.error].find(
-    (error) =>
-      error !== null && !fields.some((field) => errorForField(error instanceof ApiProblem ? error : null, field)),
+    (error) => error !== null && !fields.some((field) => errorForField(error, field)),
   )
   const isExpired = silence?.state === 'expired'
   const submit = (event: FormEvent) => {

@@ -1,6 +1,6 @@
 'use client'
 
-import { ApiProblem } from '@/app/_client/apiProblem'
+import { isNotCovered } from '@/app/_client/apiProblem'
 import { formatKeyVersion } from '@/app/_client/format'
 import { keyText } from '@/app/_client/keyName'
 import { useChanges, useDiff } from '@/app/_client/queries'
@@ -181,7 +181,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
 
 /** The previous version may fall in a gap. That is shown as missing history, not as a failure. */
 function renderDiffError(error: unknown, onRetry: () => void) {
-  if (error instanceof ApiProblem && error.code === 'NOT_COVERED')
+  if (isNotCovered(error))
     return <UnknownState title="The previous version is not recorded">{error.detail}</UnknownState>
   return <FailedState title="The two versions could not be compared" error={error} onRetry={onRetry} />
 }

@@ -1,7 +1,7 @@
 'use client'
 
 import { useMemo, useState } from 'react'
-import { ApiProblem } from '@/app/_client/apiProblem'
+import { isNotCovered } from '@/app/_client/apiProblem'
 import { plural } from '@/app/_client/format'
 import { useBlame, useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -44,7 +44,7 @@ export function BlameView({ cluster, named, version, foldUnimportant }: BlameVie
     return <EmptyState title="The key was deleted here">Choose the previous version to see its lines.</EmptyState>
   if (blame === undefined) {
     if (!query.isError) return <LoadingState />
-    if (query.error instanceof ApiProblem && query.error.code === 'NOT_COVERED')
+    if (isNotCovered(query.error))
       return <UnknownState title="This version is in a recording gap">{query.error.detail}</UnknownState>
     return <FailedState title="Blame could not be loaded" error={query.error} onRetry={() => void query.refetch()} />
   }

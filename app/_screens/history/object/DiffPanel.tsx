@@ -1,7 +1,7 @@
 'use client'
 
 import { useMemo } from 'react'
-import { ApiProblem } from '@/app/_client/apiProblem'
+import { isNotCovered } from '@/app/_client/apiProblem'
 import { copyText } from '@/app/_client/copyText'
 import { formatBytes, plural } from '@/app/_client/format'
 import { useUrlParam } from '@/app/_client/useUrlState'
@@ -126,7 +126,7 @@ export function DiffPanel({ cluster, named, versions, selection, seeking }: Diff
 }
 
 function renderDiffError(error: unknown, onRetry: () => void) {
-  if (error instanceof ApiProblem && error.code === 'NOT_COVERED')
+  if (isNotCovered(error))
     return <UnknownState title="One of the versions is in a recording gap">{error.detail}</UnknownState>
   return <FailedState title="The two versions could not be compared" error={error} onRetry={onRetry} />
 }

@@ -3,16 +3,16 @@
 import { useMutation } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { request } from '@/app/_client/api'
-import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { useClusters } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
-import { TextField } from '@/app/_screens/TextField'
 import { Button } from '@/app/_ui/Button'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { errorForField, FieldError } from '@/app/_ui/FormParts'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { UnknownState } from '@/app/_ui/States'
+import { TextField } from '@/app/_ui/TextField'
 import type { ConnectionInput } from '@/lib/contract'
 import { ConnectionOutcome } from './ConnectionOutcome'
 import './connect.css'
@@ -36,8 +36,7 @@ export function ConnectScreen() {
   const [draft, setDraft] = useState(empty)
   const check = useMutation({ mutationFn: (body: ConnectionInput) => request('checkConnection', { body }) })
   const watched = (useClusters().data ?? []).filter(({ state }) => state !== 'archived')
-  const problem = check.error instanceof ApiProblem ? check.error : null
-  const isFormError = check.error !== null && !fields.some(({ name }) => errorForField(problem, name) !== null)
+  const isFormError = check.error !== null && !fields.some(({ name }) => errorForField(check.error, name) !== null)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     check.mutate(draft)
@@ -63,7 +62,7 @@ export function ConnectScreen() {
                 key={name}
                 label={label}
                 hint={hint}
-                error={errorForField(problem, name)}
+                error={errorForField(check.error, name)}
                 type={name === 'password' ? 'password' : 'text'}
                 autoComplete="off"
                 autoCapitalize="none"

@@ -1,12 +1,12 @@
-import { TextField } from '@/app/_screens/TextField'
 import { FormGroup } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
+import { TextField } from '@/app/_ui/TextField'
 import type { GrantDraft } from './grantDraft'
 
 interface GrantFieldsProps {
   readonly draft: GrantDraft
   readonly onChange: (part: Partial<GrantDraft>) => void
-  readonly wrong: (field: string) => string | null
+  readonly errorOf: (field: string) => string | null
   /** Offers the sender role, which allows a token only to send audit events and etcd's log. */
   readonly maySend?: boolean
 }
@@ -25,10 +25,10 @@ const hints = {
   sender: "Can only send audit events and etcd's log",
 } as const
 
-export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFieldsProps) {
+export function GrantFields({ draft, onChange, errorOf, maySend = false }: GrantFieldsProps) {
   return (
     <>
-      <FormGroup label="Role" hint={hints[draft.role]} error={wrong('role')}>
+      <FormGroup label="Role" hint={hints[draft.role]} error={errorOf('role')}>
         <Segmented
           label="Role"
           value={draft.role}
@@ -39,7 +39,7 @@ export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFi
       <TextField
         label="Only these clusters"
         hint="Leave empty for all clusters"
-        error={wrong('clusters')}
+        error={errorOf('clusters')}
         className="text-field mono"
         value={draft.clusters}
         onText={(text) => onChange({ clusters: text })}
@@ -47,7 +47,7 @@ export function GrantFields({ draft, onChange, wrong, maySend = false }: GrantFi
       <TextField
         label="Only these namespaces"
         hint="Leave empty for all namespaces and cluster-scoped objects"
-        error={wrong('namespaces')}
+        error={errorOf('namespaces')}
         className="text-field mono"
         value={draft.namespaces}
         onText={(text) => onChange({ namespaces: text })}

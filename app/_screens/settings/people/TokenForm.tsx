@@ -3,11 +3,11 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { request } from '@/app/_client/api'
-import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
-import { TextField } from '@/app/_screens/TextField'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
 import { errorForField, FieldError } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
+import { TextField } from '@/app/_ui/TextField'
 import { GrantFields } from './GrantFields'
 import { grantOfDraft, newGrant } from './grantDraft'
 import { OneTimeSecret } from './OneTimeSecret'
@@ -24,8 +24,7 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
     mutationFn: () => request('createToken', { body: { name, expiresAt: expiry, ...grantOfDraft(grant) } }),
     onSuccess: () => client.invalidateQueries({ queryKey: ['access'] }),
   })
-  const problem = create.error instanceof ApiProblem ? create.error : null
-  const wrong = (field: string) => errorForField(problem, field)
+  const errorOf = (field: string) => errorForField(create.error, field)
   const submit = (event: FormEvent) => {
     event.preventDefault()
     create.mutate()
@@ -52,20 +51,20 @@ export function TokenForm({ onClose }: { onClose: () => void }) {
       <form id="token-form" onSubmit={submit}>
         <fieldset className="form" disabled={create.isSuccess}>
           <legend className="visually-hidden">The token</legend>
-          {create.isError && !fields.some((field) => wrong(field) !== null) && (
+          {create.isError && !fields.some((field) => errorOf(field) !== null) && (
             <FieldError>{problemMessage(create.error)}</FieldError>
           )}
-          <TextField label="Description" error={wrong('name')} maxLength={120} value={name} onText={setName} />
+          <TextField label="Description" error={errorOf('name')} maxLength={120} value={name} onText={setName} />
           <GrantFields
             draft={grant}
             onChange={(part) => setGrant((before) => ({ ...before, ...part }))}
-            wrong={wrong}
+            errorOf={errorOf}
             maySend
           />
           <TextField
             label="Expires"
             hint="such as 90d, a date, or never"
-            error={wrong('expiresAt')}
+            error={errorOf('expiresAt')}
             value={expiry}
             onText={setExpiry}
           />

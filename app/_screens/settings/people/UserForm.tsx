@@ -3,12 +3,12 @@
 import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { type FormEvent, useState } from 'react'
 import { request } from '@/app/_client/api'
-import { ApiProblem, problemMessage } from '@/app/_client/apiProblem'
+import { problemMessage } from '@/app/_client/apiProblem'
 import { formatTimestamp, plural } from '@/app/_client/format'
-import { TextField } from '@/app/_screens/TextField'
 import { Button } from '@/app/_ui/Button'
 import { errorForField, FieldError } from '@/app/_ui/FormParts'
 import { SidePanel } from '@/app/_ui/SidePanel'
+import { TextField } from '@/app/_ui/TextField'
 import type { User } from '@/lib/contract'
 import { withBasePath } from '@/lib/core/basePath'
 import { GrantFields } from './GrantFields'
@@ -55,11 +55,10 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
       onClose()
     },
   })
-  const problem = save.error instanceof ApiProblem ? save.error : null
-  const wrong = (field: string) => errorForField(problem, field)
+  const errorOf = (field: string) => errorForField(save.error, field)
   const formError =
     [invite.error, endSessions.error, remove.error].find((error) => error !== null) ??
-    (save.error !== null && !fields.some((field) => wrong(field) !== null) ? save.error : null)
+    (save.error !== null && !fields.some((field) => errorOf(field) !== null) ? save.error : null)
   // The form stays open after creation, because it shows the link for setting a password.
   const isCreated = user === null && save.isSuccess
   const isLocal = user === null || user.source === 'local'
@@ -101,13 +100,13 @@ export function UserForm({ user, nowMs, onClose }: UserFormProps) {
           <TextField
             label="Name"
             hint="or email address"
-            error={wrong('name')}
+            error={errorOf('name')}
             autoCapitalize="none"
             spellCheck={false}
             value={name}
             onText={setName}
           />
-          <GrantFields draft={grant} onChange={(part) => setGrant((old) => ({ ...old, ...part }))} wrong={wrong} />
+          <GrantFields draft={grant} onChange={(part) => setGrant((old) => ({ ...old, ...part }))} errorOf={errorOf} />
         </fieldset>
       </form>
       {user !== null && (

@@ -1,5 +1,5 @@
 import type { ComponentProps } from 'react'
-import { FormField, type FormFieldProps } from '@/app/_ui/FormParts'
+import { FormField, type FormFieldProps } from './FormParts'
 
 type TextFieldProps = Omit<FormFieldProps, 'children'> & Omit<ComponentProps<'input'>, 'onChange'>
 
