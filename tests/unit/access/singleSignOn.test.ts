@@ -121,7 +121,7 @@ describe('Google', () => {
     }
   })
 
-  it('takes the domain from hd, which a personal account with a company address lacks', () => {
+  it('takes the domain from the hd claim, so a personal account with a company address has no domain', () => {
     const domainOf = (claims: object) => identityOfClaims([{ ...claims }], { issuer, groupsClaim: 'groups' }).domain
     expect(domainOf(verified('eve@example.com'))).toBe(null)
     expect(domainOf({ ...verified('ada@example.org'), hd: 'example.com' })).toBe('example.com')
@@ -169,12 +169,12 @@ describe('Entra ID', () => {
     }
   })
 
-  it('uses app roles despite an overage', async () => {
+  it('uses app roles even if the user has too many groups to fit in the token', async () => {
     const { signIn } = await setUp(shape, { ETCDSCOPE_OIDC_GROUPS_CLAIM: 'roles' }, restrictedThenAll)
     expect(await signIn({ ...overage, roles: ['platform'] })).toBe('admin')
   })
 
-  it('accepts an email address only with xms_edov', async () => {
+  it('accepts an email address only if the xms_edov claim marks its domain as verified', async () => {
     const { signIn } = await setUp(shape, {}, '[{ domain: example.com, role: editor }]')
     expect(await signIn({ email: 'ada@example.com', preferred_username: 'ada@example.com' })).toBe(denied)
     expect(await signIn({ email: 'ada@example.com', xms_edov: true })).toBe('editor')
@@ -202,7 +202,7 @@ it.each([
 })
 
 describe('a missing claim', () => {
-  it('does not lift a restriction, while an empty list matches "*"', async () => {
+  it('does not match "*" if an earlier entry is more restricted, but an empty group list does', async () => {
     const { signIn } = await setUp({}, {}, restrictedThenAll)
     expect(await signIn({})).toBe(denied)
     expect(await signIn({ groups: [] })).toBe('viewer')
@@ -214,14 +214,14 @@ describe('a missing claim', () => {
     expect(log).toEqual([expect.stringContaining('ada has the role viewer, but the claim "groups" is missing')])
   })
 
-  it('is assumed for an unverified email address', async () => {
+  it('includes the case of an unverified email address', async () => {
     const groups = `[{ email: temp@example.com, role: viewer, clusters: [a] }, { group: '*', role: viewer }]`
     const { signIn } = await setUp({}, {}, groups)
     expect(await signIn({ email: 'other@example.com' })).toBe(denied)
     expect(await signIn(verified('other@example.com'))).toBe('viewer')
   })
 
-  it('is assumed for a header that the proxy did not send', async () => {
+  it('includes the case of a header that the proxy did not send', async () => {
     const groups = `[{ email: ada@example.com, role: admin }, ${restrictedThenAll.slice(1)}`
     const access = `{ proxyIdentity: { userHeader: U, groupsHeader: G, emailHeader: E }, groups: ${groups} }`
     const { callerOf } = accessOf({ ETCDSCOPE_TRUSTED_PROXIES: '127.0.0.1' }, access)

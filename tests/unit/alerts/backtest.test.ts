@@ -39,7 +39,7 @@ const historyWithSize = (value: (m: number) => number | null) =>
   new FakeHistory().gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels('a'), value)
 
 describe('backtest', () => {
-  test('has no value instead of 0 before the recording', async () => {
+  test('returns null, not 0, for times before recording started', async () => {
     const record = new FakeHistory()
     Object.assign(record.record.clusters[0].epochs[0], { startedMs: atMinute(2) })
     const rule = { ...sizeRule, measure: { kind: 'state', state: 'leader-changes', windowMs: minute } }
@@ -47,7 +47,7 @@ describe('backtest', () => {
     expect(series?.[0]?.points.map(([, value]) => value)).toEqual([null, null, 0, 0])
   })
 
-  test('counts the firings beyond those that it lists', async () => {
+  test('counts all firings, although it lists only 5,000', async () => {
     const record = new FakeHistory()
     for (let member = 0; member < 170; member++) {
       record.gauge('etcd_mvcc_db_total_size_in_bytes', memberLabels(`m${member}`), (m) => (m % 2 === 1 ? 11 : 1))

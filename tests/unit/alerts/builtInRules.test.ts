@@ -622,7 +622,7 @@ describe('built-in rules', () => {
       expect(Object.keys(rule.annotations)).toEqual(['summary', 'description', 'runbook'])
     }
     expect(new Set(builtInRules.map((rule) => rule.name)).size).toBe(builtInRules.length)
-    // query/situations.test.ts and query/incidents/incidents.test.ts run these.
+    // These rules are tested in query/situations.test.ts and query/incidents/incidents.test.ts.
     const elsewhere = [...problemRules.map(({ rule }) => rule.name), 'etcdIncident']
     expect([...Object.keys(cases), ...elsewhere, 'etcdscopeWatchdog'].sort()).toEqual(
       builtInRules.map((rule) => rule.name).sort(),
@@ -652,7 +652,7 @@ describe('built-in rules', () => {
     { calls: 1, firings: [] },
     { calls: 2, firings: [] },
     { calls: 6, firings: ['critical 31', 'warning 31'] },
-  ])('a method whose $calls calls in 5 minutes all fail gives the firings $firings', async ({ calls, firings }) => {
+  ])('a method with $calls calls in 5 minutes, all failed, fires $firings', async ({ calls, firings }) => {
     // This is how etcd counts a HashKV request that it denies to a non-root user.
     const labels = { ...grpc('Unknown'), grpc_service: 'etcdserverpb.Maintenance', grpc_method: 'HashKV' }
     const denied = (r: FakeHistory) =>

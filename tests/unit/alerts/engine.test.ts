@@ -112,7 +112,7 @@ describe('the engine', () => {
     expect((await h.record.reader.alertEngine()).owner).toBe('two')
   })
 
-  it('evaluates a cluster that only it is configured for, while another engine coordinates', async () => {
+  it('evaluates a cluster that is missing from the configuration of the coordinating engine', async () => {
     const h = await engineHarness()
     h.start({ clusters: ['prod'] })
     await h.clock.advance(100)
@@ -280,7 +280,7 @@ describe('a cluster that is removed from the configuration', () => {
   })
 })
 
-it('fires pending alerts although a cycle over many clusters is longer than an outage', async () => {
+it('fires pending alerts even if a cycle over many clusters takes much longer than the interval', async () => {
   const clusters = Array.from({ length: 20 }, (_, at) => `c${at}`)
   const harness = await engineHarness(clusters)
   harness.readMs = 1_900

@@ -233,7 +233,7 @@ describe('job and instance', () => {
     ['absent(go_threads{job="prod"})', 1, ['go_threads']],
     ['absent(up{job="staging"})', 0, []],
     ['up{job="etcd"} == 0', 1, []],
-  ])('fires %s %d times for the cluster prod', async (expr, totalFirings, metricsWithoutData) => {
+  ])('the expression %s fires %d times for the cluster prod', async (expr, totalFirings, metricsWithoutData) => {
     const reader = new FakeHistory(10).gauge('up', memberLabels('a'), () => 0).reader()
     const range = { fromMs: atMinute(1), toMs: atMinute(9), intervalMs: 60_000 }
     const options = { reader, cluster, ...range, series: false, thresholds: [], elapsedMs: () => 0 }

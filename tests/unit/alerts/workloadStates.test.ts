@@ -61,7 +61,7 @@ it('reports a rollout that had already failed when the recording began', async (
   expect(read({ nowMs, series: () => [] })).toMatchObject([{ labels, value: 1 }])
 })
 
-it('counts an unready node in live mode even if a fast clock dated the change later', async () => {
+it('counts an unready node in a live evaluation even if a fast clock put the change in the future', async () => {
   const ahead = await openWorkloadDatabase()
   onTestFinished(() => ahead.close())
   await ahead.append([

@@ -82,7 +82,7 @@ describe('pushed lines', () => {
     expect([response.status, await response.text()]).toEqual([400, expect.stringContaining(cause)])
   })
 
-  it('lose the keys that are outside the scope', async () => {
+  it('are stored without the keys that are outside the recording scope', async () => {
     await serve({ include: ['/team/'], exclude: [], namespaces: [], excludeNamespaces: [] })
     await push('a', [slowReadLine(startMs, '/team/a/', 2e6), slowReadLine(startMs + 1_000, '/other/a/', 1e6)])
     expect((await get('logRequests')).byPrefix.map(({ prefixes }) => prefixes)).toEqual([['/team/a/'], []])
@@ -103,7 +103,7 @@ it('pages through the lines and reports the dropped ones', async () => {
   expect([first.dropped, second.nextCursor, (await get('logLines', { member: 'b' })).dropped]).toEqual([5, null, 0])
 })
 
-it('counts each expensive request of a real log once, and leaves out its victims', async () => {
+it('counts each expensive request in a real log once, and counts the requests it delayed separately', async () => {
   await serve()
   await push('m1', recordedLog('3.5-lists'))
   // The log has 12 large reads of three lines each and 5 large transactions (`expensive`), and 3 small requests
@@ -144,8 +144,8 @@ it('hides the keys and clients of other namespaces from a limited caller', async
   expect(JSON.stringify([lines, requests, stops, sources])).not.toMatch(/bank|10\.0\.0\.[23]/)
 })
 
-describe('the stops of members', () => {
-  it.each(['3.5', '3.4-capnslog'])('are told apart in a real log of etcd %s', async (format) => {
+describe('member stops', () => {
+  it.each(['3.5', '3.4-capnslog'])('are classified by cause in a real log of etcd %s', async (format) => {
     await serve()
     for (const member of ['m0', 'm1', 'm2']) await push(member, recordedLog(`${format}-${member}`))
     const { items } = await get('logStops')
@@ -159,7 +159,7 @@ describe('the stops of members', () => {
     expect(items.at(-1).lines.at(-1).message).toBe('SIGABRT: abort')
   })
 
-  it('include a restart and an outage that have no logged end', async () => {
+  it('include a restart and an outage for which the log has no shutdown message', async () => {
     const { writer, cluster } = await serve()
     const start = (afterMs: number) => [
       zapLine(startMs + afterMs - 1, 'Running: '),

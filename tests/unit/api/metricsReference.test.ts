@@ -12,7 +12,10 @@ import { notifyFixture } from '../alerts/notify/notifyFixture'
 import { member } from '../ui/membersFixtures'
 import { callRoute } from './routes'
 
-/** Serves a database with a live cluster, an alert and a channel. Returns every exported metric family, including those that have no samples. */
+/**
+ * Serves a database with a live cluster, an alert and a channel. Returns every exported metric family, including those
+ * that have no samples.
+ */
 async function serveMetrics() {
   const { reader, operator, databaseUrl, alert } = await notifyFixture()
   const writer = await openWriter({ databaseUrl, clock: systemClock })

@@ -36,7 +36,7 @@ describe('ObjectStream', () => {
     expect(objects.accept(line('ADDED', 105))).toMatchObject({ version: 1n, createRevision: 105n })
   })
 
-  it('keeps the frontier below the newest revision, which may have more events', () => {
+  it('does not count the newest revision as complete before a bookmark, because more events may follow', () => {
     const objects = stream()
     objects.accept(line('DELETED', 110, 'a'))
     expect(objects.frontier).toBe(109n)

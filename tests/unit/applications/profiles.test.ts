@@ -172,7 +172,7 @@ it('counts the instances of a service over time', async () => {
 it.each([
   ['one lock', () => 'hot'],
   ['a lock for each order', (at) => `order-${at}`],
-])('keeps %s from flooding the history, without hiding a quiet lock', async (_, nameOf) => {
+])('keeps %s from flooding the history, and still shows a rarely used lock', async (_, nameOf) => {
   const acquireAndRelease = (name, lease) => [
     [`/locks/${name}/${lease.toString(16)}`, '', lease],
     [`/locks/${name}/${lease.toString(16)}`, null],

@@ -121,7 +121,7 @@ it("sends the token, and passes on the server's denial", async () => {
   expect(server.requests[0]?.headers.authorization).toBe('Bearer esc_1')
 })
 
-it('rejects a token without a server, which would restrict nothing', async () => {
+it('rejects a token without a server URL, because only a server enforces the permissions of a token', async () => {
   const { code, err } = await runCli(['mcp'], { env: { ETCDSCOPE_TOKEN: 'esc_1' } })
   expect([code, err]).toEqual([2, expect.stringContaining('Set ETCDSCOPE_URL')])
 })

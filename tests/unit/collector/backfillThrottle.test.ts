@@ -45,7 +45,7 @@ describe('backfill throttle', () => {
     expect(reported.slice(0, 3)).toEqual([null, { latencyMs: 300, usualMs: 2 }, null])
   })
 
-  it('works a quarter of the time if etcd stays slow, and logs once', async () => {
+  it('keeps backfilling a quarter of the time if etcd stays slow, and logs once', async () => {
     expect(await backfill(() => 300)).toMatchObject({
       pausedMs: 27_000,
       log: ['throttling the backfill: etcd read latency is 300 ms (baseline 2 ms)'],

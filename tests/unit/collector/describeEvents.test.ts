@@ -45,7 +45,7 @@ it.each([
     ],
     [5, 4.5, 4, 3, 1],
   ],
-])('dates the other changes of a backfill correctly at any batch size, despite %s', async (_, objects, daysAgo) => {
+])('dates unaffected backfilled changes correctly at any batch size, despite %s', async (_, objects, daysAgo) => {
   const events = objects.map(
     (object, i): KeyEvent => ({
       type: 'put',

@@ -24,7 +24,7 @@ describe('transactionsOf', () => {
     expect([...transactionsOf(one)]).toEqual([one])
   })
 
-  it('turns progress into a transaction without events', () => {
+  it('turns a progress notification into a transaction without events', () => {
     expect([...transactionsOf(delivery([], 7))].map((t) => [t.events.length, t.through])).toEqual([[0, 7n]])
   })
 

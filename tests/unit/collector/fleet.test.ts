@@ -147,7 +147,7 @@ describe('an overloaded collector', () => {
   it.each([
     [1, true],
     [2, false],
-  ])('with a slowdown of %i, blames members for responses that take 8 s: %s', async (slowdown, isBlamed) => {
+  ])('with a slowdown of %i, counts responses that take 8 s as member failures: %s', async (slowdown, isBlamed) => {
     const { world, stored, collector } = await watching()
     collector.slowdown = slowdown
     for (const id of 'abc') for (const delays of [world.delaysMs, world.readLatenciesMs]) delays.set(urlOf(id), 8_000)

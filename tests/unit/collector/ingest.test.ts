@@ -71,7 +71,7 @@ it('derives the same workloads from the batch in memory as from the database', a
   expect(derivedRows(live.database.databaseUrl)).toEqual(derivedRows(later.database.databaseUrl))
 })
 
-it('writes the cluster status before a large batch that came first', async () => {
+it('writes the cluster status without waiting for a large batch that was submitted earlier', async () => {
   const { database, ingest, target } = await follow()
   const finished: string[] = []
   const status = { state: 'live', document: {}, atMs: 1 }

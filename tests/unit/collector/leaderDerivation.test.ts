@@ -183,7 +183,7 @@ const sequences: { name: string; polls: string[]; changes: string[] }[] = [
     changes: ['a>b t6 1005ms 1e inconclusive'],
   },
   {
-    name: 'a silent old leader delays the change by only a few seconds',
+    name: 'an unresponsive old leader delays the report of the change by only a few seconds',
     polls: ['0 a:5>a b:5>a', '1000 a:? b:6>b', '3000 a:? b:6>b', '6100 a:? b:6>b'],
     changes: ['a>b t6 1005ms 1e inconclusive'],
   },
@@ -274,7 +274,7 @@ const sequences: { name: string; polls: string[]; changes: string[] }[] = [
     changes: [],
   },
   {
-    name: 'an unreachable leader that followers report leads until one election timeout ago',
+    name: 'an unreachable leader counts as leading until one election timeout before followers last reported it',
     polls: ['0 a:5>a b:5>a c:5>a', '8000 a:x b:5>a c:5>a', '16000 a:x b:5>a c:5>a', '17000 a:x b:6>b c:6>b'],
     changes: ['a>b t6 11005ms 1e inconclusive'],
   },

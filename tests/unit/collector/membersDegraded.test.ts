@@ -62,7 +62,7 @@ it('tolerates one failed read, and marks a member as degraded after the second',
   expect(new Set(values(readFailuresMetric, 'c'))).toEqual(new Set([0]))
 })
 
-it('does not count the distance to a member as slowness', async () => {
+it('does not mark a member as degraded because of network latency alone', async () => {
   const world = threeMembers()
   world.delaysMs.set(urlOf('c'), 300)
   world.readLatenciesMs.set(urlOf('c'), 350)
@@ -112,7 +112,7 @@ it('reports no latency for a member that is blocked by defragmentation', async (
   }
 })
 
-it('gives a member without a leader that role, and not the role of a follower', async () => {
+it('gives a member without a leader the role "no leader" instead of "follower"', async () => {
   const { world, members } = await watching()
   world.statuses.set(urlOf('b'), statusOf('b', null))
   world.statuses.delete(urlOf('c'))

@@ -88,7 +88,7 @@ it.each([
   expect(await settled()).toBe(expected)
 })
 
-it('takes no evidence from a wiped member that kept its member ID', async () => {
+it('does not count a wiped member as healthy or toward quorum, although it kept its member ID', async () => {
   const { world, settled, reportPeers } = watching('abc')
   reportPeers('c', {})
   await settled()
@@ -130,7 +130,7 @@ it.each([
   { frozen: 'c', expected: 'available, healthy healthy unknown' },
   { frozen: 'abc', expected: 'unknown, unknown unknown unknown' },
 ])(
-  'stops calling $frozen healthy 5 s after the last response, even with long timeouts',
+  'stops reporting the members $frozen as healthy 5 s after their last response, even with long timeouts',
   async ({ frozen, expected }) => {
     const { world, settled } = watching('abc')
     // This latency raises the timeout to its maximum of 10 s.

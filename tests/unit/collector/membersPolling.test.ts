@@ -103,7 +103,7 @@ describe('StatusPoller', () => {
     expect(observed.members.map((m) => m.name)).toEqual(['m-a', 'm-b', 'm-d'])
   })
 
-  it('marks the cluster unhealthy after two failed reads, and rotates the member', async () => {
+  it('marks the cluster unhealthy after two failed reads, and sends the reads to different members', async () => {
     const world = threeMembers()
     const poller = pollerOf(world, urlOf('a'), urlOf('b'), urlOf('c'))
     await poller.poll()

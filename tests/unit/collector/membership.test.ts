@@ -82,7 +82,7 @@ describe('Membership', () => {
     expect(configuredAt('proxy').endpoints).toEqual([url('proxy'), url('b')])
   })
 
-  it('does not call a load balancer outdated when a backend is removed', () => {
+  it('does not mark a load balancer endpoint as outdated when one of its backends is removed', () => {
     const membership = configuredAt('balancer')
     membership.observe('c', [member('b')], [response('b', 'balancer')])
     expect(membership).toMatchObject({ endpoints: [url('balancer')], outdated: [] })

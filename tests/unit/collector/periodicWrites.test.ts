@@ -34,7 +34,7 @@ describe('periodic writes', () => {
     await ended
   })
 
-  it('lets the clusters of a fleet take turns', async () => {
+  it('staggers the writes of the clusters in a fleet', async () => {
     const { clock, written, end, ended } = running(3, 2)
     await clock.advance(12_000)
     expect([...new Set(written)]).toEqual([0, 4_000, 10_000])
@@ -42,7 +42,7 @@ describe('periodic writes', () => {
     await ended
   })
 
-  it('runs immediately on `now`, and keeps its ticks', async () => {
+  it('runs immediately when `now` is called, without shifting the regular schedule', async () => {
     const { clock, written, periodicWrites, end, ended } = running()
     await clock.advance(500)
     periodicWrites.now()
@@ -52,7 +52,7 @@ describe('periodic writes', () => {
     await ended
   })
 
-  it('runs at most once per second on `soon`', async () => {
+  it('runs at most once per second when `soon` is called repeatedly', async () => {
     const { clock, written, periodicWrites, end, ended } = running()
     for (let ms = 0; ms < 2_000; ms += 100) {
       await clock.advance(100)

@@ -55,7 +55,7 @@ async function runSupervisorOnce(record: TestDatabase, given: Partial<RetentionO
     nowMs: () => startMs,
     sleep: async (ms: number) => {
       if (ms >= 4_000) abort.abort()
-      // The time of the next lease renewal never comes.
+      // The sleep before the next lease renewal never ends.
       else if (ms >= 1_000) await new Promise(() => {})
     },
   }
@@ -113,7 +113,7 @@ describe('retention in the collector', () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('does not revive a Settings policy that the file had replaced, once the cluster is removed from the file', async () => {
+  it('does not fall back to an older Settings policy when the cluster leaves the configuration file', async () => {
     const record = await hundredHours()
     const recordedAt = (atMs: number) => {
       const document = { hasFileRetention: true, since: new Date(atMs).toISOString() }

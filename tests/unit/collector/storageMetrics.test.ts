@@ -48,7 +48,7 @@ describe('requests to etcd', () => {
     expect(sampled(texts).map(requestsOf)).toEqual([null, null])
   })
 
-  it('have no errors before the first one, and unknown errors if the API server does not count them', () => {
+  it('have an error count of 0 until a request fails, or null if the API server does not count errors', () => {
     const errorsOf = (texts: string[]) => totalOf(sampled(texts)[1], 'etcd_request_errors_total')
     const failed = (resource: string) => `etcd_request_errors_total{operation="get",resource="${resource}"} 2\n`
     expect(errorsOf([first, later])).toBe(0)
@@ -81,7 +81,7 @@ describe('renamed metrics', () => {
 })
 
 describe('the database', () => {
-  it('has the size of its largest member, and shrinks 15 minutes after that member', () => {
+  it('has the largest size that any scrape reported in the last 15 minutes', () => {
     const sizes = sampled([900, ...Array(30).fill(500)].map(sized)).map(({ storage }) => storage?.dbSizeBytes)
     expect(sizes.slice(-2)).toEqual([900, 500])
   })

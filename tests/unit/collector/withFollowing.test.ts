@@ -39,7 +39,7 @@ async function read(items: AsyncIterable<WatchItem>) {
   return seen
 }
 
-it('attaches the following events to backfill deliveries, and passes live events through', async () => {
+it('attaches the events that come next to each backfill delivery, and passes live events through', async () => {
   async function* items() {
     yield delivery(1, 100)
     yield delivery(101, 200)

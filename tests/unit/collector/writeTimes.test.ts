@@ -81,7 +81,7 @@ describe('estimateWriteTimes', () => {
  * history is backfilled in transactions of random size.
  */
 describe.each(Array.from({ length: 40 }, (_, seed) => seed))('a few wrong timestamps, seed %i', (seed) => {
-  it('dates every other change between its neighbours', () => {
+  it('dates each change that has a correct timestamp between its neighbours', () => {
     const random = seededRandom(seed)
     const hour = 3_600_000
     const startMs = 1_700_000_000_000

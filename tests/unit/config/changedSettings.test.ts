@@ -58,12 +58,12 @@ describe('a reload', () => {
     expect(changes(file(cluster('a', before)), file(cluster('a', after)))).toEqual(['changed cluster a'])
   })
 
-  it('compares fields that it does not know', () => {
+  it('compares any field by value, including one that is added in the future', () => {
     expect(isSameSetting({ future: [new Set([1]), /a/] }, { future: [new Set([1]), /a/] })).toBe(true)
     expect(isSameSetting({ future: [new Set([1])] }, { future: [new Set([2])] })).toBe(false)
   })
 
-  it('keeps and names the settings that need a restart', () => {
+  it('lists the changed settings that need a restart, and keeps their running values', () => {
     const running = load(file(cluster('a')))
     const read = load(
       `${file(cluster('a'))}port: 5000\nrole: web\ndatabaseUrl: file:other/x.db\naccess: { signIn: true }\n`,
@@ -133,7 +133,7 @@ describe('check-config', () => {
     expect(await check(yaml)).toEqual({ code: 1, out: '', err: expect.stringMatching(expected) })
   })
 
-  it('accepts a file for a Pod outside of one', async () => {
+  it('accepts a file with inCluster even when it does not run in a Pod', async () => {
     expect((await check('clusters: [{ name: a, kubernetes: { inCluster: true } }]')).code).toBe(0)
   })
 

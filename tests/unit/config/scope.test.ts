@@ -29,7 +29,7 @@ it.each([
   expect(keys.filter((key) => isRecorded(Buffer.from(key)))).toEqual(recorded)
 })
 
-it('applies the variables to the cluster of the environment, and rejects them next to clusters in a file', () => {
+it('applies the scope variables to the cluster from the environment, and rejects them if a file has clusters', () => {
   const cwd = mkdtempSync(path.join(tmpdir(), 'etcdscope-scope-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   const load = (yaml: string, env = {}) => {

@@ -9,7 +9,7 @@ it('recognizes an error from another copy of the module, and no other error', as
   expect(others.filter((error) => error instanceof AppError)).toEqual([])
 })
 
-it('does not take an error for an instance of a subclass', () => {
+it('does not treat a plain AppError as an instance of a subclass', () => {
   class RetryLater extends AppError {}
   const errors = [new AppError('UNREACHABLE', 'down'), new RetryLater('UNREACHABLE', 'busy')]
   expect(errors.map((error) => [error instanceof AppError, error instanceof RetryLater])).toEqual([

@@ -73,7 +73,7 @@ describe('shared login', () => {
     expect([await getToken(), attempts]).toEqual(['token', ['a', 'a']])
   })
 
-  it('treats a token as new for one second, for lagging members', async () => {
+  it('treats a token as new for one second, because a lagging member may not know it yet', async () => {
     const { login, clock, through: connection } = setUp()
     const token = await login.token(connection('a', async () => 'token'))
     expect([login.isNew(token, clock.nowMs()), login.isNew('another', clock.nowMs())]).toEqual([true, false])

@@ -26,7 +26,7 @@ function watcher() {
   return { calls, respond }
 }
 
-it('does not trust progress that overtook an event', () => {
+it('does not trust a progress response that arrives before an event that it covers', () => {
   const { calls, respond } = watcher()
   respond(9)
   respond(9, [5])

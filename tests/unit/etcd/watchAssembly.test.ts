@@ -228,7 +228,7 @@ describe('the cursor', () => {
 })
 
 describe('behind a gRPC proxy', () => {
-  it('opens one watcher at any distance, and adopts the ID that the proxy assigns', () => {
+  it('opens only one watcher however far behind it is, and adopts the ID that the proxy assigns', () => {
     const sent: WatchRequest[] = []
     const delivered: bigint[] = []
     const live: (bigint | null)[] = []
@@ -309,7 +309,7 @@ describe('fragmentation', () => {
     return { asked: requested, live, at, crowded }
   }
 
-  it('requests fragments until the head, and counts writes during the watcher switch as live', () => {
+  it('requests fragments until it has caught up, and counts writes during the watcher switch as live', () => {
     const { asked: requested, live, at } = opened(0n)
     at(100n, { events: Array.from({ length: 100 }, (_, i) => event(BigInt(i + 1))) })
     expect(requested).toEqual([

@@ -58,7 +58,7 @@ describe('createForwardedHeaders', () => {
     ['the first address if all are trusted', '10.0.0.8, 10.0.0.7', '10.0.0.8'],
     ['the proxy if the header is missing', undefined, '10.2.3.4'],
     ['the proxy if the header is not an address', 'unknown', '10.2.3.4'],
-  ])('takes as the client %s', (_which, chain, client) => {
+  ])('uses %s as the client address', (_which, chain, client) => {
     expect(normalized('10.2.3.4', { 'x-forwarded-for': chain })['x-forwarded-for']).toBe(client)
   })
 })

@@ -11,7 +11,7 @@ const tunnelled = policyOf({ insecure: true }).isOwnHost
 
 describe('isOwnHost', () => {
   it.each(['localhost', 'LOCALHOST:4380', 'localhost:8080', '127.0.0.1', '127.0.0.1:4380', '[::1]', '[::1]:4380'])(
-    'accepts %s on loopback',
+    'accepts %s when listening on loopback',
     (host) => expect(local(host)).toBe(true),
   )
 
@@ -33,15 +33,16 @@ describe('isOwnHost', () => {
     '::1:4380',
     'box',
     '0.0.0.0',
-  ])('rejects %s on loopback', (host) => expect(local(host)).toBe(false))
+  ])('rejects %s when listening on loopback', (host) => expect(local(host)).toBe(false))
 
   it.each(['192.168.1.10:4380', '[2001:db8::1]:4380', 'box', 'BOX:80', 'localhost', '0.0.0.0'])(
-    'accepts %s beyond loopback',
+    'accepts %s when listening on a non-loopback address or in insecure mode',
     (host) => expect([open(host), tunnelled(host)]).toEqual([true, true]),
   )
 
-  it.each(['evil.example', 'box.evil.example', 'scope.internal.evil.example'])('rejects %s beyond loopback', (host) =>
-    expect(open(host) || named(host)).toBe(false),
+  it.each(['evil.example', 'box.evil.example', 'scope.internal.evil.example'])(
+    'rejects %s when listening on a non-loopback address',
+    (host) => expect(open(host) || named(host)).toBe(false),
   )
 
   it('accepts the configured HOST', () => expect(named('scope.internal:80')).toBe(true))

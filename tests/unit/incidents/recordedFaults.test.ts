@@ -20,7 +20,7 @@ it('names the causes of the recorded faults, and pages nobody for the harmless s
   expect(withLogs.paged + withoutLogs.paged, report).toBe(0)
 }, 300_000)
 
-it('blames nothing wrongly if members are scraped only every 15 seconds, as in a fleet', async () => {
+it('names no wrong cause if members are scraped only every 15 seconds, as in a fleet', async () => {
   const some = () => ['rolling-restart-1', 'watcher-leak-1', 'damaged-wal-2'].flatMap((name) => faultRecordings(name))
   const recordings = shortOrLong(some, faultRecordings)()
   const { withLogs, withoutLogs } = await scoreFaults(recordings.map((one) => scrapedEvery(15_000, one)))

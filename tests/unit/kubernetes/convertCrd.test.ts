@@ -123,7 +123,7 @@ describe('a definition that preserves unknown fields', () => {
     ],
     ['no schema', { version: 'v1' }],
     ['an empty schema', { version: 'v1', validation: {} }],
-  ])('preserves all of them with %s', (_what, spec) => {
+  ])('still preserves them after conversion if it has %s', (_what, spec) => {
     const { object, remarks } = toServedVersion(definition(spec))
     expect(object).not.toHaveProperty('spec.preserveUnknownFields')
     const schemas = schemasOf(object)

@@ -75,7 +75,7 @@ describe('default rules', () => {
     expect([...redacted]).toEqual([])
   })
 
-  it('keep a rotation and the other changes visible', () => {
+  it('still show that a redacted key was rotated, and show changes to other fields', () => {
     const version = (seed: string, port: number) => ({ key: pemOf(seed), port })
     expect(record('/app/tls', [version('a', 1), version('b', 1)])).toMatchObject({
       summary: 'key changed',
@@ -211,7 +211,7 @@ describe('undecoded bytes', () => {
     })
   })
 
-  it('never change with the significance none (seed 34)', () => {
+  it('are never classified with the significance "none" when they change (seed 34)', () => {
     const random = seededRandom(34)
     for (let round = 0; round < 60; round++) {
       const content = bytesOf(random, 1 + Math.floor(random() * 12))

@@ -72,7 +72,7 @@ it('finds a Secret in YAML after any indentation', () => {
 })
 
 // With quadratic or exponential backtracking, each of these would run far beyond the test's time limit.
-describe('input that invites backtracking', () => {
+describe('input that could cause excessive backtracking', () => {
   it('keeps a URL with many slashes after a colon', () => {
     const url = `oci://registry:tag${'/a'.repeat(200)}?x=1`
     expect(urlPasswords.redact(url, key)).toBe(url)

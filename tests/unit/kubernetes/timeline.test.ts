@@ -97,7 +97,7 @@ describe('descriptions of the recorded history', () => {
     expect(bad).toEqual([])
   })
 
-  it("never infer a write time after the driver's next change", () => {
+  it('never infer a write time that is later than the next action in the log', () => {
     let bound = Number.POSITIVE_INFINITY
     const entries = actions.map(({ entry }) => [Number(entry.resourceVersionAfter), Date.parse(entry.t)] as const)
     const late: string[] = []

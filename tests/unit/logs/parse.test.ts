@@ -169,7 +169,7 @@ describe('wrappers', () => {
     expect(createLogParser({ member: 'a', timeZone: 'Asia/Kolkata' }).parse([local], at).entries[0].atMs).toBe(at)
   })
 
-  it('dates a journal line without a year in the past', () => {
+  it('chooses the year of a journal line so that its time is in the past', () => {
     expect(entryOf('Dec 31 07:55:33 cp1 etcd[820]: sync duration of 2s, expected less than 1s')).toMatchObject({
       atMs: Date.parse('2025-12-31T07:55:33Z'),
       kind: 'slow-fsync',
@@ -181,7 +181,7 @@ describe('wrappers', () => {
     expect(entryOf(line)).toMatchObject({ kind: 'process-exited', message: expect.stringContaining('9/KILL') })
   })
 
-  it('dates a panic that was just written now, and identifies it as when it is read later', () => {
+  it('gives a panic that is read live the current time, and the same digest as when it is read later', () => {
     const log = [lines[0], 'panic: boom']
     const [live, later] = [createLogParser({ member: 'm0' }).parse(log, afterLogsMs, true), parseLog(log)].map(
       ({ entries }) => entries[1],

@@ -39,7 +39,7 @@ describe('a manual edit', () => {
     ['argocd-application-controller', false],
     ['rollouts-controller', false],
     ['notification-controller', false],
-  ])('is a write by %s: %s', async (manager, isManual) => {
+  ])('is detected for a write by %s: %s', async (manager, isManual) => {
     const { manual } = await gitopsAt(2, [menu(1, 'argocd-controller', tracked), menu(2, manager, tracked)])
     expect(manual !== null).toBe(isManual)
   })
@@ -48,7 +48,7 @@ describe('a manual edit', () => {
     ['flux', { 'reconcile.fluxcd.io/requestedAt': 'now' }, {}],
     ['argocd-server', { 'argocd.argoproj.io/refresh': 'normal' }, {}],
     ['argocd-server', {}, { operation: { sync: {} } }],
-  ])('is not a request by %s to reconcile: %j %j', async (manager, annotations, parts) => {
+  ])('is not detected if %s only requests a reconciliation: %j %j', async (manager, annotations, parts) => {
     const request = menu(2, manager, { annotations: { ...tracked.annotations, ...annotations } }, parts)
     expect((await gitopsAt(2, [menu(1, 'argocd-controller', tracked, {}), request])).manual).toBeNull()
   })
@@ -126,7 +126,7 @@ describe('a release that Flux installs into another namespace', () => {
     ['storage', { spec: { storageNamespace: 'storage' } }, ['3', '4']],
     ['flux-system', { status: { storageNamespace: 'storage' } }, []],
     ['unrelated', {}, []],
-  ])('with its Secret in %s and the HelmRelease %j made the changes %j', async (namespace, parts, revisions) => {
+  ])('with its Secret in %s and the HelmRelease %j lists the revisions %j', async (namespace, parts, revisions) => {
     const hook = object('Job', {}, { annotations: { 'helm.sh/hook': 'pre-install' } })
     const scope = await scopeOf([
       change(1, 'helmreleases.helm.toolkit.fluxcd.io', object('HelmRelease', parts), 'x', { namespace: 'flux-system' }),

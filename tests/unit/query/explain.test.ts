@@ -501,7 +501,7 @@ describe('a failed connection', () => {
   })
 })
 
-it('explains a blocked drain by the second budget that covers a Pod', async () => {
+it('explains a blocked drain by a second PodDisruptionBudget that covers the same Pod', async () => {
   const budget = (name) => object('PodDisruptionBudget', name, { spec: { maxUnavailable: 1, selector: {} } })
   const cordoned = { ...node('node-1', true), spec: { unschedulable: true } }
   const writes = [...healthyStart(), [20, budget('web')], [100, budget('all')], [200, cordoned]]
@@ -534,7 +534,7 @@ describe('a caller who is limited to namespaces', () => {
       ],
     ])
 
-  it('neither sees a cause outside them, nor gets another change blamed for it', async () => {
+  it('sees no cause from outside those namespaces, and no other change is blamed instead', async () => {
     const history = await priorityDeleted()
     expect((await history.explain(web)).causes[0]).toMatchObject({ kind: 'PriorityClass', revision: '100' })
     const limited = await history.explain(web, ['shop'])
@@ -542,7 +542,7 @@ describe('a caller who is limited to namespaces', () => {
     expect(JSON.stringify(limited)).not.toContain('priorityclasses')
   })
 
-  it('cannot ask about objects or changes outside them', async () => {
+  it('cannot query objects or changes outside those namespaces', async () => {
     const history = await priorityDeleted()
     await expect(history.explain(web, ['other'])).rejects.toMatchObject({ code: 'NOT_FOUND' })
     await expect(history.effects(100, ['shop'])).rejects.toMatchObject({ code: 'NOT_FOUND' })

@@ -62,7 +62,7 @@ it.each([
     (n: number) => [n % 2 ? 'pipeline' : 'kubectl-set', { image: `till:${n}` }],
   ],
   ['an autoscaler alone', false, (n: number) => ['kube-controller-manager', { replicas: 1 + (n % 2) }]],
-])('%s is a conflict: %s', async (_name, isConflict, write) => {
+])('decides whether %s counts as a conflict: %s', async (_name, isConflict, write) => {
   expect(await conflictsOf(Array.from({ length: 16 }, (_, n) => write(n)))).toHaveLength(Number(isConflict))
 })
 

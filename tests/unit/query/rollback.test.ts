@@ -90,7 +90,7 @@ describe('the rollback of a change', () => {
     await expect(listed.prepare({ key: webKey, undo: '1' })).rejects.toMatchObject({ code: 'NOT_FOUND' })
   })
 
-  it('gives no command that deletes a definition and its objects', async () => {
+  it('gives no command to delete a CustomResourceDefinition, which would also delete its objects', async () => {
     expect((await (await recorded(withWidget)).prepare({ key: crdKey, undo: '1' })).commands).toEqual([])
   })
 
@@ -123,7 +123,7 @@ describe('a deleted CustomResourceDefinition', () => {
     { namespace: 'shop', at: '2' },
     { namespace: 'shop', app: 'blue', at: '2' },
     { prefix: '/registry/example.com/', at: '2' },
-  ])('is restored before its objects by %j', async (query) => {
+  ])('is restored before its objects for the query %j', async (query) => {
     const { prepare, exported } = await recorded(crdDeleted)
     const { file, commands } = await prepare(query)
     expect(kindsIn(file.text)).toEqual(['CustomResourceDefinition', 'Widget'])
@@ -202,7 +202,7 @@ describe('a tool that would undo the rollback', () => {
   })
 })
 
-it('saves a manifest that is too large to inline, accepts a repeat, and does not overwrite an edited file', async () => {
+it('saves a manifest that is too large to inline, can save it again, and never overwrites an edited file', async () => {
   const { append, databaseUrl } = await testDatabase()
   const data = { text: 'a'.repeat(900_000) }
   const names = ['a', 'b', 'c', 'd', 'e']

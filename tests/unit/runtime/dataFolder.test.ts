@@ -22,14 +22,14 @@ function captureMessage(run: () => unknown): string {
 }
 
 describe('the data directory', () => {
-  it('creates it with its parents, accessible only to the owner', () => {
+  it('is created with its parents, and is accessible only to the owner', () => {
     const deep = join(folder, 'a/b')
     prepareDataFolder(deep)
     expect(statSync(deep).mode & 0o777).toBe(0o700)
     prepareDataFolder(deep)
   })
 
-  it('names the directory if it cannot be created', () => {
+  it('is named in the error if it cannot be created', () => {
     writeFileSync(join(folder, 'file'), '')
     const path = join(folder, 'file/data')
     expect(captureMessage(() => prepareDataFolder(path))).toBe(

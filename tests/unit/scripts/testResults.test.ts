@@ -23,7 +23,7 @@ it('lists the slowest files of all runs before the totals', () => {
   ])
 })
 
-it('counts a skipped test as failed on request', () => {
+it('counts a skipped test as failed if failOnSkip is set', () => {
   const { failed, lines } = summarize([countResults([file('passed', passed, skipped)], 0)], {
     failOnSkip: true,
     slowest: 0,

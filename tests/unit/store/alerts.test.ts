@@ -248,7 +248,7 @@ describe('stored rules', () => {
 })
 
 describe('the outbox', () => {
-  it('returns the oldest and least attempted of each group, and fails those older than a sent one', async () => {
+  it("returns each group's oldest and least attempted messages, and fails those older than a sent one", async () => {
     const { clock, record, store } = await fixture()
     const outbox = await openNotifyStore({ databaseUrl: record.databaseUrl, clock })
     onTestFinished(() => outbox.close())

@@ -122,7 +122,7 @@ describe('errors for an unusable database', () => {
     })
   })
 
-  it('times out a reader if no database exists, and opens it as soon as one does', async () => {
+  it('makes a reader wait until the database exists, and fails it after the timeout', async () => {
     const databaseUrl = `file:${join(temporaryFolder(), 'record.db')}`
     await expect(openReader({ databaseUrl, waitMs: 0 })).rejects.toMatchObject({ code: 'UNREACHABLE' })
     const opening = openReader({ databaseUrl })

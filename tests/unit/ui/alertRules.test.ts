@@ -124,7 +124,7 @@ describe('a backtest', () => {
     expect(backtestRequest(newRule, 'prod', lookbackSpan('30d', span.toMs)).intervalMs).toBe(60_000)
   })
 
-  it('compares round thresholds around the current one', () => {
+  it('also tests rounded thresholds above and below the current one', () => {
     expect(otherThresholds(ruleOf())).toEqual([0.1, 0.25, 0.5, 1, 2])
     expect(otherThresholds({ thresholds: [{ severity: 'info', value: 0, forMs: 0 }] })).toEqual([])
   })

@@ -53,7 +53,7 @@ describe('the rule editor', () => {
     expect(() => checkRule({ ...rule, thresholds: [...rule.thresholds, critical] })).not.toThrow()
   })
 
-  it('suggests thresholds on the correct side of a negative one', () => {
+  it('suggests correctly ordered critical and info thresholds if the warning threshold is negative', () => {
     const rule = { ...newRule, comparison: '<', thresholds: [{ severity: 'warning', value: -10, forMs: 0 }] } as const
     expect([suggestedThreshold(rule, 'critical'), suggestedThreshold(rule, 'info')]).toEqual([-20, -5])
   })

@@ -65,7 +65,7 @@ describe('reordered rows while the pointer is over the table', () => {
     expect(hold(now, held)).toEqual({ shown: [row('a'), row('b'), row('c', 0)], waiting: 3 })
   })
 
-  it('shows all rows if none is held', () => {
+  it('shows all rows if the order is not frozen', () => {
     expect(hold([row('x')], null)).toEqual({ shown: [row('x')], waiting: 0 })
   })
 })

@@ -199,7 +199,7 @@ describe('a gap in the history', () => {
     ])
   })
 
-  it('before the history keeps the initial Pod templates, so a return to one is a rollback', async () => {
+  it('keeps the initial Pod templates if it precedes the history, so a return to one is a rollback', async () => {
     record = await openWorkloadDatabase()
     const { writer, cluster, ownership } = record
     await writer.appendResync({

@@ -339,7 +339,7 @@ describe('health from a script', () => {
   const byName = (items) =>
     Object.fromEntries(items.map((one) => [one.name, [one.health, one.healthReason, one.healthMessage]]))
 
-  it("comes after the user's rules and before the conventions", async () => {
+  it("takes precedence over the built-in conventions, but not over the user's rules", async () => {
     const rule = {
       group: 'example.com',
       ignoreConditions: ['Noise'],

@@ -50,7 +50,7 @@ it('stores the state after a gap in several transactions, and derives the same r
   expect(interrupted.rows).toEqual(whole.rows)
 })
 
-it('keeps one copy of the facts that objects have in common', () => {
+it('shares one object in memory for equal owners and equal statuses', () => {
   const [first, second, other] = [replicaSet('a', 'api'), replicaSet('b', 'api'), replicaSet('c', 'web')].map(
     (object) => readFacts(change(1, 'replicasets', object, object.metadata.name), null, []),
   )

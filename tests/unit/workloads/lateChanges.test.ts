@@ -7,7 +7,7 @@ import { openWorkloadDatabase, recordedChanges, type WorkloadDatabase } from '..
 import { shortOrLong } from '../../support/longRun'
 import { derivedRows } from './derivedRows'
 
-/** Changes and gaps that arrive behind the derivation cursor must produce the same rows as if they arrived in order. */
+/** Changes and gaps that arrive late, below the derivation cursor, must produce the same rows as in-order ones. */
 
 const end = 4_500n
 

@@ -66,7 +66,7 @@ it('finds a workload by its key', async () => {
   expect(await names({ key: '/registry/deployments/shop/web' })).toEqual([])
 })
 
-it('continues with the cursor where an offset would', async () => {
+it('returns a cursor that continues after a page that was selected by offset', async () => {
   const { nextCursor } = await list({ sort: 'name', offset: '207', limit: '2' })
   expect(await names({ sort: 'name', cursor: nextCursor ?? '' })).toEqual(['web-2090', 'web-1', 'web-2'])
 })

@@ -63,7 +63,7 @@ it.each([
   expect(found[0].causes.some(({ kind }) => kind === 'large-values')).toBe(isLarge)
 })
 
-it('the impact of too few file descriptors is not ruled out by reads on an established connection', async () => {
+it('the impact of running out of file descriptors is unknown, even if an open connection still works', async () => {
   const cluster = await db.addModel((signal, member, seconds) =>
     signal === 'openFiles' && member === 'm2' && seconds >= 60 ? (seconds === 60 ? 801 : null) : undefined,
   )
@@ -74,7 +74,7 @@ it('the impact of too few file descriptors is not ruled out by reads on an estab
   )
 })
 
-it('a member that lost its data must be added again, and its restart is marked when it succeeds', async () => {
+it('advises re-adding a member that lost its data, and lists only its successful start as an operation', async () => {
   const cluster = await db.addModel((signal, member, seconds) =>
     signal === 'processStart' && member === 'm2' && seconds > 60 ? (seconds > 120 ? at(119) / 1000 : null) : undefined,
   )

@@ -131,7 +131,7 @@ it('a chronic condition does not hide a later problem', async () => {
   ])
 })
 
-it('a long incident keeps its ID, leads the overview and fires one alert', async () => {
+it('a long incident keeps its ID, comes first in the overview and fires one alert', async () => {
   const model = fault('m2', { fsync: 0.29, readLatency: 1.6 }, 570, 1_500)
   const cluster = await db.addModel(model, { from: 540, to: 1_620, interval: 10 })
   const id = '20270105T120930Z'

@@ -39,7 +39,7 @@ describe('a report of a recorded slow disk', () => {
     expect(text).not.toMatch(/slow-follower-disk|\bm[012]\b|127\.0\.0\.1/)
   })
 
-  it('does not call a period without metrics free of incidents', async () => {
+  it('states that incidents are unknown for a period without metrics', async () => {
     const { truth, read } = await slowDisk()
     const text = await read({ from: String(truth.fromMs - 7_200_000), to: String(truth.fromMs - 3_600_000) })
     expect(text).toContain('No metrics were recorded in this period, so incidents are unknown.')

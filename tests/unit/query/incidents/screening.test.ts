@@ -54,7 +54,7 @@ it('reads raw samples only around an incident, and for compactions', async () =>
   expect(screened.read.samples + screened.read.rollups).toBeLessThan(full.read.samples / 5)
 }, 60_000)
 
-it('reads each sample once while it follows the present', async () => {
+it('reads each sample only once across repeated queries that end at the current time', async () => {
   const { name } = await db.addModel(() => undefined, { to: 400 })
   const readAt = async (...times: number[]) => {
     const { read, reader } = countingReader()
@@ -68,7 +68,7 @@ it('reads each sample once while it follows the present', async () => {
   expect(await readAt(300, 310, 320, 350, 400)).toBe(once)
 })
 
-/** Repeats a recording's healthy beginning for half an hour before it, because a rollup needs a complete baseline. */
+/** Prepends half an hour of copies of a recording's healthy start, because a rollup needs a complete baseline. */
 function withPrelude(recording: FaultRecording): FaultRecording {
   const samples = recording.samples.map(({ atMs, samples }) => {
     return { atMs, samples: samples.filter((one) => signalsOf(one).length > 0) }

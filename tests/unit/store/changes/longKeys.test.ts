@@ -18,7 +18,7 @@ const keys = [
   ...[...'hcfadgbe'].map((letter) => join(shared, letter, noise(letter, 2_000))),
   join(shared, '\0'),
   join('/long/', noise('largest', 1_500_000)),
-  // These lengths lie around the 2,048 bytes of a key that are indexed on PostgreSQL.
+  // PostgreSQL indexes only the first 2,048 bytes of a key. These lengths test that boundary.
   ...[2_049, 2_047, 2_048, shared.length].map((length) => shared.subarray(0, length)),
   join('/z'),
   join('/a'),

@@ -52,7 +52,7 @@ describe('page filters', () => {
     filterBits(needle).every(({ byte, among }) => among.includes(bits[byte % bits.length] ?? 0))
   const filter = packFilter(texts.map(bytes))
 
-  it('passes every substring of every text, ignoring case', () => {
+  it('reports a possible match for every substring of every text, ignoring case', () => {
     const random = seededRandom(seed)
     for (const text of texts) {
       const from = Math.floor(random() * text.length)
@@ -68,7 +68,7 @@ describe('page filters', () => {
     expect(filter.byteLength).toBeLessThan(texts.join('').length / 4)
   })
 
-  it('passes only single characters if the page is empty', () => {
+  it('rules out every search longer than one character if the page is empty', () => {
     expect(['a', 'ab', 'abc'].map((text) => mayContain(packFilter([]), text))).toEqual([true, false, false])
   })
 })
@@ -186,7 +186,7 @@ describe(`stored summaries (seed ${seed})`, () => {
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 
-  it('finds the summary of a late change within a sealed page, without affecting the others', async () => {
+  it('finds the summary of a late change that falls within a packed page, without affecting the others', async () => {
     const record = await testDatabase()
     const { writer, cluster, ownership, reader } = record
     const put = (revision: bigint) => change({ revision: revision * 2n, summary: `step ${revision}` })
@@ -206,7 +206,7 @@ describe(`stored summaries (seed ${seed})`, () => {
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
-  it('seals the summaries of a long resync during the following appends', async () => {
+  it('packs the summaries of a long resync into pages during the following appends', async () => {
     const record = await testDatabase()
     const { writer, cluster, ownership } = record
     const staged = Array.from({ length: 5_000 }, (_, at) =>

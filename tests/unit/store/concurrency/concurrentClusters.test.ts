@@ -72,7 +72,7 @@ it('appends on retry after an older etcdscope version has used the next value ID
   expect(text(found?.value ?? noEnd)).toBe(text(sharedChange(1, 2n).value ?? noEnd))
 })
 
-it('locks only one cluster in a transaction for that cluster on PostgreSQL, and all clusters otherwise', async () => {
+it('a transaction for one cluster locks only that cluster on PostgreSQL, and all clusters otherwise', async () => {
   const databaseUrl = await freshDatabase()
   const isServer = !databaseUrl.startsWith('file:')
   const [one, other] = [openForWriting(databasePath(databaseUrl)), openForWriting(databasePath(databaseUrl))]

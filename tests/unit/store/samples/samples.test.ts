@@ -67,7 +67,7 @@ describe('series', () => {
     ])
   })
 
-  it('computes the rate of a counter over its span, and omits buckets without one', async () => {
+  it('computes the rate of a counter over the time its samples span, and omits buckets with a zero span', async () => {
     const record = await testDatabase()
     await record.writer.writeSamples(record.cluster, start, [counter(0, 0)])
     await record.writer.writeSamples(record.cluster, start + 10_000, [counter(50, 5000)])

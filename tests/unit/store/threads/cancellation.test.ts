@@ -3,7 +3,7 @@ import { quotaForecast } from '@/lib/query/members/quota'
 import { openServerStores } from '@/lib/store'
 import { testDatabase } from '../testDatabase'
 
-it('answers a request that shares a cached read with a request that was closed', async () => {
+it('completes a request even if another request that shares its cached read is cancelled', async () => {
   const { databaseUrl } = await testDatabase()
   const { reader, cancellable, close } = await openServerStores({ databaseUrl })
   onTestFinished(close)

@@ -30,7 +30,7 @@ it('looks back from the start of the outage, and formats the leaderless time as 
   ]).toEqual(['200 ms to 30 s', 'unknown'])
 })
 
-it('draws a missing leader as a problem, but not a free lock', () => {
+it('draws a missing leader as a problem, and a free lock as normal', () => {
   const vacant = (kind) => ({
     prefix: kind,
     name: kind,

@@ -171,7 +171,7 @@ describe('member lanes', () => {
     expect(prepareLanes(states, [], scale, gaps).map(({ now }) => now)).toEqual([null, null])
   })
 
-  it('merges follower terms, splits leader terms and leaves a hole for a pause', () => {
+  it('merges follower terms, splits leader terms and leaves a gap where polling paused', () => {
     const lanes = prepareLanes(
       [
         state('a', 'follower', 1_000_000, 1_010_000, '1'),

@@ -95,7 +95,7 @@ describe('Metrics tab', () => {
     expect(measure.where).toHaveLength(query.match?.split(',').length ?? 0)
   })
 
-  it('counts a leader change for 24 hours', () => {
+  it('includes a leader change in the daily count for 24 hours', () => {
     const points = electionsPerDay([5, DAY_MS + 20], { fromMs: DAY_MS, toMs: DAY_MS + 100 })
     expect(points.map(([ms, count]) => `${ms - DAY_MS}:${count}`)).toEqual(['0:1', '5:0', '20:1'])
   })

@@ -131,7 +131,7 @@ describe('default time range', () => {
     ['members', '2026-02-22T12:00:00Z', '6h'],
     ['members', null, '2m'],
     ['history', '2026-03-01T12:20:00Z', '2m'],
-  ] as const)('of %s with samples from Prometheus since %s is %s', (fits, oldestSample, duration) => {
+  ] as const)('for the %s screen, with Prometheus samples since %s, is %s', (fits, oldestSample, duration) => {
     const cluster = {
       ...clusterSince(new Date(to - 120_000).toISOString()),
       prometheus: { backfill: { oldestSample } },

@@ -54,7 +54,7 @@ describe('client summaries on the requests screen', () => {
   })
 })
 
-it('leads with a client whose requests keep failing, and not with a controller that lists a deleted kind', () => {
+it('names a client whose requests keep failing in the headline, but not a controller that lists a deleted kind', () => {
   const deletedKind = { ...client, resource: 'widgets.example.com', requests: 14, failed: 14 }
   const evictions = { ...client, user: 'alice', verb: 'create', resource: 'pods/eviction', requests: 176, failed: 176 }
   expect(failingClientHeadline([client, deletedKind, watch])).toBeNull()

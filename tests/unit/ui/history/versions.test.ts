@@ -71,7 +71,7 @@ describe('timeline handles', () => {
     expect(stepVersion(versions, ends, end, step, specOnly)?.revision ?? null).toBe(expected)
   })
 
-  it('never lets From reach To', () => {
+  it('never moves the From and To handles onto the same version', () => {
     const close = selectVersionPair(versions, '6', '8', 1)
     expect(stepVersion(versions, close, 'from', 'newer', false)).toBeNull()
     expect(stepVersion(versions, close, 'to', 'older', false)).toBeNull()

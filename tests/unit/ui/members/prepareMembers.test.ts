@@ -226,7 +226,7 @@ describe('unobserved intervals', () => {
   })
 })
 
-describe('leaderless bound on the lanes', () => {
+describe('the upper bound of the leaderless time on member lanes', () => {
   const lost = leaderChange({ at: new Date(NOW_MS).toISOString(), leaderlessMs: 1840 })
   const states = [
     memberState('a', 'leader', -600, -2),
@@ -257,7 +257,7 @@ describe('leaderless bound on the lanes', () => {
     expect(withLeaderless(states, [{ ...lost, leaderlessMs: 0 }])).toBe(states)
   })
 
-  it('omits a bound that spans an unobserved interval', () => {
+  it('omits a leaderless time that is long enough for polls to observe directly', () => {
     expect(withLeaderless(states, [{ ...lost, leaderlessMs: 36_400 }])).toBe(states)
   })
 })

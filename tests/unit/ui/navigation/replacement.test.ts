@@ -20,7 +20,7 @@ it.each([
   expect(replacementOf({ path, cluster: 'a' }, [cluster])?.path).toBe(expected)
 })
 
-it('replaces the history of all clusters only if none has connected', () => {
+it('shows "not connected" instead of the all-clusters history only if no cluster has connected', () => {
   const found = { path: 'all/history', cluster: null }
   expect(replacementOf(found, [unconnected])).toEqual({ path: 'not-connected', cluster: 'a' })
   expect(replacementOf(found, [unconnected, { ...live, name: 'b' }])).toBeNull()

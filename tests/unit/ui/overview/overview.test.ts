@@ -77,7 +77,7 @@ const leaderChangeAgo = (agoMs: number, planned = false): LeaderChange => ({
 it.each([
   ['etcd', 0],
   ['apiserver', 60_000],
-] as const)('dates a recording from %s by its own data, not by objects that were only listed', (source, ms) => {
+] as const)('finds when recording from %s began, ignoring objects that were only listed', (source, ms) => {
   const epochs = [{ epoch: 1, startedAt: iso(now + 60_000), reason: 'first' }]
   expect(recordedSince(cluster({ source, firstTime: iso(now), epoch: 1, epochs }))).toBe(iso(now + ms))
 })
@@ -257,7 +257,7 @@ describe('overview headline', () => {
     expect(overviewSummary([cluster()], () => ({ ...quiet, ...facts }), now)).toMatchObject({ tone, reasons })
   })
 
-  it('reports a backlog beside the current health', () => {
+  it('reports the recording lag in addition to the current health', () => {
     const behind = cluster({ lagMs: 40_000 })
     expect(summarize([behind])).toEqual({ ...summarize([cluster()]), reasons: 'Recording is 40 s behind.' })
     expect(summarize([behind, cluster({ name: 'dev' })]).reasons).toBe('Recording of prod is 40 s behind.')

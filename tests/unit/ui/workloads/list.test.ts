@@ -134,7 +134,7 @@ describe('workload list headline', () => {
     )
   })
 
-  it('counts instead of naming the worst workloads if some are on another page', () => {
+  it('gives counts instead of the names of the worst workloads if some are on another page', () => {
     const list = { ...listOf([failed, slow, justStarted, withFinding]), items: [slow] }
     expect(summarize([], { list })).toEqual({
       tone: 'critical',
