@@ -4,7 +4,7 @@
  */
 export const basePath = process.env.UI_BASE_PATH ?? ''
 
-/** Adds the base path unless `path` already starts with it. This is safe, because no route starts with a base path. */
+/** Adds the base path unless `path` already has it. This is unambiguous, because a base path never matches a route. */
 export function withBasePath(path: string, base = basePath): string {
   return `${base}${withoutBasePath(path, base)}`
 }

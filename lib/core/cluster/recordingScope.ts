@@ -30,5 +30,5 @@ export function mayRecordUnder(scope: RecordingScope | null, prefix: string): bo
   return scope.include.length === 0 || scope.include.some((one) => one.startsWith(prefix) || prefix.startsWith(one))
 }
 
-/** After a change of scope, the new epoch starts with a gap that has this reason. That gap is not lost history. */
+/** A change of scope starts a new epoch, which begins with a gap with this reason. An earlier epoch covers that gap. */
 export const earlierScope = 'recorded in an earlier epoch with another scope'

@@ -6,7 +6,7 @@ const longInteger = /[:,[]\s*-?\d{16}/
 
 export function parseExactJson(text: string): unknown {
   const rounded: unknown = JSON.parse(text)
-  // Skip lossless-json if the text contains `__proto__`, because it would set the object's prototype.
+  // Skip lossless-json if the text contains `__proto__`. That parser would let such a key set the object's prototype.
   if (!longInteger.test(text) || text.includes('__proto__')) return rounded
   try {
     return parse(text, null, (digits) => {

@@ -48,7 +48,7 @@ function proxyUrl(value: string): URL | null {
   const text = value.includes('://') ? value : `http://${value}`
   const url = URL.canParse(text) ? new URL(text) : null
   if (url === null || !['http:', 'https:'].includes(url.protocol)) return null
-  // Reject a password with an unescaped "/", "?" or "#". Part of the credentials would be logged as the host.
+  // Reject a password with an unescaped "/", "?" or "#". Part of the credentials would be read and logged as the host.
   return `${url.pathname}${url.search}${url.hash}`.includes('@') ? null : url
 }
 

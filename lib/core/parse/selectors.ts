@@ -45,7 +45,7 @@ function resourceOf(name: string, written: string | null): ResourceSelector | nu
   return { name, group: group === 'core' ? null : group }
 }
 
-/** Returns null if the group consists of only a version, a dot or `*`. */
+/** Removes a leading version, such as `v1.` in `v1.example.io`. Returns null if nothing or only `*` remains. */
 function withoutVersion(group: string): string | null {
   const parts = group.split('.')
   const rest = (version.test(parts[0] ?? '') ? parts.slice(1) : parts).join('.')

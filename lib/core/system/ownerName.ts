@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { hostname } from 'node:os'
 
-/** Identifies the host and PID namespace. A lease owner's PID can be checked only if the owner has this prefix. */
+/** Identifies the host and PID namespace. A lease owner's PID can be checked only if its name starts with this. */
 const machine = `${hostname()}/${pidSpace()}`
 
 /** Returns a name for the owner of a lease. It has a random suffix, because PIDs are reused. */

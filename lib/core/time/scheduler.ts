@@ -27,7 +27,7 @@ const slotGrainMs = 250
 /**
  * Returns the time from the start of a job's run to the start of its next run. `slot` is any integer. It selects a
  * fixed offset within the interval, which spreads out jobs that have the same interval. If the run started at that
- * offset, the result is `intervalMs`. Otherwise the result is the 0.5 to 1.5 intervals that lead to the offset.
+ * offset, the result is `intervalMs`. Otherwise it is 0.5 to 1.5 intervals, so that the next run starts at the offset.
  */
 export function untilSlotMs(startedMs: number, intervalMs: number, slot: number): number {
   // Multiplying by 7 puts consecutive slots far apart. Every position is used, because 7 is coprime to `slotCount`.

@@ -3,10 +3,10 @@ import { type Clock, systemClock } from '../clock'
 
 /**
  * A clock that ignores temporary jumps of the system clock, such as after a VM migration or an operator error. Recorded
- * times never decrease, so one timestamp that is two days ahead would affect all later changes.
+ * times never decrease, so one timestamp that is two days ahead would be given to every change in the next two days.
  *
- * This clock follows drift and time spent suspended immediately. It accepts a jump only after the jump has persisted
- * for `acceptJumpAfterMs`. Until then, it continues from the time before the jump.
+ * Small drift and the time that the machine spends suspended are applied immediately. A jump is accepted only after it
+ * has persisted for `acceptJumpAfterMs`. Until then, the clock keeps counting from the time before the jump.
  */
 
 /** Differences up to this size are harmless to history and count as drift. NTP corrects larger ones with a jump. */

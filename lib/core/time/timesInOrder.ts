@@ -11,8 +11,8 @@ export interface TimeClaim {
 
 /**
  * Returns one time per write. The times never decrease and are at least `floorMs`. A write without an accepted claim
- * gets the time of the previous write. Without a floor, leading writes get the first accepted time. Returns null if
- * there is neither a claim nor a floor.
+ * gets the time of the previous write. Writes before the first accepted claim get `floorMs`, or the time of that claim
+ * if `floorMs` is null. Returns null if there is neither a claim nor a floor.
  */
 export function timesInOrder(claims: readonly (TimeClaim | null)[], floorMs: number | null): number[] | null {
   const accepted = acceptedTimes(claims)
@@ -32,7 +32,7 @@ export function timesInOrder(claims: readonly (TimeClaim | null)[], floorMs: num
 export function acceptedTimes(claims: readonly (TimeClaim | null)[]): Float64Array {
   const values = Float64Array.from(new Set(claims.flatMap((claim) => (claim === null ? [] : [claim.ms])))).sort()
   const rankOf = new Map(Array.from(values, (ms, rank) => [ms, rank]))
-  // A Fenwick tree over the ranks. Each node stores the last index of the heaviest subsequence that ends in its range.
+  // A Fenwick tree over the sorted times. Each node stores the last claim of the heaviest sequence ending in its range.
   const bestEnd = new Int32Array(values.length + 1).fill(-1)
   const weight = new Float64Array(claims.length)
   const before = new Int32Array(claims.length).fill(-1)
