@@ -19,7 +19,7 @@ export interface DecodedValue {
   readonly undecoded?: string | undefined
 }
 
-/** Lets `decodeOnce` reuse a decoded value. An entry lives as long as its byte array is in use. */
+/** The results that `keep` saves for `decodeOnce`. An entry is dropped when its byte array is garbage collected. */
 const described = new WeakMap<Uint8Array, DecodedValue>()
 
 /** Like `decodeStored`, but reuses the result that `keep` saved for this array. Do not modify the result. */

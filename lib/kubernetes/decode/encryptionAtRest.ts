@@ -107,7 +107,7 @@ export function reencryption(before: StoredForm, after: StoredForm): Reencryptio
   }
 }
 
-/** Treats a re-encryption as a key rotation unless the content length changed, as it does in almost every edit. */
+/** Almost every edit changes the content length. A re-encryption counts as a key rotation unless the length changed. */
 export function describeReencryption({ description: words, isSameLength }: Reencryption): {
   significance: 'spec' | 'metadata'
   summary: string

@@ -23,8 +23,8 @@ const paths: readonly [path: string, group: string, namespaced: boolean, plural?
 ]
 
 /**
- * The keys that OpenShift's API servers write do not contain the API group. This map adds it to each resource name,
- * because the audit log and changes recorded through the API server use names with the group.
+ * The keys that OpenShift's API servers write do not contain the API group. This map adds the group to each resource
+ * name, so that the name matches the one in the audit log and in changes recorded through the API server.
  */
 export const openShiftResources: ReadonlyMap<string, BuiltInResource> = new Map(
   paths.map(([path, name, namespaced, plural = path]) => {

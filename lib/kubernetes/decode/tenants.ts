@@ -5,7 +5,7 @@ interface Named {
   readonly name: string | null
 }
 
-/** One control plane can use these prefixes next to its main prefix, so they do not indicate another control plane. */
+/** A control plane can use these prefixes in addition to its main prefix, so they do not count as separate tenants. */
 const companionPrefix = /(kubernetes|openshift)\.io\/?$|\/calico\//
 
 /**

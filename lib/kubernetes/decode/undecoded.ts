@@ -4,7 +4,7 @@ import { ProtobufError, WireCursor } from './wire'
 
 /**
  * Reads protobuf fields that the schema in tables.ts lacks. They are named by number, such as `#12`, so that they
- * appear in values and diffs. Their bytes are shown as text, as a nested message or as base64, whichever fits first.
+ * appear in values and diffs. Their bytes are shown as text if possible, else as a nested message, else as base64.
  */
 
 const maxDepth = 16

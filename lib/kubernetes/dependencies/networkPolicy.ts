@@ -13,7 +13,7 @@ export interface Peer {
   readonly policies: readonly JsonObject[]
 }
 
-/** The rules that a policy has for Pods with these labels. Null if it does not isolate them in this direction. */
+/** Returns a policy's rules for Pods with these labels, or null if the policy does not apply to them in `direction`. */
 export function rulesFor(policy: JsonObject | null, labels: JsonObject, direction: PolicyType): JsonObject[] | null {
   const applies =
     textsIn(policy, 'spec.policyTypes').includes(direction) &&

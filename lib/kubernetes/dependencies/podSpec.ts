@@ -2,9 +2,9 @@ import type { JsonObject } from '../decode/decodeObject'
 import { billionthsOf } from '../describe/quantity'
 import { numberIn, objectIn, objectsIn, textIn, textsIn } from './paths'
 
-/** Reads the Pod template of any workload, and what it needs from other objects. */
+/** Reads the Pod template of any workload, including its resource requests and its references to other objects. */
 
-/** A Pod is its own template. Returns null for an object without one. */
+/** Returns the object's Pod template, or null if it has none. For a Pod, returns the Pod itself. */
 export function templateOf(object: JsonObject | null): JsonObject | null {
   if (object?.kind === 'Pod') return object
   return objectsIn(object, 'spec.template')[0] ?? objectsIn(object, 'spec.jobTemplate.spec.template')[0] ?? null
@@ -24,7 +24,7 @@ export const serviceAccountOf = (spec: JsonObject): string => textIn(spec, 'serv
 
 export const amountOf = (quantity: unknown): number => Number(billionthsOf(quantity) ?? 0n) / 1e9
 
-/** What one Pod uses of a resource, named as in a quota: `pods`, `cpu`, `requests.cpu` or `limits.memory`. */
+/** Returns one Pod's request or limit. `resource` is a ResourceQuota name, such as `pods`, `cpu` or `limits.memory`. */
 export function demandOf(spec: JsonObject, resource: string): number {
   if (resource === 'pods' || resource === 'count/pods') return 1
   const name = resource.replace(/^(requests|limits)\./, '')

@@ -13,7 +13,7 @@ export interface AccessRequest {
   readonly name: string
 }
 
-/** Evaluates RBAC. The bindings and roles are those of the cluster and of the request's namespace. */
+/** Evaluates RBAC. Pass only the bindings and roles that are cluster-wide or in the request's namespace. */
 export function isAllowed(request: AccessRequest, bindings: readonly JsonObject[], roles: readonly JsonObject[]) {
   return bindings
     .filter((binding) => objectsIn(binding, 'subjects').some((subject) => isSubject(request, subject, binding)))

@@ -138,7 +138,7 @@ function shortened(summary: string): string {
 /** Enough for at least 16,000 keys. */
 const maxRecentWritesBytes = 8 * 1024 * 1024
 
-/** Tracks when each key was last written, by the collector's clock. A key evicted from the cache counts as idle. */
+/** Tracks when each key was last written, by the collector's clock. An evicted key counts as not recently written. */
 class RecentWrites {
   readonly #atMs = createBoundedCache<string, number>(maxRecentWritesBytes)
 

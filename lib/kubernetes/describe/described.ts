@@ -34,7 +34,7 @@ export interface Described {
   readonly summary: string | null
   /** The value to store, without any paths that a rule redacts. Null for deletes and fully redacted values. */
   readonly value: Uint8Array | null
-  /** Present if the value is fully or partly redacted. See fingerprint.ts. */
+  /** Present if the value is fully or partly redacted. See redact/fingerprint.ts. */
   readonly fingerprint: Uint8Array | null
   /** The write time according to the object's own timestamps. Null for deletes. */
   readonly written: WriteTime | null

@@ -57,7 +57,7 @@ export function writerOf(
   // The writer's entry is new or has a new timestamp. Other entries may lose fields, but they keep their timestamp.
   const rewritten = entries.filter((e) => !old.some((o) => sameWriter(o, e) && o.time === e.time))
   if (rewritten.length > 0) return bestOwner(rewritten, changed)
-  // A scale write or a second write in one second sets no new timestamp. Use the owner of the changed fields.
+  // No timestamp changed, as after a write to /scale or two writes in one second. Use the owner of the changed fields.
   const recent = entries.filter((e) => e.time === last || e.time === '')
   const set = changed.filter((d) => d.after !== undefined)
   const paths = set.map(({ path }) => path)
@@ -78,7 +78,7 @@ export function latestManager(object: JsonObject, setPaths: readonly (readonly s
 /** The API server merges entries beyond the tenth under this name. It is not a real manager. */
 const mergedManagers = 'ancient-changes'
 
-/** Picks the entry that owns the most changed fields, with a bonus if its subresource fits the change. */
+/** Picks the entry that owns the most changed fields. Favours `status` entries if only status changed, else others. */
 function bestOwner(entries: readonly ManagerEntry[], changed: readonly Difference[]): ManagerEntry | null {
   if (entries.length <= 1 || changed.length === 0) return entries.at(-1) ?? null
   const inStatus = changed.every((d) => d.path[0] === 'status')

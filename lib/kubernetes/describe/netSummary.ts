@@ -19,7 +19,7 @@ export interface NetSide {
 }
 
 export interface NetSubject {
-  /** The key as text. It determines whether a plain value may be quoted. */
+  /** The key as text. It determines whether the summary may quote a value that is not a Kubernetes object. */
   readonly key: string
   readonly resource: string | null
   readonly name: string | null

@@ -14,7 +14,7 @@ function quote(value: unknown): string | null {
   return text.length > maxQuoted || /[\n\r\t]/.test(text) ? null : text
 }
 
-/** Formats `3 → 5`. Returns null if a value cannot be quoted, or if it or `name` suggests a credential. */
+/** Formats `3 → 5`. Returns null if `quote` rejects a value, or if a value or `name` looks like a credential. */
 export function arrow(name: string, before: unknown, after: unknown): string | null {
   if (!mayQuote(name, String(before ?? '')) || !mayQuote(name, String(after ?? ''))) return null
   const [from, to] = [quote(before), quote(after)]

@@ -74,7 +74,7 @@ function metadataMap({ metadata }: JsonObject, name: 'labels' | 'annotations'): 
 
 /** Whether a controller maintains the endpoints. If `manager` is null, labels and managedFields decide. */
 function isControllerManaged(object: JsonObject, manager: string | null): boolean {
-  // Controllers set this label to a domain name (`endpointslice-controller.k8s.io`), and users to a plain name.
+  // Controllers set this label to a domain name (`endpointslice-controller.k8s.io`). Users set a name without a dot.
   const managedBy = String(metadataMap(object, 'labels')['endpointslice.kubernetes.io/managed-by'] ?? '')
   const isBuiltIn = managedBy.endsWith('.k8s.io')
   if (managedBy.includes('.') && !isBuiltIn) return true
@@ -103,8 +103,8 @@ export function significanceOfCreateOrDelete(
   const routine = routineSignificance(resource, name, object, manager)
   if (routine !== null) return routine
   if (bookkeepingResources.has(resource)) return 'status'
-  // A Job that a user creates from a CronJob is a manual change. Manually created Pods cannot be recognized in this
-  // way, because a Pod's controller can have any field manager name.
+  // A Job that a user creates from a CronJob is a manual change, which its field manager reveals. This does not work
+  // for Pods, because third-party controllers create Pods under any field manager name.
   const isManual = resource === 'jobs' && manager !== null && !controlPlane.has(manager)
   if (object !== null && isDerived(resource, object)) return isManual ? 'spec' : 'status'
   return manager === 'kube-controller-manager' && filledResources.has(resource) ? 'status' : 'spec'

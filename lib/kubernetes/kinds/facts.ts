@@ -24,7 +24,7 @@ export interface ObjectFacts extends KindFacts {
   readonly status: ObjectStatus
   /** The health of the object itself. The health of the workload also depends on its Pods. */
   readonly health: HealthAssessment
-  /** A custom resource's integer fields by path. Its replica counts are read from them. Null for built-in kinds. */
+  /** A custom resource's integer fields by path, for looking up its CRD's scale paths. Null for built-in kinds. */
   readonly integers: Readonly<Record<string, number>> | null
   readonly generation: number | null
   readonly observedGeneration: number | null
@@ -131,7 +131,7 @@ function desiredOf(
   }
 }
 
-/** Whether a custom resource has a health rule, a phase or a known health. Being Terminating is not enough. */
+/** Whether a custom resource has a health rule, a phase or a known health. A Terminating health does not count. */
 function isRecognized({ health, reason }: HealthAssessment, status: JsonObject, rules: readonly HealthRule[]): boolean {
   return rules.length > 0 || hasPhase(status) || (health !== 'Unknown' && reason !== 'Terminating')
 }

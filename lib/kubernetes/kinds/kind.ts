@@ -4,7 +4,7 @@ import type { Labels } from './identity'
 import type { ObjectStatus } from './objectStatus'
 import type { PodState } from './podState'
 
-/** Defines how a built-in kind is interpreted. Each kind has its own file and is listed in `kinds.ts`. */
+/** Defines how a built-in kind is interpreted. All kinds are listed in `kinds.ts`. */
 export interface Kind {
   /** The `kind` field, such as `Deployment`. */
   readonly kind: string
@@ -94,7 +94,7 @@ export interface CronFacts {
   readonly isBlocked: boolean
   /** A run is skipped if it cannot start within this time of its schedule. Null if there is no deadline. */
   readonly deadlineMs: number | null
-  /** The later of the last edit and the last successful run, either of which can unblock the next run. */
+  /** The later of the last edit and the last successful run. A suspended or blocked run may have waited until then. */
   readonly unblockedMs: number | null
 }
 

@@ -51,7 +51,7 @@ export function listingOf(resource: string): Kind['listing'] | 'custom' {
   return byResource.get(resource)?.listing ?? (resource.includes('.') ? 'custom' : 'never')
 }
 
-/** Pods, Jobs and CronJobs have no rollouts. */
+/** Custom resources are assumed to have rollouts. Pods, Jobs and CronJobs have none. */
 export function hasRollouts(resource: string): boolean {
   return byResource.get(resource)?.rollsOut === true || resource.includes('.')
 }

@@ -1,6 +1,6 @@
 import type { WorkloadStatus } from '../../contract/kubernetes/workload'
 
-/** A status as kstatus computes it (see statusOf.ts). `reason` is from its condition, and null for a Current object. */
+/** A status as kstatus computes it (see statusOf.ts). `reason` is a condition's reason, or null if Current. */
 export interface ObjectStatus {
   readonly status: WorkloadStatus
   readonly reason: string | null

@@ -24,7 +24,7 @@ function hashOf(value: unknown): number {
 function canonical(value: unknown): string {
   return writeJson(value, {
     namesOf: (object) => Object.keys(object).sort(),
-    // Decoded objects can contain bigints. A replacer function would make each call several times slower.
+    // Decoded objects can contain bigints. Converting them in a JSON.stringify replacer would be several times slower.
     scalar: (scalar) => JSON.stringify(typeof scalar === 'bigint' ? String(scalar) : scalar) ?? 'null',
   })
 }

@@ -41,7 +41,7 @@ export function withoutAssignedCredentials(text: string): string {
   return text.replace(new RegExp(String.raw`(${credentialWords}=)\S+`, 'gi'), '$1…')
 }
 
-/** Needs stronger evidence than {@link mayQuote} does, because each match is reported to the user. */
+/** Flags fewer values than {@link mayQuote} rejects, because each match is reported to the user as a finding. */
 export function isProbableCredential(name: string, value: string): boolean {
   if (credentialValue.test(value.replace(/-----BEGIN |@sha256:/g, '')) || assigned.test(value)) return true
   if (!isCredentialName(name) || hasPlaceholder(value)) return false

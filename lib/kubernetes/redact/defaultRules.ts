@@ -7,7 +7,7 @@ import type { RedactionSubject } from './subject'
 export interface DefaultRule {
   /** The name by which users disable the rule. Rules from user-defined profiles have no name. */
   readonly name?: RedactionDefault
-  /** Whether the rule applies to `value`, or to some value if `value` is null. If omitted, the rule always applies. */
+  /** Whether the rule applies to `value`. Null stands for any value of the key. If omitted, the rule always applies. */
   readonly applies?: (subject: RedactionSubject, value: Buffer | null) => boolean
   /** Dotted paths of the strings to redact. `*` is any field or element, and `**` is any depth. */
   readonly fields?: readonly string[]
@@ -19,7 +19,7 @@ export interface DefaultRule {
 
 export const keyMatches = (pattern: RegExp) => (subject: RedactionSubject) => pattern.test(subject.text)
 
-/** Builds the rule for an OpenShift kind. It also matches without a group, as OpenShift 3 stored its kinds. */
+/** Builds the rule for an OpenShift kind. It also matches without an API group, because OpenShift 3 stored none. */
 function openShift(kind: string, fields: readonly string[]): DefaultRule {
   const resource = new RegExp(`^${kind.toLowerCase()}s(\\.\\w+\\.openshift\\.io)?$`)
   return {

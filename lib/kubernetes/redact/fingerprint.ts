@@ -60,8 +60,8 @@ export function fingerprintOfEntry(key: Uint8Array, entry: Uint8Array): Buffer {
 }
 
 /**
- * The content of a Secret is its type and entries. For other objects it is everything except metadata and status. For
- * encrypted or non-object values it is the entire value.
+ * The content of a Secret is its type, its entries and its `immutable` flag. For other objects it is everything except
+ * metadata and status. For encrypted or non-object values it is the entire value.
  */
 function contentBytes(object: JsonObject, value: Uint8Array): Uint8Array {
   if (object.kind === 'Secret') {

@@ -1,6 +1,6 @@
 /**
- * Replaces the parts of a decoded value that match a path. Matching is lenient: it ignores case, accepts unquoted dots
- * in names, descends through lists, and matches a string that could contain the rest of the path.
+ * Replaces the parts of a decoded value that match a path. Matching ignores case, accepts unquoted dots in names and
+ * descends through lists. If a path may continue inside a string, such as embedded YAML, the whole string is replaced.
  */
 import { parseExactJson, stringifyExactJson } from '../../core/json/exactJson'
 import type { PathStep } from '../../core/json/jsonPath'
@@ -119,8 +119,8 @@ function segmentsConsumed(name: string, part: unknown, path: PathSegments, isEle
 }
 
 /**
- * Whether the rest of the path may continue inside a string, such as embedded YAML. Wildcards also reach unrelated
- * strings, so after a wildcard the string must contain the remaining segments.
+ * Whether the rest of the path may continue inside a string, such as embedded YAML. A wildcard also matches
+ * unrelated strings, so a string that a wildcard matched must contain the names of all remaining segments.
  */
 function mayContainPath(part: unknown, rest: PathSegments, byWildcard: boolean): boolean {
   if (!byWildcard || isPlaceholder(part)) return true

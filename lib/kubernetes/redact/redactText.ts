@@ -69,7 +69,7 @@ const maxPadding = 2
 /**
  * Replaces each run of base64 that contains a private key. The `base64Run` pattern is slow, so it is applied only to
  * long spans of `isRunCharacter` characters. To find a span, the scan jumps ahead by the minimum length and reads
- * backward. At the first other character it jumps again, so most ordinary text is never read.
+ * backward. At the first character that cannot be in a span, it jumps again, so most ordinary text is never read.
  */
 function replaceEncodedKeys(text: string, depth: number, replace: (run: string) => string): string {
   let replaced = ''
@@ -137,7 +137,7 @@ const isBase64NonCapital = tableOf(/[a-z0-9+/\\]/)
 /** The shortest usual line length of wrapped base64. */
 const base64Line = 60
 
-/** Looks for a line of base64. Scanning backward skips most bytes, and requiring a capital excludes SHA-256 digests. */
+/** Looks for a line of base64, scanning backward to skip most bytes. Requires a capital letter to skip hex digests. */
 function hasBase64Line(bytes: Buffer): boolean {
   for (let start = 0; start + base64Line <= bytes.length; ) {
     let at = start + base64Line - 1

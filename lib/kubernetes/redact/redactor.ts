@@ -46,7 +46,7 @@ export interface Redactor {
   /** Pass null as `value` if only the key is known. */
   subjectOf(key: Uint8Array, value: Uint8Array | null): KeySubject
   redact(subject: KeySubject, value: Uint8Array): Redacted
-  /** Checks whether a rule targets this key specifically, regardless of its value. */
+  /** Whether a rule selects this key by its prefix, resource or kind. Patterns for every value do not count. */
   covers(subject: KeySubject): boolean
   /** Applies the patterns that are enabled for every value. */
   redactText(text: string): string

@@ -1,4 +1,4 @@
-/** Removes fields that belong to one instance of an object. With them, re-creating it would fail or cause damage. */
+/** Removes fields that belong to one instance of an object. Re-creating it with them would fail or cause damage. */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 
 export const isJob = ({ kind }: JsonObject) => kind === 'Job'

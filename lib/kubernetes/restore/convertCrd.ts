@@ -106,7 +106,7 @@ const fixedViolations = /Required value: must (not be empty|be specified)|preser
 const reservedFields = new Set(['apiVersion', 'kind', 'metadata'])
 const scalars = new Set<unknown>(['boolean', 'integer', 'number', 'string'])
 
-/** Makes a schema preserve unknown fields. Declared properties do not inherit that, so it is set at every level. */
+/** Makes a schema preserve unknown fields. Declared properties do not inherit the setting, so every level gets it. */
 function openSchema(schema: JsonObject, isResource = schema['x-kubernetes-embedded-resource'] === true): JsonObject {
   if (scalars.has(schema.type) || schema[intOrString] === true) return schema
   if (schema.type === undefined && isIntOrString(schema.anyOf))

@@ -13,7 +13,7 @@ import { toServedVersion } from './toServedVersion'
 export interface Restorable {
   /** The first fields are apiVersion, kind and metadata. */
   readonly object: JsonObject
-  /** Single-line notes for the reviewer. */
+  /** Single-line notes for the user who reviews the manifest. */
   readonly remarks: readonly string[]
   /** The reason to leave the object out, such as a controller that re-creates it. Null if it must be restored. */
   readonly leftOut: string | null

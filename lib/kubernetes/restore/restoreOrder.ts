@@ -1,6 +1,6 @@
 import { parseKey } from '../decode/parseKey'
 
-/** Dependencies are restored first, and admission controls last so they reject nothing. Ties keep key order. */
+/** Dependencies come first. Admission webhooks and policies come last, so they reject nothing. Ties keep key order. */
 const ranks: readonly (readonly string[])[] = [
   ['namespaces'],
   ['customresourcedefinitions'],

@@ -55,7 +55,7 @@ export function convertWebhooks(configuration: JsonObject): JsonObject {
   )
 }
 
-/** An empty selector matched no Pods in v1beta1, but matches all Pods in v1. Kubernetes converts it in the same way. */
+/** An empty selector matches no Pods in v1beta1 but all in v1. As in Kubernetes, it becomes one that matches none. */
 export function convertDisruptionBudget(budget: JsonObject): JsonObject {
   return mapField(budget, 'spec', (spec) =>
     isJsonObject(spec.selector) && Object.keys(spec.selector).length === 0

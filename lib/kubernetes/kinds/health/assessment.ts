@@ -6,7 +6,7 @@ export interface HealthAssessment {
   /** A single word, which limits the number of distinct reasons to store. Null if the object is healthy. */
   readonly reason: string | null
   readonly message: string | null
-  /** Set if the health came from a health script. The message is then stored, because queries do not run scripts. */
+  /** Set if an Argo CD health script gave this result. Its message is stored, because queries do not rerun scripts. */
   readonly isScripted?: true
 }
 

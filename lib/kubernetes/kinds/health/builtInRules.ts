@@ -1,6 +1,6 @@
 import type { HealthRule } from '../../../core/cluster/healthRule'
 
-/** Health rules for well-known operators that do not follow conventions.ts, based on each operator's API reference. */
+/** Health rules for well-known operators whose status conventions.ts misreads. They follow each API's reference. */
 export const builtInHealthRules: readonly HealthRule[] = [
   {
     group: 'argoproj.io',

@@ -167,7 +167,7 @@ export function conventionalHealth(
     const isMain = summaryTypes.test(condition.type) || requiredTypes.test(condition.type)
     if (one.health !== 'Degraded' || condition.status === 'True') return one
     if (!isMain) return isReady && condition.type !== 'Progressing' ? [] : one
-    // A paused or reconciling operator also reports not ready. It is Degraded only if the reason names a failure.
+    // An operator also reports not ready while paused or reconciling. In those states, only a failure reason counts.
     const hasFailed = healthFromKeywords(condition.reason) === 'Degraded' && !transitionalReasons.test(condition.reason)
     const isPaused = phases.some(({ health }) => health === 'Suspended')
     if (!hasFailed && isPaused) return []

@@ -8,7 +8,7 @@ import { assessment, type HealthAssessment } from './assessment'
 import { builtInHealthRules } from './builtInRules'
 import { conventionalHealth, generationOf, type StatusCondition, statusConditions } from './conventions'
 
-/** Assesses a custom resource. The precedence is user rules, Argo CD scripts, built-in rules, conventions.ts. */
+/** Assesses a custom resource. User rules take precedence, then Argo CD scripts, built-in rules and conventions.ts. */
 
 export const noStatus = 'NoStatus'
 

@@ -37,7 +37,7 @@ export function healthFromKeywords(text: string): HealthStatus | null {
   if (progress.test(words) || words === 'new') return 'Progressing'
   if (!success.test(words)) return null
   if (isNegated) return 'Degraded'
-  // In a long message, words such as "exists" or "running" may describe a problem, so only clear words count.
+  // In a long message, "exists" or "running" may describe a problem, so only unambiguous words mean Healthy.
   const isSentence = text.trim().split(/\s+/, 5).length > 4
   return isSentence && !/\b(healthy|ready|successful(ly)?)\b/.test(words) ? null : 'Healthy'
 }
