@@ -1,6 +1,6 @@
 import { type Metric, metricCatalogue } from '../contract'
 
-/** The metrics that etcd 3.4 to 3.7 expose and that the catalogue lacks. They are collected once a rule names them. */
+/** Metrics of etcd 3.4 to 3.7 that are not in `metricCatalogue`. They are collected only if an alert rule uses them. */
 const namesByKind: Readonly<Record<Metric['kind'], string>> = {
   gauge: `
     etcd_cluster_version etcd_server_go_version etcd_server_id

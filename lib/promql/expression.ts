@@ -34,13 +34,13 @@ export interface Aggregation {
 export interface VectorMatching {
   on?: string[] | undefined
   ignoring?: string[] | undefined
-  /** `many` is the side that may have several series per match. `include` lists the labels copied from the other. */
+  /** Set for group_left and group_right. `include` lists the labels to copy from the "one" side to the `many` side. */
   group?: { many: 'left' | 'right'; include: string[] } | undefined
 }
 
 export type BinaryOperation = VectorMatching & { left: Expression; right: Expression } & (
     | { op: 'arithmetic'; fn: ArithmeticOperator }
-    /** `NaN != x` is true in PromQL. In the JSON tree, every comparison with NaN is false. */
+    /** With `comparesNaN`, `NaN != x` is true, as in PromQL. Without it, every comparison with NaN is false. */
     | { op: 'compare'; fn: Comparison; bool: boolean; comparesNaN?: true }
     | { op: 'and' | 'or' | 'unless' }
   )

@@ -2,7 +2,7 @@ import { alertMeasure } from '../contract'
 import { PositionedError } from './syntax'
 import { translatePromql } from './translate'
 
-/** Returns the stored metric names that the enabled rules read. Rules that cannot be read are skipped. */
+/** Returns the stored names of the metrics that the enabled rules use. Invalid rules are skipped. */
 export function metricsNamedBy(rules: readonly unknown[]): Set<string> {
   return new Set(rules.flatMap(metricsOf))
 }

@@ -8,7 +8,7 @@ export const arithmeticOperators = {
   multiply: (a: number, b: number) => a * b,
   divide: (a: number, b: number) => a / b,
   modulo: (a: number, b: number) => a % b,
-  // Go returns 1 in these cases, and JavaScript returns NaN.
+  // For 1 ** NaN and ±1 ** ±Infinity, Go returns 1 and JavaScript returns NaN.
   power: (a: number, b: number) => (a === 1 || (a === -1 && Math.abs(b) === Number.POSITIVE_INFINITY) ? 1 : a ** b),
   atan2: Math.atan2,
 }
@@ -35,7 +35,7 @@ export const dateFunctions = {
   year: ofDate((date) => date.getUTCFullYear()),
 }
 
-/** Functions that map each value of a vector. Further arguments are scalars. Null drops the series. */
+/** Functions applied to each value of a vector. Any further arguments are scalars. A null result drops the series. */
 export const valueFunctions = {
   ...dateFunctions,
   abs: Math.abs,

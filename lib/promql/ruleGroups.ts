@@ -97,7 +97,7 @@ function convertRule(
 }
 
 /**
- * Gives each rule a unique name. Two rules of one name are merged if they differ only in `thresholds`, and the combined
+ * Gives each rule a unique name. Rules with the same name are merged if they differ only in `thresholds` and the merged
  * thresholds are valid. Otherwise, the later rule gets its severity as a suffix, as in `HighLatency (critical)`.
  */
 export function withUniqueNames<T extends { readonly rule: AlertRuleInput }>(converted: readonly T[]): T[] {

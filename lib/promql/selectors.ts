@@ -4,7 +4,7 @@ import { metricKind, scrapedMetrics, totalSuffix } from './exposedMetrics'
 import type { Selector } from './expression'
 import { childNamed, childOf, PositionedError, type Syntax, stringOf } from './syntax'
 
-/** Translates a PromQL vector selector to a selector for the name under which etcdscope stores that metric. */
+/** Translates a PromQL vector selector. The metric name becomes the name under which etcdscope stores the metric. */
 
 /** A label matcher and its offset in the expression. */
 export interface PlacedMatcher extends LabelMatcher {

@@ -31,7 +31,7 @@ import {
 export interface Translation {
   readonly expression: Expression
   readonly selectors: readonly PlacedSelector[]
-  /** Set if the expression compares series with a constant, as in `x > 5`. `expr` is the text of the series. */
+  /** Set if the expression compares series with a constant, as in `x > 5`. `expr` is the text of the left side. */
   readonly threshold: { readonly expr: string; readonly comparison: Comparison; readonly value: number } | null
 }
 
@@ -73,7 +73,7 @@ const argumentCounts: Readonly<Record<string, readonly [number, number]>> = {
   ...{ predict_linear: [2, 2], quantile_over_time: [2, 2], quantile: [2, 2], topk: [2, 2], bottomk: [2, 2] },
 }
 
-/** Some Prometheus setups name members with these labels. etcdscope does not, so `by (pod)` would merge members. */
+/** Some Prometheus setups identify members by these labels. etcdscope lacks them, so `by (pod)` would merge members. */
 const otherMemberLabels = /^(pod|pod_name|kubernetes_pod_name|node|nodename|host|hostname|member|member_id)$/
 
 const maxDurationMs = 31 * 86_400_000
