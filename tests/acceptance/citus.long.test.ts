@@ -21,7 +21,7 @@ const {
 const names = Array.from({ length: 20 }, (_, at) => `cluster-${at}`)
 const patienceMs = 300_000
 
-/** Keeps writing to the cluster, and returns a function that stops it. */
+/** Keeps writing to the cluster, and returns a function that stops the writes. */
 function writeSteadily(name: string, endpoints: readonly string[]): () => Promise<void> {
   const client = new Etcd3({ hosts: [...endpoints] })
   let isStopped = false
@@ -85,7 +85,8 @@ it('records twenty clusters exactly through a killed worker and a rebalance', { 
     expect(rows.filter(({ storageError }) => unavailable.test(storageError ?? '')).map(({ name }) => name)).toEqual(
       lost,
     )
-    // The outage lasts longer than a lease, so the collector has to acquire the lost clusters again.
+    // The outage lasts longer than the collector's ownership lease. The collector therefore has to acquire the clusters
+    // of the killed worker again.
     const [{ now: killedAt }] = await runSql(databaseUrl, 'SELECT now()::text')
     const hasLeaseEnded = `SELECT WHERE now() > '${killedAt}'::timestamptz + interval '15 s'`
     do await waitForNewRevisions(others)

@@ -25,9 +25,9 @@ import { createUnprivilegedUser, type UnprivilegedUser } from '../support/produc
 import { until } from '../support/until'
 
 /**
- * Installs etcdscope in each documented way, for a user who has no etcd and is not root. The long version installs the
- * committed code as a clone, a tarball, an image and a git URL. The short version runs the tarball of the current
- * build.
+ * Installs etcdscope in each documented way, for a user who has no etcd and is not root. The long run
+ * (`test:acceptance`) installs the committed code from a clone, a tarball, an image and a git URL. The short run (`npm
+ * test`) only runs the tarball of the current build.
  */
 
 const projectDir = path.resolve(import.meta.dirname, '../..')
@@ -98,7 +98,8 @@ it('records the demo from the package of the current build on a machine without 
     mkdirSync(path.dirname(path.join(unpacked, name)), { recursive: true })
     symlinkSync(path.join(projectDir, name), path.join(unpacked, name))
   }
-  // If the checkout is in root's home, the unprivileged user cannot follow the links, so the current user runs it.
+  // If the checkout is in root's home directory, the unprivileged user cannot follow the links. In that case, etcdscope
+  // runs as the current user.
   const canRead = spawnSync('ls', [path.join(projectDir, 'node_modules')], newcomer.identity).status === 0
   const program = await start(['node', path.join(unpacked, 'scripts/etcdscope.mjs')], {
     newcomer: canRead ? newcomer : { ...newcomer, identity: {} },

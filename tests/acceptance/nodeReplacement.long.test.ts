@@ -16,7 +16,7 @@ it(
     const { cluster, observer } = driver
     await cluster.rotateCa()
     for (let i = 0; i < 3; i++) await driver.run(replaceOldest)
-    // These planned leader changes would be enough to fire a leader churn rule that wrongly counted them.
+    // Planned leader changes must not count as leader churn. If they did, these four would fire the churn alert.
     for (let i = 0; i < 4; i++) await driver.run(moveLeader)
     await sleep(aftermathMs)
     // Every configured endpoint is gone, so after a restart the product must use the members that it remembered.

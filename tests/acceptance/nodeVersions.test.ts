@@ -24,7 +24,7 @@ for (const node of ['node-20', 'node-26'] as const) {
     await expect.poll(() => get('/api/v1/clusters/prod/value?key=app/before')).toContain('backfilled')
     await etcd.etcdctl('put', 'app/after', 'watched')
     await expect.poll(() => get('/api/v1/clusters/prod/value?key=app/after')).toContain('watched')
-    // The quota is known only from a scrape of /metrics.
+    // The quota is known only from a scrape of /metrics, so this also checks that scraping works over mTLS.
     await expect
       .poll(async () => JSON.parse(await get('/api/v1/clusters/prod/members')).items)
       .toMatchObject([{ name: 'm1', healthy: true, isLeader: true, quotaBytes: 2 ** 31 }])

@@ -36,7 +36,7 @@ export function score({ changes }: History, driver: Driver) {
   return { counts, wrong, uncontended, unattributed }
 }
 
-/** The changes in the first history that are neither in the second nor in a declared gap. */
+/** Returns the changes of the first history that are missing from the second and are not in a gap of either history. */
 export function missingFrom(first: History, second: History): string[] {
   const textOf = ({ revision, key, op }: Change) => `${revision} ${op === 'delete' ? op : 'put'} ${key}`
   const present = new Set(second.changes.map(textOf))

@@ -84,7 +84,7 @@ export const clientFaults: readonly Scenario[] = [
     kinds: ['lease-expiry'],
     members: anyMember,
     async inject({ target: { client }, pick, repeat }) {
-      // The sessions are opened gradually, and all end at the same time.
+      // The leases are granted gradually, with TTLs that make them all expire at the same time.
       const [perSecond, endMs] = [pick('leasesPerSecond', 50, 80), Date.now() + 35_000]
       const open = async (name: string) => {
         const { ID } = await client.leaseClient.leaseGrant({ TTL: Math.round((endMs - Date.now()) / 1_000) })

@@ -23,7 +23,8 @@ export class PeerNetwork {
   /** Starts the proxy in front of a member's peer port, and returns the proxy's port. */
   async listen(to: number, port: number): Promise<number> {
     const server = createServer({ noDelay: true }, (client) => {
-      // The slow sender lookup runs only during a fault. At startup, it would distort etcd's smoothed round-trip time.
+      // Looking up the sender is slow, so it happens only during a fault. At startup, the delay would distort etcd's
+      // smoothed round-trip time.
       let sender: number | undefined
       const from = () => (sender ??= this.#senderOf(client))
       const target = connect({ port, host: '127.0.0.1', noDelay: true })

@@ -9,9 +9,9 @@ export interface Run {
   readonly others: readonly [Node, Node]
   /** Returns an integer in the range, and notes it in the recording as the severity of the fault. */
   pick(name: string, min: number, max: number): number
-  /** Waits until the fault is to end. */
+  /** Waits until the scheduled end of the fault. */
   hold(): Promise<void>
-  /** Runs `step` repeatedly until the fault is to end, at most once per interval. Its failures are ignored. */
+  /** Repeats `step` until the scheduled end of the fault, at most once per interval. Errors are ignored. */
   repeat(intervalMs: number, step: (count: number) => unknown): Promise<void>
 }
 

@@ -91,7 +91,7 @@ export class Driver {
     if (leader === node) this.causes.set(term, cause)
   }
 
-  /** Checks that the product stops reporting the nodes as healthy, and keeps them unhealthy until `hold` ends. */
+  /** Checks that the product reports the nodes as unhealthy in time, and continues to do so until `hold` resolves. */
   async expectUnhealthy(nodes: readonly Node[], hold: () => Promise<unknown>): Promise<void> {
     const isReported = async () => {
       const [members, { quorum }] = await Promise.all([this.observer.members(), this.observer.cluster()])

@@ -167,8 +167,9 @@ const weights: readonly (readonly [Operation, number])[] = [
 export const shortSchedule = [moveLeader, upgrade, restart('SIGKILL', 'leader'), loseQuorum]
 
 /**
- * Draws operations from shuffled decks, so that a long run includes every operation. The first fifth has only routine
- * operations, so any alert that fires during it is false. The upgrade runs halfway through.
+ * Builds a schedule from shuffled copies of the weighted list, so that a long run includes every operation. The first
+ * fifth has only routine operations, so any alert that fires during that part is a false alert. The upgrade runs
+ * halfway through.
  */
 export function randomSchedule(count: number, seed: number): Operation[] {
   const random = seededRandom(seed)

@@ -17,8 +17,9 @@ interface Election {
 
 const churnWindowMs = 15 * 60_000
 /**
- * An alert is still justified if it starts this long (one evaluation interval) after a fault has ended. The short run
- * needs no limit: its routine operations come before all faults, so no fault can excuse an alert during them.
+ * An alert is still justified if it starts within this time (one evaluation interval) after a fault has ended. The
+ * short run needs no limit, because its routine operations come before all faults. An alert during a routine operation
+ * therefore has no earlier fault that could justify it.
  */
 const evaluationMs = shortOrLong(Number.POSITIVE_INFINITY, 5_000)
 

@@ -187,8 +187,8 @@ export class TestCluster {
 }
 
 /**
- * Prefers tmpfs, so that a busy disk causes no elections. It needs 2 GiB free there, because each member preallocates
- * 128 MB and a container's /dev/shm can be small.
+ * Returns /dev/shm (tmpfs) if possible, so that a busy disk causes no elections. /dev/shm must have 2 GiB free, because
+ * each member preallocates 128 MB and a container's /dev/shm can be small.
  */
 function scratchFolder(): string {
   const space = existsSync('/dev/shm') ? statfsSync('/dev/shm') : null

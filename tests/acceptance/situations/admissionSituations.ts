@@ -26,7 +26,7 @@ export async function webhookBackend(scene: Scene, path: string, rules: object[]
 }
 
 export async function revealRejection(scene: Scene, workload: Ref, text: string) {
-  // Admission plugins read their configuration from a cache.
+  // The pause lets the change reach the cache from which admission plugins read their configuration.
   await scene.pause(2_000)
   await scene.needNewPod(workload)
   await scene.rejected(workload, text)

@@ -46,7 +46,7 @@ export async function startCluster(nodes: readonly string[]) {
   }
   const headersOf = (user: string) => ({ authorization: `Bearer token-of-${user}`, 'user-agent': agentOf(user) })
 
-  /** Resolves with any status code. */
+  /** Sends a request as the user. Unlike `call`, it does not throw for an error status. */
   async function send(user: string, method: string, url: string, body?: object, headers = {}) {
     const response = await open(method, url, { ...headersOf(user), ...headers }, body)
     return { code: response.statusCode ?? 0, body: JSON.parse(await text(response)) }

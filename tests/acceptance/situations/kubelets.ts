@@ -11,7 +11,7 @@ const strategicMerge = { 'content-type': 'application/strategic-merge-patch+json
 const now = () => new Date().toISOString().replace(/\.\d+/, '')
 const microTime = () => new Date().toISOString().replace('Z', '000Z')
 
-/** A Node is named `POOL-NUMBER` and has the label `pool`. */
+/** Each name in `nodes` has the form `POOL-NUMBER`. The Node gets `POOL` as the value of its `pool` label. */
 export async function startKubelets(cluster: Cluster, nodes: readonly string[], signal: AbortSignal) {
   const pods = cluster.mirror('/api/v1/pods')
   const runtime = createRuntime(cluster)

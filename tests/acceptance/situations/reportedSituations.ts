@@ -49,7 +49,7 @@ export const reportedSituations: Record<string, Situation> = {
       container: { volumeMounts: [{ name: 'uploads', mountPath: '/uploads' }] },
     })
     await scene.before(web, claim)
-    // The deletion ends only when the Pod is gone.
+    // The deletion of the claim completes only when the Pod that uses it is gone, so both steps run concurrently.
     await Promise.all([scene.breakByDelete(claim), scene.pause(6_000).then(() => scene.needNewPod(web, ['delete']))])
     await scene.podWith('Unschedulable')
     await scene.after(web)

@@ -16,7 +16,10 @@ const listeningPort = 8080
 
 export function createRuntime(cluster: Cluster) {
   const stores = { configmap: cluster.mirror('/api/v1/configmaps'), secret: cluster.mirror('/api/v1/secrets') }
-  /** Simulates database logins. The first Pod of a namespace sets the valid `DB_*` values. Other values crash a Pod. */
+  /**
+   * Simulates database logins. The first Pod of a namespace determines the valid values of the `DB_*` variables. A
+   * later Pod with other values crashes.
+   */
   const databases = new Map<string, string>()
   const crashing = new Set<string>()
 

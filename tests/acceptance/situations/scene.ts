@@ -7,7 +7,7 @@ import type { Kubelets } from './kubelets'
 
 /**
  * A situation is a script that breaks something in Kubernetes. Its `Scene` provides a namespace and the steps of the
- * script, and logs the root cause that etcdscope is expected to find.
+ * script, and stores the root cause that etcdscope is expected to find.
  */
 
 export type Situation = (scene: Scene) => Promise<void>
@@ -25,7 +25,7 @@ export interface Stage {
   readonly questions: ExplainCase[]
   /** Aborts when all situations have ended. */
   readonly signal: AbortSignal
-  /** Waits for etcd to report the writes to a key after a revision, and returns them. */
+  /** Waits for etcd to report the writes to a key after a revision, and returns their revisions. */
   writesTo(key: string, after: string): Promise<string[]>
 }
 
@@ -186,7 +186,7 @@ export class Scene {
     await this.pause()
   }
 
-  /** Makes harmless changes, and logs that the first object is healthy after them. */
+  /** Makes harmless changes, and adds the expectation that `subject` is healthy after them. */
   async before(subject: Ref, ...others: Ref[]): Promise<void> {
     await this.pause(3_000)
     await this.harmless(subject, ...others)
@@ -227,7 +227,7 @@ export class Scene {
     this.#cause = { user, changes }
   }
 
-  /** Makes harmless changes, and then logs each subject as broken by the change that was passed to `blame`. */
+  /** Makes harmless changes, and adds the expectation that the change passed to `blame` broke each subject. */
   async after(...subjects: Ref[]): Promise<void> {
     await this.pause(5_000)
     await this.harmless(...subjects.filter(({ url }) => !url.includes('/pods/')))
@@ -255,7 +255,7 @@ export class Scene {
   }
 }
 
-/** A condition for `until` that is met when the object no longer exists. */
+/** Makes `Scene.until` wait until the object no longer exists. `Scene.until` recognizes this function by identity. */
 export const isGone = () => false
 
 interface WorkloadOptions {
