@@ -215,7 +215,7 @@ describe("charts in a browser outside the server's time zone", () => {
     await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor()
   })
 
-  it('counts no leader change in a range after the last one', async () => {
+  it('shows no leader changes for a time range that starts after the last change', async () => {
     const { page } = await open(`/c/default/overview?zoom=${iso(window.toMs - 15_000)}..${iso(window.toMs)}`)
     await page.getByRole('link', { name: /Leader changes in range.*None observed/ }).waitFor()
   })
@@ -306,7 +306,7 @@ describe("charts in a browser outside the server's time zone", () => {
     await expectZone('UTC', /UTC/)
   })
 
-  it('keeps the keys that are typed while search opens, and finds a chart', async () => {
+  it('keeps the text that is typed while the search opens, and finds a chart', async () => {
     const { page, plot } = await open('/')
     await plot('Leader timeline').waitFor()
     await page.keyboard.press('Control+k')
@@ -335,7 +335,7 @@ describe("charts in a browser outside the server's time zone", () => {
     await page.waitForURL(/alerts\/rules(?!\/new)/)
   })
 
-  it('offers unlisted members in the connection test', async () => {
+  it('offers to add the members that are missing from the endpoints in the connection test', async () => {
     const { page } = await open('/c/default/settings/connect')
     await page.getByRole('textbox', { name: 'Endpoints' }).fill(etcd.endpoints[0])
     await page.getByRole('button', { name: 'Test connection' }).click()

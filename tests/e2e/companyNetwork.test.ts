@@ -202,7 +202,7 @@ it('serves the CLI at the public URL, and probes and metrics without the base pa
   }
 })
 
-it('serves the web UI at the printed address, which has no base path', async () => {
+it('serves the web UI at the address printed at startup, which has no base path', async () => {
   const direct = await page.context().newPage()
   await direct.goto(product.address)
   await direct.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Keys' }).click()
@@ -211,7 +211,7 @@ it('serves the web UI at the printed address, which has no base path', async () 
   await direct.close()
 })
 
-it('signs out, and signs in with a printed link', async () => {
+it('signs out, and signs in with a link from the admin-link command', async () => {
   await page.getByRole('button', { name: /ada/ }).click()
   await page.getByRole('menuitem', { name: 'Sign out' }).click()
   await page.getByRole('link', { name: 'Sign in with' }).waitFor()
@@ -226,7 +226,7 @@ it('signs out, and signs in with a printed link', async () => {
   expect(page.url()).toBe(`${base}/`)
 })
 
-it('does not start with a public URL that the build does not match', async () => {
+it('does not start if the path of the public URL differs from the base path of the build', async () => {
   const started = run(['serve'], {
     PORT: '0',
     ETCDSCOPE_ROLE: 'web',

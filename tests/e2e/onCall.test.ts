@@ -68,7 +68,8 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
       to: ['a@example.com'],
     },
   ]
-  // The killed members also open an incident, whose notifications would be counted with those of the rule.
+  // etcdscope also opens an incident for the killed members. The matcher keeps that incident's notifications out of the
+  // counts.
   const matchers = [{ name: 'alertname', value: 'MembersGone' }]
   for (const target of targets) await api('channels', { name: target.kind, target, matchers, groupIntervalMs: 1_000 })
 
@@ -116,7 +117,8 @@ it('notifies every channel once as an alert fires and escalates, and forwards it
     const changes = await api<{ items: { term: string; fromName: string }[] }>('clusters/default/leader-changes')
     return changes.items.find(({ fromName }) => fromName === leader)?.term
   })
-  // The rule is created after the election, because a notification mentions only changes that precede its alert.
+  // The rule is created after the election, because a notification mentions only the leader changes that happened
+  // before its alert.
   const down = {
     op: 'compare',
     left: { op: 'latest', metric: 'up', where: [] },

@@ -7,7 +7,8 @@ import { getFromDemo, newPage, openPage, product, showPage } from './fixture'
 /** What a new user sees right after the start, while the demo is the only cluster. */
 
 it('shows a starting state, and then the history without a reload', async () => {
-  // The first response is replaced, because the demo may be ready before a slow browser asks.
+  // The test supplies the `starting` response itself, because the demo may be ready before a slow browser sends its
+  // first request.
   const starting = { items: [], nextCursor: null, demoStarting: true }
   const list = await (await fetch(`${product.address}/api/v1/clusters`)).json()
   expect(list).toEqual(
@@ -103,13 +104,13 @@ it('has data in every panel of every screen', async () => {
     keys: 'registry',
     compare: 'differ',
     alerts: 'WorkloadRolloutFailed',
-    // Without the filter, alerts of the live etcd can push this old one out of the rendered rows.
+    // Without the filter, alerts from the running etcd can push the older RBACWidened alert out of the rendered rows.
     'alerts/history?rule=RBACWidened': 'Alerts fired',
   }
   // The page is tall, because charts load only when they are visible.
   const { page, errors } = await openPage('/c/demo/overview', { size: { width: 1440, height: 4_000 } })
   const main = page.getByRole('main')
-  // Waits for the first screen, because the application ignores `navigate` until it has rendered one.
+  // The application ignores `navigate` until it has rendered its first screen.
   await main.locator('.verdict').first().waitFor()
   const empty: string[] = []
   for (const [path, text] of Object.entries(screens)) {
@@ -125,7 +126,7 @@ it('has data in every panel of every screen', async () => {
 })
 
 it('shows a rollout converging live', async () => {
-  // The test writes the rollout itself, because a slow machine could miss one of the demo's own.
+  // The test writes a rollout itself, because a slow machine could miss the rollouts that the demo generates.
   const { items: members } = await getFromDemo('/members')
   const etcd = new Etcd3({ hosts: members.flatMap(({ clientUrls }) => clientUrls) })
   const key = '/registry/deployments/live/banner'

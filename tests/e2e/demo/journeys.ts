@@ -12,7 +12,7 @@ const changed = { recorded: 'feature-flags', demo: 'checkout-config' }
 /** Opens an overview and counts the clicks from there. Typing does not count. */
 async function visit(path = '/') {
   const { page, errors } = await showPage(path)
-  // The page shell handles input once a screen is rendered.
+  // The application handles input only after it has rendered a screen.
   const rendered = path === '/' ? page.getByRole('link', { name: /not converged/ }) : page.locator('main .verdict')
   await rendered.first().waitFor()
   let clicks = 0

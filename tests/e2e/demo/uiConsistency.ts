@@ -5,7 +5,7 @@ import { startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
 import { getFromDemo, newPage, openPage, product, showPage } from './fixture'
 
-/** Pages must not show stale or unfounded data while the server is down, while they load, or after many clicks. */
+/** Pages must not show stale or incorrect data while the server is down, while they load, or after many clicks. */
 
 describe('a chart', () => {
   it('shows the data of the current grouping, regardless of earlier ones', async () => {
@@ -43,7 +43,7 @@ describe('a chart', () => {
 })
 
 describe('a list', () => {
-  it('pages to its end, and is a single tab stop', async () => {
+  it('loads more rows until it reaches the oldest change, and is a single tab stop', async () => {
     const { page, errors } = await showPage('/c/recorded/history?noise=1')
     const grid = page.getByRole('grid', { name: /./ }).first()
     await grid.getByRole('row').nth(3).waitFor()

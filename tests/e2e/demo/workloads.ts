@@ -67,7 +67,7 @@ describe('the workload list of the recorded cluster', () => {
     expect([...errors, ...again.errors]).toEqual([])
   })
 
-  it('reports a time before the history, and links to the nearest recorded time', async () => {
+  it('reports that the range precedes the recorded history, and links to the nearest recorded time', async () => {
     const { page } = await showPage(`${list}?range=2026-11-22T10:00:00Z..2026-11-22T10:05:00Z`)
     await page.getByRole('heading', { name: 'Not recorded at this time' }).waitFor()
     await page.getByRole('button', { name: /^Show / }).click()
