@@ -110,11 +110,13 @@ async function expectSameState({ reader }: ApiRecording, cluster: ClusterRow, mo
 describe('replaying the captured streams', () => {
   it('stores every version, with the same result as the etcd source', async () => {
     const model = isLongRun ? recordedModel(streams) : modelThrough(2_500n)
-    // With the production timeout, a stream that lags on a busy machine is not treated as stalled.
+    // The test uses the production value of `holdMs`, so that a stream that lags on a busy machine is not treated as
+    // stalled.
     const { server, recording } = await startRecording(model, 300n, { holdMs: apiLimits.holdMs, frontiersEveryMs: 500 })
     await recording.recorded(300n)
     await waitForAllResources(server, recording, 300n)
-    // The objects' timestamps are days old, so the test restarts the collector to deliver the events as backfill.
+    // Live events would be recorded with the current time, but the objects' timestamps are days old. The test therefore
+    // restarts the collector, so that the events arrive as backfill.
     await recording.stop()
     await until('the watches to be closed', () => server.openWatches.length === 0)
     server.publishThrough(model.head)
@@ -256,7 +258,7 @@ describe('an unreliable API server connection', () => {
     const gapsOf = async () => (await recording.reader.cluster(recording.cluster.name))?.gaps.length ?? 0
     const before = await gapsOf()
     const requestsBefore = server.requests.length
-    // Simulates a new watch cache, which has no earlier events.
+    // Simulates the watch cache of a restarted API server, which has no events from before the restart.
     model.head += 3n
     server.publishThrough(model.head)
     server.expireBelow(model.head, 'status')

@@ -32,7 +32,7 @@ import { until } from '../../support/until'
  */
 
 const firstRevision = 300n
-/** The samples cover a missed progress deadline, a rollback, a node failure, a crashing release and the final state. */
+/** These cover a missed progress deadline, a rollback, a node failure, a crashing release and the final state. */
 const sampledRevisions = [
   '301',
   '800',

@@ -117,7 +117,8 @@ describe('attribution', () => {
       }
     }
     expect(counts).toMatchObject({ wrong: 0, open: 0 })
-    // Some changes stay unsure: a snapshot has no times, so more requests match a change than in a live recording.
+    // Some changes have several candidate users. A snapshot does not store when a change happened, so more requests
+    // match each change than in a live recording.
     expect(counts.right, JSON.stringify(counts)).toBeGreaterThan(2 * counts.unsure)
   })
 

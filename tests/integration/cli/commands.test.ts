@@ -57,7 +57,7 @@ const processOptions = (env: Record<string, string>) => ({
   cwd: tmpdir(),
 })
 
-it('serves an assistant on standard input and output', async () => {
+it('serves MCP tools over standard input and output', async () => {
   const client = new Client({ name: 'test', version: '1' })
   const args = [program, 'mcp']
   await client.connect(

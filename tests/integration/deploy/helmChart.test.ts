@@ -64,7 +64,7 @@ describe('the chart and the Kustomize manifests', { tags: ['kubectl'] }, () => {
     [[], {}],
     [['without-secrets'], { rbac: { readSecrets: false } }],
     [['etcd', 'openshift', 'monitoring'], { cluster: etcd, openshift: true, serviceMonitor: { enabled: true } }],
-  ])('agree with the components %j', async (components, values) => {
+  ])('render equivalent resources with the Kustomize components %j', async (components, values) => {
     expect(essentials(await renderChart(values))).toEqual(essentials(await renderOverlay(...components)))
   })
 
@@ -95,12 +95,12 @@ describe('the database size limit', () => {
     await expect(configOf({ config: { retention: { maxDatabaseSize } } })).rejects.toThrow('does not fit on the volume')
   })
 
-  it('also applies to a cluster with its own policy', async () => {
+  it('also applies to a cluster with its own retention policy', async () => {
     const { clusters } = await configOf({ cluster: { settings: { retention: { events: '1d' } } } })
     expect(clusters?.[0]?.retention).toEqual({ events: '1d', maxDatabaseSize: '15360MiB' })
   })
 
-  it('is left to the UI if retention is null', async () => {
+  it('is omitted if retention is null, so that it can be set in the web UI', async () => {
     expect(await configOf({ config: { retention: null } })).not.toHaveProperty('retention')
   })
 })
@@ -123,7 +123,7 @@ it('restarts Pods only for settings that are not reloaded', async () => {
   expect(await checksumOf({ config: { alerts: { interval: '10s' } } })).not.toEqual(before)
 })
 
-it('passes rules on unchanged, including templates and large numbers', async () => {
+it('copies alert rules to the configuration file unchanged, including templates and large numbers', async () => {
   const rules = [{ annotations: { summary: '{{ labels.member }}: on' }, thresholds: [{ value: 2_000_000_001 }] }]
   expect(parse(await configTextOf({ config: { alerts: { rules } } })).alerts).toEqual({ rules })
 })
@@ -150,7 +150,7 @@ it('allows connections to the port of Prometheus', async () => {
   expect(find<V1NetworkPolicy>(manifests, 'NetworkPolicy').spec?.egress?.[0]?.ports).toContainEqual({ port: 9009 })
 })
 
-it('records nothing after the last cluster is retired', async () => {
+it('renders an empty cluster list if the source is none and config.clusters is empty', async () => {
   expect(parse(await configTextOf({ cluster: { source: 'none' }, config: { clusters: [] } })).clusters).toEqual([])
 })
 
@@ -171,7 +171,7 @@ it('allows reading Pod logs only in the listed namespaces, also with the etcd so
   ])
 })
 
-it('lets env replace a variable of the chart', async () => {
+it('lets the env value override an environment variable that the chart sets', async () => {
   const env = [{ name: 'HOST', value: '0.0.0.0' }]
   const rendered = templateOf(await renderChart({ env }))?.spec?.containers[0]?.env
   expect(rendered?.filter(({ name }) => name === 'HOST')).toEqual(env)

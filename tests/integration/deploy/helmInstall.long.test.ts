@@ -195,7 +195,7 @@ describe('recorded Helm releases', () => {
     }
   })
 
-  it('finds conflicts over a Secret entry, a label and the existence of an object', async () => {
+  it('detects a Secret entry and a label that keep flipping, and an object that keeps being re-created', async () => {
     const run = (...args: string[]) => plane.kubectl([...args, '--namespace', 'shop'])
     await run('create', 'secret', 'generic', 'contested')
     await run('create', 'configmap', 'labelled')
@@ -252,7 +252,6 @@ describe('the etcdscope chart', { tags: ['mount'] }, () => {
     expect(await namespace.helm('install', {})).toContain('STATUS: deployed')
   })
 
-  // The short run skips the `view` case to start fewer Pods.
   for (const [name, rbac] of Object.entries({ role: {}, view: { existingClusterRole: 'view' } }))
     it(`records one namespace without cluster-wide permissions (${name})`, async () => {
       const [namespace, team] = await Promise.all([createNamespace(name), createNamespace(`${name}-team`)])

@@ -386,7 +386,7 @@ describeNewestEtcd('permissions and users on etcd %s', (version) => {
   })
   afterAll(() => cluster?.stop())
 
-  it('records with read permission only, and authenticates once for all connections', async () => {
+  it('reads and watches with only read permission, and authenticates once for all connections', async () => {
     await cluster.etcdctl('put', 'login/compacted', '1')
     const compacted = await headRevision(cluster)
     await cluster.etcdctl('compact', String(compacted))

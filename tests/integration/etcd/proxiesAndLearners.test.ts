@@ -49,7 +49,7 @@ const connectionErrors = (session: WatchSession) =>
   session.items.flatMap((item) => (item.kind === 'connection' && item.state === 'lost' ? [item.error?.message] : []))
 
 describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
-  it('gets heartbeat headers from a member, and fails once etcd is stopped', async () => {
+  it('reads response headers from a member instead of the proxy cache, and fails once etcd is stopped', async () => {
     const cluster = await start({ version, args: ['--unsafe-no-fsync'] })
     const { endpoint, stop } = await startGrpcProxy((await etcdBinary(version)).etcd, cluster)
     cleanups.push(stop)
@@ -80,7 +80,8 @@ describeNewestEtcd('through etcd grpc-proxy %s', (version) => {
     await expectComplete(first, cluster, version)
     const head = await headRevision(cluster)
     await cluster.etcdctl('compact', String(head))
-    // A busy proxy can fail to report a canceled watch, even twice in a row. The short idle timeout detects that.
+    // A busy proxy can fail to report that etcd canceled a watch, even twice in a row. With the short idle timeout, the
+    // watch detects the silence quickly.
     const late = watch({ settings, limits: { idleMs: 2_000 } })
     expect(await late.end()).toBeNull()
     expect([late.events, late.items.at(-1)]).toEqual([[], { kind: 'compacted', compactRevision: head }])

@@ -15,7 +15,10 @@ import { startTcpProxy } from '../../support/network/tcpProxy'
 import { until } from '../../support/until'
 
 const seed = 4711
-/** Splits a short backfill into many segments (revision ranges), so watchers get events beyond their segment's end. */
+/**
+ * These limits split a short backfill into many segments. A segment is the revision range of one watcher. The segments
+ * are smaller than etcd's batches, so watchers also receive events beyond the end of their segment.
+ */
 const smallSegments = {
   segmentRevisions: 150n,
   staggerAboveRevisions: 300n,
@@ -139,7 +142,7 @@ describeNewestEtcd(`a watch of etcd %s (seed ${seed})`, (version) => {
     }
   })
 
-  it('leaves a stalled member when the other members are ahead', async () => {
+  it('switches away from a stalled member when the other members are at a later revision', async () => {
     const port = Number(new URL(cluster.endpoints[0] ?? '').port)
     const [silent, good] = [await startTcpProxy(port), await startTcpProxy(port)]
     const from = await headRevision(cluster)

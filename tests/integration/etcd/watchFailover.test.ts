@@ -51,7 +51,7 @@ describe('member failure', () => {
     })
   })
 
-  it('leaves a member that has lost quorum, although it still responds', async () => {
+  it('skips a member that has lost quorum, although the member still responds to Status', async () => {
     cluster = await startEtcd({ version: '3.5' })
     const noQuorumCluster = await startEtcd({ version: '3.5', members: 3 })
     cleanups.push(() => noQuorumCluster.stop())
@@ -72,7 +72,7 @@ describe('member failure', () => {
 
 describe('a restored or replaced cluster', () => {
   describeNewestEtcd('etcd %s', (version) => {
-    it('ends the watch with a restore item after a restore from an older snapshot', async () => {
+    it('ends the watch with a `restored` item after a restore from an older snapshot', async () => {
       cluster = await startEtcd({ version })
       await putOne(cluster, 1)
       const file = path.join(cluster.folder, 'snapshot')
@@ -112,7 +112,7 @@ describe('a restored or replaced cluster', () => {
     })
   })
 
-  it('reports no restore if the only member that suggested one goes down before it can confirm it', async () => {
+  it('reports no restore if the only member that appears restored goes down before the check is repeated', async () => {
     cluster = await startEtcd({ version: '3.5' })
     const [member] = cluster.members
     const session = startWatch({

@@ -75,7 +75,7 @@ describe('an API server with the captured cluster', () => {
       expect(out).not.toContain('Version')
     }
 
-    // A changed role takes effect shortly after it is applied.
+    // The check is polled, because a changed role takes effect only shortly after it is applied.
     const expectOutput = (kubeconfig: string, expected: RegExp) =>
       expect.poll(() => check(kubeconfig), { timeout: 60_000, interval: 500 }).toMatch(expected)
     const kubeconfig = await documentedAccount(plane, () => false)

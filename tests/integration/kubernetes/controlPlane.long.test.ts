@@ -317,7 +317,8 @@ describe('a real control plane', () => {
     const [throughEtcd, throughApiserver] = states.map(objectsOf)
     expect(throughApiserver?.size).toBeGreaterThan(150)
     for (const [key, object] of throughApiserver ?? []) {
-      // The API server sets each object's preferred `apiVersion` and a claim's default phase, so these are ignored.
+      // The API server returns each object in its preferred `apiVersion`, and fills in the default phase of a
+      // PersistentVolumeClaim. The comparison therefore ignores `apiVersion` and the status of claims.
       const served = { apiVersion: null, ...(key.includes('claims/') ? { status: null } : {}) }
       const stored = throughEtcd?.get(key) ?? {}
       expect({ ...toServedVersion(stored).object, ...served }, key).toEqual({ ...object, ...served })

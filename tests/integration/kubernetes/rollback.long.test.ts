@@ -61,7 +61,7 @@ const widget = (name: string) => `{ apiVersion: example.com/v1, kind: Widget, me
 const widgets = () =>
   plane.kubectl(['get', 'widgets', '-o', 'jsonpath={range .items[*]}{.metadata.name}={.size} {end}'])
 
-it('restores a deleted definition with all its objects, or with one of them', async () => {
+it('restores a deleted CRD with all its objects, or with one of them', async () => {
   await plane.kubectl(['create', '-f', '-'], definition)
   await plane.kubectl(['wait', '--for=condition=Established', 'crd/widgets.example.com'])
   await plane.kubectl(['create', '-f', '-'], `---\n${widget('blue')}\n---\n${widget('red')}`)

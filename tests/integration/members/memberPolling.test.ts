@@ -84,7 +84,8 @@ describe('members of a real cluster', () => {
       expect(histogram?.bounds.at(-1)).toBe(Number.POSITIVE_INFINITY)
       expect(spanMs).toBeGreaterThan(0)
     }
-    // One sample with a long `spanMs` is enough, because a slow scrape shortens the time that the next sample covers.
+    // Only one sample has to cover more than 500 ms (`spanMs`). After a slow scrape, the next sample covers less than a
+    // full interval.
     await until('a span of a full interval', () =>
       samplesOf('etcd_disk_wal_fsync_duration_seconds', 'm1').some(({ spanMs }) => spanMs > 500),
     )
@@ -131,7 +132,7 @@ describe('members of a real cluster', () => {
     expect(puts.reduce((n, s) => n + s.value, 0)).toBe(0)
   })
 
-  it('detects an alarm without a Raft request', async () => {
+  it('detects an alarm from the Status response, which needs no Raft request', async () => {
     const small = await startEtcd({ version: '3.4', members: 1, args: ['--quota-backend-bytes', '65536'] })
     const own = watchMembers(small)
     try {

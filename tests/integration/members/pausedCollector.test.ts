@@ -81,7 +81,7 @@ it('records a pause as unobserved time, without a member failure, leader change 
   const toMs = Date.now()
   const states = await memberStates()
   expect([...new Set(states.map(({ state }) => state))].sort()).toEqual(['follower', 'leader'])
-  // Each of the three members has an interval before and after each pause, and none during it.
+  // Each of the three members has a recorded state before and after each pause, and no state during the pause.
   const memberCount = (intervals: typeof states) => new Set(intervals.map(({ memberId }) => memberId)).size
   for (const atMs of pausedAtMs) {
     expect(memberCount(states.filter((state) => state.toMs < atMs))).toBe(3)

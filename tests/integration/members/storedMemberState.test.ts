@@ -62,7 +62,7 @@ it('stores the leader change, member states, `up` samples and non-negative rates
   expect(states[0]).toBe('leader')
   const series = (metric: string, agg: 'min' | 'rate' | 'p99') =>
     reader.series(ref, { metric, fromMs, toMs: Date.now(), stepMs: 1_000, agg })
-  // Steps around the kill and the restart may be 0 or 1. The last step must show the member as up again.
+  // `up` may be 0 or 1 in the query steps around the kill and the restart. It must be 1 in the last step.
   const up = async () => (await series('up', 'min')).find((s) => s.labels.member === before.name)?.points ?? []
   await expect.poll(async () => (await up()).map(([, value]) => value).join('')).toMatch(/^1*0[01]*1$/)
   for (const metric of ['etcd_mvcc_put_total', 'etcd_server_proposals_committed_total']) {

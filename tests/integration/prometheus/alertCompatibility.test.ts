@@ -37,7 +37,7 @@ const rules: AlertRuleInput[] = [
   testRule('SecondDown', {
     measure: metric('up', { where: [{ name: 'member', op: '=', value: 'm2' }] }),
     ...isZero,
-    // Prometheus must treat unknown and unbalanced braces as text.
+    // Prometheus must treat unknown placeholders and unbalanced braces as text.
     annotations: {
       summary: '{{ labels.member }} is down, {{ unknown }} {{ $labels.a.b }} {{',
       description: '{{ value }}',
@@ -217,7 +217,7 @@ describe('a real Alertmanager', { tags: ['alertmanager'] }, () => {
       await until('its message', () => receiver.requests.length > 0)
       await running.stop()
       running = await start()
-      // This call stands for etcdscope's resend of all firing alerts, which happens every minute.
+      // This call simulates etcdscope's resend of all firing alerts, which happens every minute.
       expect(await deliver(channel, delivery())).toMatchObject({ ok: true })
       expect(await active()).toEqual(['m1'])
       expect(await deliver(channel, delivery({ firing: false, endsMs: Date.now() }))).toMatchObject({ ok: true })

@@ -76,7 +76,8 @@ it('marks a leader change once, at its time', async () => {
   expect(found[0]?.text).toMatch(new RegExp(`^Term ${term}, planned: (true|false)$`))
   const { items } = await getJson(`${product.address}/api/v1/clusters/prod/leader-changes`)
   expect(Math.round(found[0]?.timeMs ?? 0)).toBe(Date.parse(items[0].at))
-  // The annotation must also appear in a dashboard that shows months, where one step is longer than the series.
+  // The annotation must also appear in a dashboard that shows months. There, one query step is longer than the time for
+  // which the series has existed.
   expect(await annotations('Leader changes', 6 * 3600)).toEqual(found)
 })
 

@@ -50,7 +50,7 @@ const keyOf = ({ __name__, member, member_id, ...labels }: Labels) => labelsKey(
 async function inEtcdscope(history: FakeHistory, expr: string, nowMs: number): Promise<Result> {
   try {
     const { expression } = translatePromql(expr)
-    // Only the samples that the expression declares are loaded, as in the engine.
+    // As in the alert engine, only the metrics that the expression depends on are loaded.
     const samples = new SampleStore(history.reader(), { id: 1, name: 'prod' }, 0)
     samples.setRequiredMetrics(ruleDependencies([expression]).metrics)
     await samples.readThrough(nowMs)

@@ -32,7 +32,7 @@ let startPrometheus: () => Promise<RunningProgram>
 let stopExporter: () => Promise<void>
 let product: Product
 let env: Record<string, string>
-/** From etcd's log, oldest first. */
+/** The leader changes that etcd logged, oldest first. */
 let elections: { from: string; to: string; atMs: number }[]
 const instances = new Map<string, string>()
 
@@ -173,7 +173,7 @@ it('finds the members and their hosts in the connection check', async () => {
   expect(code).toBe(0)
 })
 
-it('lists the leader changes from before it was installed', async () => {
+it('lists the leader changes from before etcdscope was installed', async () => {
   expect(await backfilled()).toMatchObject({ error: null })
   await expect
     .poll(leaderChanges, { timeout: 120_000 })
@@ -187,7 +187,7 @@ it('lists the leader changes from before it was installed', async () => {
   }
 })
 
-it('shows them on the overview and on Members', async () => {
+it('shows the imported leader changes on the Overview and Members pages', async () => {
   const browser = await launchBrowser()
   try {
     const page = await browser.newPage()

@@ -47,14 +47,17 @@ let env: Record<string, string>
 let writer: StoreWriter
 let reader: StoreReader
 
-/** A second Prometheus replica repeats every series. A cluster in another region has the same member IDs. */
+/**
+ * Returns the recording in OpenMetrics format. It adds a copy of every series from a second Prometheus replica, and a
+ * cluster in another region that has the same member IDs.
+ */
 function openMetrics(): string {
   const copies = [
     { extra: { cluster: 'eu', replica: 'a' }, delayMs: 0 },
     { extra: { cluster: 'eu', replica: 'b' }, delayMs: 7_000 },
     { extra: { cluster: 'us', replica: 'a' }, delayMs: 0, only: 'etcd_server_id' },
   ]
-  // Adds a metric that is collected only on demand and has an extra label, because the recording has no such metric.
+  // Adds a metric that has an extra label and is collected only if a rule uses it. The recording has no such metric.
   const onDemand = recording.series
     .filter(({ metric }) => metric.__name__ === 'etcd_server_id')
     .map(({ metric: { server_id: _, ...labels }, values }) => {
@@ -173,7 +176,7 @@ function recordedFsyncs(name: string): number {
   }, 0)
 }
 
-it('backfills the leader changes that etcd logged, and every increase once, although it is interrupted', async () => {
+it('resumes an interrupted backfill, and imports each leader change and each counter increase once', async () => {
   const nowMs = endMs + minuteMs
   const cluster = await install('resumed', nowMs)
   const { status: paused } = await run(cluster, nowMs, { steps: 1 })
@@ -190,7 +193,7 @@ it('backfills the leader changes that etcd logged, and every increase once, alth
     expect(Date.parse(imported.earliestAt)).toBeLessThanOrEqual(elections[index].atMs)
     expect(Date.parse(at) + minuteMs).toBeGreaterThanOrEqual(elections[index].atMs)
   }
-  // The second leader was killed, and the third was stopped.
+  // In the recording, the second change followed a SIGKILL of the leader, and the third followed a graceful stop.
   expect(changes.slice(1, 3).map(({ causes }) => causes[0].kind)).toEqual(['member-restart', 'member-restart'])
 
   const counted = (await samplesOf(cluster, fsync)).map(({ labels, samples }) => {
@@ -211,7 +214,7 @@ it('backfills the leader changes that etcd logged, and every increase once, alth
   expect(await samplesOf(cluster, fsync, live)).toEqual([])
 })
 
-it('stops where its own recording begins, and finds a change just before that', async () => {
+it('backfills only until etcdscope began polling, and finds a leader change just before that time', async () => {
   const installedMs = elections[2].atMs + 1
   const cluster = await install('overlapping', installedMs)
   await run(cluster, installedMs)
@@ -223,7 +226,7 @@ it('stops where its own recording begins, and finds a change just before that', 
   expect(await newestMs(hostMetrics.clockOffset)).toBeGreaterThan(installedMs)
 })
 
-it('finds a member that has been replaced since', async () => {
+it('imports the leader changes of a member that has since been replaced', async () => {
   const cluster = await install('replaced', endMs)
   await run(cluster, endMs, { listed: members.filter(({ name }) => name !== elections[0].to) })
   expect(await changesOf(cluster)).toMatchObject(elections.map(({ to }) => ({ toMemberId: idOf(to) })))
@@ -245,7 +248,7 @@ it('follows a cluster without etcd endpoints, and catches up after an outage', a
   expect(live).toHaveLength(elections.length - 1)
 })
 
-it('reads the totals and the additional metrics that a rule names', async () => {
+it('reads counter totals and additional metrics once a rule uses them', async () => {
   const counter = 'etcd_server_leader_changes_seen_total'
   const cluster = await writer.ensureCluster('named', 'apiserver', false)
   const options = { listed: null, variables: { MATCH: 'cluster=eu,job=kube-etcd', BACKFILL: '0' } }

@@ -34,7 +34,7 @@ async function elect(...holders: string[]) {
 
 async function recordLive() {
   await harness.start()
-  // The backfill is over once a write is recorded with an observed time.
+  // The backfill is over once a write is recorded with an observed time instead of an estimated time.
   await until('a live change', async () => {
     await etcd.etcdctl('put', 'tick', '1')
     await harness.recorded(await headRevision(etcd))
@@ -63,7 +63,7 @@ async function electDuringGap(...holders: string[]) {
   await recordLive()
 }
 
-it('keeps a term that was seen live if the leader changes while nothing is recorded', async () => {
+it('keeps the observed term of an application leader that is replaced while the collector is stopped', async () => {
   await recordLive()
   await elect('a')
   await etcd.etcdctl('put', 'tick', '2')
@@ -78,7 +78,7 @@ it('keeps a term that was seen live if the leader changes while nothing is recor
   expect(Date.parse(terms[1].from)).toBeGreaterThan(stoppedMs)
 })
 
-it('derives no change from a gap that ends with the same leader', async () => {
+it('reports no leader change if the application has the same leader before and after a gap', async () => {
   const before = await leadership()
   await electDuringGap('c', 'b')
   const { changes, terms } = await leadership()

@@ -64,7 +64,7 @@ it('takes over from a collector that is paused in a transaction, and fences its 
   const before = await token()
   await sql.begin(async (transaction) => {
     // The lock blocks the collector inside its transaction. In the short run, the collector has stored no value yet, so
-    // it blocks while it prepares the statement.
+    // it blocks earlier, while it prepares its first statement on the `value` table.
     await transaction`LOCK TABLE value`
     await client.put('in').value('the middle')
     await until(

@@ -30,7 +30,8 @@ async function startFilledEtcd(version: EtcdVersion, thousands: number, valueByt
 describeNewestEtcd('a large keyspace on etcd %s', (version) => {
   it('delivers one deletion of 100,000 keys without reconnecting', async () => {
     const { etcd, head, settings } = await startFilledEtcd(version, 100, 0)
-    // The watch starts behind the head, so that it is opened with fragmentation.
+    // A watch asks etcd for fragmented responses only if it starts far enough behind the head revision, as this one
+    // does.
     const watch = startWatch({ settings, after: head - 40n })
     onTestFinished(watch.stop)
     await watch.through(head)

@@ -14,9 +14,9 @@ import { recordedCluster, recordedState } from '../../support/history/readHistor
 import { until } from '../../support/until'
 
 /**
- * A restore must start a new epoch, but a restart or a compaction must not. A restore can be hard to detect. With the
- * same names, addresses and token, it keeps the cluster ID. New writes can also pass the last stored revision before
- * the collector reconnects.
+ * A restore must start a new epoch, but a restart or a compaction must not. A restore can be hard to detect. The
+ * cluster ID stays the same if the member names, addresses and cluster token do. New writes can also take etcd past the
+ * last stored revision before the collector reconnects.
  */
 
 let etcd: EtcdCluster | null = null
@@ -98,7 +98,7 @@ it('starts no epoch for restarts, a member failure, or compactions at or past th
   await member?.start()
   await harness.stop()
 
-  // The next revision contains only a delete. After compaction, a watch from that revision would miss it.
+  // The next revision contains only a delete. A watch that starts there misses it once that revision is compacted.
   const end = await headRevision(etcd)
   await etcd.etcdctl('del', 'app/0')
   await etcd.etcdctl('compaction', String(end + 1n))

@@ -184,7 +184,7 @@ describe('excluded keys', () => {
     expect(cursors.size).toBeLessThan(5)
   })
 
-  it('are not in the sample that identifies a restored cluster', async () => {
+  it('are not among the keys that are sampled to recognize a restored cluster', async () => {
     for (const key of ['/noise/sampled', '/start']) await put(key)
     const settings = clusterSettings(etcd.endpoints, { scope })
     const sample = await withMember(etcd.endpoints[0], settings, systemClock, (member) =>

@@ -40,7 +40,7 @@ describe('collectors that share one PostgreSQL database', () => {
   })
   afterAll(async () => fleet?.dispose())
 
-  it('divides the clusters, and reassigns them when a lease expires', async () => {
+  it('reassigns the clusters of a killed collector when its leases expire', async () => {
     const { clusters, collectors, startCollector: collect, end, waitForHeads: reached } = fleet
     const [first] = collectors
     if (first === undefined) throw new Error('no collector runs')
@@ -229,7 +229,8 @@ describe('failover to a standby that lacks the latest transactions', () => {
     await server.kill()
     await standby.promote()
     proxy.switch()
-    // One of the two cases waits before it writes, to check that a failover is also detected while etcd is idle.
+    // The case with both hosts waits for the collector to catch up before it writes to etcd again. This checks that a
+    // failover is also detected while etcd is idle.
     if (hasBothHosts) await reached()
     await writeSeededLoad(etcd.endpoints, { seed: seed + 2, operations: 200, leases: false })
     const head = await reached()

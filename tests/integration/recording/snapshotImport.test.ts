@@ -115,7 +115,10 @@ describeNewestEtcd('importing snapshots of etcd %s', (version) => {
   })
 })
 
-/** Five days of writes. One comes from a clock that is two days ahead, and one has a start time in the future. */
+/**
+ * Objects that were written over five days. `jump` comes from a clock that is two days ahead, and `winter` has a start
+ * time in the future.
+ */
 const days: [name: string, writtenDaysAgo: number, status?: { startTime: number } | null, aheadDays?: number][] = [
   ['day-5', 5],
   ['winter', 4.5, { startTime: -30 }],
@@ -126,7 +129,7 @@ const days: [name: string, writtenDaysAgo: number, status?: { startTime: number 
 ]
 
 describeNewestEtcd('importing other formats of etcd %s', (version) => {
-  it('reads gzip files and data directories with the time of each change, but not a directory in use', async () => {
+  it('imports gzip files and data directories with their change times, and rejects a directory in use', async () => {
     const etcd = await start(version)
     const nowMs = Date.now()
     const at = (daysAgo: number) => new Date(nowMs - daysAgo * 86_400_000).toISOString().replace(/\.\d+/, '')
@@ -160,7 +163,7 @@ describeNewestEtcd('importing other formats of etcd %s', (version) => {
 })
 
 describe('invalid imports', () => {
-  it('rejects an older snapshot, another cluster, a watched cluster and an invalid file without changes', async () => {
+  it('rejects an older snapshot, another cluster, a watched cluster and a bad file, and stores nothing', async () => {
     const etcd = await start('3.5')
     await etcd.etcdctl('put', 'a', '1')
     const old = await snapshotOf(etcd, 'old')

@@ -250,7 +250,8 @@ if (isLongRun)
       await product.start()
       await stateIs('b', 'archived')
       await stateIs('c', 'stopped')
-      // Retries the request, because retention and workload derivation briefly lease unrecorded clusters after a start.
+      // Retries the request until no process holds the cluster's lease. After a start, retention and workload
+      // derivation briefly take the leases of clusters that are not being recorded.
       const whenUnused = (route: string, method: string) =>
         until(`${route} to be accepted`, async () => (await api(route, method)).http === 200)
       await whenUnused('/clusters/c/archive', 'POST')

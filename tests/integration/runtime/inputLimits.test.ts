@@ -130,7 +130,7 @@ it('finds a Secret at any depth, and records a deep value that only mentions one
   expect(bodyOf('value').note).toBe(tooDeep)
 })
 
-it('blames only the first lines of a very long text, and says so', async () => {
+it('limits blame to the first lines of a very long text, and adds a note about the limit', async () => {
   const bodyOf = await expectEveryRouteToRespond('/limits/lines', (n) => `${n}\n`.repeat(700_000))
   const { lines, truncated, note } = bodyOf('blame')
   expect([lines.length, truncated, note]).toEqual([50_000, true, 'Only the first 50,000 lines are shown.'])
