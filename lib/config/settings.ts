@@ -1,7 +1,7 @@
 import type { AlertRuleInput, ChannelInput, ProfileInput } from '../contract'
 import type { HealthRule, HealthScript } from '../core/cluster/healthRule'
 import type { RecordingScope } from '../core/cluster/recordingScope'
-import type { RedactionDefault, RedactionRule } from '../core/cluster/redactionRule'
+import type { RedactionRules } from '../core/cluster/redactionRule'
 import type { AccessSettings } from './access/accessSettings'
 
 export type * from './access/accessSettings'
@@ -94,7 +94,7 @@ export interface ClusterSettings {
   /** If absent, the entire cluster is recorded. */
   readonly scope?: RecordingScope | undefined
   /** Data to redact in addition to Secrets. */
-  readonly redact?: RedactSettings | undefined
+  readonly redact?: RedactionRules | undefined
   /** The cluster's API server. If there are etcd endpoints, it is used only for resource discovery. */
   readonly kubernetes?: KubernetesSettings | null
   /** The policy from the configuration file. If absent, the policy from the UI applies, or else everything is kept. */
@@ -139,13 +139,6 @@ export interface RetentionSettings {
   readonly statusMs: number | null
   readonly configurationMs: number | null
   readonly maxDatabaseBytes: number | null
-}
-
-export interface RedactSettings {
-  readonly rules: readonly RedactionRule[]
-  /** Redacts ConfigMaps with an entry whose name or value looks like a credential. */
-  readonly credentialConfigMaps: boolean
-  readonly disabledDefaults?: readonly RedactionDefault[]
 }
 
 export interface AlertSettings {

@@ -1,5 +1,6 @@
 import type { Cluster } from '@/lib/contract'
 import { hasLabels, labelText } from '@/lib/core/cluster/clusterLabels'
+import { groupBy } from '@/lib/core/groupBy'
 
 export interface LabelValues {
   readonly name: string
@@ -48,12 +49,7 @@ export interface ClusterGroup {
 /** Groups clusters by the value of a label. Clusters without the label come last. */
 export function groupClusters(clusters: readonly Cluster[], label: string | null): readonly ClusterGroup[] {
   if (label === null) return [{ title: null, clusters }]
-  const groups = new Map<string | null, Cluster[]>()
-  for (const cluster of clusters) {
-    const value = cluster.labels[label] ?? null
-    groups.set(value, [...(groups.get(value) ?? []), cluster])
-  }
-  return [...groups]
+  return [...groupBy(clusters, ({ labels }) => labels[label] ?? null)]
     .sort(([a], [b]) => (a === null ? 1 : b === null ? -1 : a < b ? -1 : 1))
     .map(([title, inside]) => ({ title, clusters: inside }))
 }

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { errorMessage } from '../../core/errors'
+import { groupBy } from '../../core/groupBy'
 import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError } from '../../store'
 import { evaluateRule, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
@@ -53,9 +54,7 @@ export class ClusterRules {
   constructor(cluster: ClusterRef, view: ClusterView, open: readonly AlertInput[]) {
     this.cluster = cluster
     this.#view = view
-    const byRule = new Map<string, AlertInput[]>()
-    for (const alert of open) byRule.set(alert.ruleId, [...(byRule.get(alert.ruleId) ?? []), alert])
-    this.#open = byRule
+    this.#open = groupBy(open, ({ ruleId }) => ruleId)
   }
 
   /** Sets the rules for the following cycles. An existing rule keeps its state, even if it was edited. */

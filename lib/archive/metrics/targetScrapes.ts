@@ -1,3 +1,4 @@
+import { renamePeerLabels } from '../../collector/members/metrics/memberScrape'
 import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from '../../collector/members/metrics/scrape'
 import { processStartMetric } from '../../collector/members/metrics/wantedMetrics'
 import type { ImportedSeries } from './importedSeries'
@@ -72,9 +73,6 @@ interface Family {
   at(atMs: number): ScrapedSeries | null
 }
 
-/** Peer labels are renamed, and their hex IDs are replaced by member names, as the collector does. */
-const peerLabels: Readonly<Record<string, string | null>> = { To: 'to', From: 'from', Remote: 'to', Local: null }
-
 function familiesOf(
   columns: readonly SeriesSamples[],
   member: ImportedMember,
@@ -82,13 +80,7 @@ function familiesOf(
 ): Family[] {
   const grouped = new Map<string, { labels: Record<string, string>; columns: SeriesSamples[] }>()
   for (const column of columns) {
-    const own: Record<string, string> = {}
-    for (const [label, value] of Object.entries(column.series.labels)) {
-      const renamed = peerLabels[label]
-      if (renamed === null) continue
-      if (renamed === undefined) own[label] = value
-      else own[renamed] = names.get(value) ?? value
-    }
+    const own = renamePeerLabels(column.series.labels, names)
     const labels = sortedLabels({ ...own, member: member.name, member_id: member.id })
     const key = seriesKey(column.series.metric, labels)
     const group = grouped.get(key) ?? { labels, columns: [] }

@@ -1,3 +1,4 @@
+import { groupBy } from '../../core/groupBy'
 import { hullOf, overlaps } from '../../core/time/timeSpan'
 import type { VersionInContext } from './matchWeight'
 import { type AuditedVersion, collectionOf, objectOf } from './versions'
@@ -67,15 +68,4 @@ function split(steps: readonly VersionInContext[], writes: readonly Write[]): Se
     parts.push({ steps: part, writes: writes.filter(({ during }) => overlaps(during, span)) })
   }
   return parts
-}
-
-function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
-  const groups = new Map<string, T[]>()
-  for (const item of items) {
-    const key = keyOf(item)
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [item])
-    else group.push(item)
-  }
-  return groups
 }

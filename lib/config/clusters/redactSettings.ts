@@ -1,9 +1,14 @@
-import { type RedactionDefault, type RedactionRule, redactionDefaultNames } from '../../core/cluster/redactionRule'
+import {
+  type RedactionDefault,
+  type RedactionRule,
+  type RedactionRules,
+  redactionDefaultNames,
+} from '../../core/cluster/redactionRule'
 import { parseJsonPath } from '../../core/json/jsonPath'
 import { parseKeyPrefix, parseResource } from '../../core/parse/selectors'
 import { badSetting } from '../badSetting'
 import type { ConfigCluster } from '../schema/clusterSchema'
-import type { ClusterSettings, RedactSettings } from '../settings'
+import type { ClusterSettings } from '../settings'
 import { clusterDefaults } from './clusterDefaults'
 
 type Where = (...path: (string | number)[]) => string
@@ -16,7 +21,7 @@ const pathExample = "not a valid path. Use a form such as spec.users[*].password
  * Parses the `redact` section of a cluster. An invalid rule is an error, because ignoring it would store the data that
  * it was meant to protect.
  */
-export function redactOf({ redact }: Pick<ConfigCluster, 'redact'>, where: Where): RedactSettings | undefined {
+export function redactOf({ redact }: Pick<ConfigCluster, 'redact'>, where: Where): RedactionRules | undefined {
   if (redact === undefined) return undefined
   const { keyPrefixes = [], resources = [], credentialConfigMaps = false, paths = [] } = redact
   const at = (...path: (string | number)[]) => where('redact', ...path)

@@ -26,3 +26,11 @@ export const redactionDefaults = {
 } as const
 export type RedactionDefault = keyof typeof redactionDefaults
 export const redactionDefaultNames = Object.keys(redactionDefaults) as RedactionDefault[]
+
+/** What to redact in addition to Secrets, which are always redacted. */
+export interface RedactionRules {
+  readonly rules: readonly RedactionRule[]
+  /** Whether to redact ConfigMaps that have an entry whose name or value looks like a credential. */
+  readonly credentialConfigMaps: boolean
+  readonly disabledDefaults?: readonly RedactionDefault[]
+}

@@ -20,7 +20,6 @@ export function isKubernetesProtobuf(value: Uint8Array): boolean {
 }
 
 export const kindOf = (object: JsonObject): string => (typeof object.kind === 'string' ? object.kind : '')
-export const metadataOf = (object: JsonObject): JsonObject => (isJsonObject(object.metadata) ? object.metadata : {})
 
 /** Returns a Buffer view of the bytes without copying them. */
 export function bufferOf(bytes: Uint8Array): Buffer {

@@ -1,6 +1,7 @@
 /** Builds the one-line summary of a change to a Kubernetes object. */
 
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { controllerOf } from '../kinds/identity'
 import { withoutAssignedCredentials } from '../redact/credentials'
 import type { Difference } from './differences'
 import type { ObjectDifferences } from './objectChange'
@@ -88,14 +89,6 @@ export function deleteSummary(object: JsonObject | null): string {
   return truncateSummary(
     ['deleted', owner, joinPhrases(rbacPhrases(object, null))].filter((phrase) => phrase !== null).join(', '),
   )
-}
-
-/** The controlling owner, as kubectl shows it. */
-export function controllerOf(object: JsonObject): { kind: string; name: string } | null {
-  const references = isJsonObject(object.metadata) ? object.metadata.ownerReferences : undefined
-  if (!Array.isArray(references)) return null
-  const owner = references.find((reference) => isJsonObject(reference) && reference.controller === true)
-  return owner === undefined ? null : { kind: String(owner.kind), name: String(owner.name) }
 }
 
 function ownerPhrase(object: JsonObject): string | null {

@@ -5,10 +5,10 @@
  */
 import type { Significance } from '../../contract/history/change'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { controllerOf } from '../kinds/identity'
 import type { Difference } from './differences'
 import { managersOf } from './managedFields'
 import type { ObjectDifferences } from './objectChange'
-import { controllerOf } from './objectSummary'
 
 const heartbeatResources = new Set(['events', 'leasecandidates', 'leases', 'masterleases', 'peerserverleases'])
 /** These resources count as status if a controller writes them, and as configuration if a user does. */

@@ -2,7 +2,7 @@
  * Compiles the configured redaction rules. Matches by resource and kind are cached, so each change costs only a few
  * comparisons. An ambiguous rule covers every meaning: the prefix `app/` matches both `app/x` and `/app/x`.
  */
-import type { RedactionDefault, RedactionRule } from '../../core/cluster/redactionRule'
+import type { RedactionRule, RedactionRules } from '../../core/cluster/redactionRule'
 import { decodeStored } from '../decode/decodedObjectCache'
 import { isJsonObject } from '../decode/decodeObject'
 import { keyPrefixes } from '../decode/parseKey'
@@ -13,14 +13,6 @@ import { type DefaultRule, defaultRules } from './defaultRules'
 import { type PathSegments, segmentsOf, segmentsOfName } from './redactPaths'
 import type { TextPattern } from './redactText'
 import type { RedactionSubject } from './subject'
-
-/** What to redact in addition to Secrets, which are always redacted. */
-export interface RedactionRules {
-  readonly rules: readonly RedactionRule[]
-  /** Whether to redact ConfigMaps that have an entry whose name or value looks like a credential. */
-  readonly credentialConfigMaps: boolean
-  readonly disabledDefaults?: readonly RedactionDefault[]
-}
 
 export const noRules: RedactionRules = { rules: [], credentialConfigMaps: false }
 

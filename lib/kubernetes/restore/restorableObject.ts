@@ -3,8 +3,9 @@
  * User-defined fields are kept. Server-managed and harmful fields are removed, as docs/guides/rollback.md explains.
  */
 
-import { isJsonObject, type JsonObject, metadataOf } from '../decode/decodeObject'
+import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { managersOf } from '../describe/managedFields'
+import { metadataOf } from '../kinds/identity'
 import { isJob, volumeRemarks, withoutBinding } from './boundFields'
 import { immutableFieldsRemark } from './immutableFields'
 import { restorableService } from './restorableService'

@@ -1,7 +1,8 @@
 import type { Access, Caller } from '../../access'
-import type { NotifySettings, RedactSettings } from '../../config/settings'
+import type { NotifySettings } from '../../config/settings'
 import type { ConnectionInput, Grant, ResponseOf, RetentionPolicy } from '../../contract'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
+import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { AppError } from '../../core/errors'
 import type { RejectedBatches } from '../../http/rejectedBatches'
 import type { OperatorWriter } from '../../store/interfaces/operator'
@@ -30,7 +31,7 @@ export interface AuditWebhook {
 }
 
 export interface RedactedCluster {
-  readonly redact?: RedactSettings | undefined
+  readonly redact?: RedactionRules | undefined
   readonly kubernetesPrefixes?: readonly string[]
   readonly scope?: RecordingScope | undefined
 }

@@ -1,5 +1,6 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import type { LogFields, LogRequestGroup } from '../../contract/clusters/etcdLog'
+import { groupBy } from '../../core/groupBy'
 import { hostOf, type SlowRequest, slowRequestKinds, slowRequests } from '../../logs/slowRequests'
 import { parseRange, timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
@@ -22,7 +23,7 @@ export async function logRequests(scope: Scope, input: InputOf<'logRequests'>): 
   ])
   const slow = slowRequests(entries.slice(0, maxLines).reverse())
   const expensive = slow.filter(({ isExpensive }) => isExpensive)
-  const [byPrefix, byClient] = [groupBy(expensive, ({ prefix }) => prefix), groupBy(expensive, clientOf)]
+  const [byPrefix, byClient] = [summarizeBy(expensive, ({ prefix }) => prefix), summarizeBy(expensive, clientOf)]
   const unsized = slow.filter(
     ({ isExpensive, fields }) => !isExpensive && (fields.requestBytes ?? fields.responseBytes) === undefined,
   ).length
@@ -37,14 +38,8 @@ export async function logRequests(scope: Scope, input: InputOf<'logRequests'>): 
   }
 }
 
-function groupBy(requests: readonly SlowRequest[], keyOf: (fields: LogFields) => string | undefined) {
-  const groups = new Map<string | undefined, SlowRequest[]>()
-  for (const request of requests) {
-    const key = keyOf(request.fields)
-    const group = groups.get(key) ?? []
-    groups.set(key, group)
-    group.push(request)
-  }
+function summarizeBy(requests: readonly SlowRequest[], keyOf: (fields: LogFields) => string | undefined) {
+  const groups = groupBy(requests, ({ fields }) => keyOf(fields))
   return [...groups.values()].map(summarize).sort((a, b) => b.bytes - a.bytes)
 }
 

@@ -1,4 +1,5 @@
 import type { SeriesResponse } from '../../contract'
+import { groupBy } from '../../core/groupBy'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { MemberStateInput } from '../../store/store'
 import { bucketsOf, type TimeGrid } from '../common/timeGrid'
@@ -10,22 +11,12 @@ type StateInterval = MemberStateInput & TimeSpan
  * `agg` combines the states in a bucket. `min` shows even a short outage as 0. `avg` gives the member's uptime ratio.
  */
 export function upSeries(intervals: readonly StateInterval[], grid: TimeGrid, agg: string): SeriesResponse['series'] {
-  return [...groupByMember(intervals)]
+  return [...groupBy(intervals, ({ memberId }) => memberId)]
     .map(([memberId, own]) => ({
       labels: { member: own.at(-1)?.name ?? memberId, member_id: memberId },
       points: pointsOf(own, grid, agg),
     }))
     .sort((a, b) => (a.labels.member < b.labels.member ? -1 : 1))
-}
-
-function groupByMember(intervals: readonly StateInterval[]): Map<string, StateInterval[]> {
-  const groups = new Map<string, StateInterval[]>()
-  for (const interval of intervals) {
-    const own = groups.get(interval.memberId)
-    if (own) own.push(interval)
-    else groups.set(interval.memberId, [interval])
-  }
-  return groups
 }
 
 function pointsOf(intervals: readonly StateInterval[], grid: TimeGrid, agg: string): [number, number | null][] {

@@ -1,5 +1,5 @@
 import { isMap, isScalar, isSeq, LineCounter, type ParsedNode, parseDocument } from 'yaml'
-import { textLines } from './blameText'
+import { splitLines } from '../../core/text/splitLines'
 import type { BlameNode, LineBlame } from './blameTree'
 
 /** A printed line and the part of the value that it shows. */
@@ -23,7 +23,7 @@ export function printedLines<Origin>(
   language: 'yaml' | 'json',
   root: BlameNode<Origin>,
 ): PrintedLine<Origin>[] {
-  const texts = textLines(text)
+  const texts = splitLines(text)
   const found: Omit<PrintedLine<Origin>, 'text'>[] = texts.map(() => ({ node: null, line: null }))
   if (text.length <= parsedLimitChars) {
     const counter = new LineCounter()
@@ -41,7 +41,7 @@ export function printedLines<Origin>(
 
 /** Maps the lines of an unstructured value: plain text, a hex dump or a redacted value. */
 export function plainLines<Origin>(text: string, root: BlameNode<Origin>): PrintedLine<Origin>[] {
-  return textLines(text).map((line, i) => ({ text: line, node: root, line: root.lines?.[i] ?? null }))
+  return splitLines(text).map((line, i) => ({ text: line, node: root, line: root.lines?.[i] ?? null }))
 }
 
 type LineAssignments<Origin> = { node: BlameNode<Origin> | null; line: LineBlame<Origin> | null }[]

@@ -16,13 +16,6 @@ export function firstLines(text: string): string {
   return text.slice(0, end)
 }
 
-/** A trailing newline does not start another line. */
-export function textLines(text: string): string[] {
-  const lines = text.split('\n')
-  if (lines.at(-1) === '') lines.pop()
-  return lines
-}
-
 /** Returns the index in `older` of each line of `newer`, or -1. Uses a diff with a time and size limit. */
 export function matchLines(older: readonly string[], newer: readonly string[]): Int32Array {
   const olderIndexes = new Int32Array(newer.length).fill(-1)

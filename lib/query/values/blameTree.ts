@@ -1,5 +1,6 @@
+import { splitLines } from '../../core/text/splitLines'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
-import { lineLimit, matchLines, textLines } from './blameText'
+import { lineLimit, matchLines } from './blameText'
 import { element, identityOf, join, ownField } from './structuralDiff'
 
 /**
@@ -65,7 +66,7 @@ function childrenOf<Origin>(value: unknown, path: string): [string | number, Bla
 }
 
 function lineBlames<Origin>(text: string): LineBlame<Origin>[] {
-  return textLines(text)
+  return splitLines(text)
     .slice(0, lineLimit)
     .map((line, index): LineBlame<Origin> => ({ text: line, origin: null, index }))
 }
@@ -124,7 +125,7 @@ function compareLeaf<Origin>(node: BlameNode<Origin>, newer: unknown, older: unk
     attributeRemaining(node, origin)
     return
   }
-  const olderIndexes = matchLines(textLines(older), textLines(newer))
+  const olderIndexes = matchLines(splitLines(older), splitLines(newer))
   let open = false
   for (const line of node.lines) {
     if (line.origin !== null) continue

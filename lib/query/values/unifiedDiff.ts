@@ -1,5 +1,5 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from 'diff'
-import { textLines } from './blameText'
+import { splitLines } from '../../core/text/splitLines'
 
 /** A line diff can take quadratic time and blocks the event loop. Beyond these limits, `plainDiff` is used. */
 const diffTimeoutMs = 150
@@ -27,8 +27,8 @@ export function unifiedDiff(before: string, after: string, sides: Sides): string
 
 /** Produces one hunk between the common prefix and suffix, in linear time. It is correct but not minimal. */
 export function plainDiff(before: string, after: string, sides: Sides): string {
-  const old = textLines(before)
-  const now = textLines(after)
+  const old = splitLines(before)
+  const now = splitLines(after)
   const shorter = Math.min(old.length, now.length)
   let head = 0
   while (head < shorter && old[head] === now[head]) head += 1

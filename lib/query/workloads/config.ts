@@ -1,10 +1,10 @@
 import type { Insight, PodConfigItem, WorkloadPod, WorkloadResponse } from '../../contract'
+import { groupBy } from '../../core/groupBy'
 import { minBigInt } from '../../core/int64'
 import type { ClusterRow } from '../../store/store'
 import { bytesOfText } from '../common/keyBytes'
 import type { Scope } from '../common/scope'
 import { ConfigVersions, configItemsOf } from '../values/configAtStart'
-import { groupedBy } from './items'
 import type { EpochSpan } from './span'
 
 /** Aggregates the startup configuration of the Pods that a workload had at the end of the range. */
@@ -27,7 +27,7 @@ export async function workloadConfig(
     const prefix = pod.key.slice(0, pod.key.lastIndexOf('pods/'))
     if (row !== null && row.op !== 'delete') items.push(...(await configItemsOf(row, prefix, versions)))
   }
-  return [...groupedBy(items, ({ container, key }) => `${container} ${key}`).values()].flatMap(aggregate)
+  return [...groupBy(items, ({ container, key }) => `${container} ${key}`).values()].flatMap(aggregate)
 }
 
 /** Reports Pods with outdated configuration. The workload list omits this, because it would have to read every Pod. */

@@ -1,4 +1,5 @@
 import type { WorkloadItem } from '../../contract'
+import { groupBy } from '../../core/groupBy'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { timeZoneWarning } from '../../kubernetes/kinds/cronJob'
@@ -36,7 +37,7 @@ export async function workloadItems(
     rows.map(({ keyId }) => keyId),
     revision,
   )
-  const rolloutsByKey = groupedBy(rollouts, ({ keyId }) => keyId)
+  const rolloutsByKey = groupBy(rollouts, ({ keyId }) => keyId)
   const resumedAt = new Set(cluster.gaps.filter((gap) => gap.epoch === epoch).map((gap) => gap.atMs))
   const itemOf = async (row: TrackedRow): Promise<WorkloadItem> => {
     const ownRollouts = rolloutsAsOf(rolloutsByKey.get(row.keyId) ?? [], revision)
@@ -159,15 +160,4 @@ async function shownSteps(
     status: shownStatus(step.status),
     health: step.health,
   }))
-}
-
-export function groupedBy<K, V>(values: readonly V[], keyOf: (value: V) => K): Map<K, V[]> {
-  const groups = new Map<K, V[]>()
-  for (const value of values) {
-    const key = keyOf(value)
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [value])
-    else group.push(value)
-  }
-  return groups
 }

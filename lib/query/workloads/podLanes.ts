@@ -1,11 +1,11 @@
 import type { WorkloadPod } from '../../contract'
+import { groupBy } from '../../core/groupBy'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import type { OwnedRow, PodStepRow } from '../../store/interfaces/workloads'
 import { timeOf, timeOrNull } from '../common/instant'
 import { type Descendants, endedBy, textOfKey } from './descendants'
 import { kindNameOf } from './insightItems'
-import { groupedBy } from './items'
 import type { SpanSource } from './span'
 
 /** Builds one timeline lane per Pod lifetime, with its phases and how it ended. */
@@ -16,7 +16,7 @@ const maxMessages = 50
 export async function podLanes(source: SpanSource, { pods, names }: Descendants): Promise<WorkloadPod[]> {
   const { reader, cluster, span } = source
   const keyIds = [...new Set(pods.map(({ keyId }) => keyId))]
-  const steps = groupedBy(await reader.podSteps(cluster, span.epoch, keyIds, span.to), ({ keyId }) => keyId)
+  const steps = groupBy(await reader.podSteps(cluster, span.epoch, keyIds, span.to), ({ keyId }) => keyId)
   const lanes: WorkloadPod[] = []
   let remaining = maxMessages
   for (const lifetime of pods) {

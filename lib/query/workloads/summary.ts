@@ -1,9 +1,10 @@
 import type { InputOf, ResponseOf, WorkloadGroup } from '../../contract'
 import { needsAttention } from '../../core/cluster/healthRule'
+import { groupBy } from '../../core/groupBy'
 import type { RolloutRow, StateDelta } from '../../store/interfaces/workloads'
 import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
-import { groupedBy, shownStatus } from './items'
+import { shownStatus } from './items'
 import { convergedBy, percentilesOf, rolloutsAsOf } from './rolloutSpans'
 import { type EpochSpan, spanOf } from './span'
 import { steppedPoints } from './steppedPoints'
@@ -23,7 +24,7 @@ export async function workloadSummary(
   const { epoch, from, to, fromMs } = span
   const { states, replicas } = await reader.workloadDeltas(cluster, epoch, { from, to, fromMs, by: input.by })
   const rollouts = await reader.rolloutsWithin(cluster, epoch, { from, to })
-  const rolloutsByLabel = groupedBy(rollouts, (row) => row[input.by])
+  const rolloutsByLabel = groupBy(rollouts, (row) => row[input.by])
   const replicaPoints = (field: 'desired' | 'available', extreme: typeof Math.max) =>
     replicas.length === 0
       ? []
@@ -38,7 +39,7 @@ export async function workloadSummary(
     derivedThrough: String((await reader.derivedThrough(cluster, epoch)) ?? 0n),
     cluster: totalsOf(states, rollouts, span),
     replicas: { desired: replicaPoints('desired', Math.max), available: replicaPoints('available', Math.min) },
-    groups: [...groupedBy(states, ({ label }) => label)]
+    groups: [...groupBy(states, ({ label }) => label)]
       .map(([label, own]) => ({ label, ...totalsOf(own, rolloutsByLabel.get(label) ?? [], span) }))
       .sort((a, b) => unhealthy(b) - unhealthy(a) || order(a.label ?? '', b.label ?? '')),
   }

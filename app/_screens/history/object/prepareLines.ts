@@ -1,5 +1,6 @@
 import { diffArrays } from 'diff'
 import type { DiffResponse } from '@/lib/contract'
+import { splitLines } from '@/lib/core/text/splitLines'
 import { serverManagedLines } from './serverManagedLines'
 
 /**
@@ -30,8 +31,8 @@ const MAX_EDITS = 2000
 const REFINE_TIMEOUT_MS = 150
 
 export function parseUnified({ before, after, unified, language }: Texts): readonly LineRow[] {
-  const old = linesOf(before)
-  const now = linesOf(after)
+  const old = splitLines(before)
+  const now = splitLines(after)
   const rows: LineRow[] = []
   let left = 0
   let right = 0
@@ -99,15 +100,9 @@ function splitAcrossSections(rows: readonly LineRow[]): readonly LineRow[] {
 
 /** Skips the file header by searching for the first hunk, because a value's own lines can look like a header. */
 function hunkLines(unified: string): readonly string[] {
-  const lines = linesOf(unified)
+  const lines = splitLines(unified)
   const first = lines.findIndex((line) => line.startsWith('@@'))
   return first === -1 ? [] : lines.slice(first)
-}
-
-export function linesOf(text: string): string[] {
-  const lines = text.split('\n')
-  if (lines.at(-1) === '') lines.pop()
-  return lines
 }
 
 /** Finds equal lines inside a large block. Falls back to plain pairing if too many lines differ. */

@@ -1,5 +1,6 @@
 import { plural } from '@/app/_client/format'
 import type { PodConfigItem } from '@/lib/contract'
+import { groupBy } from '@/lib/core/groupBy'
 
 /** A ConfigMap or Secret, with the Pods that still run on an earlier version of it. */
 export interface OldConfig {
@@ -19,9 +20,7 @@ export interface OldConfig {
 
 /** Groups uses by ConfigMap or Secret, sorted by number of Pods, most first. */
 export function groupUses(items: readonly PodConfigItem[]): readonly OldConfig[] {
-  const byKey = new Map<string, PodConfigItem[]>()
-  for (const item of items) byKey.set(item.key, [...(byKey.get(item.key) ?? []), item])
-  return [...byKey]
+  return [...groupBy(items, ({ key }) => key)]
     .flatMap(([key, uses]): OldConfig[] => {
       const [first] = uses
       if (first === undefined) return []

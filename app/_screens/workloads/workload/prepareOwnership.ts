@@ -1,4 +1,5 @@
 import type { OwnedObject, WorkloadResponse } from '@/lib/contract'
+import { groupBy } from '@/lib/core/groupBy'
 
 /** A row of the ownership tree. Owners are above the workload, and owned and related objects are below it. */
 export interface OwnershipRow {
@@ -25,12 +26,7 @@ const MAX_DEPTH = 8
 export function prepareOwnership(root: Root): readonly OwnershipRow[] {
   const owners = ownersOf(root)
   const below = root.ownership.filter(({ relation }) => relation !== 'owner' && relation !== 'node')
-  const children = new Map<string, OwnedObject[]>()
-  for (const object of below) {
-    const list = children.get(object.of)
-    if (list === undefined) children.set(object.of, [object])
-    else list.push(object)
-  }
+  const children = groupBy(below, (object) => object.of)
   const nodes = new Map<string, OwnedObject>()
   for (const object of root.ownership) {
     if (object.relation === 'node' && (nodes.get(object.of)?.to ?? '') !== null) nodes.set(object.of, object)

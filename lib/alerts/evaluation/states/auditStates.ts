@@ -1,4 +1,5 @@
 import type { NotableKind } from '@/lib/store'
+import { groupBy } from '../../../core/groupBy'
 import type { RecordedState } from './state'
 
 /** Counts each user's requests of one kind within the window. It has no series without an audit log. */
@@ -11,7 +12,7 @@ export const requestsOf = (kind: NotableKind): RecordedState => ({
     const found = await reader.notableRequests(cluster, range)
     return ({ nowMs }) => {
       const within = found.filter(({ atMs }) => atMs > nowMs - windowMs && atMs <= nowMs)
-      return [...groupedByUser(within)].map(([user, requests]) => {
+      return [...groupBy(within, ({ request }) => request.user || 'unknown')].map(([user, requests]) => {
         const [newest] = requests
         const { verb = '', resource = '', namespace = '', name = '' } = newest?.request ?? {}
         const last = [verb, resource, [namespace, name].filter((part) => part !== '').join('/')].join(' ').trim()
@@ -23,14 +24,3 @@ export const requestsOf = (kind: NotableKind): RecordedState => ({
 
 /** At most this many requests are read and counted. The limit is far above any useful threshold. */
 const maxRequests = 10_000
-
-type Requests = Awaited<ReturnType<Parameters<RecordedState['read']>[0]['notableRequests']>>
-
-function groupedByUser(found: Requests): Map<string, Requests> {
-  const groups = new Map<string, Requests>()
-  for (const one of found) {
-    const user = one.request.user || 'unknown'
-    groups.set(user, [...(groups.get(user) ?? []), one])
-  }
-  return groups
-}

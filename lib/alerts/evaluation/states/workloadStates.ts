@@ -12,6 +12,7 @@ import type {
   TrackedRole,
 } from '@/lib/store'
 import { insightsAt } from '@/lib/store/interfaces/workloads'
+import { groupBy } from '../../../core/groupBy'
 import type { Measured } from '../measured'
 import { sharedProblems } from './problemStates'
 import type { RecordedState, StateRange } from './state'
@@ -116,12 +117,8 @@ async function readEpochStatuses(
       ? stored.map((lane) => ({ ...lane, steps: lane.steps.map((step) => clampTimes(step, fromMs)) }))
       : stored
     const unhealthyIds = lanes.filter(({ steps }) => steps.some(isUnhealthy)).map(({ keyId }) => keyId)
-    const rollouts = new Map<number, RolloutRow[]>()
-    for (const rollout of role === 'node' ? [] : await reader.rollouts(cluster, epoch, unhealthyIds, to)) {
-      const known = rollouts.get(rollout.keyId)
-      if (known === undefined) rollouts.set(rollout.keyId, [rollout])
-      else known.push(rollout)
-    }
+    const rolloutRows = role === 'node' ? [] : await reader.rollouts(cluster, epoch, unhealthyIds, to)
+    const rollouts = groupBy(rolloutRows, ({ keyId }) => keyId)
     const unhealthy =
       isNow && unhealthyIds.length > 0 ? await reader.trackedAt(cluster, epoch, to, role, { keyIds: unhealthyIds }) : []
     const explained =

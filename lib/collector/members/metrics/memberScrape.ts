@@ -101,7 +101,7 @@ function keep(
   return {
     metric,
     kind: wanted.kind,
-    labels: sortedLabels({ ...ownLabels(point.labels, names), member: member.name, member_id: member.id }),
+    labels: sortedLabels({ ...renamePeerLabels(point.labels, names), member: member.name, member_id: member.id }),
     value: point.value,
     ...(wanted.kind === 'histogram' && point.histogram !== undefined ? { histogram: point.histogram } : {}),
     ...(wanted.zeroIsUnset === true ? { zeroIsUnset: true } : {}),
@@ -111,11 +111,11 @@ function keep(
 
 /**
  * Maps etcd's peer labels to the stored label names. Null drops the label. The values are hex member IDs, which
- * `ownLabels` replaces with member names.
+ * `renamePeerLabels` replaces with member names.
  */
 const peerLabels: Readonly<Record<string, string | null>> = { To: 'to', From: 'from', Remote: 'to', Local: null }
 
-function ownLabels(labels: Readonly<Record<string, string>>, names: ReadonlyMap<string, string>) {
+export function renamePeerLabels(labels: Readonly<Record<string, string>>, names: ReadonlyMap<string, string>) {
   const own: Record<string, string> = {}
   for (const [label, value] of Object.entries(labels)) {
     const renamed = peerLabels[label]

@@ -6,6 +6,7 @@ import {
   readProbesMetric,
   stallMetric,
 } from '../../../contract'
+import { groupBy } from '../../../core/groupBy'
 
 /** Signals are the metrics that detectors read. A gauge gives its level, a counter its rate and a histogram its mean. */
 
@@ -123,10 +124,7 @@ export const signals = {
 
 export type Signal = keyof typeof signals
 
-const byMetric = new Map<string, Signal[]>()
-for (const name of Object.keys(signals) as Signal[]) {
-  byMetric.set(signals[name].metric, [...(byMetric.get(signals[name].metric) ?? []), name])
-}
+const byMetric = groupBy(Object.keys(signals) as Signal[], (name) => signals[name].metric)
 
 export function signalsOf({ metric, labels }: { readonly metric: string; readonly labels: Labels }): Signal[] {
   return byMetric.get(metric)?.filter((name) => signals[name].where?.(labels) !== false) ?? []
