@@ -28,13 +28,13 @@ const rankOf = new Map([
 ])
 
 /** Returns the sort rank of an object in a manifest that is applied from top to bottom. */
-export function restoreRank(key: Uint8Array): number {
-  return rankOf.get(parseKey(key, [])?.resource ?? '') ?? ranks.length
+export function restoreRank(key: Uint8Array, prefixes: readonly string[]): number {
+  return rankOf.get(parseKey(key, prefixes)?.resource ?? '') ?? ranks.length
 }
 
 /** The control plane creates these in large numbers, and old ones are not worth restoring. */
 const shortLivedResources = new Set(['events', 'leases', 'masterleases', 'peerserverleases', 'leasecandidates'])
 
-export function isShortLivedResource(key: Uint8Array): boolean {
-  return shortLivedResources.has(parseKey(key, [])?.resource ?? '')
+export function isShortLivedResource(key: Uint8Array, prefixes: readonly string[]): boolean {
+  return shortLivedResources.has(parseKey(key, prefixes)?.resource ?? '')
 }

@@ -5,6 +5,7 @@ import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
 import { timeOrNull } from '../common/instant'
 import { keyFieldsOf, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
+import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { prunedAt } from '../common/pruned'
 import { recordedIn } from '../common/recordedScope'
@@ -127,7 +128,7 @@ async function itemOf(
   pair: Pair,
   app: string | undefined,
 ): Promise<CompareItem | null> {
-  if (isShortLivedResource(pair.key)) return null
+  if (sides.some(({ cluster }) => isShortLivedResource(pair.key, kubernetesPrefixesOf(scope, cluster)))) return null
   const [before, after] = await Promise.all(
     ([pair.from, pair.to] as const).map((row, i) =>
       row === undefined ? null : readRow(scope, sides[i as 0 | 1], row),

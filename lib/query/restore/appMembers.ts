@@ -3,6 +3,7 @@ import { requiredObjectsOf } from '../../kubernetes/restore/requiredObjects'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ValueRow } from '../../store/store'
+import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
 import { type ExportSelection, type ExportTarget, latestStateOf, listKeysIn, readRow } from './exportTarget'
 import { isOfApp, recordedObject } from './recordedObject'
@@ -17,11 +18,12 @@ export type AppMembers = ReadonlySet<string> | null
 export async function appMembersOf(scope: Scope, target: ExportTarget, owned: boolean): Promise<AppMembers> {
   const { app } = target
   if (app === null) return null
+  const prefixes = kubernetesPrefixesOf(scope, target.cluster)
   const members = new Set<string>()
   const needs = new Map<string, ReadonlySet<string>>()
   for (const selection of target.selections.filter(({ volumesOf }) => volumesOf === undefined)) {
     for await (const key of listKeysIn(scope, target, selection)) {
-      const row = !owned && isShortLivedResource(key.key) ? null : await readRow(scope, target, key)
+      const row = !owned && isShortLivedResource(key.key, prefixes) ? null : await readRow(scope, target, key)
       if (row === null) continue
       const object = recordedObject(row)
       const isGenerated = object !== null && !owned && restorableObject(object, null)?.leftOut !== null

@@ -4,8 +4,8 @@ import type { ValueRow } from '../../store/store'
 import { recordedObject } from './recordedObject'
 
 /** Returns the command that deletes an object, or a note if that needs a review. Null if a controller manages it. */
-export function deleteCommandOf(row: ValueRow): { readonly text: string; readonly isCommand: boolean } | null {
-  const parsed = parseKey(row.key, [])
+export function deleteCommandOf(row: ValueRow, prefixes: readonly string[]) {
+  const parsed = parseKey(row.key, prefixes)
   if (parsed === null || ![parsed.resource, parsed.name, parsed.namespace ?? ''].every(isShellSafe)) return null
   const object = recordedObject(row)
   if (object !== null && restorableObject(object, null)?.leftOut !== null) return null

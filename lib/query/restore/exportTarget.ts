@@ -3,6 +3,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import type { ClusterRow, KeyAtRow, ValueRow } from '../../store/store'
 import { prefixRange } from '../common/keyBytes'
+import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
 import { prefixOf } from '../workloads/events'
 import { recordedObject } from './recordedObject'
@@ -91,7 +92,7 @@ export async function namespaceSelections(
     afterKey: null,
     namespaces: [namespace],
   })
-  const parsed = first === undefined ? null : parseKey(first.key, [])
+  const parsed = first === undefined ? null : parseKey(first.key, kubernetesPrefixesOf(scope, cluster))
   const prefix = first === undefined || parsed === null ? null : prefixOf({ ...parsed, key: first.key })
   if (prefix === null) {
     throw new AppError(

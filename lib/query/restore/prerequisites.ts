@@ -1,6 +1,7 @@
 import { keyPrefixes, parseKey } from '../../kubernetes/decode/parseKey'
 import type { ValueRow } from '../../store/store'
 import { prefixRange, textOfBytes } from '../common/keyBytes'
+import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
 import { type ExportTarget, latestStateOf, listKeysIn, readRow } from './exportTarget'
 import { isOfApp } from './recordedObject'
@@ -12,17 +13,15 @@ import { isOfApp } from './recordedObject'
 
 const definitionsFolder = 'apiextensions.k8s.io/customresourcedefinitions/'
 
-const storagePrefixes = keyPrefixes([])
-
-function storagePrefixOf(key: Uint8Array): string | null {
+function storagePrefixOf(key: Uint8Array, prefixes: readonly string[]): string | null {
   const text = textOfBytes(key)
-  return storagePrefixes.find((prefix) => text?.startsWith(prefix)) ?? null
+  return keyPrefixes(prefixes).find((prefix) => text?.startsWith(prefix)) ?? null
 }
 
 /** Returns the keys of the Namespace and the CustomResourceDefinition that an object needs. */
-export function prerequisiteKeysOf(key: Uint8Array): string[] {
-  const parsed = parseKey(key, [])
-  const prefix = storagePrefixOf(key)
+export function prerequisiteKeysOf(key: Uint8Array, prefixes: readonly string[]): string[] {
+  const parsed = parseKey(key, prefixes)
+  const prefix = storagePrefixOf(key, prefixes)
   if (parsed === null || prefix === null) return []
   return [
     ...(parsed.namespace === null ? [] : [`${prefix}namespaces/${parsed.namespace}`]),
@@ -46,7 +45,7 @@ export async function deletedVersionOf(scope: Scope, target: ExportTarget, keyTe
 
 /** Returns the keys of the definitions that belong to the exported app. They are in no namespace. */
 export async function definitionsOfApp(scope: Scope, target: ExportTarget, anyKey: Uint8Array): Promise<string[]> {
-  const prefix = storagePrefixOf(anyKey)
+  const prefix = storagePrefixOf(anyKey, kubernetesPrefixesOf(scope, target.cluster))
   if (target.app === null || prefix === null) return []
   const keys: string[] = []
   for await (const key of listKeysIn(scope, target, prefixRange(`${prefix}${definitionsFolder}`))) {

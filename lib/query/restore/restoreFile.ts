@@ -4,6 +4,7 @@ import type { KeyAtRow, ValueRow } from '../../store/store'
 import { comment, restorePart, unknownPart, type YamlPart } from '../changes/exportLines'
 import { timeOf } from '../common/instant'
 import { textOfBytes } from '../common/keyBytes'
+import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { prunedAt } from '../common/pruned'
 import { recordedIn, scopeNotice } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
@@ -51,11 +52,12 @@ export async function* restorePieces(
 ): AsyncGenerator<Piece> {
   const owned = options.owned || target.row !== null
   const members = await appMembersOf(scope, target, owned)
+  const prefixes = kubernetesPrefixesOf(scope, target.cluster)
   const counts = { object: 0, withheld: 0, other: 0, leftOut: 0 }
   const listed: Listed[] = target.row === null ? [] : [{ key: target.row.key, row: target.row }]
   for (const selection of target.selections) {
     for await (const entry of listKeysIn(scope, target, selection)) {
-      if (owned || !isShortLivedResource(entry.key)) listed.push({ key: entry.key, entry, selection })
+      if (owned || !isShortLivedResource(entry.key, prefixes)) listed.push({ key: entry.key, entry, selection })
       else counts.leftOut += 1
     }
   }
@@ -65,7 +67,7 @@ export async function* restorePieces(
 
   const added = new Map([...needed, ...ofApp].map((row) => [textOfBytes(row.key), { key: row.key, row }]))
   const ranked = [...added.values(), ...listed.filter(({ key }) => !added.has(textOfBytes(key)))]
-    .map((one: Listed) => ({ one, rank: restoreRank(one.key) }))
+    .map((one: Listed) => ({ one, rank: restoreRank(one.key, prefixes) }))
     .sort((a, b) => a.rank - b.rank)
   for (const { one } of ranked) {
     const row = 'row' in one ? one.row : await readRow(scope, target, one.entry)
@@ -95,10 +97,12 @@ const laterWarning = 'Some objects were created later and are not deleted. The e
 
 /** Finds the deleted objects that the listed ones need, and the deleted definitions of the exported app. */
 async function prerequisitesOf(scope: Scope, target: ExportTarget, listed: readonly Listed[], members: AppMembers) {
+  const prefixes = kubernetesPrefixesOf(scope, target.cluster)
   const keys = new Set<string>()
   for (const { key } of listed) {
-    const parsed = parseKey(key, [])
-    if (parsed !== null && isMember(parsed, members)) for (const needed of prerequisiteKeysOf(key)) keys.add(needed)
+    const parsed = parseKey(key, prefixes)
+    if (parsed !== null && isMember(parsed, members))
+      for (const needed of prerequisiteKeysOf(key, prefixes)) keys.add(needed)
   }
   const deletedOf = async (candidates: Iterable<string>) => {
     const rows: ValueRow[] = []
@@ -125,18 +129,19 @@ async function* laterObjects(scope: Scope, target: ExportTarget): AsyncGenerator
   const isSameEpoch = present.point.epoch === target.point.epoch
   if (isSameEpoch && present.point.revision <= target.point.revision) return
   const wasRecorded = recordedIn(scope, target.cluster, [target.point.epoch])
+  const prefixes = kubernetesPrefixesOf(scope, target.cluster)
   let listedCount = 0
   for (const selection of target.selections) {
     for await (const key of listKeysIn(scope, present, selection)) {
       // `createRevision` is 0 if the API server did not expose it.
       const isOld = isSameEpoch && key.createRevision > 0n && key.createRevision <= target.point.revision
-      if (isShortLivedResource(key.key) || isOld || !wasRecorded(key.key)) continue
+      if (isShortLivedResource(key.key, prefixes) || isOld || !wasRecorded(key.key)) continue
       const before = await scope.reader.valueAt(target.cluster, target.point.epoch, key.key, target.point.revision)
       if (before !== null && before.op !== 'delete') continue
       const row = await readRow(scope, present, key)
       const isInExport =
         row !== null && isSelected(row, selection, null) && (target.app === null || isOfApp(row, target.app))
-      const command = isInExport ? deleteCommandOf(row) : null
+      const command = isInExport ? deleteCommandOf(row, prefixes) : null
       if (command === null) continue
       if (listedCount === 0)
         yield '# these objects were created later and are not in this file; delete them to complete the rollback:\n'

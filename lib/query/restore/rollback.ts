@@ -10,6 +10,7 @@ import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { deletionRequestOf } from '../audit/deletionRequestOf'
 import { exportSourceOf, fileStem } from '../changes/export'
 import { keyIfGiven, keyRange } from '../common/keyBytes'
+import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { clusterOf, type Scope } from '../common/scope'
 import { unifiedDiff } from '../values/unifiedDiff'
 import { deleteCommandOf, isShellSafe } from './deleteCommand'
@@ -115,7 +116,7 @@ async function undoCreation(scope: Scope, cluster: ClusterRow, change: ChangeRow
   const row = await scope.reader.valueAt(cluster, change.epoch, change.key, change.revision)
   const live = await latestStateOf(scope, { cluster }, change)
   if (row === null || !live.isExisting) return { ...nothingToApply, warnings: ['The object has already been deleted.'] }
-  const command = deleteCommandOf(row)
+  const command = deleteCommandOf(row, kubernetesPrefixesOf(scope, cluster))
   const warnings = await overwriteWarnings(scope, cluster, live.object === null ? [] : [live.object])
   if (!command?.isCommand) {
     const reason =

@@ -188,6 +188,17 @@ beforeAll(async () => {
   const ownership = await store.writer.acquire(prod, 'test', 600_000, Date.now())
   if (!ownership) throw new Error('the lease of a new cluster was refused')
   await store.writer.append({ cluster: prod, epoch: 1, ownership, changes, through: 25n })
+  const custom = await store.writer.ensureCluster('custom', 'etcd', false)
+  await store.writer.append({
+    cluster: custom,
+    epoch: 1,
+    ownership: await store.writer.acquire(custom, 'test', 600_000, Date.now()),
+    changes: changes.map((change) => ({
+      ...change,
+      key: Buffer.from(Buffer.from(change.key).toString('latin1').replace('/registry/', '/tenant/'), 'latin1'),
+    })),
+    through: 25n,
+  })
   const counted: StoreReader = {
     ...store.reader,
     valueAt: (...input) => {
@@ -204,7 +215,10 @@ beforeAll(async () => {
     startedAtMs: Date.now(),
     settings: {
       databaseUrl: 'file:record.db',
-      clusters: [{ name: 'prod', endpoints: ['http://10.0.0.1:2379'] }],
+      clusters: [
+        { name: 'prod', endpoints: ['http://10.0.0.1:2379'] },
+        { name: 'custom', endpoints: [], kubernetesPrefixes: ['/tenant'] },
+      ],
     },
   })
   cleanups.push(dispose, store.close)
@@ -225,8 +239,8 @@ async function linesOf(query: Record<string, string>) {
         .split('\n')
         .map((line) => lineShape.parse(JSON.parse(line)))
 }
-async function yamlOf(query: Record<string, string> = {}) {
-  const response = await callRoute('export', query)
+async function yamlOf(query: Record<string, string> = {}, cluster = 'prod') {
+  const response = await callRoute('export', query, { cluster })
   const text = await response.text()
   expect(response.status, text).toBe(200)
   const documents = parseAllDocuments(text)
@@ -355,6 +369,16 @@ describe('a rollback manifest', () => {
     const { objects } = await yamlOf({ namespace: 'closed', app: 'api', at: beforeDeletions })
     expect(objects.map((one) => `${one.kind}/${one.metadata.name}`)).toEqual(['Namespace/closed', 'ConfigMap/api'])
   })
+  it.each([{ namespace: 'bank' }, { namespace: 'closed', app: 'api' }])(
+    'is the same if the API server has a custom key prefix: %j',
+    async (selection) => {
+      const query = { ...selection, at: beforeDeletions }
+      const [usual, custom] = [await yamlOf(query), await yamlOf(query, 'custom')]
+      const commandsIn = (text: string) => text.match(/kubectl delete .*/g)
+      expect(custom.objects).toEqual(usual.objects)
+      expect(commandsIn(custom.text)).toEqual(commandsIn(usual.text))
+    },
+  )
   it('uses the current owner references, and names the command that restores the object', async () => {
     const alive = await yamlOf({ key: '/registry/configmaps/bank/rates', at: beforeDeletions })
     expect(alive.objects[0].metadata.ownerReferences).toEqual([{ kind: 'App', name: 'bank', uid: 'u-2' }])
