@@ -18,11 +18,12 @@ export function tolerates(toleration: JsonObject, taint: JsonObject): boolean {
   )
 }
 
-/** Whether the Node matches any of the node selector terms. An empty list matches every Node. */
+/** Whether the Node matches any node selector term. An empty list matches every Node, an empty term none. */
 export const matchesTerms = (terms: readonly JsonObject[], node: JsonObject): boolean =>
   terms.length === 0 ||
   terms.some(
     (term) =>
+      objectsIn(term, 'matchExpressions').length + objectsIn(term, 'matchFields').length > 0 &&
       objectsIn(term, 'matchExpressions').every((one) => meetsRequirement(one, labelsOf(node))) &&
       objectsIn(term, 'matchFields').every((one) =>
         meetsRequirement(one, { 'metadata.name': textIn(node, 'metadata.name') }),

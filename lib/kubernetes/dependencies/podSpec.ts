@@ -33,8 +33,14 @@ export function demandOf(spec: JsonObject, resource: string): number {
     // If a container sets a limit but no request, Kubernetes uses the limit as the request.
     return amountOf(resource.startsWith('limits.') ? limit : (objectIn(container, 'resources.requests')[name] ?? limit))
   }
-  const total = objectsIn(spec, 'containers').reduce((sum, one) => sum + of(one), 0)
-  return Math.max(total, ...objectsIn(spec, 'initContainers').map(of))
+  // A sidecar keeps running, so it adds to every container that starts after it.
+  let [sidecars, initPeak] = [0, 0]
+  for (const container of objectsIn(spec, 'initContainers')) {
+    if (container.restartPolicy === 'Always') sidecars += of(container)
+    else initPeak = Math.max(initPeak, sidecars + of(container))
+  }
+  const running = objectsIn(spec, 'containers').reduce((sum, one) => sum + of(one), sidecars)
+  return Math.max(initPeak, running)
 }
 
 export interface Reference {

@@ -1,0 +1,21 @@
+import { expect, it } from 'vitest'
+import { matchesTerms } from '@/lib/kubernetes/dependencies/nodeFit'
+import { demandOf } from '@/lib/kubernetes/dependencies/podSpec'
+
+// The expected values are from the quota admission and the scheduler of Kubernetes 1.34.
+
+const container = (cpu: number) => ({ resources: { requests: { cpu: String(cpu) } } })
+const sidecar = (cpu: number) => ({ ...container(cpu), restartPolicy: 'Always' })
+
+it.each([
+  ['an init container', [container(3)], [container(1), container(1)], 3],
+  ['a sidecar', [sidecar(2)], [container(1)], 3],
+  ['an init container after a sidecar', [sidecar(2), container(4)], [container(1)], 6],
+  ['an init container before a sidecar', [container(4), sidecar(2)], [container(1)], 4],
+])('computes the CPU request of a Pod with %s', (_name, initContainers, containers, cpu) => {
+  expect(demandOf({ initContainers, containers }, 'requests.cpu')).toBe(cpu)
+})
+
+it('matches no Node with an empty node selector term', () => {
+  expect(matchesTerms([{}], { metadata: { name: 'node-1' } })).toBe(false)
+})
