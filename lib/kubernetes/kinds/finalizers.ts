@@ -13,7 +13,7 @@ const explanations: Readonly<Record<string, string>> = {
 }
 
 export function explainFinalizer(finalizer: string): string {
-  const explanation = explanations[finalizer]
+  const explanation = Object.hasOwn(explanations, finalizer) ? explanations[finalizer] : undefined
   if (explanation !== undefined) return explanation
   const attacher = /^external-attacher\/(.+)$/.exec(finalizer)?.[1]
   if (attacher !== undefined) return `waiting for the CSI driver ${attacher} to detach the volume`
