@@ -28,5 +28,5 @@ export type ManagerConflict = z.infer<typeof managerConflict>
 export const managerConflictsResponse = pageOf(managerConflict).extend({
   truncated: z
     .boolean()
-    .describe('True if only the newest 20,000 changes in the range, or 100 changes of a listed object, were examined.'),
+    .describe('True if only the newest 20,000 changes in the range, or only the newest of an object, were examined.'),
 })

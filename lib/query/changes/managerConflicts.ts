@@ -38,8 +38,8 @@ interface ContestedField extends Pick<ManagerConflict, 'field' | 'key' | 'name' 
 export async function listManagerConflicts(scope: Scope, input: InputOf<'fights'>): Promise<ResponseOf<'fights'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const range = parseRange(input, scope.nowMs)
-  const { contests, truncated } = await contestedFieldsWithin(scope.reader, cluster, range)
-  const items = contests.flatMap(({ writes, ...identity }): ManagerConflict | [] => {
+  const { fields, truncated } = await contestedFieldsWithin(scope.reader, cluster, range)
+  const items = fields.flatMap(({ writes, ...identity }): ManagerConflict | [] => {
     const found = summarizeReversions(writes, range)
     return found === null
       ? []
@@ -65,17 +65,17 @@ export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef,
     after = rows.length === pageSize ? (rows.at(-1) ?? null) : null
   }
 
-  const contests: ContestedField[] = []
+  const fields: ContestedField[] = []
   let truncated = after !== null
   for (const changes of byKey.values()) {
     const [newest] = changes
     if (newest === undefined || changes.length < minReversions + 2) continue
     const sample = await mostRevertedField(reader, cluster, changes.slice(0, sampleSize))
     const found = sample && changes.length > sampleSize ? await mostRevertedField(reader, cluster, changes) : sample
+    truncated ||= sample === null ? changes.length > sampleSize : changes.length === maxWritesPerKey
     if (found === null) continue
-    truncated ||= changes.length === maxWritesPerKey
     const { resource, namespace, name } = newest
-    contests.push({
+    fields.push({
       key: textOfBytes(newest.key) ?? '',
       resource: resource ?? '',
       namespace,
@@ -83,7 +83,7 @@ export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef,
       ...found,
     })
   }
-  return { contests, truncated }
+  return { fields, truncated }
 }
 
 /** Counts the reversions within the span. Returns null if there are too few for a conflict. */

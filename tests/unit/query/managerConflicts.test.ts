@@ -71,3 +71,8 @@ it('sets truncated if only the newest changes of an object were examined', async
   const busy = Array.from({ length: 2_100 }, (_, n) => ['robot', { n: n % 2 }] as const)
   expect(await responseFor(busy)).toMatchObject({ items: [{ field: 'spec.n' }], truncated: true })
 })
+
+it('sets truncated if a conflict may precede the writes that were sampled', async () => {
+  const later = Array.from({ length: 12 }, (_, n) => ['pipeline', { replicas: 3, image: `till:${n}` }] as const)
+  expect(await responseFor([...alternating, ...later])).toMatchObject({ items: [], truncated: true })
+})
