@@ -147,7 +147,7 @@ describe('one member has extra revisions', () => {
         if (world.random() < 0.1) for (const member of members) world.etcd.resetConnections(member)
         await systemClock.sleep(everyMs ?? 5_000)
         const row = await recordedCluster(database.reader, `seed-${seed}`)
-        lags.push(clusterSnapshot.safeParse(row.snapshot?.document).data?.lagMs ?? 0)
+        lags.push(clusterSnapshot.safeParse(row.snapshot?.document).data?.lagMs ?? -1)
       }
       const head = healthy.state.keyspace.revision
       await world.recorder.recorded(head, 1)
@@ -157,6 +157,7 @@ describe('one member has extra revisions', () => {
     expect(row.epochs.map(({ storedRevision }) => storedRevision)).toEqual([result.head])
     expect(row.gaps).toEqual([])
     expect(await recordedState(database.reader, row, 1, result.head)).toEqual(result.state)
+    expect(result.lagMs).toBeGreaterThanOrEqual(0)
     expect(result.lagMs).toBeLessThan(15_000)
   })
 

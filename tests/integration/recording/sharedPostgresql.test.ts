@@ -240,6 +240,6 @@ describe('failover to a standby that lacks the latest transactions', () => {
     expect(await recordedEvents(reader, cluster, 1)).toEqual(await etcdctlEvents(etcd, etcdctl, 1n, head))
     expect((await reader.verify(cluster)).firstBad).toBeNull()
     // The message depends on what the collector was writing during the failover.
-    expect(stderr.join('')).toMatch(/lost its latest transactions|switched to a different server/)
+    await expect.poll(() => stderr.join('')).toMatch(/lost its latest transactions|switched to a different server/)
   })
 })

@@ -172,7 +172,7 @@ describe('the API server', () => {
       const settings = { kubeconfig: plane.kubeconfig, context: null }
       vi.stubEnv('HTTPS_PROXY', proxy.url)
       expect(await get(settings, '/api/v1/namespaces/kube-system')).toMatchObject({ kind: 'Namespace' })
-      expect(requestsFor(plane.address)).toEqual([tunnelTo(plane.address)])
+      await expect.poll(() => requestsFor(plane.address)).toEqual([tunnelTo(plane.address)])
       vi.stubEnv('HTTPS_PROXY', proxy.origin)
       await expect(get(settings, '/version')).rejects.toThrow(`the proxy ${proxy.origin} returned HTTP 407`)
     })
