@@ -73,7 +73,7 @@ export function incidentHref(cluster: string, id: string): string {
   return screenHref(cluster, `incidents/${encodeURIComponent(id)}`)
 }
 
-/** Identifies a leader change by its new Raft term. An imported change has none, so its time in milliseconds is used. */
+/** Identifies a leader change by its new Raft term. An imported change has no term, so its Unix time in ms is used. */
 export function leaderChangeId({ term, at }: { readonly term: string; readonly at: string }): string {
   return term === '0' ? String(Date.parse(at)) : term
 }

@@ -20,7 +20,7 @@ const editor = { needs: 'editor', limited: 'filtered' } as const
 const editorByCluster = { needs: 'editor', limited: 'byCluster' } as const
 const editorOfAll = { needs: 'editor', limited: 'refused' } as const
 const adminOfAll = { needs: 'admin', limited: 'refused' } as const
-/** For renaming, archiving and deleting a cluster, which affects other people's grants and alert rules. */
+/** For renaming, archiving and deleting a cluster. These actions affect the grants and alert rules of other users. */
 const unlimitedAdmin = { needs: 'admin', limited: 'never' } as const
 
 export const routes = {

@@ -28,9 +28,9 @@ export const memberListDeniedMessage =
   'The number of members is unknown, because this etcd version requires the root role for the member list. Upgrade to etcd 3.5.29, 3.6.10 or later, or grant the role'
 
 /**
- * Counts the current voting members. A member that was added but has not started counts, as it does for etcd.
- * A degraded member still votes, so it counts as healthy. `readOk` is the result of the latest linearizable reads, or
- * null if none was attempted. With `isPartial`, there may be more members, so only a read can confirm quorum.
+ * Counts the current voting members. Like etcd, it includes a member that was added but has not started. A degraded
+ * member still votes, so it counts as healthy. `readOk` is the result of the latest linearizable reads, or null if none
+ * was attempted. `isPartial` means that the member list may be incomplete, so only a read can confirm quorum.
  */
 export function quorumOf(
   members: readonly Pick<Member, 'healthy' | 'observed' | 'isLearner' | 'latencyMs'>[],

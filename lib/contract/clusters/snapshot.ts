@@ -34,7 +34,7 @@ export const clusterSnapshot = z.object({
   backfill: backfill.optional(),
   /** Set while the collector is overloaded. Its next snapshot can then be late. */
   overloaded: z.boolean().optional(),
-  /** Set if the collector writes snapshots less often than usual, by this factor. */
+  /** The factor by which the interval between snapshots is longer than usual. Absent at the usual interval. */
   intervalFactor: z.number().optional(),
   eventsPerSecond: z.number().nullable(),
   healthy: z.boolean().nullable().describe('Whether a linearizable read succeeded. Null if unknown.'),
@@ -52,7 +52,7 @@ export const clusterSnapshot = z.object({
   membership: storedMembership.optional(),
   prometheus: prometheusStatus.optional(),
   prometheusCursor: prometheusCursor.optional(),
-  /** The user's profiles, so that every reader interprets the keys as the collector did. */
+  /** The configured application profiles. With them, every reader interprets the keys as the collector did. */
   profiles: z.array(profile).readonly().optional(),
   labels: clusterLabels.default({}),
 })

@@ -6,7 +6,7 @@ interface Gap {
   readonly fromRevision: string | bigint
 }
 
-/** Whether a gap means lost history. A gap from a scope change is no loss, because the previous epoch covers it. */
+/** Whether a gap means lost history. A gap from a scope change does not, because the previous epoch covers it. */
 export const isMissing = ({ reason }: { readonly reason: string }): boolean => reason !== earlierScope
 
 /** Returns the gaps inside the recorded history. Revisions that were compacted before recording began do not count. */

@@ -14,7 +14,7 @@ const hourMs = 3_600_000
 /** A shorter period would remove changes that users are still viewing. */
 export const minRetentionMs = hourMs
 export const maxRetentionMs = 100 * 366 * 24 * hourMs
-/** The lowest allowed size limit. Below it, retention would leave a real cluster only each key's newest version. */
+/** The lowest allowed size limit. With a lower one, a real cluster would keep only the newest version of each key. */
 export const minDatabaseBytes = 16 * 1024 * 1024
 
 const retentionPeriod = z

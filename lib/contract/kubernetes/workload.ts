@@ -340,7 +340,7 @@ export const workloadEvent = z.object({
   revision: int64,
 })
 
-/** A ConfigMap or Secret that a container started with, summarised over all Pods. See pod-config for each Pod. */
+/** A ConfigMap or Secret that a container started with, over all Pods. The pod-config endpoint lists each Pod. */
 export const workloadConfig = z.object({
   container: z.string(),
   kind: z.enum(['ConfigMap', 'Secret']),
