@@ -3,7 +3,7 @@ import { printLine, runStep, seconds } from './runStep.mjs'
 
 /** The static checks, by the npm script that runs them. */
 export const checks = {
-  // The native compiler needs an eighth of the CPU time. Next.js and the lint tools still need the API of TypeScript 5.
+  // TypeScript 7 needs an eighth of the CPU time of TypeScript 5, which Next.js and the lint tools still require.
   typecheck: [{ name: 'TypeScript', args: [bin('typescript-native/bin/tsc'), '-p', 'tsconfig.source.json'] }],
   lint: [
     { name: 'Biome', args: [bin('@biomejs/biome/bin/biome'), 'ci', '--colors=off', '--no-errors-on-unmatched', '.'] },

@@ -1,6 +1,6 @@
-// Reads app/tokens.css and checks the pairs the screens use: 4.5:1 for text, 3:1 for marks and control edges (WCAG 2.2),
-// and that chart colours stay apart for normal and colour-blind sight (OKLab distance x 100, Machado 2009 simulation).
-// Exits 1 when a pair falls under its minimum. Run: node scripts/contrast.mjs [--table]
+// `node scripts/contrast.mjs [--table]` checks the UI colours in app/tokens.css, and exits with 1 if a check fails.
+// WCAG 2.2 requires a contrast of 4.5:1 for text, and 3:1 for marks and control borders. Chart colours must also differ
+// enough (OKLab distance x 100) with normal vision and with simulated colour blindness (Machado 2009).
 import { readFileSync } from 'node:fs'
 
 const css = readFileSync(new URL('../app/tokens.css', import.meta.url), 'utf8')

@@ -5,7 +5,7 @@ import { at } from './project.mjs'
 import { main, printLine, ScriptError } from './runStep.mjs'
 
 /**
- * `npm run decode-tables DEFINITIONS [TABLES]` adds the messages in a directory of API definitions to the decode tables.
+ * `npm run decode-tables DEFINITIONS [TABLES]` adds Kubernetes protobuf messages from a directory to the decode tables.
  * Messages and fields that upstream has removed stay, because recorded history can still contain them.
  */
 

@@ -29,7 +29,7 @@ export function thirdPartyNotices() {
 }
 
 /**
- * Subfolders count because packages such as Next.js contain copies of other packages.
+ * Subfolders are searched too, because packages such as Next.js contain copies of other packages.
  *
  * @param {string} path
  */

@@ -12,7 +12,7 @@ export function npmCommand({ execPath, npmExecPath, platform, exists }) {
   const isWindows = platform === 'win32'
   const { dirname, join } = isWindows ? win32 : posix
   const bundled = join(dirname(execPath), isWindows ? 'node_modules' : '../lib/node_modules', 'npm/bin/npm-cli.js')
-  // yarn and pnpm set the same variable, but take different arguments.
+  // yarn and pnpm also set `npm_execpath`, but take different arguments.
   const named = npmExecPath !== undefined && /[\\/]npm-cli\.js$/.test(npmExecPath) ? [npmExecPath] : []
   const script = [...named, bundled].find(exists)
   if (script !== undefined) return { command: execPath, args: [script], shell: false }

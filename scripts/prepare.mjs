@@ -53,7 +53,7 @@ async function ensureServerBundle() {
   const startedMs = performance.now()
   const { build, stop } = await import('esbuild')
   const { metafile } = await build({ ...serverBundle, metafile: true })
-  // This process becomes the server, which would keep esbuild's helper process alive.
+  // The server runs in this process later. Without `stop`, esbuild's helper process would run as long as the server.
   await stop()
   const written = Object.keys(metafile.outputs).map((file) => basename(file))
   for (const file of readdirSync(at('dist'))) if (!written.includes(file)) rmSync(at('dist', file), { recursive: true })

@@ -4,7 +4,7 @@ import { at, projectDir } from './project.mjs'
 
 /**
  * Declares that our modules have no side effects. Otherwise a thread that imports one name from an `index.ts` would
- * load every module behind it, and build all their schemas.
+ * load every module that the index re-exports, and build all their schemas.
  *
  * @type {import('esbuild').Plugin}
  */
