@@ -23,7 +23,7 @@ export function sharedTab(context: BrowserContext, address: string) {
         tab = null
         return page.close()
       }
-      // The application renders nothing for an unknown path.
+      // Unmounts the screen to reset its state. The application renders nothing for an unknown path.
       await navigate(page, '/between-tests')
       await page.locator('main').waitFor({ state: 'detached' })
       await page.mouse.move(0, 0)

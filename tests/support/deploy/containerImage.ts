@@ -14,8 +14,9 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 
 /**
- * Builds a Dockerfile without a container engine. Each stage is a folder that serves as the root file system. This
- * machine's files emulate the base images: `node` gets all programs, and distroless only Node and its libraries.
+ * Builds a Dockerfile without a container engine. Each stage is a folder that serves as the root file system. The base
+ * images are emulated with this machine's files. The `node` image gets all programs. The distroless image gets only
+ * Node.js and its libraries.
  */
 
 const run = promisify(execFile)

@@ -41,7 +41,8 @@ export function randomPromql(seed: number): () => string {
   const selector = () => any(gauge, gauge, counter) + matchers()
   const offset = () => maybe(` offset ${of('45s', '3m')}`)
   const range = () => `[${of('20s', '1m', '120s', '5m', '1h')}]${offset()}`
-  // The extra 500 ms keep steps off the window's start. Prometheus 2 includes a sample there, and etcdscope does not.
+  // The extra 500 ms ensure that no subquery step falls exactly on the start of the window. Prometheus 2 includes a
+  // sample at that time, and etcdscope does not.
   const subquery = () => `[${of('3m500ms', '10m500ms')}:${of('1m', '40s', '')}]${offset()}`
   const labels = () =>
     `(${of('', 'job', 'instance', 'job, instance', 'To', 'grpc_code, grpc_method', 'Remote, instance', 'le')})`

@@ -101,7 +101,10 @@ export async function captureStored(databaseUrl: string, journal: string) {
   } satisfies Omit<FaultRecording, 'truth' | 'logs'>
 }
 
-/** One series. Each point has the index of its write, the value and the span. A histogram adds its sum and counts. */
+/**
+ * One series, stored by column. The columns are the index of the write, the value and `spanMs`. A histogram also has a
+ * column for its sum and one for each bucket count.
+ */
 interface PackedSeries extends Pick<SampleInput, 'metric' | 'labels' | 'kind'> {
   readonly bounds: readonly number[] | undefined
   readonly columns: number[][]

@@ -16,11 +16,14 @@ import { createDeriver } from '../../../lib/workloads/deriver'
 import { emptyDatabase } from './emptyDatabase'
 import { readRecording, type SituationRecording } from './situationRecording'
 
-/** Replays a recording of tests/acceptance/situations through the collector into a temporary database. */
+/**
+ * Replays a recording through the collector into a temporary database. The recording comes from
+ * tests/acceptance/situations. Each situation there is a scripted scenario on a real Kubernetes control plane.
+ */
 
 export type RecordedSituations = Awaited<ReturnType<typeof openSituations>>
 
-/** `backfill` is the etcd source, first connected after the last situation ended. */
+/** `backfill` replays the etcd recording as if the collector had first connected after the last situation ended. */
 export type SituationSource = 'etcd' | 'apiserver' | 'backfill'
 
 /** The replayed cluster stays connected and unchanged for this long after the recording ends. */
@@ -31,7 +34,7 @@ const liveStatus = {
   ...{ alarmsKnown: false, endpoint: null, restrictions: [] },
 }
 
-/** The cluster is named `prod`. Its workloads are derived, and its changes are attributed. */
+/** Replays the recording as the cluster `prod`, derives workload states and matches changes to audit events. */
 export async function openSituations(source: SituationSource, recording = readRecording()) {
   const folder = mkdtempSync(join(tmpdir(), 'etcdscope-situations-'))
   const databaseUrl = await emptyDatabase(folder)

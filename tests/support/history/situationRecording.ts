@@ -3,7 +3,7 @@ import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import type { ResyncPage } from '../../../lib/collector/ingest/storePage'
 import type { SessionItem } from '../../../lib/collector/recording/recorder'
 
-/** The file that a run of tests/acceptance/situations leaves: Brotli-compressed JSON. */
+/** The format of the recording that tests/acceptance/situations writes. The file is Brotli-compressed JSON. */
 
 /** A test case for the `explain` query: an object, a time and the expected result. */
 export interface ExplainCase {
@@ -23,10 +23,10 @@ export interface SourceRecording {
 
 export interface SituationRecording {
   readonly seed: number
-  /** When the last situation ended. The driver repairs nothing, so the problems still exist at this time. */
+  /** When the last situation ended. No situation repairs what it broke, so the problems still exist at this time. */
   readonly endMs: number
   readonly lastRevision: bigint
-  /** The errors of situations that did not reach their symptom. */
+  /** The errors of situations that failed to produce their expected symptom. */
   readonly failures: readonly string[]
   readonly questions: readonly ExplainCase[]
   readonly sources: Readonly<Record<'etcd' | 'apiserver', SourceRecording>>

@@ -24,7 +24,7 @@ export async function makeCertificates(folder: string): Promise<Certificates> {
   const file = (name: string) => path.join(folder, name)
   await createCa(file('ca'), 'test CA')
   await createCa(file('other-ca'), 'another CA')
-  // etcd's gateway connects to etcd with the server certificate, so it must also be valid for clients.
+  // etcd's gRPC gateway uses the server certificate to connect to etcd, so that certificate also needs `clientAuth`.
   await issueCertificate(file('server'), file('ca'), 'etcd server', 'serverAuth,clientAuth')
   await issueCertificate(file('client'), file('ca'), 'root', 'clientAuth')
   return {

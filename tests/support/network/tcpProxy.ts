@@ -39,7 +39,7 @@ function delayStream(delayMs: () => number): Transform {
   })
 }
 
-/** Starts a proxy that adds this round-trip time to the server's responses. */
+/** Starts a proxy that simulates network latency. It delays each direction by half of `roundTripMs`. */
 export async function startLatencyProxy(
   port: number,
   roundTripMs: number,

@@ -55,7 +55,10 @@ export async function startPatroni(etcdUrl: string) {
   }
   const ready = (name: string, role: string) =>
     until(`${name} to be the ${role}`, async () => (await get(name, role))?.ok)
-  /** Waits until the replica streams. `ready` is not enough: an old primary passes it before it switches timelines. */
+  /**
+   * Waits until the replica streams from the primary. `ready` is not enough, because a former primary reports itself as
+   * a ready replica before it switches to the new timeline.
+   */
   const streaming = (primary: string, replica: string) =>
     until(`${replica} to stream from ${primary}`, async () => {
       const status = await (await get(primary, 'patroni'))?.json()

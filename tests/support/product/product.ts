@@ -36,7 +36,7 @@ export async function startProduct(
 
   const start = async () => {
     const started = spawn(node, [path.join(checkout, 'dist/etcdscope.js'), 'serve'], {
-      // The product runs outside the checkout, where a `.env` file might name a real cluster.
+      // The working directory is not the checkout, because a `.env` file in the checkout might name a real cluster.
       cwd: folder,
       env: {
         PATH: process.env.PATH ?? '',

@@ -80,7 +80,8 @@ export function asOpenMetrics(scrapes: readonly Exposure[], job: string): string
   const lines = scrapes.flatMap(({ member, atMs, text }) =>
     [...text.matchAll(/^(\w+)(?:\{(.*)\})? (\S+)$/gm)].map(([, name, labels, value]) => {
       const target = `job="${job}",instance="${new URL(member.clientUrls[0] ?? '').host}"`
-      // Prometheus truncates the time to milliseconds, so half a millisecond protects it from rounding errors.
+      // Prometheus truncates timestamps to milliseconds. Without the extra 0.5 ms, a rounding error could make a sample
+      // 1 ms early.
       return `${name}{${labels === undefined ? '' : `${labels},`}${target}} ${value} ${(atMs + 0.5) / 1000}\n`
     }),
   )
