@@ -30,7 +30,10 @@ async function open<Store extends { close(): Promise<void> }>(opening: Promise<S
   return store
 }
 
-/** Appends versions of one key. They resemble each other, so they are stored as deltas, also across clusters. */
+/**
+ * Appends versions of one key. The values are similar, so the store keeps them as deltas. In a database without cluster
+ * schemas, a delta can be based on a value of another cluster.
+ */
 async function record(writer, name: string, revisions: readonly number[]) {
   const cluster = await writer.ensureCluster(name, 'etcd', false)
   const ownership = await writer.acquire(cluster, 'test', 60_000, Date.now())
@@ -47,7 +50,7 @@ async function record(writer, name: string, revisions: readonly number[]) {
 const contentOf = (name: string, revision: number) => `${[...Array(200).keys()]} ${name} ${revision}`
 const column = async (url: string, sql: string) => (await runSql(url, sql)).map((row) => Object.values(row)[0])
 
-it('gives every table a place, and applies a later migration to each schema', async () => {
+it('separates shared from per-cluster tables, and applies a later migration to each cluster schema', async () => {
   const databaseUrl = await databaseWithSchemas()
   await record(await open(openWriter({ databaseUrl, clock })), 'one', [1])
   const tablesIn = (schema: string) =>
@@ -86,7 +89,7 @@ it('gives every table a place, and applies a later migration to each schema', as
   expect(await tablesIn('cluster_1')).toContain('later')
 })
 
-it('copies clusters that share values into their schemas, where they record and are deleted separately', async () => {
+it('copies clusters that share values into separate schemas, then records and deletes them independently', async () => {
   const source = `file:${join(temporaryFolder(), 'source.db')}`
   const before = await open(openWriter({ databaseUrl: source, clock }))
   const clusters = [await record(before, 'one', [1, 2]), await record(before, 'two', [1, 2])]

@@ -49,14 +49,14 @@ it.each([
   ['?sslmode=disable', 0],
   [`?sslmode=verify-full&sslrootcert=${cert}`, 1],
   ['?keepalives=1&keepalives_idle=30&connection_limit=5&target_session_attrs=any', 1],
-])('connects for a URL ending in "%s" with ssl=%i', (search, ssl) => {
+])('connects with a URL that ends in "%s", and pg_stat_ssl reports ssl=%i', (search, ssl) => {
   expect(firstCell(server.url + search, 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()')).toBe(ssl)
 })
 
 it.each([
   ['?sslrootcert=/no/such.crt', /the sslrootcert file cannot be read/],
   ['?target_session_attrs=leader', /target_session_attrs must be one of/],
-])('rejects %s with the cause', (search, message) => {
+])('rejects a URL that ends in %s, and reports why', (search, message) => {
   expect(() => openForWriting(server.url + search)).toThrow(message)
 })
 

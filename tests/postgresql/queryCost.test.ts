@@ -28,7 +28,7 @@ async function countRoundTrips<T>(work: () => Promise<T>): Promise<[roundTrips: 
 const keys = 200
 const keyOf = (at: number) => bytes(`/registry/pods/shop/web-${at % keys}`)
 
-/** Returns `count` rounds of changes to every key, starting at revision 1. */
+/** Returns `count` changes for every key, starting at revision 1. Each round writes every key once. */
 const rounds = (count: number) =>
   Array.from({ length: count * keys }, (_, at) =>
     change({
@@ -73,7 +73,7 @@ describe('round trips', () => {
     ])
   })
 
-  it('appends a batch in two round trips, and verifies and prunes in far fewer than one per change', async () => {
+  it('appends a batch in two round trips, and verifies or prunes an 800-change history in fewer than 100', async () => {
     const { reader, writer, cluster, ownership, append } = await testDatabase()
     const all = rounds(4)
     await append(all.slice(0, keys))
@@ -96,7 +96,7 @@ describe('round trips', () => {
     expect((await reader.verify(cluster)).firstBad).toBeNull()
   })
 
-  it('stores, reads and rolls up samples in far fewer round trips than series', async () => {
+  it('stores, reads and rolls up the samples of 300 series in fewer than 80 round trips', async () => {
     const { reader, writer, cluster } = await testDatabase()
     const atMs = allTime.toMs
     const samples = Array.from({ length: 300 }, (_, at) => ({
@@ -151,7 +151,7 @@ it('uses indexes for a cluster that was added after the last ANALYZE', async () 
 })
 
 it.each(['before', 'after'])(
-  'reads a few of many keys by index, with statistics from %s they were added',
+  'reads few index entries to find a few of 20,000 keys if ANALYZE ran %s the keys were added',
   async (when) => {
     const { writer, reader: first, cluster, ownership, databaseUrl, append } = await testDatabase()
     const tables = openTables(databaseUrl)

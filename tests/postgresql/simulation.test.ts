@@ -31,7 +31,7 @@ function waitForSql(url: string, query: string): void {
 
 const etcdFaults = ['cutConnections', 'movedLeader', 'recorderRestarted', 'repeatedEvents', 'memberAway'] as const
 
-/** Injects the database faults in order, each before a write that the seed selects. */
+/** Runs one simulation and injects the database faults in order. The seed selects the write that each one precedes. */
 async function runWithFaults(shelf: SharedDatabase, seed: number, databaseFaults: (() => void)[]): Promise<void> {
   const random = seededRandom(seed)
   let writesLeft = 2

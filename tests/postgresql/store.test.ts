@@ -6,7 +6,7 @@ import { usePostgresql } from './usePostgresql'
 usePostgresql()
 
 // These unit tests run on SQLite by default. Importing them runs them again on PostgreSQL.
-// Some have a long version. See support/longRun.ts.
+// Some have a long version. `npm run test:acceptance` selects this file because it mentions support/longRun.ts.
 describe('reading', async () => void (await import('../unit/store/changes/reading.test')))
 describe('append', async () => void (await import('../unit/store/changes/append.test')))
 describe('rowBuffer', async () => void (await import('../unit/store/engine/rowBuffer.test')))
