@@ -64,7 +64,7 @@ const table: readonly BrokenRecorder[] = [
     }),
   },
   {
-    what: 'begins an epoch without a reason',
+    what: 'starts a new epoch although the cluster was not restored',
     seed: 1_000_003,
     fault: 'recorderRestarted',
     found: /^the cluster had 1 incarnations, but the history has the epochs 1 .*, 2 \(a whim\)/,

@@ -50,7 +50,7 @@ const stateOf = (member: Member | null) =>
 
 it.each([
   { what: 'several revisions become a gap', seed: 3_000_000, unseen: [4n, 5n], gaps: [[4n, 5n]] },
-  { what: 'a single revision is recovered from the difference', seed: 3_000_001, unseen: [4n], gaps: [] },
+  { what: 'a single revision is recovered by comparing the keyspaces', seed: 3_000_001, unseen: [4n], gaps: [] },
 ])('resyncs if every watch skips revisions: $what', async ({ seed, unseen, gaps }) => {
   const { result, cluster } = await runWorld(database, seed, {}, async (world) => {
     await write(world, 'deleted-unseen', 'x')

@@ -8,7 +8,7 @@ import { shortOrLong } from '../support/longRun'
 const inputs = shortOrLong(8_000, 40_000)
 const seed = 20_261_122
 
-// Only small values are used, because a mutation in a large one mostly hits text, which proves less.
+// Only small values are used. A large value is mostly text, so a mutation would rarely change its structure.
 const recorded = readRecordedHistory().filter((event) => event.op === 'put' && event.value.length < 2_000)
 
 /** Returns a real value with some bytes flipped, cut, repeated or replaced, or else random bytes. */
@@ -62,7 +62,7 @@ it(`handles ${inputs} mutated values without throwing, hanging or exhausting mem
   expect(peakBytes).toBeLessThan(512 * 1024 * 1024)
 })
 
-it('rejects deep nesting', () => {
+it('presents a value that is nested too deeply as binary', () => {
   // A CustomResourceDefinition whose schema nests `not` 5,000 times.
   let schema = Buffer.alloc(0)
   const field = (id: number, body: Buffer) => {

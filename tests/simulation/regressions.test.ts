@@ -20,7 +20,7 @@ interface Regression {
 /** Bugs that random seeds have found, each with the scenario that reproduces it. */
 const regressions: readonly Regression[] = [
   {
-    fault: 'nothing was recorded for a reader where only root may call Status',
+    fault: 'nothing was recorded as a read-only user if Status required the root role',
     seed: 2_000_000,
     plan: { user: 'reader', version: '3.5.30' },
     faults: ['cutConnections'],

@@ -4,8 +4,9 @@ import { recordedCluster } from '../../support/history/readHistory'
 import type { GroundTruth } from './groundTruth'
 
 /**
- * Compares the recorded member states and leader changes with the ground truth. A responding member must never be down,
- * and a long outage must be recorded. Each recorded leader change must be real, and the last leader correct.
+ * Compares the recorded member states and leader changes with the ground truth. A responding member must never be
+ * recorded as down, and a long outage must be recorded. Each recorded leader change must have happened. The last
+ * recorded leader must be the actual one.
  */
 
 /** A poll that started during an outage may end this much later. */

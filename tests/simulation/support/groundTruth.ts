@@ -2,7 +2,7 @@ import { hexOfId } from '@/lib/core/int64'
 import type { Commit, Keyspace, Member, SimulatedElection, SimulatedEtcd } from '@/lib/simulation'
 import type { EtcdctlEvent } from '../../support/etcd/etcdOracle'
 
-/** What really happened in one life of the cluster, including compacted events. A restore starts a new incarnation. */
+/** What really happened in the cluster, including compacted events. Each restore starts a new incarnation. */
 export interface Incarnation {
   readonly clusterId: string
   /** All events in order. After a restore, they include the events in the backup, with their original revisions. */
@@ -60,7 +60,10 @@ export class GroundTruth {
     }
   }
 
-  /** Stops noting write times until the returned function is called. Faults that distort times use this. */
+  /**
+   * Excludes writes from the timestamp check until the returned function is called. Faults that make the recorder's
+   * timestamps inaccurate use this.
+   */
   timesInDoubt(): () => void {
     this.#areTimesInDoubt = true
     // The times of the last second are dropped too, because the recorder may see those writes during the fault.

@@ -52,7 +52,10 @@ export interface WorldResult<T> {
   readonly log: readonly string[]
 }
 
-/** A database that simulations share, because opening one is slower than a simulation. Each has its own cluster. */
+/**
+ * A database that simulations share, because opening a database takes longer than running a simulation. Each simulation
+ * records its own cluster.
+ */
 export interface SharedDatabase {
   readonly writer: StoreWriter
   readonly reader: StoreReader
@@ -195,7 +198,10 @@ function withStoreFaults(writer: StoreWriter, faults: StoreFaults): StoreWriter 
   return beforeWrites(writer, injectFaults)
 }
 
-/** Calls `before` ahead of each history write. It uses a Proxy, because a copied writer is stale after a failover. */
+/**
+ * Returns a writer that calls `before` ahead of each history write. The result is a Proxy, because a copy of the writer
+ * would be stale after a database failover.
+ */
 export function beforeWrites(writer: StoreWriter, before: () => Promise<void> | void): StoreWriter {
   const overrides: Pick<StoreWriter, 'append' | 'appendResync'> = {
     async append(batch) {
@@ -210,7 +216,7 @@ export function beforeWrites(writer: StoreWriter, before: () => Promise<void> | 
   return new Proxy(writer, { get: (_, name) => Reflect.get(overrides, name) ?? Reflect.get(writer, name) })
 }
 
-/** Enables authentication with two users: `root`, and the read-only `reader` that the README recommends. */
+/** Enables authentication with two users: `root`, and the read-only `reader` that the manual recommends. */
 function enableAuth({ auth }: SimulatedEtcd): void {
   const everything = new Uint8Array(1)
   auth.roles.set('reads', [{ type: 0, key: new Uint8Array(0), rangeEnd: everything }])

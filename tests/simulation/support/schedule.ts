@@ -184,7 +184,10 @@ async function whileUnreachable({ etcd }: World, truth: GroundTruth, meanwhile: 
   for (const done of endOutage) done()
 }
 
-/** Restores a backup, sometimes while the recorder is cut off. The new head may then overtake the recorded revision. */
+/**
+ * Restores a backup, sometimes while the recorder cannot reach the cluster. In that case, the restored cluster's
+ * revision may pass the last recorded revision before the recorder reconnects.
+ */
 async function restore(world: World, truth: GroundTruth, token: string): Promise<void> {
   const { etcd, recorder, random } = world
   const leader = etcd.cluster.leader
