@@ -34,7 +34,7 @@ const start = Date.UTC(2026, 0, 5)
 const bounds = [...Array.from({ length: 14 }, (_, at) => 0.001 * 2 ** at), Number.POSITIVE_INFINITY]
 const random = seededRandom(5)
 
-/** Generates one scrape of an etcd 3.5 member, which has about 60 series. */
+/** Generates one scrape of a member, with one series for almost every metric in the catalogue. */
 function scraped(member: string, only: ReadonlySet<string> | null): SampleInput[] {
   const labels = { member, member_id: `id-${member}` }
   return [...metricCatalogue.values()].flatMap(({ name, kind }): SampleInput[] => {

@@ -10,7 +10,8 @@ import { scriptFinder } from '../../lib/workloads/scripts/scriptedHealth'
 
 /**
  * Compares etcdscope's health with the samples in Argo CD's resource_customizations, with and without Argo's scripts.
- * `--groups` selects API groups by their first letter. The default leaves o to z as a sample that nothing was tuned on.
+ * `--groups` selects API groups by their first letter. The default omits o to z. Those groups are a held-out test
+ * set, on which the health rules were not tuned.
  *
  *   node --import @oxc-node/core/register tests/bench/argoHealth.ts DIRECTORY [--groups a-n] [--list]
  */

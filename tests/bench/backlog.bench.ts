@@ -61,7 +61,7 @@ try {
   for (let stored = 0; shown === null || stored <= values; polls++) {
     if (performance.now() - killedMs > deadlineMs) throw new Error(product.output.join('\n'))
     const { state, leader, quorum, lagMs, storedRevision } = await overview()
-    // A stale status has no leader either, so it must not count as a detection.
+    // A stale status (`stopped`) also shows no leader. That must not count as detecting the killed leader.
     if (state === 'stopped') stopped++
     else if (leader?.name !== loading.leader.name || quorum.responding < 3) {
       shown ??= { afterMs: performance.now() - killedMs, storedRevision }

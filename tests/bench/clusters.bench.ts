@@ -92,7 +92,8 @@ try {
   for (const route of [...fleetRoutes, ...otherRoutes]) {
     const isFleet = fleetRoutes.includes(route)
     const tookMs: number[] = []
-    // Fleet requests are 2 s apart, as on an open page, so that a short-lived cache cannot serve all of them.
+    // Requests to `fleetRoutes` are 2 s apart, as from an open page, so that a short-lived cache cannot serve all of
+    // them.
     for (let round = 0; round < (isFleet ? 5 : 1); round++) {
       await passed(isFleet ? 2_000 : 0)
       tookMs.push(await timed(() => get(route)))

@@ -1,4 +1,7 @@
-/** Compares the throughput of 16 readers and 1 at 4 ms PostgreSQL latency. Also times `/livez` during a lock wait. */
+/**
+ * Compares the throughput of 16 concurrent readers with that of one reader, at a PostgreSQL round-trip time of 4 ms. It
+ * also measures the latency of `/livez` while another request waits for a database lock.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import postgres from 'postgres'
 import { median } from '../../lib/core/median'

@@ -1,6 +1,7 @@
 /**
  * Measures how many objects one core decodes and describes per second, for the Kubernetes fixture and for plain values.
- * It uses CPU time, so other load on the machine does not affect the result.
+ * Describing a change redacts its value and computes its significance, field manager and summary. The benchmark uses
+ * CPU time, so other load on the machine does not affect the result.
  *
  *   npm run bench decode
  */

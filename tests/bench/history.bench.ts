@@ -22,9 +22,9 @@ import { writeHistory } from './writeHistory'
 
 const changeCount = Number(process.env.HISTORY_CHANGES ?? 1_000_000)
 /**
- * The git comparison is limited to this many changes, which take three minutes. Git's bytes per change grow with the
- * number of files (844 at 36,000 changes, 882 at 96,000, 905 at 160,000). The database's bytes per change fall from 228
- * to 220.
+ * The git comparison is limited to this many changes, which take three minutes. The limit favours git, because its
+ * bytes per change grow with the number of files (844 at 36,000 changes, 882 at 96,000, 905 at 160,000). The database's
+ * bytes per change fall from 228 to 220.
  */
 const gitChangeCount = Math.min(changeCount, 160_000)
 const rounds = 200

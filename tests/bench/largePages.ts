@@ -117,7 +117,7 @@ export async function reportAlerts(databaseUrl: string, engine: string, boundSec
       try {
         states[index] = evaluateRule(rule, at, states[index] ?? null, { maxStepMs: 60_000 }).state
       } catch (error) {
-        // The rules about problems wait until all objects have been examined.
+        // The rules for `problem-` states throw NOT_COVERED until all objects have been examined.
         if (error.code !== 'NOT_COVERED') throw error
       }
     }

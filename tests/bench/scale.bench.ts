@@ -22,7 +22,7 @@ const settleSeconds = 20
 const settleLargeSeconds = 60
 const measuredSeconds = 21
 
-/** The size of each cluster. All of them are written to, because a Kubernetes cluster is never quiet. */
+/** The number of clusters and the size of each. Every cluster receives writes, because Kubernetes is never idle. */
 interface Size {
   readonly clusters: number
   readonly members: 1 | 3

@@ -1,6 +1,6 @@
 /**
- * Measures scaling on one PostgreSQL. It compares two collectors with one on two clusters, and measures how quickly 500
- * browsers on two web servers are notified of a write.
+ * Measures scaling on one PostgreSQL. It records two clusters with one collector and then with two, and compares the
+ * throughput. It also measures how quickly 500 browsers on two web servers are notified of a write.
  *
  *   npm run bench shared     takes about four minutes and needs an idle machine
  */

@@ -6,7 +6,8 @@ import { runLoad } from './benchProcess'
 
 const sizes = {
   usual: { keysBefore: 0, valueBytes: 1024, catchUp: ['count', 200_000, 400, 1024] },
-  // `catchUp` keeps its total size with smaller values. With ten times the bytes, backfill would skip old revisions.
+  // `catchUp` uses smaller values here, so that its total size stays the same. If the backlog had ten times the bytes,
+  // the collector would skip the oldest revisions to protect etcd's memory.
   keys: { keysBefore: 540_000, valueBytes: 1024, catchUp: ['bulk', 2_000_000, 0, 100] },
   values: { keysBefore: 0, valueBytes: 10_240, catchUp: ['count', 20_000, 400, 10_240] },
 } as const

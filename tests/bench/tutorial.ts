@@ -44,7 +44,7 @@ async function followTutorial(page: Page): Promise<void> {
   }
 
   await page.getByRole('complementary', { name: 'Demo' }).waitFor()
-  // This range leaves out the time before the recording.
+  // The one-hour range keeps the period before the demo's history out of the screenshot.
   await page.goto(`${product.address}/?range=1h`)
   await main.getByText('Slow disk on demo-1').first().waitFor()
   await screenshot('overview')

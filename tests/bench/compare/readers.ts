@@ -7,7 +7,7 @@ import { writeValues } from './writeValues'
 const keys = 500
 const keyOf = (index: number) => `/app/config/${index % keys}`
 
-/** Reads values from a web server that has just started, with PostgreSQL 4 ms away. */
+/** Reads values from a web server that has just started. The round-trip time to PostgreSQL is 4 ms. */
 export const readers = (versions: readonly Version[]): Promise<Figure[]> =>
   withCleanup(async (defer) => {
     const server = await startPostgres('fsync=off')
