@@ -1,5 +1,5 @@
+import { selects } from '../kubernetes/decode/identity'
 import type { ObjectFacts } from '../kubernetes/kinds/facts'
-import { selects } from '../kubernetes/kinds/identity'
 import { listingOf, ownsWorkloads } from '../kubernetes/kinds/kinds'
 import type { PodProblem } from '../kubernetes/kinds/podState'
 import { KeyedSets } from './keyedSets'

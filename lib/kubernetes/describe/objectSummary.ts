@@ -1,7 +1,7 @@
 /** Builds the one-line summary of a change to a Kubernetes object. */
 
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { controllerOf } from '../kinds/identity'
+import { controllerOf } from '../decode/identity'
 import { withoutAssignedCredentials } from '../redact/credentials'
 import type { Difference } from './differences'
 import type { ObjectDifferences } from './objectChange'

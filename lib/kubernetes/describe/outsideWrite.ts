@@ -1,6 +1,6 @@
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { metadataOf } from '../kinds/identity'
+import { metadataOf } from '../decode/identity'
 import type { Difference } from './differences'
 import type { ObjectDifferences } from './objectChange'
 

@@ -5,7 +5,7 @@
  */
 import type { Significance } from '../../contract/history/change'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { controllerOf } from '../kinds/identity'
+import { controllerOf } from '../decode/identity'
 import type { Difference } from './differences'
 import { managersOf } from './managedFields'
 import type { ObjectDifferences } from './objectChange'

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { type Condition, objectAt, textAt } from './fields'
+import { type Condition, objectAt, textAt } from '../decode/fields'
 import type { AutoscalerFacts, Kind } from './kind'
 
 export const autoscaler: Kind = {

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { objectAt, textAt } from './fields'
+import { objectAt, textAt } from '../decode/fields'
 import type { Kind } from './kind'
 import { current, inProgress, type ObjectStatus } from './objectStatus'
 

@@ -1,7 +1,7 @@
 import type { JsonObject } from '../decode/decodeObject'
+import { integerAt, objectsAt, textAt } from '../decode/fields'
+import { metadataOf, timeAt } from '../decode/identity'
 import { isDueAt, isTimeZone, nextRunMs } from './cronSchedule'
-import { integerAt, objectsAt, textAt } from './fields'
-import { metadataOf, timeAt } from './identity'
 import { type CronFacts, type Kind, noPodCounts } from './kind'
 import { alwaysReady } from './objectStatus'
 

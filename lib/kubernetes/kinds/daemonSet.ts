@@ -1,5 +1,5 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { integerAt, objectAt } from './fields'
+import { integerAt, objectAt } from '../decode/fields'
 import type { Kind, PodCounts } from './kind'
 import { current, inProgress, type ObjectStatus } from './objectStatus'
 

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { type Condition, integerAt, objectAt } from './fields'
+import { type Condition, integerAt, objectAt } from '../decode/fields'
 import type { Kind } from './kind'
 import { current, failed, inProgress, type ObjectStatus } from './objectStatus'
 import { podCountsOf } from './podCounts'

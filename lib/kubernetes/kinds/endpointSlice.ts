@@ -1,6 +1,6 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { objectAt, objectsAt, textAt } from './fields'
-import { labelsIn, metadataOf } from './identity'
+import { objectAt, objectsAt, textAt } from '../decode/fields'
+import { labelsIn, metadataOf } from '../decode/identity'
 import type { Kind, SliceFacts } from './kind'
 
 export const endpointSlice: Kind = {

@@ -1,11 +1,19 @@
 import type { HealthRule } from '../../core/cluster/healthRule'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { type Condition, conditionsOf, integerAt, objectAt, textAt } from './fields'
+import { type Condition, conditionsOf, integerAt, objectAt, textAt } from '../decode/fields'
+import {
+  apiGroupOf,
+  controllerOf,
+  type Labels,
+  labelsIn,
+  metadataOf,
+  type OwnerReference,
+  timeAt,
+} from '../decode/identity'
 import type { HealthAssessment } from './health/assessment'
 import { builtInHealth } from './health/builtInHealth'
 import { generationOf, hasPhase, statusConditions } from './health/conventions'
 import { customHealth, customReplicaCounts, rulesFor, withScriptResult } from './health/customHealth'
-import { apiGroupOf, controllerOf, type Labels, labelsIn, metadataOf, type OwnerReference, timeAt } from './identity'
 import { type KindFacts, noKindFacts, type ObjectParts, type PodCounts } from './kind'
 import { hasRollouts, kindOfResource, listingOf } from './kinds'
 import { type ObjectStatus, statusOf } from './statusOf'

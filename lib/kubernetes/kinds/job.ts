@@ -1,6 +1,6 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { type Condition, integerAt, objectAt, objectsAt, textAt } from './fields'
-import { timeAt } from './identity'
+import { type Condition, integerAt, objectAt, objectsAt, textAt } from '../decode/fields'
+import { timeAt } from '../decode/identity'
 import { type JobFacts, type Kind, noPodCounts } from './kind'
 import { current, failed, inProgress, type ObjectStatus } from './objectStatus'
 

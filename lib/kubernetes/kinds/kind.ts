@@ -1,6 +1,6 @@
 import type { JsonObject } from '../decode/decodeObject'
-import type { Condition } from './fields'
-import type { Labels } from './identity'
+import type { Condition } from '../decode/fields'
+import type { Labels } from '../decode/identity'
 import type { ObjectStatus } from './objectStatus'
 import type { PodState } from './podState'
 

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { type Condition, objectAt, objectsAt, textAt } from './fields'
+import { type Condition, objectAt, objectsAt, textAt } from '../decode/fields'
 import type { Kind, KindFacts } from './kind'
 import { alwaysReady, current, failed, inProgress, type ObjectStatus } from './objectStatus'
 

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { type Condition, objectAt, objectsAt, textAt } from './fields'
+import { type Condition, objectAt, objectsAt, textAt } from '../decode/fields'
 import { type Kind, noPodCounts, type PodFacts } from './kind'
 import { current, failed, inProgress, type ObjectStatus, unknown } from './objectStatus'
 import { podStateOf } from './podState'

@@ -1,6 +1,6 @@
 /** Lists the ConfigMaps and Secrets that a Pod's containers use, how they use them, and when each container started. */
 import type { JsonObject } from '../decode/decodeObject'
-import { objectAt, objectsAt } from './fields'
+import { objectAt, objectsAt } from '../decode/fields'
 
 export type ConfigKind = 'ConfigMap' | 'Secret'
 export type ConfigMethod = 'env' | 'envFrom' | 'volume' | 'subPath' | 'imagePullSecrets'

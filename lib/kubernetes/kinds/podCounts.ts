@@ -1,5 +1,5 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { integerAt } from './fields'
+import { integerAt } from '../decode/fields'
 import type { PodCounts } from './kind'
 
 /** Reads the counts of a kind with `spec.replicas`. The API server omits zero counts from the status. */

@@ -1,7 +1,7 @@
 import type { InsightKind, PodPhase } from '../../contract'
 import type { JsonObject } from '../decode/decodeObject'
-import { type Condition, integerAt, objectAt, objectsAt, textAt } from './fields'
-import { metadataOf, timeAt } from './identity'
+import { type Condition, integerAt, objectAt, objectsAt, textAt } from '../decode/fields'
+import { metadataOf, timeAt } from '../decode/identity'
 
 /** The phase and problem of a Pod. All times come from the object, so the result is deterministic. */
 

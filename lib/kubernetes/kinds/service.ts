@@ -1,6 +1,6 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { objectAt, objectsAt, textAt } from './fields'
-import { labelsIn } from './identity'
+import { objectAt, objectsAt, textAt } from '../decode/fields'
+import { labelsIn } from '../decode/identity'
 import type { Kind, ServiceFacts } from './kind'
 import { current, inProgress, type ObjectStatus } from './objectStatus'
 

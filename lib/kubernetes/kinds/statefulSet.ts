@@ -1,5 +1,5 @@
 import type { JsonObject } from '../decode/decodeObject'
-import { integerAt, objectAt, textAt } from './fields'
+import { integerAt, objectAt, textAt } from '../decode/fields'
 import type { Kind } from './kind'
 import { current, inProgress, type ObjectStatus } from './objectStatus'
 import { podCountsOf } from './podCounts'

@@ -4,8 +4,8 @@
  * rule, then the Ready condition. It never throws, and returns Unknown where kstatus returns an error.
  */
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { type Condition, conditionsOf, integerAt, objectAt } from './fields'
-import { apiGroupOf } from './identity'
+import { type Condition, conditionsOf, integerAt, objectAt } from '../decode/fields'
+import { apiGroupOf } from '../decode/identity'
 import type { StatusRule } from './kind'
 import { kindOfObject } from './kinds'
 import { current, failed, inProgress, type ObjectStatus, unknown } from './objectStatus'

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto'
 import { writeJson } from '../../core/json/writeJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
-import { objectAt } from './fields'
+import { objectAt } from '../decode/fields'
 
 /** Hashes parts of a spec to show whether a new generation changed the pod template or other fields. */
 

@@ -4,8 +4,8 @@
  */
 
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { metadataOf } from '../decode/identity'
 import { managersOf } from '../describe/managedFields'
-import { metadataOf } from '../kinds/identity'
 import { isJob, volumeRemarks, withoutBinding } from './boundFields'
 import { immutableFieldsRemark } from './immutableFields'
 import { restorableService } from './restorableService'

@@ -1,4 +1,4 @@
-import { controllerOf, labelsIn, metadataOf } from '../../kubernetes/kinds/identity'
+import { controllerOf, labelsIn, metadataOf } from '../../kubernetes/decode/identity'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRef } from '../../store/store'
 import type { Scope } from '../common/scope'

@@ -1,6 +1,6 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { objectAt, textAt } from '../../kubernetes/kinds/fields'
+import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { timeOf } from '../common/instant'

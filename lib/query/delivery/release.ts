@@ -1,6 +1,6 @@
 import type { InputOf, ReleaseRevision, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
-import { objectAt, textAt } from '../../kubernetes/kinds/fields'
+import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'

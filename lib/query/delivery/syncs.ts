@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { conditionsOf, objectAt, objectsAt, textAt } from '../../kubernetes/kinds/fields'
-import { type Labels, timeAt } from '../../kubernetes/kinds/identity'
+import { conditionsOf, objectAt, objectsAt, textAt } from '../../kubernetes/decode/fields'
+import { type Labels, timeAt } from '../../kubernetes/decode/identity'
 
 /** The Argo CD or Flux object that manages an object, according to the managed object's labels and annotations. */
 

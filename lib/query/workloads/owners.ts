@@ -1,5 +1,5 @@
 import type { OwnedObject } from '../../contract'
-import { controllerOf, metadataOf, timeAt } from '../../kubernetes/kinds/identity'
+import { controllerOf, metadataOf, timeAt } from '../../kubernetes/decode/identity'
 import type { StoredKeyName } from '../../store/interfaces/workloads'
 import { timeOf } from '../common/instant'
 import { textOfKey } from './descendants'

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { conditionsOf } from '@/lib/kubernetes/kinds/fields'
+import { conditionsOf } from '@/lib/kubernetes/decode/fields'
 import { podStateOf } from '@/lib/kubernetes/kinds/podState'
 
 const created = '2026-11-22T12:00:00Z'

@@ -1,5 +1,5 @@
 import type { JsonObject } from '../../decode/decodeObject'
-import { conditionsOf, integerAt, objectAt, textAt } from '../fields'
+import { conditionsOf, integerAt, objectAt, textAt } from '../../decode/fields'
 import type { PodCounts } from '../kind'
 import type { ObjectStatus } from '../objectStatus'
 import { assessment, type HealthAssessment, healthy } from './assessment'

@@ -1,6 +1,6 @@
 import type { HealthStatus } from '../../../core/cluster/healthRule'
 import { isJsonObject, type JsonObject } from '../../decode/decodeObject'
-import { objectAt, objectsAt, textAt } from '../fields'
+import { objectAt, objectsAt, textAt } from '../../decode/fields'
 import type { PodCounts } from '../kind'
 import { assessment, type HealthAssessment, healthy } from './assessment'
 import { healthFromKeywords } from './keywords'

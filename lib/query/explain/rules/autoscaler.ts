@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
+import { apiGroupOf } from '../../../kubernetes/decode/identity'
 import { conditionIn, isGone, numberIn, objectIn, objectsIn, textIn } from '../../../kubernetes/dependencies/paths'
 import { demandOf, podSpecOf, replicasOf } from '../../../kubernetes/dependencies/podSpec'
-import { apiGroupOf } from '../../../kubernetes/kinds/identity'
 import { type Chain, chainTo, noCause, type ObjectFinding, problem } from '../chain'
 import { deletionOf, originOf } from '../follow'
 import { lastBreak, lastBreakOf, type Objects, onsetOf, specOf } from '../lastBreak'

@@ -1,5 +1,5 @@
+import { apiGroupOf } from '../../../kubernetes/decode/identity'
 import { isGone, objectsIn, textIn } from '../../../kubernetes/dependencies/paths'
-import { apiGroupOf } from '../../../kubernetes/kinds/identity'
 import { type Chain, firstRooted, noCause } from '../chain'
 import { deletionOf, isByPerson, originOf } from '../follow'
 import { lastBreakOf } from '../lastBreak'

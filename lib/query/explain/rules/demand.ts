@@ -1,7 +1,7 @@
 import { maxBigInt } from '../../../core/int64'
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
+import { controllerOf } from '../../../kubernetes/decode/identity'
 import { demandOf, podSpecOf, replicasOf } from '../../../kubernetes/dependencies/podSpec'
-import { controllerOf } from '../../../kubernetes/kinds/identity'
 import { editsOf, readObjectChange } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt, healthStepsOf, workloadResources } from '../ownership'

@@ -1,4 +1,5 @@
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
+import { conditionsOf } from '../../../kubernetes/decode/fields'
 import {
   conditionIn,
   isGone,
@@ -9,7 +10,6 @@ import {
   textsIn,
 } from '../../../kubernetes/dependencies/paths'
 import { podSpecOf } from '../../../kubernetes/dependencies/podSpec'
-import { conditionsOf } from '../../../kubernetes/kinds/fields'
 import { podStateOf } from '../../../kubernetes/kinds/podState'
 import { type Chain, type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'

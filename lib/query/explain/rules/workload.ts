@@ -1,5 +1,6 @@
 import { needsAttention } from '../../../core/cluster/healthRule'
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
+import { controllerOf } from '../../../kubernetes/decode/identity'
 import {
   conditionIn,
   isTerminating,
@@ -9,7 +10,6 @@ import {
   textIn,
 } from '../../../kubernetes/dependencies/paths'
 import { podSpecOf, serviceAccountOf } from '../../../kubernetes/dependencies/podSpec'
-import { controllerOf } from '../../../kubernetes/kinds/identity'
 import { bytesOfText, prefixRange } from '../../common/keyBytes'
 import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'

@@ -1,8 +1,8 @@
 /**
- * Reads object fields as kstatus does (see statusOf.ts). A field of the wrong type counts as absent, as does a fraction
- * where an integer is expected. Conditions are the exception: one malformed condition invalidates the list.
+ * Reads object fields as kstatus does (see kinds/statusOf.ts). A field of the wrong type counts as absent, as does a
+ * fraction where an integer is expected. Conditions are the exception: one malformed condition invalidates the list.
  */
-import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { isJsonObject, type JsonObject } from './decodeObject'
 
 export interface Condition {
   readonly type: string

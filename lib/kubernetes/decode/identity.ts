@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { isJsonObject, type JsonObject } from './decodeObject'
 import { objectAt, objectsAt, textAt } from './fields'
 
 /** Reads an object's identity, owner and labels. A malformed field counts as absent. */
