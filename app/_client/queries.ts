@@ -7,9 +7,9 @@ import { keyParams } from '@/lib/contract/plain'
 import { type QueryParams, type RangeParams, request } from './api'
 import { keepAcrossRanges } from './keepAcrossRanges'
 
-// The query hooks of the UI. Keys have the form `[topic, cluster, name, params]`. A frame is the server's message that
-// a topic changed, and it refetches the queries with that topic (see live/refresh.ts). Relative ranges such as `-15m`
-// stay relative in the key, so a live page reuses one cache entry.
+// The query hooks of the UI. Most keys have the form `[topic, cluster, name, params]`. When the server announces that a
+// topic changed, live/refresh.ts refetches the queries of that topic. Relative ranges such as `-15m` stay relative in
+// the key, so a live page reuses one cache entry.
 
 /** Replaces the API's `step` with a bucket width in milliseconds, as used throughout the UI. */
 type WithStep<T> = Omit<T, 'step'> & RangeParams & { readonly stepMs?: number | undefined }
@@ -79,7 +79,7 @@ export const useCluster = (name: string) => {
 export const useAbout = () =>
   useQuery({ queryKey: ['state', '*', 'about'], queryFn: ({ signal }) => request('about', {}, signal) })
 
-/** These queries scan the entire history, so they are polled instead of following the stream. */
+/** The refetch interval of queries that scan the entire history, which is too slow to repeat on every change. */
 const FULL_SCAN_MS = 20_000
 
 export const useRetention = (cluster: string) =>
@@ -150,7 +150,7 @@ export const useMemberStates = (cluster: string, range: RangeParams, stepMs?: nu
     keepAcrossRanges({
       queryKey: ['members', cluster, 'states', range],
       queryFn: async ({ signal }) => (await request('memberStates', { cluster, ...range }, signal)).items,
-      // `members` frames arrive only when a state changes. Refetch on `metrics` too, so that lanes grow with charts.
+      // Refetching on `metrics` too makes the timeline end at the same time as the charts, even if no state changes.
       meta: { topics: ['leader', 'metrics'], everyMsByTopic: { metrics: everyStep(stepMs) } },
     }),
   )
@@ -218,8 +218,8 @@ export const allChangesQuery = (params: QueryParams<'allChanges'>) =>
   })
 
 /**
- * Returns the topic for a query key. Each point is a time or a revision. If all points are revisions, the data never
- * changes. The topic is then `recorded`, which the stream never sends, so the query is never refetched for it.
+ * Chooses the topic of a query that reads at these times or revisions. The data at a revision never changes, so a query
+ * with only revisions gets the topic `recorded`, which the server never announces.
  */
 const topicOf = (...points: readonly (string | undefined)[]) =>
   points.every((point) => point !== undefined && /^\d{1,19}$/.test(point)) ? 'recorded' : 'changes'

@@ -19,7 +19,7 @@ const pollMs = 100
 /** After this many polls, the UI stops showing the demo as starting, and shows the collector's state and error. */
 const maxPolls = 150
 
-/** Resolves when the demo cluster is healthy and recorded live, after `maxPolls` polls, or when the signal aborts. */
+/** Waits until the demo cluster is healthy and recorded live. Gives up after `maxPolls` polls, or on abort. */
 export async function untilDemoIsRecorded(
   hasStarted: () => boolean,
   reader: StoreReader,

@@ -1,7 +1,7 @@
 import { createIngest } from '../collector/ingest/ingest'
 import type { StoreWriter } from '../store'
+import { openAuditStore } from '../store/sql/openStores'
 import { openReader } from '../store/sql/reader'
-import { openAuditStore } from '../store/sql/smallStores'
 import { serveStores } from '../store/threads/serveStores'
 import { openThreadWriter } from '../store/threads/threadWriter'
 

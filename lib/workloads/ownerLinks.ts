@@ -24,7 +24,7 @@ export class OwnerLinks {
     const bare = entry.facts.pod !== null && isListed
     const node = entry.facts.pod?.node ?? null
     const known = this.#open.get(entry.keyId)
-    // If the owner is deleted first, the link stays until the object is deleted or references another owner.
+    // `parent` is unset once the owner is deleted. The previous link stays while the object has an owner reference.
     const former = entry.facts.owner === null ? null : (known?.ownerId ?? null)
     const ownerId = entry.parent?.keyId ?? (bare ? entry.keyId : former)
     if (known !== undefined && known.ownerId === ownerId && known.node === node) return

@@ -4,7 +4,7 @@ import { visibleLines } from './visibleText'
 
 const progressEveryMs = 250
 
-/** Writes an export to standard output. Escapes control characters on a screen. Shows progress for a file or pipe. */
+/** Writes an export to stdout. If stdout is a terminal, control characters are escaped. If not, progress is shown. */
 export async function writeDownload(
   chunks: AsyncIterable<string | Uint8Array>,
   terminal: Terminal,

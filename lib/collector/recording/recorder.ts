@@ -5,7 +5,7 @@ import type { ClusterRef, Cursor, GapInput, Ownership } from '../../store'
 import type { ChangeWriter, TimestampState, WriteTarget } from '../ingest/changeWriter'
 import { batchLimits, catchUpGatherMs, mergeDeliveries, transactionsOf, type WatchDelivery } from './eventBatch'
 import { createInbox } from './inbox'
-import { type FollowedItem, withLookahead } from './withLookahead'
+import { type LookaheadItem, withLookahead } from './withLookahead'
 import type { HeadAt } from './writeTimes'
 
 /**
@@ -54,7 +54,7 @@ export async function recordSession(
   cursor: Cursor,
   context: RecorderContext,
 ): Promise<SessionEnd> {
-  const inbox = createInbox<FollowedItem | OutOfBandItem>(inboxLimitBytes)
+  const inbox = createInbox<LookaheadItem | OutOfBandItem>(inboxLimitBytes)
   const sessionAbort = new AbortController()
   const session = withLookahead(openSession(AbortSignal.any([signal, sessionAbort.signal])))
   const pump = (async () => {
@@ -130,7 +130,7 @@ async function storeOutOfBand(
 }
 
 /** Merges adjacent deliveries, preserving order. A progress item becomes a delivery without events. */
-function* deliveriesOf(items: readonly (FollowedItem | OutOfBandItem)[]): Generator<WatchDelivery | ControlItem> {
+function* deliveriesOf(items: readonly (LookaheadItem | OutOfBandItem)[]): Generator<WatchDelivery | ControlItem> {
   const waiting: WatchDelivery[] = []
   for (const item of items) {
     if (item.kind === 'events') {

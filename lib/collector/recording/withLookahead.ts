@@ -3,8 +3,8 @@ import type { KeyEvent, WatchItem } from '../../etcd'
 import { lookaheadEvents } from './eventBatch'
 
 /**
- * Attaches the next few events to each backfilled batch. Backfilled changes are dated by the timestamps in their
- * objects, and only later writes reveal a wrong timestamp. That check must come first, because a stored time is never
+ * Attaches the next few events to each backfilled batch. A backfilled change is dated by a timestamp in its object,
+ * which may be wrong. The writer compares it with the next events before storing it, because a stored time is never
  * corrected. Order is preserved, nothing is dropped, and live events are not delayed.
  */
 
@@ -12,12 +12,12 @@ import { lookaheadEvents } from './eventBatch'
 const lookaheadWaitMs = 500
 
 type Events = Extract<WatchItem, { kind: 'events' }>
-export type FollowedItem = Exclude<WatchItem, Events> | (Events & { readonly following?: readonly KeyEvent[] })
+export type LookaheadItem = Exclude<WatchItem, Events> | (Events & { readonly following?: readonly KeyEvent[] })
 
 export async function* withLookahead<OutOfBand extends { readonly kind: 'late' | 'gap' | 'after' }>(
   items: AsyncIterable<WatchItem | OutOfBand>,
   clock: Clock = systemClock,
-): AsyncGenerator<FollowedItem | OutOfBand> {
+): AsyncGenerator<LookaheadItem | OutOfBand> {
   const iterator = items[Symbol.asyncIterator]()
   let pending: Events | null = null
   try {

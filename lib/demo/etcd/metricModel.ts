@@ -140,7 +140,7 @@ export class MetricModel {
   }
 }
 
-/** Returns a function that renders the modelled metrics, which supplement those that simulated members measure. */
+/** Returns a function that renders these metrics as text. A simulated member adds them to its own measurements. */
 export function modelledMetricsText(clock: Clock): NonNullable<SimulationOptions['moreMetrics']> {
   const processes = new Map<Member, { readonly startedMs: number; readonly model: MetricModel }>()
   return (member, { members, leader }, startedMs) => {

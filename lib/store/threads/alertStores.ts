@@ -1,8 +1,8 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { Clock } from '../../core/clock'
 import { metadataReads } from '../metadata/metadataReader'
+import { openAlertStore, openNotifyStore } from '../sql/openStores'
 import { openReader } from '../sql/reader'
-import { openAlertStore, openNotifyStore } from '../sql/smallStores'
 import type { StoreReader } from '../store'
 import { StoreThread } from './storeThread'
 

@@ -1,5 +1,5 @@
+import { openAuditStore } from '../sql/openStores'
 import { openReader } from '../sql/reader'
-import { openAuditStore } from '../sql/smallStores'
 import { serveStores } from './serveStores'
 
 /** The entry point of the main process's database threads. Prisma and zod load lazily, as only one thread uses them. */

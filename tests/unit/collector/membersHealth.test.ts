@@ -129,14 +129,11 @@ it('keeps a dead member unhealthy when etcdscope itself stalls', async () => {
 it.each([
   { frozen: 'c', expected: 'available, healthy healthy unknown' },
   { frozen: 'abc', expected: 'unknown, unknown unknown unknown' },
-])(
-  'stops reporting the members $frozen as healthy 5 s after their last response, even with long timeouts',
-  async ({ frozen, expected }) => {
-    const { world, settled } = watching('abc')
-    // This latency raises the timeout to its maximum of 10 s.
-    for (const id of frozen) world.delaysMs.set(urlOf(id), 2_600)
-    expect(await settled(60_000)).toBe('available, healthy healthy healthy')
-    for (const id of frozen) world.statuses.set(urlOf(id), 'hangs')
-    expect(await settled(8_000)).toBe(expected)
-  },
-)
+])('stops reporting the members $frozen as healthy before their requests time out', async ({ frozen, expected }) => {
+  const { world, settled } = watching('abc')
+  // This latency raises the timeout to its maximum of 10 s.
+  for (const id of frozen) world.delaysMs.set(urlOf(id), 2_600)
+  expect(await settled(60_000)).toBe('available, healthy healthy healthy')
+  for (const id of frozen) world.statuses.set(urlOf(id), 'hangs')
+  expect(await settled(8_000)).toBe(expected)
+})

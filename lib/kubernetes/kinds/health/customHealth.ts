@@ -63,7 +63,7 @@ export function customHealth(object: JsonObject, rules: readonly HealthRule[]): 
   const found =
     firstMatch(object, rules, conditions) ??
     conventionalHealth(object, conditions, isPartitioned(spec) ? { ...counts, updated: null } : counts)
-  // Some controllers do not update observedGeneration while they are failing, so their last error is included.
+  // A failing controller may stop updating observedGeneration. Append its last error, so that the lag does not hide it.
   if (lag !== null)
     return found?.health === 'Degraded' && found.message
       ? { ...lag, message: `${lag.message} It reported: ${found.message}` }

@@ -60,8 +60,8 @@ export function createEpochReader(statements: Statements) {
     atOrBelow.get(epoch.id, revision < epoch.cursor ? revision : epoch.cursor) ?? null
 
   /**
-   * The newest revision with a time at or before `atMs`, or null if the epoch starts later. In pruned history, this is
-   * the revision just before the next retained change, because the pruned changes may have been before `atMs`.
+   * The newest revision with a time at or before `atMs`, or null if the epoch starts later. Pruned revisions have no
+   * stored time, so they count as having the time of the retained revision before them.
    */
   function revisionAt(epoch: EpochBounds, atMs: number): bigint | null {
     const newest = newestAtOrBelow(epoch, epoch.cursor)
@@ -82,7 +82,7 @@ export function createEpochReader(statements: Statements) {
       select.all(clusterId).find((bounds) => bounds.epoch === epoch) ?? null,
     revisionAt,
     timeOf: (epoch: EpochBounds, revision: bigint): number | null => newestAtOrBelow(epoch, revision)?.atMs ?? null,
-    /** The first and last stored revision with fromMs <= time <= toMs. Null if there is none. */
+    /** The first and last revision with fromMs <= time <= toMs. Null if there is none. */
     revisionsWithin(epoch: EpochBounds, fromMs: number, toMs: number): { from: bigint; to: bigint } | null {
       const to = revisionAt(epoch, toMs)
       if (to === null) return null
