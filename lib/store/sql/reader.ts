@@ -86,11 +86,12 @@ export async function openReader(options: ReaderOptions): Promise<StoreReader> {
       db.close()
     }
     if (clock.nowMs() >= giveUpAtMs) {
-      throw new AppError(
-        'UNREACHABLE',
-        `There is no etcdscope database at ${displayLocation(path)} yet. Start the collector, or check DATABASE_URL.`,
-        { subject: 'DATABASE_URL' },
-      )
+      const location = displayLocation(path)
+      const message =
+        db === null
+          ? `There is no etcdscope database at ${location} yet. Start the collector, or check DATABASE_URL.`
+          : `The database at ${location} has pending migrations. Start the collector, which applies them.`
+      throw new AppError('UNREACHABLE', message, { subject: 'DATABASE_URL' })
     }
     await clock.sleep(pollMs)
   }

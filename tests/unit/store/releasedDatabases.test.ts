@@ -162,6 +162,11 @@ describe('databases written by released versions', () => {
     expect((await reader.verify(cluster)).purged?.changes).toBeGreaterThan(0)
   })
 
+  it('is reported as having pending migrations, not as missing, before the upgrade', async () => {
+    const { databaseUrl } = unpackDatabase('5', temporaryFolder())
+    await expect(openReader({ databaseUrl, waitMs: 0 })).rejects.toThrow('has pending migrations')
+  })
+
   it('keeps the scopes, the former name and the archived state of format 7', async () => {
     const { databaseUrl } = unpackDatabase('7', temporaryFolder())
     await upgradeDatabase({ databaseUrl, clock: systemClock })
