@@ -35,7 +35,10 @@ describeNewestEtcd('a large keyspace on etcd %s', (version) => {
     const watch = startWatch({ settings, after: head - 40n })
     onTestFinished(watch.stop)
     await watch.through(head)
-    await etcd.etcdctl('del', 'many/', '--prefix')
+    // On a busy machine, the deletion can outlast the request timeouts of etcdctl and etcd. etcd still applies it.
+    await etcd.etcdctl('del', 'many/', '--prefix').catch((error) => {
+      expect(error.message).toMatch(/context deadline exceeded|request timed out/)
+    })
     await watch.through(head + 1n)
     expect(watch.events.filter(({ type }) => type === 'delete')).toHaveLength(100_000)
     expect(watch.items.filter((item) => item.kind === 'connection' && item.state === 'lost')).toEqual([])
