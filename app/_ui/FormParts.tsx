@@ -44,8 +44,8 @@ export function errorForField(error: unknown, field: string): string | null {
   const { parameter, detail } = error
   if (parameter !== field && parameter?.startsWith(`${field}.`) !== true) return null
   // Remove the field's name from the start of the message, because the message is shown next to that field.
-  const prefix = [`${parameter}: `, `${parameter} `].find((name) => detail.startsWith(name)) ?? ''
-  if (prefix === '') return detail
+  const prefix = [' is invalid: ', ': ', ' '].map((end) => parameter + end).find((name) => detail.startsWith(name))
+  if (prefix === undefined) return detail
   const message = detail.slice(prefix.length)
   return `${message.charAt(0).toUpperCase()}${message.slice(1)}`
 }

@@ -101,6 +101,12 @@ describe('the rule editor', () => {
   ])('shows a server error at its field: %j', (problem, field, expected) => {
     expect(errorForField(new ApiProblem({ status: 400, code: 'BAD_REQUEST', ...problem }), field)).toBe(expected)
   })
+
+  it('shows only the cause of a schema error next to its field', () => {
+    const detail = 'name is invalid: must not be empty'
+    const problem = new ApiProblem({ status: 400, code: 'BAD_REQUEST', parameter: 'name', detail })
+    expect(errorForField(problem, 'name')).toBe('Must not be empty')
+  })
 })
 
 it('identifies the built-in rules that need Kubernetes', () => {
