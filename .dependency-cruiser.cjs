@@ -31,7 +31,9 @@ const may = {
     'logs',
   ],
   access: ['core', 'config', 'contract', 'store'],
+  incidents: ['core', 'contract', 'store', 'format', 'logs'],
   query: [
+    'incidents',
     'core',
     'config',
     'contract',
@@ -60,6 +62,7 @@ const may = {
     'logs',
   ],
   alerts: [
+    'incidents',
     'promql',
     'core',
     'config',

@@ -5,6 +5,8 @@ import type { ClusterSettings } from '../config/settings'
 import type { ConnectionInput, EtcdLeasesResponse, EtcdUsersResponse } from '../contract'
 import type { Clock } from '../core/clock'
 import { AppError, badRequest, type ErrorCode, errorMessage } from '../core/errors'
+import { keyFieldsOf } from '../core/text/keyBytes'
+import { timeOf } from '../core/time/instant'
 import {
   checkEndpoints,
   connectMember,
@@ -15,8 +17,6 @@ import {
   surveyAccess,
   surveyLeases,
 } from '../etcd'
-import { timeOf } from '../query/common/instant'
-import { keyFieldsOf } from '../query/common/keyBytes'
 import type { LiveEtcd } from '../query/common/scope'
 import type { StoreReader } from '../store'
 

@@ -1,6 +1,6 @@
 import { type Alert, settingsChannelName } from '../../contract'
 import { groupBy } from '../../core/groupBy'
-import { timeOf } from '../../query/common/instant'
+import { timeOf } from '../../core/time/instant'
 import type { Scope, WriteScope } from '../../query/common/scope'
 import type { AcknowledgeableAlert } from '../../store'
 import { loadChannels } from '../notify/channels/loadChannels'

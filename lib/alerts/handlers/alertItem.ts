@@ -1,5 +1,5 @@
 import type { Alert, AlertEvent } from '../../contract'
-import { timeOf, timeOrNull } from '../../query/common/instant'
+import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { AcknowledgeableAlert, AlertTransitionRow } from '../../store'
 import type { AlertContext } from './alertContext'
 

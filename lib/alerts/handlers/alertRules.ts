@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { AlertRule, AlertRuleInput, InputOf, ResponseOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
-import { timeOf, timeOrNull } from '../../query/common/instant'
+import { timeOf, timeOrNull } from '../../core/time/instant'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope'
 import { builtInGroupOf, builtInRules, runbookOf } from '../builtin'

@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { parseRange } from '../../query/common/instant'
+import { parseRange } from '../../core/time/instant'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../query/common/scope'
 import { backtest } from '../evaluation/backtest'

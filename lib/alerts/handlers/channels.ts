@@ -8,7 +8,7 @@ import {
   type ResponseOf,
 } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
-import { timeOf, timeOrNull } from '../../query/common/instant'
+import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { WriteScope } from '../../query/common/scope'
 import type { ChannelHealthRow } from '../../store'
 import { isSecretSet, keepSecrets, splitTarget } from '../notify/channels/channelSecrets'

@@ -1,5 +1,5 @@
 import type { Alert } from '../../contract'
-import { timeOrNull } from '../../query/common/instant'
+import { timeOrNull } from '../../core/time/instant'
 import type { AcknowledgeableAlert, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import { labelsOf } from './notification'

@@ -48,7 +48,7 @@ import {
   sendLogsQuery,
   sendLogsResponse,
 } from '../clusters/etcdLog'
-import { incidentDetail, incidentsResponse, operationsResponse } from '../clusters/incident'
+import { incidentDetail, incidentsResponse, operationsResponse } from '../clusters/incidentRecord'
 import { clusterChanged, configurationStatus, deleteClusterQuery, renameClusterInput } from '../clusters/lifecycle'
 import { connectionInput, connectionResponse, etcdLeasesResponse, etcdUsersResponse } from '../clusters/liveEtcd'
 import { leaderChange, member, memberState } from '../clusters/member'

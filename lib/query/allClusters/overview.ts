@@ -1,10 +1,10 @@
 import type { InputOf, OverviewItem, ResponseOf, SeriesResponse } from '../../contract'
 import { AppError } from '../../core/errors'
+import { leaderChangeItem } from '../../incidents/elections/leaderChangeItem'
+import { openIncidents } from '../../incidents/findIncidents'
 import type { ClusterRow } from '../../store/store'
 import { activityOf } from '../changes/activity'
 import type { Scope } from '../common/scope'
-import { openIncidents } from '../incidents/findIncidents'
-import { leaderChangeItem } from '../members/leaderChangeItem'
 import { workloadCounts } from '../workloads/list'
 import { ifAllowed, selectClusters } from './selectClusters'
 

@@ -1,8 +1,8 @@
 import type { InputOf, ResponseOf, StorageCost } from '../../contract'
+import { parseRange } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
 import { writesRecordedFromMs } from '../common/coverage'
-import { parseRange } from '../common/instant'
 import type { Scope } from '../common/scope'
 import { selectReadableClusters } from './selectClusters'
 

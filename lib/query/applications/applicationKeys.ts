@@ -1,9 +1,9 @@
 import { parseJson } from '../../applications/plainSummary'
 import type { ApplicationKeys, KeyVersion, RecordedTime } from '../../applications/profile'
 import { AppError } from '../../core/errors'
+import { bytesOfText, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { plainText } from '../../kubernetes/decode/plainText'
 import type { ChangeRow, ClusterRow, StoreReader, ValueRow } from '../../store/store'
-import { bytesOfText, prefixRange, textOfBytes } from '../common/keyBytes'
 
 export interface EpochSource {
   readonly reader: StoreReader

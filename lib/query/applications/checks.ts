@@ -1,8 +1,8 @@
 import { type ApplicationKeys, type Check, fieldOf } from '../../applications/profile'
 import { patternOf } from '../../applications/recognize'
 import type { ProfileMeasure } from '../../contract'
+import { textOfBytes } from '../../core/text/keyBytes'
 import { hasPlaceholder } from '../../kubernetes/redact/placeholder'
-import { textOfBytes } from '../common/keyBytes'
 import { applicationKeys, type EpochSource, liveKeysLimit, liveKeysUnder } from './applicationKeys'
 import type { DiscoveredApplication } from './discover'
 

@@ -1,8 +1,8 @@
 import type { KeyRule, Profile } from '../../applications/profile'
 import { applicationName, patternOf, resourceOf } from '../../applications/recognize'
+import { textOfBytes } from '../../core/text/keyBytes'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import type { CoveredRange } from '../common/coverage'
-import { textOfBytes } from '../common/keyBytes'
 
 /** An application's keys that match one profile rule: either a single key, or all keys in a directory. */
 export interface Group {

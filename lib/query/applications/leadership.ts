@@ -1,7 +1,7 @@
 import { type HolderState, replayClaims } from '../../applications/holders'
 import type { RecordedTime, Takeover, TakeoverExplanation } from '../../applications/profile'
 import type { Application, HolderChange } from '../../contract'
-import { timeOf } from '../common/instant'
+import { timeOf } from '../../core/time/instant'
 import { applicationKeys, type EpochSource, timingOf } from './applicationKeys'
 import type { DiscoveredApplication, Group } from './discover'
 import { readGroup } from './readGroup'

@@ -1,9 +1,9 @@
 import type { Takeover } from '../../applications/profile'
 import type { HolderChange } from '../../contract'
+import { textOfBytes } from '../../core/text/keyBytes'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { holderChangeOf } from '../../kubernetes/describe/objectSummary'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
-import { textOfBytes } from '../common/keyBytes'
 import { describeTakeover } from './leadership'
 
 export interface LeaseHistory {

@@ -1,8 +1,8 @@
 import type { ClaimEvent, LockContender, ReplayStart } from '../../applications/holders'
 import type { RecordedTime } from '../../applications/profile'
 import { claimantOf, patternOf, recognize } from '../../applications/recognize'
+import { bytesOfText, keyRange, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import type { ChangeFilter, ChangeRow, KeyAtRow } from '../../store/store'
-import { bytesOfText, keyRange, prefixRange, textOfBytes } from '../common/keyBytes'
 import { type EpochSource, liveKeysLimit, timingOf, versionAt } from './applicationKeys'
 import type { Group } from './discover'
 

@@ -3,9 +3,9 @@ import { isNoisePath } from '../../applications/plainSummary'
 import { type Recognized, recognize } from '../../applications/recognize'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { parseExactJson, stringifyExactJson } from '../../core/json/exactJson'
+import { textOfBytes } from '../../core/text/keyBytes'
 import type { PresentedValue } from '../../kubernetes/decode/presentValue'
 import type { ClusterRow, ValueRow } from '../../store/store'
-import { textOfBytes } from '../common/keyBytes'
 import { profilesOf } from './profilesOf'
 
 /** Finds the profile rule that matches the stored versions of one key. */

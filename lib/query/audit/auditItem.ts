@@ -1,7 +1,7 @@
 import type { AuditRequestItem, Change } from '../../contract'
+import { timeOf } from '../../core/time/instant'
 import type { AuditRequest, ChangeAuthor, ClusterRef } from '../../store'
 import type { ChangeRow } from '../../store/store'
-import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'
 
 export function auditItem(request: AuditRequest): AuditRequestItem {

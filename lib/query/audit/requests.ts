@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { InputOf, ResponseOf } from '../../contract'
+import { parseRange, timeOf } from '../../core/time/instant'
 import { maxClientLoads } from '../../store/interfaces/audit'
-import { parseRange, timeOf } from '../common/instant'
 import { pageFrom, readCursor, writeCursor } from '../common/pageCursor'
 import { clusterOf, type Scope } from '../common/scope'
 import { auditItem, toolOf } from './auditItem'

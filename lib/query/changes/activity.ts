@@ -1,7 +1,7 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import { parseRange } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
-import { parseRange } from '../common/instant'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { bucketsOf, type TimeGrid, timeGrid } from '../common/timeGrid'

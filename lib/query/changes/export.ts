@@ -1,7 +1,7 @@
 import type { InputOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
+import { keyIfGiven, keyRange, prefixOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import type { ClusterRow } from '../../store/store'
-import { keyIfGiven, keyRange, prefixOf, prefixRange, textOfBytes } from '../common/keyBytes'
 import { scopeNotice } from '../common/recordedScope'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'

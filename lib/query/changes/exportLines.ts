@@ -1,11 +1,11 @@
 import { stringifyExactJson } from '../../core/json/exactJson'
+import { keyFieldsOf } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import { presentValue } from '../../kubernetes/decode/presentValue'
 import { obstaclesOf } from '../../kubernetes/restore/obstacles'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import type { ValueRow } from '../../store/store'
-import { keyFieldsOf } from '../common/keyBytes'
 import { entriesOf, secretMetadataOf, storedFingerprintOf } from '../values/value'
 
 /**

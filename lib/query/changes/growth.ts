@@ -1,7 +1,7 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import { parseRange, timeOrNull } from '../../core/time/instant'
 import type { ClusterRow, RevisionAt } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
-import { parseRange, timeOrNull } from '../common/instant'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'

@@ -1,7 +1,7 @@
 import type { Change } from '../../contract'
+import { keyFieldsOf } from '../../core/text/keyBytes'
+import { timeOf } from '../../core/time/instant'
 import type { ChangeRow } from '../../store/store'
-import { timeOf } from './instant'
-import { keyFieldsOf } from './keyBytes'
 
 export function changeItem(row: ChangeRow, kinds?: ReadonlyMap<string, string>, by?: Change['by']): Change {
   const kind = kinds?.get(row.resource ?? '')

@@ -1,6 +1,6 @@
 import { maxBigInt, minBigInt } from '../../core/int64'
+import { type KeyBounds, overlap, prefixRange } from '../../core/text/keyBytes'
 import type { ClusterRow, EpochRow, GapRow } from '../../store/store'
-import { type KeyBounds, overlap, prefixRange } from './keyBytes'
 import type { RecordedSnapshot } from './recordedSnapshot'
 
 /**

@@ -1,7 +1,7 @@
 import type { RemovedChanges, RetentionHorizon } from '../../contract'
+import { timeOf } from '../../core/time/instant'
 import type { HorizonRow } from '../../store/interfaces/retention'
 import type { ChangeFilter, ClusterRow } from '../../store/store'
-import { timeOf } from './instant'
 import type { Scope } from './scope'
 
 /** Reports what retention has pruned. A response includes this report if pruning may have made it incomplete. */

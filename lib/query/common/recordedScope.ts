@@ -1,8 +1,8 @@
 import { mayRecordUnder, scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
+import { type KeyBounds, textOfBytes } from '../../core/text/keyBytes'
 import { scopeFilter } from '../../kubernetes'
 import type { ClusterRow } from '../../store/store'
-import { type KeyBounds, textOfBytes } from './keyBytes'
 import { kubernetesPrefixesOf } from './kubernetesPrefixes'
 import type { Scope } from './scope'
 

@@ -1,7 +1,7 @@
 import { type ClusterSnapshot, clusterSnapshot } from '../../contract'
+import { timeOf } from '../../core/time/instant'
 import { staleCollectorPrefix } from '../../format/clusterHealth'
 import type { ClusterRow } from '../../store/store'
-import { timeOf } from './instant'
 
 /** The latest status report that the collector stored for a cluster, after validation. It is not an etcd snapshot. */
 export interface RecordedSnapshot {

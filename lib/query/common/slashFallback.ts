@@ -1,6 +1,6 @@
 import { AppError } from '../../core/errors'
+import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
 import type { ClusterRow } from '../../store/store'
-import { bytesOfText, prefixRange } from './keyBytes'
 import { clusterOf, type Scope } from './scope'
 
 interface KeyQuery {

@@ -1,5 +1,5 @@
+import { parseDurationMs } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
-import { parseDurationMs } from './instant'
 
 /** Chart buckets. They are aligned to multiples of the step since 1970, so responses with the same step line up. */
 export interface TimeGrid {

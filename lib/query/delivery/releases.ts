@@ -1,8 +1,8 @@
 import type { InputOf, ReleaseRevision, ResponseOf } from '../../contract'
+import { timeOf } from '../../core/time/instant'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
-import { timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Helm keeps a Secret per release revision. Its payload is never stored, so releases come from names and labels. */

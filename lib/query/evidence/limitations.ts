@@ -1,6 +1,6 @@
+import { timeOf } from '../../core/time/instant'
 import type { ChangeFilter, ClusterRow, GapRow } from '../../store/store'
 import { rangeItem, stateCoverage, writesRecordedFromMs } from '../common/coverage'
-import { timeOf } from '../common/instant'
 import { prunedSince } from '../common/pruned'
 import { scopeNotice } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'

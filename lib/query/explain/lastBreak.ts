@@ -1,7 +1,7 @@
 import type { Significance } from '../../contract'
+import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import type { ChangeRow } from '../../store/store'
-import { bytesOfText, prefixRange } from '../common/keyBytes'
 import { keyTextOf, type ObjectHistory } from './objectHistory'
 import type { ObjectChange, ObjectVersion } from './version'
 

@@ -1,11 +1,11 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
-import { parseRange, timeOrNull } from '../common/instant'
+import { parseRange, timeOrNull } from '../../core/time/instant'
+import { clampAnalysisRange } from '../../incidents/analysisCache'
+import { comparisonOf } from '../../incidents/comparison'
+import { findIncidents } from '../../incidents/findIncidents'
+import { timeOfId } from '../../incidents/incidentIds'
 import { clusterOf, type Scope } from '../common/scope'
-import { clampAnalysisRange } from './analysisCache'
-import { comparisonOf } from './comparison'
-import { findIncidents } from './findIncidents'
-import { timeOfId } from './incidentIds'
 
 const maxIncidents = 500
 /** An old incident is derived from aggregated samples, which can move its start time by this much. */

@@ -1,8 +1,8 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import { parseRange, timeOf, timeOrNull } from '../../core/time/instant'
 import { overlaps } from '../../core/time/timeSpan'
-import { parseRange, timeOf, timeOrNull } from '../common/instant'
+import { analysisOf, clampAnalysisRange } from '../../incidents/analysisCache'
 import { clusterOf, type Scope } from '../common/scope'
-import { analysisOf, clampAnalysisRange } from './analysisCache'
 
 const maxOperations = 2_000
 

@@ -1,8 +1,8 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import type { LogFields, LogRequestGroup } from '../../contract/clusters/etcdLog'
 import { groupBy } from '../../core/groupBy'
+import { parseRange, timeOf } from '../../core/time/instant'
 import { hostOf, type SlowRequest, slowRequestKinds, slowRequests } from '../../logs/slowRequests'
-import { parseRange, timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { droppedLines } from './logLines'
 

@@ -1,9 +1,9 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import type { LogSource } from '../../contract/clusters/etcdLog'
 import { logSourceHeartbeatMs } from '../../contract/clusters/logKinds'
+import { timeOf, timeOrNull } from '../../core/time/instant'
 import { knownMembers } from '../../logs/knownMembers'
 import type { LogSourceRow } from '../../store'
-import { timeOf, timeOrNull } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 
 export async function logSources(scope: Scope, input: InputOf<'logSources'>): Promise<ResponseOf<'logSources'>> {

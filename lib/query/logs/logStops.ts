@@ -1,8 +1,8 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import type { LogStop } from '../../contract/clusters/etcdLog'
 import type { LogKind } from '../../contract/clusters/logKinds'
+import { parseRange, timeOf } from '../../core/time/instant'
 import type { LogPosition, StoredLogEntry } from '../../store'
-import { parseRange, timeOf } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { logLineOf } from './logLines'
 

@@ -1,6 +1,6 @@
 import type { Cluster } from '../../contract'
+import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { ClusterRef, StoreReader } from '../../store/store'
-import { timeOf, timeOrNull } from '../common/instant'
 
 /** When etcd last served a snapshot to a client, from the recorded count of successful Snapshot calls. */
 

@@ -1,7 +1,7 @@
 import { AppError } from '../../core/errors'
+import { textOfBytes } from '../../core/text/keyBytes'
+import { prefixOfKey } from '../../core/text/prefixOfKey'
 import type { ClusterRow, StoreReader } from '../../store/store'
-import { textOfBytes } from '../common/keyBytes'
-import { prefixOfKey } from '../common/prefixOfKey'
 import { snapshotOf } from '../common/recordedSnapshot'
 
 interface Period {

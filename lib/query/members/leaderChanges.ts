@@ -1,8 +1,8 @@
 import type { InputOf, LeaderChange, ResponseOf } from '../../contract'
-import { parseRange } from '../common/instant'
+import { parseRange } from '../../core/time/instant'
+import { causesOf } from '../../incidents/elections/causesOf'
+import { leaderChangeItem } from '../../incidents/elections/leaderChangeItem'
 import { clusterOf, type Scope } from '../common/scope'
-import { causesOf } from '../incidents/elections/causesOf'
-import { leaderChangeItem } from './leaderChangeItem'
 
 /** Lists the leader changes in a time range, newest first. */
 export async function leaderChanges(

@@ -1,5 +1,5 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { parseRange, timeOf } from '../common/instant'
+import { parseRange, timeOf } from '../../core/time/instant'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Lists each member's state intervals, oldest first. A member was not observed between its intervals. */

@@ -1,6 +1,6 @@
 import type { Cluster } from '../../contract'
+import { timeOrNull } from '../../core/time/instant'
 import type { ClusterRow, StoreReader } from '../../store/store'
-import { timeOrNull } from '../common/instant'
 import { growingPrefix } from './growingPrefix'
 
 /** Forecasts when the database reaches its quota with a linear fit of recent sizes. Pages and rules both use it. */

@@ -1,5 +1,5 @@
+import { timeOf } from '../../core/time/instant'
 import type { AuditRequest } from '../../store/interfaces/audit'
-import { timeOf } from '../common/instant'
 import { explainDenial } from '../explain/explain'
 import type { CandidateSource, ProblemCandidate } from './candidate'
 

@@ -1,5 +1,5 @@
+import { timeOf } from '../../core/time/instant'
 import type { ChangeRow } from '../../store/store'
-import { timeOf } from '../common/instant'
 import type { CandidateSource, ProblemCandidate } from './candidate'
 import type { Tail } from './changeTails'
 

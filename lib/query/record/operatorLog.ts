@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { type InputOf, operatorLogEntry, type ResponseOf } from '../../contract'
-import { timeOf } from '../common/instant'
+import { timeOf } from '../../core/time/instant'
 import { pageFrom, readCursor, writeCursor } from '../common/pageCursor'
 import type { Scope } from '../common/scope'
 

@@ -1,7 +1,7 @@
 import type { VerifyResponse } from '../../contract'
+import { parseRange, timeOf } from '../../core/time/instant'
 import type { ClusterRow } from '../../store/store'
 import { rangeItem, stateCoverage } from '../common/coverage'
-import { parseRange, timeOf } from '../common/instant'
 import { prunedSince } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'

@@ -8,9 +8,9 @@ import {
   retentionRun,
 } from '../../contract'
 import { AppError } from '../../core/errors'
+import { timeOf, timeOrNull } from '../../core/time/instant'
 import { type ClassCost, type Cutoffs, cutoffsOf, isReplacedByFile } from '../../store/interfaces/retention'
 import type { ClusterRow } from '../../store/store'
-import { timeOf, timeOrNull } from '../common/instant'
 import { horizonItem } from '../common/pruned'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope, type WriteScope } from '../common/scope'

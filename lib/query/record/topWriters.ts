@@ -1,8 +1,8 @@
 import type { InputOf, ResponseOf } from '../../contract'
+import { parseRange } from '../../core/time/instant'
 import type { ClusterRow } from '../../store/store'
 import { activityGrainMs } from '../changes/activity'
 import { writesRecordedFromMs } from '../common/coverage'
-import { parseRange } from '../common/instant'
 import { clusterOf, type Scope } from '../common/scope'
 import { timeGrid } from '../common/timeGrid'
 

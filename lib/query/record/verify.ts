@@ -1,8 +1,8 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { isMissing } from '../../contract/history/gaps'
+import { keyFieldsOf } from '../../core/text/keyBytes'
+import { timeOf } from '../../core/time/instant'
 import { changeCoverage, rangeItem } from '../common/coverage'
-import { timeOf } from '../common/instant'
-import { keyFieldsOf } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 import { checkRangeCoverage } from './rangeCoverage'
 

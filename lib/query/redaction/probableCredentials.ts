@@ -1,8 +1,8 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
+import { prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { findProbableCredentials } from '../../kubernetes/redact/findProbableCredentials'
 import type { ChangeRow } from '../../store'
-import { prefixRange, textOfBytes } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 import { listKeysIn } from '../restore/exportTarget'
 

@@ -3,6 +3,7 @@ import type { InputOf, RedactionRuleItem, ResponseOf } from '../../contract'
 import type { RedactionRule } from '../../core/cluster/redactionRule'
 import { pathText } from '../../core/json/jsonPath'
 import type { ResourceSelector } from '../../core/parse/selectors'
+import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { recogniseValue } from '../../kubernetes/decode/recogniseValue'
 import { storagePrefix } from '../../kubernetes/decode/storagePrefix'
@@ -10,7 +11,6 @@ import { matchesObjectType, matchesResource } from '../../kubernetes/decode/type
 import { matchedPrefixes } from '../../kubernetes/redact/redactionRules'
 import { countPartsAt, segmentsOf } from '../../kubernetes/redact/redactPaths'
 import type { ClusterRow } from '../../store/store'
-import { bytesOfText, prefixRange } from '../common/keyBytes'
 import { clusterOf, type Scope } from '../common/scope'
 
 /** Lists the configured redaction rules, and how much of the history each one currently matches. */

@@ -1,7 +1,7 @@
 import type { SeriesResponse } from '../../contract'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatMetric } from '../../format/units'
-import { signals } from '../incidents/timeline/signals'
+import { signals } from '../../incidents/timeline/signals'
 import { type Html, html } from './html'
 import type { Mask } from './maskNames'
 

@@ -1,10 +1,10 @@
 import { typeOf } from '../../applications/describePlain'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { badRequest } from '../../core/errors'
+import type { KeyBounds } from '../../core/text/keyBytes'
 import { isKubernetesProtobuf } from '../../kubernetes/decode/decodeObject'
 import type { ClusterRow, DifferenceRow, RevisionAt, ValueRow } from '../../store/store'
 import { recognizeVersions } from '../applications/withoutNoise'
-import type { KeyBounds } from '../common/keyBytes'
 import { recordedIn } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
 

@@ -1,6 +1,6 @@
+import { prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import { keyPrefixes, parseKey } from '../../kubernetes/decode/parseKey'
 import type { ValueRow } from '../../store/store'
-import { prefixRange, textOfBytes } from '../common/keyBytes'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
 import { type ExportTarget, latestStateOf, listKeysIn, readRow } from './exportTarget'

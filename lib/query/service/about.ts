@@ -1,6 +1,6 @@
 import { canAccessCluster } from '../../access'
 import type { ResponseOf } from '../../contract'
-import { timeOf } from '../common/instant'
+import { timeOf } from '../../core/time/instant'
 import type { WriteScope } from '../common/scope'
 import type { ServerContextInput } from './serverContext'
 

@@ -6,10 +6,10 @@ import {
   quorumOf,
   type ResponseOf,
 } from '../../contract'
+import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { ClusterRow, EpochRow } from '../../store/store'
 import { contentsOf } from '../applications/contents'
 import { changeCoverage, rangeItem } from '../common/coverage'
-import { timeOf, timeOrNull } from '../common/instant'
 import { type RecordedSnapshot, snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { backupOf } from '../members/backup'

@@ -1,11 +1,11 @@
 import type { PodConfigItem } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
+import { timeOf } from '../../core/time/instant'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
 import { type ConfigUse, configUsesOf } from '../../kubernetes/kinds/podConfig'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
-import { timeOf } from '../common/instant'
 import type { Scope } from '../common/scope'
 
 /** Determines which version of each ConfigMap and Secret was current when a Pod's containers started. */

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import type { InputOf, PodConfigItem, ResponseOf } from '../../contract'
+import { prefixRange } from '../../core/text/keyBytes'
 import type { ClusterRow, RevisionAt } from '../../store/store'
-import { prefixRange } from '../common/keyBytes'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
 import { readInBatches } from '../common/readInBatches'
 import { resolveCoveredPoint } from '../common/resolvePoint'

@@ -1,7 +1,7 @@
+import { bytesOfText } from '../../core/text/keyBytes'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { isJsonObject, type JsonObject } from '../../kubernetes/decode/decodeObject'
 import type { ValueRow } from '../../store/store'
-import { bytesOfText } from '../common/keyBytes'
 import type { SpanSource } from './span'
 
 /** Reads and caches objects as they were at the end of a range. */

@@ -1,6 +1,6 @@
+import { prefixRange } from '../../core/text/keyBytes'
 import type { StoredInsight, TrackedRow } from '../../store/interfaces/workloads'
 import type { ClusterRow, StoreReader } from '../../store/store'
-import { prefixRange } from '../common/keyBytes'
 import { mapInBatches } from '../common/mapInBatches'
 import type { ExplainPoint } from '../explain/objectHistory'
 import { eventOf, prefixOf } from './events'

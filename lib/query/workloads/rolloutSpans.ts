@@ -1,7 +1,7 @@
 import type { RolloutCause, RolloutOutcome } from '../../contract'
 import { median } from '../../core/median'
+import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { RolloutRow } from '../../store/interfaces/workloads'
-import { timeOf, timeOrNull } from '../common/instant'
 
 /** Reconstructs rollouts as of a revision. A rollout that ended later is still in progress. */
 

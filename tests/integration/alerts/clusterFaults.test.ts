@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { causesOf } from '../../../lib/query/incidents/elections/causesOf'
+import { causesOf } from '../../../lib/incidents/elections/causesOf'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../lib/store'
 import { type RunningAlerts, startAlerts, testRule } from '../../support/alerts/alertEngine'
 import {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { AppError } from '@/lib/core/errors'
-import { parseDurationMs, parseInstant, parseRange } from '@/lib/query/common/instant'
+import { parseDurationMs, parseInstant, parseRange } from '@/lib/core/time/instant'
 
 const now = Date.parse('2026-03-01T12:00:00.000Z')
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { keyFieldsOf, keyOf, prefixRange } from '@/lib/query/common/keyBytes'
+import { keyFieldsOf, keyOf, prefixRange } from '@/lib/core/text/keyBytes'
 
 describe('key encoding', () => {
   it.each([

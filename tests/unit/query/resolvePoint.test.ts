@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { prefixRange } from '@/lib/query/common/keyBytes'
+import { prefixRange } from '@/lib/core/text/keyBytes'
 import { resolveCoveredPoint, resolvePoint } from '@/lib/query/common/resolvePoint'
 import type { Scope } from '@/lib/query/common/scope'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'

@@ -1,4 +1,5 @@
 import type { HolderChange } from '@/lib/contract'
+import { prefixRange } from '@/lib/core/text/keyBytes'
 import type { EpochSource } from '@/lib/query/applications/applicationKeys'
 import { checksAt, hasChecks } from '@/lib/query/applications/checks'
 import { contentsOf } from '@/lib/query/applications/contents'
@@ -7,7 +8,6 @@ import { type HistorySpan, readLeadership } from '@/lib/query/applications/leade
 import { readLeaseChanges } from '@/lib/query/applications/leaseLeaders'
 import { profilesOf } from '@/lib/query/applications/profilesOf'
 import { spansWithin } from '@/lib/query/applications/spans'
-import { prefixRange } from '@/lib/query/common/keyBytes'
 import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { Labels } from '../measured'
 import type { RecordedState, StateEvaluator, StateRange } from './state'

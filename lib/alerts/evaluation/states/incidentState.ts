@@ -1,7 +1,7 @@
 import type { Incident } from '@/lib/contract'
-import { findIncidents } from '@/lib/query/incidents/findIncidents'
-import { recurrenceMs } from '@/lib/query/incidents/groupIncidents'
-import { sustainedMs } from '@/lib/query/incidents/timeline/episodes'
+import { findIncidents } from '@/lib/incidents/findIncidents'
+import { recurrenceMs } from '@/lib/incidents/groupIncidents'
+import { sustainedMs } from '@/lib/incidents/timeline/episodes'
 import type { ClusterRef } from '@/lib/store'
 import type { RecordedState } from './state'
 

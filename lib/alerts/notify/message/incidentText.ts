@@ -1,5 +1,5 @@
-import { findIncidents } from '../../../query/incidents/findIncidents'
-import { timeOfId } from '../../../query/incidents/incidentIds'
+import { findIncidents } from '../../../incidents/findIncidents'
+import { timeOfId } from '../../../incidents/incidentIds'
 import type { ClusterRef, StoreReader } from '../../../store'
 
 /** Returns an incident's title and a text with its first cause, impact and next step, or null if it is not found. */

@@ -1,5 +1,5 @@
+import { bytesOfText, prefixRange } from '../../../core/text/keyBytes'
 import { labelsOf, objectIn, textIn } from '../../../kubernetes/dependencies/paths'
-import { bytesOfText, prefixRange } from '../../common/keyBytes'
 import { releasePrefix } from '../../delivery/releases'
 import { type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'

@@ -1,4 +1,5 @@
 import { needsAttention } from '../../../core/cluster/healthRule'
+import { bytesOfText, prefixRange } from '../../../core/text/keyBytes'
 import type { JsonObject } from '../../../kubernetes/decode/decodeObject'
 import { controllerOf } from '../../../kubernetes/decode/identity'
 import {
@@ -10,7 +11,6 @@ import {
   textIn,
 } from '../../../kubernetes/dependencies/paths'
 import { podSpecOf, serviceAccountOf } from '../../../kubernetes/dependencies/podSpec'
-import { bytesOfText, prefixRange } from '../../common/keyBytes'
 import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
 import { lastBreakOf, onsetOf, readObjectChange, specOf } from '../lastBreak'

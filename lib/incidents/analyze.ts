@@ -1,0 +1,72 @@
+import type { Operation } from '../contract'
+import type { TimeSpan } from '../core/time/timeSpan'
+import { formatCount, formatDuration } from '../format/units'
+import type { LeaderChangeInput } from '../store/store'
+import { detectors } from './detectors'
+import { compactionsOf } from './detectors/compaction'
+import { defragmentationsOf } from './detectors/defragmentation'
+import { failedStartsOf } from './detectors/failedStart'
+import { massExpiriesOf } from './detectors/leaseExpiry'
+import { snapshotsOf } from './detectors/snapshotTransfer'
+import { type DetectorFinding, findingOf } from './finding'
+import { type Symptom, symptomsOf } from './symptoms'
+import { outagesOf } from './timeline/outages'
+import type { Timeline } from './timeline/timeline'
+
+type TimedOperation = TimeSpan & Pick<Operation, 'kind' | 'summary'> & { readonly members: readonly string[] }
+
+/** The results of all detectors for a period. The results are small, so they are cached instead of the samples. */
+export interface Analysis {
+  readonly findings: readonly DetectorFinding[]
+  readonly symptoms: readonly Symptom[]
+  readonly operations: readonly TimedOperation[]
+  readonly leaderChanges: readonly LeaderChangeInput[]
+  /** The periods in which members were observed. `isProbed` is true if any member was probed with reads. */
+  readonly observed: readonly (TimeSpan & { readonly members: readonly string[]; readonly isProbed: boolean })[]
+}
+
+export function analyze(timeline: Timeline): Analysis {
+  const { members, span } = timeline
+  const toMs = Math.max(span.fromMs, ...timeline.histories.map(({ states }) => states.at(-1)?.toMs ?? 0))
+  const isProbed = members.some((member) => timeline.values('readProbes', member).some((rate) => rate > 0))
+  return {
+    findings: detectors.flatMap((detector) => detector.detect(timeline).map((one) => findingOf(detector, one))),
+    symptoms: symptomsOf(timeline),
+    operations: operationsOf(timeline),
+    leaderChanges: timeline.leaderChanges,
+    observed: members.length === 0 ? [] : [{ fromMs: span.fromMs, toMs, members, isProbed }],
+  }
+}
+
+function operationsOf(timeline: Timeline): TimedOperation[] {
+  const operation = (
+    kind: Operation['kind'],
+    { fromMs, toMs, members }: Omit<TimedOperation, 'kind' | 'summary'>,
+    summary: string,
+  ) => {
+    return { kind, fromMs, toMs, members, summary }
+  }
+  return [
+    ...compactionsOf(timeline).map((one) => operation('compaction', one, 'The history was compacted.')),
+    ...defragmentationsOf(timeline).map((one) =>
+      operation(
+        'defragmentation',
+        one,
+        `${one.member} was defragmented${one.tookMs > 0 ? ` in ${formatDuration(one.tookMs)}` : ''}.`,
+      ),
+    ),
+    ...outagesOf(timeline)
+      .filter(({ end }) => end === 'restarted')
+      .map((one) =>
+        failedStartsOf(timeline, one).length > 0
+          ? operation('restart', { ...one, fromMs: one.toMs }, `${one.member} started after failed attempts.`)
+          : operation('restart', one, `${one.member} restarted${one.isClean ? ' after a clean shutdown' : ''}.`),
+      ),
+    ...snapshotsOf(timeline).map((one) =>
+      operation('snapshot', one, `${one.sender} sent a snapshot to ${one.receiver ?? 'a client'}.`),
+    ),
+    ...massExpiriesOf(timeline).map((one) =>
+      operation('lease-expiry', one, `About ${formatCount(one.count)} leases expired.`),
+    ),
+  ]
+}

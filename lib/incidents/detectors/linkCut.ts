@@ -1,0 +1,85 @@
+import { formatDuration } from '../../format/units'
+import { type Detector, listText, metricClue, type Suspicion, stateClue } from '../finding'
+import { episodesOf, sustainedMs } from '../timeline/episodes'
+import { raftTrafficBytes } from '../timeline/outages'
+import type { Timeline } from '../timeline/timeline'
+import { exclusionsOf } from './memberIsolated'
+
+export const linkCut: Detector = {
+  kind: 'link-cut',
+  effectOf: ['peer-tls', 'cpu-starvation', 'member-isolated', 'quorum-lost', 'fd-exhaustion'],
+  detect: (timeline) => [...cutsFromLeader(timeline), ...oneWayCuts(timeline), ...cutsBetweenFollowers(timeline)],
+}
+
+const textsOf = (a: string, b: string) => ({
+  members: [a, b].sort(),
+  title: `Link between ${listText([a, b].sort())} is cut`,
+  nextStep: `Check the firewall and routes between ${a} and ${b} on the peer port, in both directions. Restarting a member does not repair the link.`,
+})
+
+function cutsFromLeader(timeline: Timeline): Suspicion[] {
+  return exclusionsOf(timeline)
+    .filter(({ receivers, leader }) => receivers.length > 0 && !receivers.includes(leader))
+    .map(({ member, leader, receivers, fromMs, toMs, opens }) => ({
+      ...{ fromMs, toMs, opens, ...textsOf(member, leader) },
+      summary: `${member} cannot reach the leader ${leader}, but still reaches ${listText(receivers)}. ${member} fails writes and linearizable reads, and serves stale watches. The quorum holds.`,
+      clues: [
+        stateClue(0.6, `${member} had no leader for ${formatDuration(toMs - fromMs)} while ${leader} was the leader.`),
+        metricClue(
+          0.3,
+          'peerBytes',
+          `${leader} received no Raft messages from ${member}, but ${listText(receivers)} did.`,
+        ),
+      ],
+    }))
+}
+
+/** Finds followers whose messages do not reach the leader. They still hear the leader, so they notice nothing. */
+function oneWayCuts(timeline: Timeline): Suspicion[] {
+  return timeline.members.flatMap((member) =>
+    timeline.othersThan(member).flatMap((leader) => {
+      const isUnheard = (step: number) =>
+        timeline.at('peerBytes', leader, step, member) === 0 &&
+        (timeline.at('peerBytesOut', member, step, leader) >= raftTrafficBytes ||
+          timeline.at('sendFailures', member, step, leader) > 0) &&
+        timeline.stateAt(member, timeline.timeOf(step)) === 'follower' &&
+        timeline.leaderAt(timeline.timeOf(step)) === leader
+      return episodesOf(timeline, member, isUnheard, 0)
+        .filter(({ activeMs }) => activeMs >= sustainedMs)
+        .map(({ fromMs, toMs }) => ({
+          ...{ fromMs, toMs, opens: 'warning' as const, ...textsOf(member, leader) },
+          summary: `${member} hears the leader ${leader}, but its own messages do not arrive. It fails writes and linearizable reads.`,
+          clues: [
+            metricClue(0.85, 'peerBytes', `${member} sent Raft messages to ${leader}, which received none of them.`),
+          ],
+        }))
+    }),
+  )
+}
+
+/** Finds cut links between followers from the `activePeers` gauge, because followers exchange no Raft messages. */
+function cutsBetweenFollowers(timeline: Timeline): Suspicion[] {
+  const pairs = timeline.members.flatMap((a) => timeline.members.flatMap((b) => (a < b ? [[a, b] as const] : [])))
+  return pairs.flatMap(([a, b]) => {
+    const follows = (member: string, step: number) =>
+      /^(leader|follower)$/.test(timeline.stateAt(member, timeline.timeOf(step)) ?? '') &&
+      !timeline.isRestarting(member, step)
+    const isCut = (step: number) =>
+      (timeline.at('activePeers', a, step, b) === 0 || timeline.at('activePeers', b, step, a) === 0) &&
+      follows(a, step) &&
+      follows(b, step)
+    return episodesOf(timeline, a, isCut)
+      .filter(({ activeMs }) => activeMs >= sustainedMs)
+      .map(({ fromMs, toMs }) => ({
+        ...{ fromMs, toMs, opens: 'warning' as const, ...textsOf(a, b) },
+        summary: `${a} and ${b} have no connection to each other. Both still follow the leader, but they could not elect a new one together.`,
+        clues: [
+          metricClue(
+            0.8,
+            'activePeers',
+            `The peer connection between ${a} and ${b} was inactive while both were running.`,
+          ),
+        ],
+      }))
+  })
+}

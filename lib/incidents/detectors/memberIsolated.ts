@@ -1,0 +1,70 @@
+import { lengthOf, widened } from '../../core/time/timeSpan'
+import { formatDuration } from '../../format/units'
+import { compareWithBaseline, type Detector, listText, logClue, metricClue, stateClue } from '../finding'
+import { sustainedMs } from '../timeline/episodes'
+import { linesIn } from '../timeline/logLines'
+import { leaderlessSpans, raftTrafficBytes, receivingPeers } from '../timeline/outages'
+import { stepMs } from '../timeline/sampleGrid'
+import { middle, type Timeline } from '../timeline/timeline'
+
+const minLeaderlessMs = 8_000
+
+/** Returns the periods in which a running member had no leader while the others had one. */
+export function exclusionsOf(timeline: Timeline) {
+  return timeline.members.flatMap((member) =>
+    leaderlessSpans(timeline, member).flatMap((span) => {
+      const middleMs = (span.fromMs + span.toMs) / 2
+      const leader = timeline.leaderAt(middleMs)
+      if (leader === undefined || lengthOf(span) < minLeaderlessMs) return []
+      const isMeasured = !Number.isNaN(timeline.mean('peerBytes', leader, span))
+      // A member that has just started may still be loading its data.
+      const opens =
+        lengthOf(span) >= (timeline.wasAbsent(member, span) ? 2 : 1) * sustainedMs ? ('warning' as const) : null
+      return { ...span, member, leader, isMeasured, opens, receivers: receivingPeers(timeline, member, span) }
+    }),
+  )
+}
+
+export const memberIsolated: Detector = {
+  kind: 'member-isolated',
+  effectOf: ['peer-tls', 'cpu-starvation', 'defragmentation', 'failed-start', 'fd-exhaustion', 'restart-loop'],
+  detect: (timeline) =>
+    exclusionsOf(timeline)
+      .filter(({ receivers, leader }) => receivers.length === 0 || receivers.includes(leader))
+      .map(({ member, leader, receivers, isMeasured, ...exclusion }) => {
+        const where = { ...exclusion, members: [member] }
+        const fsync = compareWithBaseline(timeline, 'fsync', where)
+        const received = middle(timeline.within('peerBytes', member, widened(exclusion, -stepMs), leader))
+        const mismatch = linesIn(timeline, exclusion, 'cluster-mismatch')[0]
+        return {
+          ...where,
+          title: `${member} is cut off from its peers`,
+          summary: `${member} is running but ${receivers.length === 0 ? 'cannot reach' : 'receives nothing from'} the other members. It fails writes and linearizable reads, and serves stale watches. The others keep the quorum.`,
+          nextStep: mismatch
+            ? `${member} belongs to another cluster. Remove it with \`etcdctl member remove\`, and add it again with an empty data directory.`
+            : `Check the firewall, routes, DNS and peer certificates between ${member} and the peer port of the other members.`,
+          clues: [
+            stateClue(
+              0.7,
+              `${member} had no leader for ${formatDuration(lengthOf(exclusion))} while ${leader} was the leader.`,
+            ),
+            isMeasured &&
+              metricClue(
+                0.2,
+                'peerBytes',
+                receivers.length === 0
+                  ? `No member received Raft messages from ${member}.`
+                  : `${listText(receivers)} received Raft messages from ${member}, so only one direction is blocked.`,
+              ),
+            logClue(0.05, mismatch ?? linesIn(timeline, where, 'peer-unhealthy')[0]),
+            received >= raftTrafficBytes &&
+              metricClue(
+                -0.5,
+                'peerBytes',
+                `${member} still received messages from ${leader}, but did not process them.`,
+              ),
+            fsync.during >= 0.5 && fsync.clue(-0.5, 'A member that waits for its disk also loses its leader.'),
+          ],
+        }
+      }),
+}

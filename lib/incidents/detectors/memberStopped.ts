@@ -1,0 +1,29 @@
+import { lengthOf } from '../../core/time/timeSpan'
+import { formatDuration } from '../../format/units'
+import { type Detector, logClue, stateClue } from '../finding'
+import { outagesOf, severityOfOutage } from '../timeline/outages'
+
+export const memberStopped: Detector = {
+  kind: 'member-stopped',
+  effectOf: ['restart-loop', 'failed-start', 'corruption', 'disk-full'],
+  detect: (timeline) =>
+    outagesOf(timeline)
+      .filter(({ isClean }) => isClean)
+      .map((outage) => {
+        const { member, stopLine, transition } = outage
+        const duration = formatDuration(lengthOf(outage))
+        return {
+          ...outage,
+          opens: severityOfOutage(timeline, outage),
+          title: `${member} was stopped`,
+          summary: `${member} was stopped from outside and shut down cleanly. It did not respond for ${duration}.`,
+          nextStep: `If this was not planned, find out what stopped ${member}: systemd, the kubelet after a failed liveness probe, or a drain.`,
+          clues: [
+            stateClue(0.4, `${member} did not respond for ${duration}.`),
+            logClue(0.4, stopLine),
+            (transition === 'shutdown' || transition === 'stopped') &&
+              stateClue(0.35, `${member} announced its shutdown to its clients.`),
+          ],
+        }
+      }),
+}

@@ -1,0 +1,156 @@
+import { chained, hullOf, lengthOf, widened } from '../../core/time/timeSpan'
+import { formatDuration, formatMetric } from '../../format/units'
+import { compareWithBaseline, type Detector, listText, metricClue, type Suspicion } from '../finding'
+import { type Episode, episodesOf, episodesWhere, joined, surgeOf, sustainedMs } from '../timeline/episodes'
+import { stepMs } from '../timeline/sampleGrid'
+import { highest, lowest, sumOf, type Timeline } from '../timeline/timeline'
+
+/** etcd reports a moving average of each round trip this often. The average lags when latency rises or falls. */
+const reportIntervalMs = 30_000
+const slowTripS = 0.04
+/** A rise of this size always counts. A high round-trip time alone does not, as clusters can span regions. */
+const harmfulRiseS = 0.15
+
+export const peerLatency: Detector = {
+  kind: 'peer-latency',
+  effectOf: ['cpu-starvation', 'member-isolated', 'link-cut', 'defragmentation', 'peer-tls', 'fd-exhaustion'],
+  detect(timeline) {
+    const links = timeline.members.flatMap((from) =>
+      timeline.othersThan(from).flatMap((to) => [...slowTrips(timeline, from, to), ...losses(timeline, from, to)]),
+    )
+    const readsSlowly = surgeOf(timeline, 'readLatency', { floor: 0.08, times: 8 })
+    const waits = episodesWhere(
+      timeline,
+      (member, step, sinceMs) => readsSlowly(member, step, sinceMs) && waitsForPeers(timeline, member, step),
+    )
+    return chained<Link | Episode>([...links, ...waits], 10_000).map((chain) =>
+      suspicionOf(
+        timeline,
+        chain.filter((one) => 'to' in one),
+        joined(
+          chain.filter((one) => !('to' in one)),
+          reportIntervalMs,
+        )[0],
+      ),
+    )
+  },
+}
+
+interface Link extends Episode {
+  readonly from: string
+  readonly to: string
+  readonly isLoss: boolean
+}
+
+const hadOutage = (timeline: Timeline, ends: readonly string[], step: number, withinMs: number) =>
+  ends.some((end) =>
+    timeline.wasAbsent(end, { fromMs: timeline.timeOf(step) - withinMs, toMs: timeline.timeOf(step + 2) }),
+  )
+
+function slowTrips(timeline: Timeline, from: string, to: string): Link[] {
+  const isSlow = (step: number, sinceMs: number) => {
+    const trip = timeline.at('roundTrip', from, step, to)
+    if (!(trip >= slowTripS) || hadOutage(timeline, [from, to], step, 4 * reportIntervalMs)) return false
+    const atMs = timeline.timeOf(step)
+    const previous = timeline.within('roundTrip', from, { fromMs: atMs - 3 * reportIntervalMs, toMs: atMs }, to)
+    // Ignore a value that is falling. The moving average stays high for minutes after the network recovers.
+    if (trip < 0.7 * (previous.findLast((value) => value !== trip) ?? 0)) return false
+    const usual = timeline.usual('roundTrip', from, sinceMs, to)
+    if (!Number.isNaN(usual)) return trip >= 5 * usual || trip - usual >= harmfulRiseS
+    // Without a baseline, the link must stand out from the others.
+    const elsewhere = timeline.othersThan(from, to).map((other) => timeline.at('roundTrip', from, step, other))
+    return trip >= harmfulRiseS && trip >= 5 * lowest(elsewhere)
+  }
+  return episodesOf(timeline, from, isSlow, reportIntervalMs + stepMs).map((one) => ({
+    ...one,
+    ...widened(one, stepMs, 0),
+    from,
+    to,
+    isLoss: false,
+  }))
+}
+
+function losses(timeline: Timeline, from: string, to: string): Link[] {
+  const isLossy = (step: number) =>
+    (timeline.at('sendFailures', from, step, to) > 0 || timeline.at('disconnects', from, step, to) > 0) &&
+    !hadOutage(timeline, [from, to], step, stepMs)
+  return episodesOf(timeline, from, isLossy).map((one) => ({ ...one, from, to, isLoss: true }))
+}
+
+/** Whether slow linearizable reads point to the network, because the process and disk are too fast to cause them. */
+function waitsForPeers(timeline: Timeline, member: string, step: number): boolean {
+  const readS = timeline.at('readLatency', member, step)
+  const isFast = (one: string) =>
+    timeline.at('statusLatency', one, step) < readS / 4 &&
+    !(timeline.at('fsync', one, step) >= readS / 8) &&
+    !(timeline.at('commit', one, step) >= readS / 4) &&
+    !(timeline.at('slowApplies', one, step) > 0 && timeline.at('cpu', one, step) >= 0.2)
+  const atMs = timeline.timeOf(step)
+  const involved = timeline.members.filter((one) => one === member || timeline.stateAt(one, atMs) === 'leader')
+  return timeline.members.length > 1 && timeline.stateAt(member, atMs) !== 'no-leader' && involved.every(isFast)
+}
+
+/** Returns the member that all affected links have in common, or else all of their ends. */
+function membersOf(links: readonly Link[], waiting: readonly string[]): readonly string[] {
+  const ends = [...new Set(links.flatMap(({ from, to }) => [from, to]))].sort()
+  const shared = ends.filter((end) => links.every(({ from, to }) => from === end || to === end))
+  return links.length === 0 ? waiting : shared.length > 0 ? shared : ends
+}
+
+function suspicionOf(timeline: Timeline, links: readonly Link[], wait: Episode | undefined): Suspicion {
+  const span = hullOf(wait === undefined ? links : [...links, wait])
+  const tripOf = (link: Link) => timeline.peak('roundTrip', link.from, link, link.to)
+  const slowestS = highest(links.filter(({ isLoss }) => !isLoss).map(tripOf))
+  // Keep only the worst links. Healthy links also slow down a little, and a slow link occasionally loses messages.
+  const worst = links.filter((link) =>
+    link.isLoss ? !(slowestS > 0) || link.activeMs >= sustainedMs : tripOf(link) >= slowestS / 2,
+  )
+  const members = membersOf(worst, wait?.members ?? [])
+  const where = members.length === 1 ? `to and from ${members[0]}` : `between ${listText(members)}`
+  const [slowest] = links
+    .filter(({ isLoss }) => !isLoss)
+    .map((link) => ({ ...link, tripS: tripOf(link) }))
+    .sort((a, b) => b.tripS - a.tripS)
+  const usualS = slowest ? timeline.usual('roundTrip', slowest.from, span.fromMs, slowest.to) : Number.NaN
+  const trip =
+    slowest &&
+    `the round trip from ${slowest.from} to ${slowest.to} reached ${formatMetric(slowest.tripS, 'seconds')}${Number.isNaN(usualS) ? '' : `, against ${formatMetric(usualS, 'seconds')} before`}`
+  const [lossy] = links.filter(({ isLoss }) => isLoss).sort((a, b) => b.activeMs - a.activeMs)
+  const loss =
+    lossy && `${lossy.from} lost messages or its connection to ${lossy.to} during ${formatDuration(lengthOf(lossy))}`
+  const reads = wait && compareWithBaseline(timeline, 'readLatency', wait)
+  const isWaiting = wait !== undefined && wait.activeMs >= sustainedMs
+  const isLossy = lossy !== undefined && lossy.activeMs >= sustainedMs
+  const reports = sumOf(links.map((link) => (link.isLoss ? 0 : link.activeMs / stepMs)))
+  const cpu = compareWithBaseline(timeline, 'cpu', { ...span, members: timeline.members })
+  const status = compareWithBaseline(timeline, 'statusLatency', { ...span, members: timeline.members })
+  const isHostSlow = timeline.members.every(
+    (member) => timeline.mean('statusLatency', member, span) >= Math.max(0.05, 3 * status.before),
+  )
+  return {
+    ...span,
+    members,
+    opens:
+      isWaiting || isLossy || reports >= 2
+        ? isLossy || (reports >= 2 && (slowest?.tripS ?? 0) >= 0.15)
+          ? 'warning'
+          : 'info'
+        : null,
+    holdMs: wait === undefined ? reportIntervalMs : 0,
+    title: `Slow or lossy network ${where}`,
+    summary: `The peer network ${where} ${slowest === undefined && loss ? 'loses messages' : 'is slow'}: ${trip ?? loss ?? `reads take ${reads?.text}`}.`,
+    nextStep: `Measure latency and packet loss ${where} with \`ping\` or \`mtr\`, and check whether the link is saturated.`,
+    clues: [
+      trip !== undefined && metricClue(reports >= 2 ? 0.6 : 0.45, 'roundTrip', `As measured by etcd, ${trip}.`),
+      loss !== undefined && metricClue(isLossy ? 0.55 : 0.2, 'sendFailures', `${loss}, although both were running.`),
+      reads?.clue(
+        isWaiting && trip === undefined ? (members.length < timeline.members.length ? 0.55 : 0.45) : 0.3,
+        'The process and the disk are fast, so the reads wait for a peer.',
+      ) ?? false,
+      isHostSlow && status.clue(-0.35, 'All members also respond late to calls that involve no peer.'),
+      cpu.during >= 3 * cpu.before &&
+        cpu.during >= 0.1 &&
+        cpu.clue(-0.35, 'Busy members also respond late to their peers.'),
+    ],
+  }
+}

@@ -1,0 +1,39 @@
+import { formatBytes } from '../../format/units'
+import { type Detector, listText, metricClue } from '../finding'
+import { episodesWhere } from '../timeline/episodes'
+import { highest } from '../timeline/timeline'
+
+export const quotaExceeded: Detector = {
+  kind: 'quota-exceeded',
+  isChronic: true,
+  detect(timeline) {
+    const isFull = (member: string, step: number) => {
+      const alarm = timeline.at('noSpaceAlarm', member, step)
+      const quota = timeline.at('quota', member, step)
+      // Imported metrics do not include alarms, so compare the database size with the quota instead.
+      return Number.isNaN(alarm) ? quota > 0 && timeline.at('dbSize', member, step) >= quota : alarm > 0
+    }
+    return episodesWhere(timeline, isFull).map((episode) => {
+      const [size, inUse, quota] = (['dbSize', 'dbInUse', 'quota'] as const).map((signal) =>
+        highest(episode.members.map((member) => timeline.peak(signal, member, episode))),
+      ) as [number, number, number]
+      const hasAlarm = episode.members.some((member) => timeline.peak('noSpaceAlarm', member, episode) > 0)
+      const sizes =
+        size > 0 && quota > 0 ? `The database has ${formatBytes(size)}, and the quota is ${formatBytes(quota)}.` : null
+      const isFragmented = inUse < 0.7 * size
+      return {
+        ...episode,
+        opens: 'critical',
+        title: 'Database quota exceeded',
+        summary: `The database of ${listText(episode.members)} reached its quota, so the cluster rejects writes.${sizes ? ` ${sizes}` : ''}`,
+        nextStep: `${isFragmented ? 'Run' : 'Delete unneeded keys and compact the history. Then run'} \`etcdctl defrag\` on one member at a time, and finally \`etcdctl alarm disarm\`.`,
+        clues: [
+          hasAlarm && metricClue(0.9, 'noSpaceAlarm', 'etcd raised the NOSPACE alarm.'),
+          sizes !== null && metricClue(hasAlarm ? 0.08 : 0.85, 'dbSize', sizes),
+          isFragmented &&
+            metricClue(0, 'dbInUse', `Only ${formatBytes(inUse)} is in use. Defragmentation reclaims the rest.`),
+        ],
+      }
+    })
+  },
+}

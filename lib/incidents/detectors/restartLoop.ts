@@ -1,0 +1,49 @@
+import { chained, hullOf, lengthOf, widened } from '../../core/time/timeSpan'
+import { formatDuration } from '../../format/units'
+import { type Detector, logClue, metricClue } from '../finding'
+import { linesIn } from '../timeline/logLines'
+import { outagesOf } from '../timeline/outages'
+
+/** A rolling restart restarts each member once, or twice with a retry. */
+const minRestarts = 3
+/** The kubelet waits up to five minutes before it starts a container again. */
+const maxIntervalMs = 6 * 60_000
+
+export const restartLoop: Detector = {
+  kind: 'restart-loop',
+  effectOf: ['failed-start', 'disk-full', 'corruption'],
+  detect: (timeline) =>
+    timeline.members.flatMap((member) => {
+      const ended = outagesOf(timeline).filter((one) => one.member === member && one.end !== 'resumed')
+      return chained(ended, maxIntervalMs).flatMap((outages) => {
+        const span = { ...hullOf(outages), members: [member] }
+        const restarts = outages.filter(({ end }) => end === 'restarted').length
+        // Accept one restart fewer than `minRestarts`, because the member may still be down in the newest outage.
+        if (outages.length < minRestarts || restarts < minRestarts - 1) return []
+        const intervalMs = ((outages.at(-1)?.fromMs ?? 0) - span.fromMs) / (outages.length - 1)
+        const clean = outages.filter(({ isClean }) => isClean)
+        const isStopped = clean.length * 2 > outages.length
+        const fatalLine = linesIn(timeline, widened(span, 10_000), 'panic', 'fatal', 'process-exited').findLast(
+          (line) => line.member === member,
+        )
+        return {
+          ...span,
+          opens: 'warning' as const,
+          holdMs: intervalMs,
+          title: `${member} keeps restarting`,
+          summary: `${member} went down ${outages.length} times, about every ${formatDuration(Math.round(intervalMs / 1000) * 1000)}.${isStopped ? ' It shut down cleanly, so something outside etcd stops it.' : ''}`,
+          nextStep: isStopped
+            ? `Find what stops ${member}: a failing liveness probe, a watchdog, a timer or a changing static Pod manifest.`
+            : `Read the last lines that ${member} logged before each restart, and look for out-of-memory kills and failing liveness probes.`,
+          clues: [
+            metricClue(
+              0.9,
+              'processStart',
+              `A new process started ${restarts} times on ${member} within ${formatDuration(lengthOf(span))}.`,
+            ),
+            logClue(0.05, isStopped ? clean.findLast(({ stopLine }) => stopLine)?.stopLine : fatalLine),
+          ],
+        }
+      })
+    }),
+}

@@ -1,0 +1,80 @@
+import { lengthOf, overlaps } from '../../core/time/timeSpan'
+import { plural } from '../../format/units'
+import { type Detector, listText, logClue, stateClue } from '../finding'
+import { episodesOfLines, sustainedMs } from '../timeline/episodes'
+import { heaviest, linesIn, remoteHostOf, textOf } from '../timeline/logLines'
+import { leaderlessSpans } from '../timeline/outages'
+import { stepMs } from '../timeline/sampleGrid'
+import type { Timeline } from '../timeline/timeline'
+
+/** Matches only certificate errors. Other errors, such as EOF, also come from port scans and TCP health checks. */
+const certificateError = /x509|certificate|tls: .{0,100}does not match/i
+const minLines = 3
+
+/**
+ * Finds periods of TLS errors. Older etcd versions do not log whether a peer or a client was rejected. In that case,
+ * the errors are attributed to peers if a member had no leader at the time.
+ */
+function failuresOf(timeline: Timeline) {
+  const lines = linesIn(timeline, timeline.span, 'connection-rejected', 'peer-unhealthy').filter((line) =>
+    certificateError.test(textOf(line)),
+  )
+  return episodesOfLines(lines, 30_000)
+    .filter((episode) => episode.lines.length >= minLines)
+    .map((episode) => {
+      const excluded = timeline.members.filter((member) =>
+        leaderlessSpans(timeline, member).some((span) => lengthOf(span) >= stepMs && overlaps(span, episode)),
+      )
+      const isPeer = episode.lines.some(
+        ({ kind, fields: { endpoint } }) =>
+          kind === 'peer-unhealthy' || endpoint === 'peer' || (endpoint === undefined && excluded.length > 0),
+      )
+      const line = episode.lines.find((one) => /x509/.test(textOf(one))) ?? episode.lines[0]
+      const opens = lengthOf(episode) >= 10_000 ? ('warning' as const) : null
+      return { ...episode, excluded, isPeer, line, opens, error: line?.fields.error?.slice(0, 200) ?? 'see the log' }
+    })
+}
+
+export const peerTls: Detector = {
+  kind: 'peer-tls',
+  isChronic: true,
+  detect: (timeline) =>
+    failuresOf(timeline)
+      .filter(({ isPeer }) => isPeer)
+      .map(({ lines, excluded, line, error, isPeer, ...episode }) => {
+        const unreachable = timeline.histories
+          .filter(({ down }) => down.some((span) => overlaps(span, episode) && lengthOf(span) >= sustainedMs))
+          .map(({ name }) => name)
+        const members = [excluded, unreachable, episode.members].find(({ length }) => length > 0) ?? []
+        return {
+          ...episode,
+          members,
+          title: `Peer TLS fails for ${listText(members)}`,
+          summary: `Peer connections of ${listText(members)} fail in the TLS handshake: ${error}`,
+          nextStep: `Check the expiry date, the CA and the names of the peer certificate of ${listText(members)} with \`openssl x509 -text\`.`,
+          clues: [logClue(0.85, line), excluded.length > 0 && stateClue(0.11, `${listText(excluded)} had no leader.`)],
+        }
+      }),
+}
+
+export const clientTls: Detector = {
+  kind: 'client-tls',
+  isChronic: true,
+  unprobedImpact: (names) => `Some clients could not connect to ${names}.`,
+  detect: (timeline) =>
+    failuresOf(timeline)
+      .filter(({ isPeer }) => !isPeer)
+      .map(({ lines, excluded, line, error, isPeer, ...episode }) => {
+        const client = heaviest(lines, remoteHostOf)
+        return {
+          ...episode,
+          client,
+          holdMs: 30_000,
+          title: `Client TLS fails on ${listText(episode.members)}`,
+          summary: `At least ${plural(lines.length, 'client connection')} to ${listText(episode.members)} failed in the TLS handshake${client ? `, mostly from ${client}` : ''}: ${error}`,
+          nextStep:
+            "Check the expiry date and the CA of the client's certificate and of etcd's server certificate with `openssl x509 -text`.",
+          clues: [logClue(0.75, line)],
+        }
+      }),
+}

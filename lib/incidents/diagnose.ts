@@ -1,0 +1,126 @@
+import type { Incident, IncidentCause } from '../contract'
+import { contains, lengthOf, overlaps, widened } from '../core/time/timeSpan'
+import type { ClusterRef, StoreReader } from '../store/store'
+import type { Analysis } from './analyze'
+import { leaderChangeItem } from './elections/leaderChangeItem'
+import { convincingScore, type DetectorFinding, listText } from './finding'
+import type { IncidentGroup } from './groupIncidents'
+import type { Symptom } from './symptoms'
+import { withWriter } from './withWriter'
+
+const maxCauses = 5
+const maxObservations = 12
+/** A weaker finding is not worth mentioning. */
+const minScore = 0.3
+
+type Diagnosis = Omit<Incident, 'id' | 'from' | 'to'>
+
+/** Describes the causes and the impact of an incident. */
+export async function diagnose(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  incident: IncidentGroup,
+  analysis: Analysis,
+): Promise<Diagnosis> {
+  const causes = await Promise.all(incident.causes.slice(0, maxCauses).map((one) => withWriter(reader, cluster, one)))
+  return diagnosisOf({ ...incident, causes }, analysis)
+}
+
+function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {
+  const symptoms = strongest(incident.symptoms)
+  const effects = incident.effects.filter(
+    ({ score, detector }) => score >= convincingScore && detector.kind !== 'member-down',
+  )
+  const observations = [...symptoms.map(({ text }) => text), ...effects.map(effectText)].slice(0, maxObservations)
+  const causes = incident.causes.filter(({ score }) => score >= minScore).map(causeOf)
+  const isExplained = (causes[0]?.score ?? 0) >= convincingScore
+  const impact = impactOf(incident, symptoms, analysis)
+  const ranked = isExplained
+    ? causes.filter(({ score }) => score >= convincingScore)
+    : [unknownCause(impact.members, observations), ...causes]
+  return {
+    severity: incident.severity,
+    title: ranked[0]?.title ?? '',
+    impact,
+    causes: ranked,
+    observations,
+    leaderChanges: analysis.leaderChanges
+      .filter(({ atMs }) => contains(widened(incident, 5_000), atMs))
+      .sort((a, b) => a.atMs - b.atMs)
+      .map(leaderChangeItem),
+  }
+}
+
+const effectText = ({ title, evidence }: DetectorFinding) =>
+  `Probably an effect: ${title}. ${evidence[0]?.text ?? ''}`.trim()
+
+/** Keeps the longest symptom of each kind and set of members. */
+function strongest(symptoms: readonly Symptom[]): Symptom[] {
+  const order = ['quorum', 'reads', 'outage', 'leaderless', 'errors', 'raft', 'election']
+  return symptoms
+    .toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind) || lengthOf(b) - lengthOf(a))
+    .filter(
+      (one, index, all) =>
+        all.findIndex(({ kind, members }) => kind === one.kind && `${members}` === `${one.members}`) === index,
+    )
+}
+
+function causeOf({
+  detector,
+  title,
+  score,
+  members,
+  prefix,
+  client,
+  summary,
+  evidence,
+  nextStep,
+}: DetectorFinding): IncidentCause {
+  const names = { members: [...members], prefix: prefix ?? null, client: client ?? null }
+  return { kind: detector.kind, title, score, ...names, summary, evidence: [...evidence], nextStep }
+}
+
+function unknownCause(members: readonly string[], observations: readonly string[]): IncidentCause {
+  return {
+    kind: 'unknown',
+    title:
+      members.length === 0 ? 'Problem with an unknown cause' : `Problem on ${listText(members)} with an unknown cause`,
+    score: 0,
+    members: [],
+    prefix: null,
+    client: null,
+    summary: `The recorded data does not show the cause. ${observations[0] ?? ''}`.trim(),
+    evidence: observations.map((text) => ({ text, supports: true, source: 'state' })),
+    nextStep: "Compare the members' metrics before and during the incident, and read etcd's log for that time.",
+  }
+}
+
+function impactOf(incident: IncidentGroup, symptoms: readonly Symptom[], { observed }: Analysis): Incident['impact'] {
+  const watched = observed.filter((span) => overlaps(span, incident))
+  const all = [...new Set(watched.flatMap(({ members }) => members))].sort()
+  const blocking = incident.causes.find(({ opens, detector }) => opens === 'critical' && detector.isChronic)
+  if (blocking !== undefined) return { level: 'unavailable', members: all, summary: 'The cluster rejects writes.' }
+  // Ignore symptoms that are much shorter than the longest, such as a brief delay on another member in an election.
+  const longestMs = Math.max(0, ...symptoms.map(lengthOf))
+  const main = symptoms.filter((one) => lengthOf(one) * 3 >= longestMs || one.kind === 'quorum')
+  const [first] = main
+  if (first === undefined) {
+    const [unprobed] = incident.causes.flatMap(({ score, members, detector }) =>
+      score >= convincingScore ? (detector.unprobedImpact?.(listText(members)) ?? []) : [],
+    )
+    if (unprobed !== undefined) {
+      return { level: 'unknown', members: [], summary: `${unprobed} The reads of etcdscope cannot show this.` }
+    }
+    return watched.some(({ isProbed }) => isProbed)
+      ? { level: 'none', members: [], summary: 'No member failed or delayed the reads of etcdscope.' }
+      : { level: 'unknown', members: [], summary: 'Client latency was not measured.' }
+  }
+  const members = [...new Set(main.flatMap((one) => one.members))].sort()
+  const extent =
+    members.length === 0
+      ? ''
+      : all.every((name) => members.includes(name))
+        ? 'Clients of all members were affected. '
+        : `Clients of ${listText(members)} were affected. `
+  return { level: first.kind === 'quorum' ? 'unavailable' : 'degraded', members, summary: extent + first.text }
+}

@@ -1,0 +1,82 @@
+import { overlaps, widened } from '../../core/time/timeSpan'
+import type { ClusterRef, LeaderChangeInput } from '../../store/store'
+import { type AnalysisScope, analysisOf } from '../analysisCache'
+import type { DetectorFinding } from '../finding'
+import { isEffect, rankCauses } from '../rankCauses'
+import type { MemberHistory } from '../timeline/memberHistory'
+import { SampleGrid, stepMs } from '../timeline/sampleGrid'
+import { readTimeline, type Timeline } from '../timeline/timeline'
+
+/** The facts about one leader change: what happened to each voting member, and what the detectors found. */
+
+/** Restarts within this time of a change can belong to one rolling restart. */
+export const rollingRestartWindowMs = 10 * 60_000
+/** A scrape reports an event up to this long after it happened. */
+const scrapeLagMs = 15_000
+
+export interface Voter extends Pick<MemberHistory, 'memberId' | 'name' | 'down' | 'leaderless' | 'lifetimes'> {
+  /** When the member was first seen responding at or after the change. Null if it was not. */
+  readonly respondedMs: number | null
+  /** True if the member was no longer in the member list at the time of the change. */
+  readonly wasRemoved: boolean
+}
+
+export interface Election {
+  readonly change: LeaderChangeInput
+  /** The last time at which the old leader is known to have been the leader. */
+  readonly lastLedMs: number
+  readonly members: readonly Voter[]
+  /** The findings around the change that are not effects of others, most likely first. */
+  readonly findings: readonly DetectorFinding[]
+  readonly hasMetrics: boolean
+}
+
+export function leaderOf({ members, change }: Election): Voter | null {
+  return members.find((one) => one.memberId === change.fromMemberId) ?? null
+}
+
+export async function readElection(
+  scope: AnalysisScope,
+  cluster: ClusterRef,
+  change: LeaderChangeInput,
+): Promise<Election> {
+  const lastLedMs = change.atMs - change.leaderlessMs
+  const leaderless = { fromMs: Math.max(lastLedMs, change.atMs - rollingRestartWindowMs), toMs: change.atMs }
+  const around = widened({ fromMs: change.atMs, toMs: change.atMs }, rollingRestartWindowMs + 5 * 60_000)
+  const grid = new SampleGrid(around, ['processStart', 'voting', 'cpu'])
+  const timeline = await readTimeline(scope.reader, cluster, grid, scope.nowMs)
+  const onset = widened(leaderless, scrapeLagMs, stepMs)
+  const { findings } = await analysisOf(scope, cluster, onset)
+  return {
+    change,
+    lastLedMs,
+    members: votersOf(timeline, change),
+    findings: rankCauses(
+      findings.filter((one) => overlaps(one, onset) && !isEffect(one, findings)),
+      leaderless,
+    ),
+    hasMetrics: timeline.members.some(
+      (member) => timeline.within('cpu', member, widened(leaderless, 60_000, 0)).length > 0,
+    ),
+  }
+}
+
+function votersOf(timeline: Timeline, { atMs, leaderlessMs, fromMemberId }: LeaderChangeInput): Voter[] {
+  const lastListedMs = (member: string) =>
+    timeline.timeOf(timeline.values('voting', member).findLastIndex((value) => value >= 0))
+  return timeline.histories.flatMap(({ states, outages, ...history }) => {
+    const wasMember = states.some((one) => one.fromMs <= atMs) && states.some((one) => one.toMs >= atMs - leaderlessMs)
+    const role = states.findLast(
+      (one) => one.fromMs <= atMs && one.state !== 'down' && one.state !== 'no-leader',
+    )?.state
+    if (history.memberId !== fromMemberId && (!wasMember || role === 'learner')) return []
+    const responded = states.find((one) => one.state !== 'down' && one.toMs > atMs)
+    const listedMs = lastListedMs(history.name)
+    const isUnlisted = listedMs >= timeline.span.fromMs && listedMs <= atMs + stepMs
+    return {
+      ...history,
+      respondedMs: responded === undefined ? null : Math.max(atMs, responded.fromMs),
+      wasRemoved: isUnlisted && timeline.members.some((other) => lastListedMs(other) > listedMs + stepMs),
+    }
+  })
+}

@@ -1,0 +1,246 @@
+import type { CauseKind } from '../../contract'
+import type { TimeSpan } from '../../core/time/timeSpan'
+import { formatCount, formatDuration } from '../../format/units'
+import { convincingScore, listText } from '../finding'
+import { type Election, leaderOf, rollingRestartWindowMs, type Voter } from './election'
+
+/**
+ * A rule that infers the cause of a leader change from member events, such as a crash. `find` returns null without
+ * evidence. The texts use durations instead of clock times, because the server does not know the user's time zone.
+ */
+interface EventRule {
+  readonly kind: string
+  /** If true, the rule applies only to planned leader changes. If false, it applies only to the others. */
+  readonly planned: boolean
+  readonly find: (election: Election) => { readonly score: number; readonly evidence: string } | null
+}
+
+/** Members that start within this time of each other were started together. */
+const togetherMs = 5_000
+/** A member's state can be observed this late, because polls are one second apart and one may be in flight. */
+const pollSlackMs = 2_500
+/** The tolerance for process start times, which come from the member's clock instead of etcdscope's. */
+const clockSlackMs = 2_000
+
+export const eventRules: readonly EventRule[] = [
+  {
+    kind: 'rolling-restart',
+    planned: true,
+    find: (election) => {
+      const { change, members } = election
+      if (change.transition !== 'shutdown' || restartOf(election) === null) return null
+      const restarts = restartsNear(election)
+      const tookMs = (restarts.at(-1)?.atMs ?? 0) - (restarts[0]?.atMs ?? 0)
+      const isOnceEach = members.every((one) => restarts.filter(({ name }) => name === one.name).length === 1)
+      if (!isOnceEach || tookMs < togetherMs) return null
+      const names = listText(restarts.map(({ name }) => name))
+      return { score: 0.98, evidence: `${names} restarted one after another within ${durationText(tookMs)}` }
+    },
+  },
+  {
+    kind: 'graceful-stop',
+    planned: true,
+    find: (election) => {
+      const { transition, toName } = election.change
+      if (transition !== 'shutdown') return null
+      const evidence = `${nameOf(election)} transferred leadership to ${toName} while shutting down${restartText(election)}`
+      return { score: 0.97, evidence }
+    },
+  },
+  {
+    kind: 'planned-move',
+    planned: true,
+    find: (election) => {
+      const { transition, toName } = election.change
+      if (transition === 'shutdown') return null
+      return { score: 1, evidence: `${nameOf(election)} transferred leadership to ${toName} and became a follower` }
+    },
+  },
+  {
+    kind: 'quorum-lost',
+    planned: false,
+    find: ({ members, lastLedMs, change }) => {
+      const times = [lastLedMs, ...members.flatMap(({ down }) => down.map(({ fromMs }) => fromMs))]
+      const down = times
+        .filter((ms) => ms >= lastLedMs && ms < change.atMs)
+        .map((ms) => members.filter((one) => one.down.some((span) => span.fromMs <= ms && ms < span.toMs)))
+        .find(({ length }) => length > 0 && length * 2 >= members.length)
+      // In a single-member cluster, the member's own failure is a better explanation than a lost quorum.
+      if (down === undefined || members.length === 1) return null
+      const names = listText(down.map(({ name }) => name))
+      const needed = Math.floor(members.length / 2) + 1
+      return {
+        score: 0.99,
+        evidence: `${names} did not respond. A quorum needs ${needed} of ${members.length} voting members`,
+      }
+    },
+  },
+  {
+    kind: 'member-removed',
+    planned: false,
+    find: (election) => {
+      if (!leaderOf(election)?.wasRemoved || election.change.transition === 'unobserved') return null
+      // A leader may be removed because it crashed. In that case, score the removal below the crash.
+      const score = hasCrashed(election) ? 0.9 : 0.98
+      return { score, evidence: `${nameOf(election)} was removed from the cluster at the time of the change` }
+    },
+  },
+  {
+    kind: 'crash',
+    planned: false,
+    find: (election) => {
+      if (!hasCrashed(election)) return null
+      const evidence = `${nameOf(election)} dropped its connections without transferring leadership${restartText(election)}`
+      return { score: 0.97, evidence }
+    },
+  },
+  {
+    kind: 'shutdown-without-handover',
+    planned: false,
+    find: (election) => {
+      if (election.change.transition !== 'stopped') return null
+      const evidence = `${nameOf(election)} began a graceful shutdown but did not transfer leadership${restartText(election)}`
+      return { score: 0.97, evidence }
+    },
+  },
+  {
+    kind: 'member-restart',
+    planned: false,
+    find: (election) => {
+      const { transition } = election.change
+      if (restartOf(election) === null || transition === 'crash' || transition === 'stopped') return null
+      return { score: 0.96, evidence: `The etcd process on ${nameOf(election)} ended${restartText(election)}` }
+    },
+  },
+  {
+    kind: 'freeze',
+    planned: false,
+    find: (election) => {
+      if (!wasUnresponsive(election) || !hasSameProcess(election) || isFound(election, 'defragmentation')) return null
+      const evidence = `${nameOf(election)} stopped responding and returned without a restart. Its process or host was paused, overloaded or disconnected`
+      return { score: 0.95, evidence }
+    },
+  },
+  {
+    kind: 'member-down',
+    planned: false,
+    find: (election) => {
+      if (
+        !wasUnresponsive(election) ||
+        hasCrashed(election) ||
+        hasSameProcess(election) ||
+        restartOf(election) !== null
+      )
+        return null
+      const backMs = leaderOf(election)?.respondedMs ?? null
+      const outcome = backMs === null ? 'No recovery was observed' : `It was next seen ${offsetText(backMs, election)}`
+      return { score: 0.9, evidence: `${nameOf(election)} stopped responding. ${outcome}` }
+    },
+  },
+  {
+    kind: 'partition',
+    planned: false,
+    find: (election) => {
+      const { change } = election
+      if (wasUnresponsive(election) || restartOf(election) !== null) return null
+      const isCut = isFound(election, 'member-isolated') || isFound(election, 'link-cut')
+      const wasAlone = leaderOf(election)?.leaderless.some(
+        ({ fromMs, toMs }) => fromMs <= change.atMs + pollSlackMs && toMs > change.atMs + pollSlackMs,
+      )
+      // Ignore the `isolated` transition if the leader's disk was slow. Waiting for a disk looks like isolation.
+      const hasSlowDisk = isFound(election, 'slow-disk')
+      const isIsolated = change.transition === 'isolated' && !hasSlowDisk
+      if (!isIsolated && !(wasAlone && isCut)) return null
+      const evidence = `${nameOf(election)} kept responding to etcdscope but did not learn that ${change.toName} had been elected`
+      return { score: 0.93, evidence }
+    },
+  },
+  {
+    kind: 'member-rejoin',
+    planned: false,
+    find: (election) => {
+      const { members, change, lastLedMs } = election
+      if (change.elections < 2 || wasUnresponsive(election) || change.transition === 'isolated') return null
+      // Without pre-vote, a disconnected member keeps raising its term and deposes the leader when it returns.
+      const rejoined = members.filter(
+        ({ memberId, leaderless, lifetimes }) =>
+          memberId !== change.fromMemberId &&
+          (leaderless.some(({ fromMs, toMs }) => fromMs < lastLedMs && toMs > lastLedMs) ||
+            lifetimes.some(({ startMs }) => startMs > lastLedMs - pollSlackMs && startMs < change.atMs)),
+      )
+      if (rejoined.length === 0) return null
+      const names = listText(rejoined.map(({ name }) => name))
+      const evidence = `${names} had restarted or lost contact with the leader, and the term then rose by ${formatCount(change.elections)}. Without --pre-vote, a returning member forces an election`
+      return { score: 0.85, evidence }
+    },
+  },
+]
+
+/** Returns when the old leader restarted, or null. A restart is unrelated if the leader had already responded again. */
+function restartOf(election: Election): number | null {
+  const leader = leaderOf(election)
+  if (leader === null || leader.respondedMs === null) return null
+  const { lastLedMs, change } = election
+  if (change.transition === 'isolated') return null
+  // Allow for clock skew only if the old leader's process is known to have ended.
+  const hasEnded = change.transition !== 'unresponsive' && change.transition !== 'timeout'
+  const slackMs = hasEnded ? clockSlackMs : 0
+  const latestMs = leader.respondedMs + slackMs
+  return (
+    leader.lifetimes.findLast(({ startMs }) => startMs >= lastLedMs - slackMs && startMs <= latestMs)?.startMs ?? null
+  )
+}
+
+/** Whether the old leader kept running: a scrape after the change found the same process as before it. */
+function hasSameProcess(election: Election): boolean {
+  const { lastLedMs, change } = election
+  const lifetimes = leaderOf(election)?.lifetimes ?? []
+  return (
+    restartOf(election) === null && lifetimes.some((life) => life.startMs < lastLedMs && life.lastSeenMs > change.atMs)
+  )
+}
+
+const hasCrashed = (election: Election) => election.change.transition === 'crash' && !hasSameProcess(election)
+
+function wasUnresponsive(election: Election): boolean {
+  const { transition, atMs } = election.change
+  if (transition === 'unresponsive' || transition === 'crash') return true
+  if (transition === 'isolated' || transition === 'stopped') return false
+  return isDownDuring(leaderOf(election), { fromMs: election.lastLedMs, toMs: atMs })
+}
+
+function isDownDuring(member: Voter | null, { fromMs, toMs }: TimeSpan): boolean {
+  return member?.down.some((span) => span.fromMs <= toMs && span.toMs > fromMs) ?? false
+}
+
+function restartsNear({ members, change }: Election): { name: string; atMs: number }[] {
+  return members
+    .flatMap(({ name, lifetimes }) => lifetimes.slice(1).map(({ startMs: atMs }) => ({ name, atMs })))
+    .filter(({ atMs }) => Math.abs(atMs - change.atMs) <= rollingRestartWindowMs)
+    .sort((a, b) => a.atMs - b.atMs)
+}
+
+/** Whether a detector found this cause on the old leader. */
+function isFound({ change, findings }: Election, kind: CauseKind): boolean {
+  return findings.some(
+    ({ detector, members, score }) =>
+      detector.kind === kind && score >= convincingScore && members.includes(change.fromName ?? ''),
+  )
+}
+
+const nameOf = ({ change }: Election) => change.fromName ?? `Member ${change.fromMemberId ?? 'unknown'}`
+
+function restartText(election: Election): string {
+  const startMs = restartOf(election)
+  return startMs === null ? '' : `. It restarted ${offsetText(startMs, election)}`
+}
+
+function offsetText(ms: number, { change }: Election): string {
+  const afterMs = ms - change.atMs
+  if (Math.abs(afterMs) < clockSlackMs) return 'at about the time of the change'
+  return `${durationText(Math.abs(afterMs))} ${afterMs > 0 ? 'after the change' : 'before the change was seen'}`
+}
+
+function durationText(ms: number): string {
+  return ms < 120_000 ? formatDuration(Math.round(ms / 1000) * 1000) : `${Math.round(ms / 60_000)} min`
+}

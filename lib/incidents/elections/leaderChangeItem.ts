@@ -1,0 +1,24 @@
+import type { LeaderChange } from '../../contract'
+import { classificationOf } from '../../contract/clusters/leaderTransition'
+import { timeOf } from '../../core/time/instant'
+import type { LeaderChangeInput } from '../../store/store'
+
+export function leaderChangeItem(row: LeaderChangeInput): Omit<LeaderChange, 'causes'> {
+  return {
+    at: timeOf(row.atMs),
+    term: String(row.term),
+    ...(row.transition === 'prometheus' && {
+      imported: { source: 'prometheus', earliestAt: timeOf(row.atMs - row.leaderlessMs) },
+    }),
+    fromMemberId: row.fromMemberId,
+    fromName: row.fromName,
+    toMemberId: row.toMemberId,
+    toName: row.toName,
+    // A planned handover has no leaderless time. Its stored value only reflects the polling interval.
+    leaderlessMs: row.planned ? 0 : row.leaderlessMs,
+    classification: classificationOf(row),
+    planned: row.planned,
+    elections: row.elections,
+    revision: row.revision === null ? null : String(row.revision),
+  }
+}

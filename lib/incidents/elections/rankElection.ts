@@ -1,0 +1,65 @@
+import type { CauseKind, LeaderChange } from '../../contract'
+import type { Election } from './election'
+import { eventRules } from './eventRules'
+
+export type ElectionCause = LeaderChange['causes'][number]
+
+/** The kinds of finding that can cause an election, mapped to their names in the leader change API. */
+const namesOf: Partial<Record<CauseKind, string>> = {
+  'slow-disk': 'wal-fsync',
+  'cpu-starvation': 'freeze',
+  'peer-latency': 'peer-round-trip',
+  'member-isolated': 'partition',
+  'link-cut': 'partition',
+  'write-flood': 'write-burst',
+  'large-values': 'write-burst',
+  'snapshot-transfer': 'snapshot',
+  'expensive-reads': 'expensive-reads',
+  'lease-expiry': 'lease-expiry',
+  'auth-load': 'auth-load',
+  'peer-tls': 'peer-tls',
+  'disk-full': 'disk-full',
+  defragmentation: 'defragmentation',
+  compaction: 'compaction',
+}
+
+/** Causes with a lower score are dropped as noise. */
+const minScore = 0.2
+const maxCauses = 8
+/** A cause with this score explains the change. Weak findings are then dropped as likely effects or coincidence. */
+const conclusiveScore = 0.9
+const minContributingScore = 0.5
+/** Scales down the score of a finding on a follower, because such a problem rarely causes an election. */
+const followerFactor = 0.5
+/** A finding may be a coincidence, so it ranks below direct evidence such as a crash or a handover. */
+const findingFactor = 0.9
+
+/** Returns the likely causes, most likely first. Without evidence, the only cause is `unknown` with score 0. */
+export function rankElection(election: Election): ElectionCause[] {
+  const { change, findings } = election
+  const observed = eventRules.flatMap(({ kind, planned, find }) => {
+    const found = planned === change.planned ? find(election) : null
+    return found === null ? [] : [{ kind, ...found }]
+  })
+  const detected = (change.planned ? [] : findings).flatMap(({ detector, members, score, summary }) => {
+    const kind = namesOf[detector.kind]
+    const isOnLeader = detector.isClusterWide || members.includes(change.fromName ?? '')
+    const factor = findingFactor * (isOnLeader ? 1 : followerFactor)
+    return kind === undefined ? [] : [{ kind, score: score * factor, evidence: summary.replace(/\.$/, '') }]
+  })
+  const isExplained = observed.some(({ score }) => score >= conclusiveScore)
+  const causes = [...observed, ...detected]
+    .filter(({ score }) => score >= (isExplained ? minContributingScore : minScore))
+    .sort((a, b) => b.score - a.score)
+    .filter(({ kind }, index, all) => all.findIndex((one) => one.kind === kind) === index)
+    .slice(0, maxCauses)
+    .map((cause) => ({ ...cause, score: Math.round(cause.score * 100) / 100 }))
+  return causes.length > 0 ? causes : [{ kind: 'unknown', score: 0, evidence: noEvidenceText(election) }]
+}
+
+function noEvidenceText({ hasMetrics, change }: Election): string {
+  if (change.transition === 'unobserved') return 'etcdscope was not observing the cluster when the leader changed'
+  return hasMetrics
+    ? 'No metric was unusual before the change'
+    : 'No metrics were collected in the minute before the change'
+}

@@ -1,0 +1,99 @@
+import type { CauseEvidence, CauseKind, Incident } from '../contract'
+import type { TimeSpan } from '../core/time/timeSpan'
+import { formatMetric } from '../format/units'
+import { type TimelineLogLine, textOf } from './timeline/logLines'
+import { type Signal, signals } from './timeline/signals'
+import { meanOf, middle, type Timeline } from './timeline/timeline'
+
+/** Types that all detectors share. A detector reports findings. A finding's score is the sum of its clues' weights. */
+
+/** A finding with a lower score is too weak to be called the cause, to open an incident or to explain another one. */
+export const convincingScore = 0.5
+
+/** A fact with a positive weight if it supports the cause, and a negative weight if it speaks against it. */
+export interface Clue extends Omit<CauseEvidence, 'supports'> {
+  readonly weight: number
+}
+
+export interface Suspicion extends TimeSpan {
+  readonly members: readonly string[]
+  /** The severity of the incident that this finding opens. If null, it opens none, but can explain an existing one. */
+  readonly opens: Incident['severity'] | null
+  readonly title: string
+  readonly summary: string
+  readonly nextStep: string
+  /** Clues that do not apply are false. */
+  readonly clues: readonly (Clue | false)[]
+  readonly prefix?: string | undefined
+  readonly client?: string | undefined
+  /** How long the incident stays open after the condition was last seen. */
+  readonly holdMs?: number
+}
+
+export interface Detector {
+  readonly kind: CauseKind
+  /** Causes that can produce this condition. If one is found, the condition is listed only as an observation. */
+  readonly effectOf?: readonly CauseKind[]
+  /** The condition can last for days. Problems that begin later get an incident of their own. */
+  readonly isChronic?: true
+  /** The condition affects every member, whichever members it names. */
+  readonly isClusterWide?: true
+  /** Describes harm to clients that etcdscope's read probes miss, because the probes use one established connection. */
+  readonly unprobedImpact?: (names: string) => string
+  readonly detect: (timeline: Timeline) => readonly Suspicion[]
+}
+
+export interface DetectorFinding extends Omit<Suspicion, 'clues'> {
+  readonly detector: Detector
+  readonly score: number
+  readonly evidence: readonly CauseEvidence[]
+}
+
+export function findingOf(detector: Detector, { clues, ...suspicion }: Suspicion): DetectorFinding {
+  const found = clues.filter((one) => one !== false)
+  const total = found.reduce((sum, { weight }) => sum + weight, 0)
+  const score = Math.round(Math.min(0.99, Math.max(0, total)) * 100) / 100
+  const evidence = found.map(({ weight, ...fact }) => ({ ...fact, supports: weight >= 0 }))
+  return { ...suspicion, detector, score, evidence, opens: score >= convincingScore ? suspicion.opens : null }
+}
+
+export const stateClue = (weight: number, text: string): Clue => ({ weight, text, source: 'state' })
+
+export function metricClue(weight: number, signal: Signal, text: string): Clue {
+  return { weight, text, source: 'metric', metric: signals[signal].metric }
+}
+
+const maxQuoteLength = 240
+
+export function logClue(weight: number, line: TimelineLogLine | undefined): Clue | false {
+  if (line === undefined) return false
+  const text = textOf(line)
+  const quote = text.length > maxQuoteLength ? `${text.slice(0, maxQuoteLength)}…` : text
+  return { weight, text: `${line.member} logged: ${quote}`, source: 'log' }
+}
+
+export function listText(items: readonly string[]): string {
+  return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
+}
+
+/** Compares a signal (a metric) in `where` with its earlier values, and with its values on the other members. */
+export function compareWithBaseline(
+  timeline: Timeline,
+  signal: Signal,
+  where: TimeSpan & { readonly members: readonly string[] },
+) {
+  const { label, unit } = signals[signal]
+  const { members } = where
+  const during = meanOf(members.map((member) => timeline.mean(signal, member, where)))
+  const before = meanOf(members.map((member) => timeline.usual(signal, member, where.fromMs)))
+  const others = middle(timeline.othersThan(...members).map((member) => timeline.mean(signal, member, where)))
+  const references = [
+    ...(Number.isNaN(before) ? [] : [`${formatMetric(before, unit)} before`]),
+    ...(Number.isNaN(others) ? [] : [`${formatMetric(others, unit)} on the other members`]),
+  ]
+  /** For example, "290 ms, against 2 ms before and 2 ms on the other members". */
+  const text = formatMetric(during, unit) + (references.length === 0 ? '' : `, against ${listText(references)}`)
+  const clue = (weight: number, meaning?: string) =>
+    metricClue(weight, signal, `${label} on ${listText(members)}: ${text}.${meaning ? ` ${meaning}` : ''}`)
+  return { during, before, others, text, clue }
+}

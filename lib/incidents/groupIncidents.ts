@@ -1,0 +1,77 @@
+import type { Incident } from '../contract'
+import { hullOf, overlaps, type TimeSpan } from '../core/time/timeSpan'
+import type { Analysis } from './analyze'
+import type { DetectorFinding } from './finding'
+import { isEffect, rankCauses } from './rankCauses'
+import type { Symptom } from './symptoms'
+
+/** An incident ends after this long without trouble. */
+const quietMs = 20_000
+/** If the same problem returns on the same member within this time, it belongs to the same incident. */
+export const recurrenceMs = 60_000
+/** A problem joins the incident of a long-lasting (chronic) condition only within this time of the incident's start. */
+const onsetMs = 60_000
+/** A cause that appears this long after an incident began starts a new incident, even if the first continues. */
+const developmentMs = 5 * 60_000
+/** A finding that ended this long before an incident can still be its cause. */
+const leadMs = 10_000
+
+export interface IncidentGroup extends TimeSpan {
+  readonly severity: Incident['severity']
+  /** The incident is over once the cluster has been observed beyond this time. */
+  readonly quietAtMs: number
+  readonly causes: readonly DetectorFinding[]
+  readonly effects: readonly DetectorFinding[]
+  readonly symptoms: readonly Symptom[]
+}
+
+type Opener = DetectorFinding | Symptom
+
+const isFinding = (one: Opener): one is DetectorFinding => 'detector' in one
+const isChronic = (one: Opener) => isFinding(one) && one.detector.isChronic === true
+const quietAfter = (one: Opener) => one.toMs + Math.max(quietMs, (isFinding(one) && one.holdMs) || 0)
+
+/** Returns the incidents, oldest first. */
+export function groupIncidents({ findings, symptoms }: Analysis): IncidentGroup[] {
+  const unique = [...new Set(findings)]
+  const explaining = unique.filter(({ score }) => score > 0)
+  const effects = new Set(unique.filter((one) => one.detector.effectOf && isEffect(one, explaining)))
+  const causes = unique.filter((one) => !effects.has(one))
+  const groups: Opener[][] = []
+  const openers = [...causes, ...new Set(symptoms)].filter(({ opens }) => opens !== null)
+  for (const opener of openers.sort((a, b) => a.fromMs - b.fromMs)) {
+    const group =
+      groups.findLast((one) => one.findLast((other) => continues(opener, other))) ??
+      groups.findLast((one) => accompanies(opener, one))
+    if (group === undefined) groups.push([opener])
+    else group.push(opener)
+  }
+  return groups.map((group) => {
+    const span = hullOf(group)
+    const members = new Set(group)
+    const beginning = { fromMs: span.fromMs - leadMs, toMs: Math.min(span.toMs, span.fromMs + developmentMs) }
+    const isNear = (one: TimeSpan) => overlaps(one, beginning)
+    const belongs = (one: Opener) => members.has(one) || (one.opens === null && isNear(one))
+    return {
+      ...span,
+      severity: (['critical', 'warning'] as const).find((one) => group.some(({ opens }) => opens === one)) ?? 'info',
+      quietAtMs: Math.max(...group.map(quietAfter)),
+      causes: rankCauses(causes.filter(belongs), span),
+      effects: rankCauses([...effects].filter(isNear), span),
+      symptoms: symptoms.filter(belongs),
+    }
+  })
+}
+
+function continues(next: Opener, earlier: Opener): boolean {
+  const kindOf = (one: Opener) => (isFinding(one) ? one.detector.kind : one.kind)
+  const isSame = kindOf(next) === kindOf(earlier) && next.members.join() === earlier.members.join()
+  // Only findings get the `recurrenceMs` allowance, because a symptom that returns may have another cause.
+  return isSame && next.fromMs <= Math.max(quietAfter(earlier), earlier.toMs + (isFinding(next) ? recurrenceMs : 0))
+}
+
+function accompanies(next: Opener, group: readonly Opener[]): boolean {
+  const afterMs = next.fromMs - (group[0]?.fromMs ?? 0)
+  if (afterMs > developmentMs && isFinding(next) && group.some(isFinding)) return false
+  return group.some((one) => next.fromMs <= one.toMs + quietMs && (!isChronic(one) || afterMs <= onsetMs))
+}

@@ -1,0 +1,49 @@
+import { lengthOf, type TimeSpan, widened } from '../core/time/timeSpan'
+import { convincingScore, type DetectorFinding } from './finding'
+
+/** An effect can outlast its cause by this time. An effect can also appear to precede its cause by half this time. */
+const effectLagMs = 30_000
+/** A cause explains another finding only if its score is at most this much lower. */
+const scoreMargin = 0.2
+/** A finding with this score, such as a lost quorum, is nearly certain. It ranks first even if it began last. */
+const decisiveScore = 0.95
+
+const sharedMs = (a: TimeSpan, b: TimeSpan) => Math.min(a.toMs, b.toMs) - Math.max(a.fromMs, b.fromMs)
+
+export function isEffect(finding: DetectorFinding, all: readonly DetectorFinding[]): boolean {
+  const { effectOf = [], isClusterWide } = finding.detector
+  return all.some(
+    (cause) =>
+      effectOf.includes(cause.detector.kind) &&
+      cause.score >= Math.max(convincingScore, finding.score - scoreMargin) &&
+      sharedMs(widened(cause, effectLagMs / 2, effectLagMs), finding) >= lengthOf(finding) / 2 &&
+      (isClusterWide ||
+        cause.detector.isClusterWide ||
+        cause.members.some((member) => finding.members.includes(member))),
+  )
+}
+
+/**
+ * Returns the best finding for each kind and set of members, most likely first. A cause comes before its effects and
+ * lasts about as long as they do, so late and brief findings rank lower.
+ */
+export function rankCauses(findings: readonly DetectorFinding[], incident: TimeSpan): DetectorFinding[] {
+  const keyOf = ({ detector, members }: DetectorFinding) => `${detector.kind} ${members}`
+  const rankOf = (finding: DetectorFinding) => {
+    if (finding.score < convincingScore) return finding.score - 1
+    if (finding.score >= decisiveScore) return finding.score + 1
+    const same = findings.filter((other) => keyOf(other) === keyOf(finding))
+    const coveredMs = same.reduce((sum, one) => sum + Math.max(0, sharedMs(one, incident)), 0)
+    const coverage = Math.min(1, (coveredMs + 10_000) / (lengthOf(incident) + 10_000))
+    const isLate = same.every(({ fromMs }) => fromMs > incident.fromMs + effectLagMs / 2)
+    return finding.score + 0.3 * coverage - (isLate ? 0.1 : 0) - (finding.opens === null ? 0.1 : 0)
+  }
+  const best = new Map<string, DetectorFinding>()
+  for (const finding of findings.toSorted((a, b) => b.score - a.score || lengthOf(b) - lengthOf(a))) {
+    if (!best.has(keyOf(finding))) best.set(keyOf(finding), finding)
+  }
+  return [...best.values()]
+    .map((finding) => ({ finding, rank: rankOf(finding) }))
+    .sort((a, b) => b.rank - a.rank)
+    .map(({ finding }) => finding)
+}

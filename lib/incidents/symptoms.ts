@@ -1,0 +1,126 @@
+import type { Incident } from '../contract'
+import { classificationOf } from '../contract/clusters/leaderTransition'
+import { lengthOf, type TimeSpan } from '../core/time/timeSpan'
+import { formatCount, formatDuration, formatShare } from '../format/units'
+import { quorumLossesOf } from './detectors/quorumLost'
+import { compareWithBaseline, listText } from './finding'
+import { episodesWhere, surgeOf, sustainedMs } from './timeline/episodes'
+import { leaderlessSpans, outagesOf } from './timeline/outages'
+import { lowest, sumOf, type Timeline } from './timeline/timeline'
+
+/** Symptoms are what clients experienced. They set an incident's impact, and can open one even if no cause is found. */
+
+export interface Symptom extends TimeSpan {
+  readonly kind: 'reads' | 'errors' | 'raft' | 'outage' | 'leaderless' | 'quorum' | 'election'
+  /** The members whose clients were affected. */
+  readonly members: readonly string[]
+  readonly opens: Incident['severity'] | null
+  readonly text: string
+}
+
+/** A read that takes this long is slow. The network time between etcdscope and the cluster is not counted. */
+const slowReadS = 0.2
+
+export function symptomsOf(timeline: Timeline): Symptom[] {
+  return [slowReads, failedCalls, slowRaft, absences, elections].flatMap((find) => find(timeline))
+}
+
+const warnIfSustained = ({ activeMs }: { activeMs: number }) => (activeMs >= sustainedMs ? ('warning' as const) : null)
+
+function slowReads(timeline: Timeline): Symptom[] {
+  const isSlower = surgeOf(timeline, 'readLatency', { floor: slowReadS / 4, times: 5 })
+  const isBad = (member: string, step: number) => {
+    if (timeline.at('readFailures', member, step) > 0) return true
+    if (!(timeline.at('readLatency', member, step) >= slowReadS)) return false
+    // Discount the latency of the fastest Status call. A delay that all members share is in etcdscope or its network.
+    const distanceS = lowest(timeline.members.map((one) => timeline.at('statusLatency', one, step))) || 0
+    return timeline.at('readLatency', member, step) - 3 * distanceS >= slowReadS
+  }
+  // Ignore steps in which etcdscope was stalled or overloaded. An overloaded collector stores no slow reads, but a
+  // late sample can still include slow reads from the start of the overload.
+  const isUnreliable = (step: number) => timeline.wasStalled(step) || timeline.at('ownOverload', '', step) > 0
+  const episodes = (isActive: typeof isSlower) =>
+    episodesWhere(
+      timeline,
+      (member, step, sinceMs) =>
+        isActive(member, step, sinceMs) && !isUnreliable(step) && !timeline.isRestarting(member, step),
+    )
+  return [
+    ...episodes(isBad).map((episode) => ({ ...episode, opens: warnIfSustained(episode) })),
+    ...episodes(isSlower).flatMap((episode) => (episode.activeMs >= sustainedMs ? { ...episode, opens: null } : [])),
+  ].map((episode) => {
+    const reads = compareWithBaseline(timeline, 'readLatency', episode)
+    const total = (signal: 'readFailures' | 'readProbes') =>
+      sumOf(episode.members.map((member) => timeline.total(signal, member, episode)))
+    const failedShare = total('readFailures') / total('readProbes')
+    const names = listText(episode.members)
+    const sentences = [
+      ...(reads.during > 0 ? [`Reads through ${names} took ${reads.text}.`] : []),
+      ...(failedShare > 0 ? [`Of the reads through ${names}, ${formatShare(failedShare)} failed.`] : []),
+    ]
+    return { ...episode, kind: 'reads', text: sentences.join(' ') }
+  })
+}
+
+function failedCalls(timeline: Timeline): Symptom[] {
+  return episodesWhere(timeline, surgeOf(timeline, 'failedCalls', { floor: 0.5, times: 5, always: 5 })).map(
+    (episode) => {
+      const count = sumOf(episode.members.map((member) => timeline.total('failedCalls', member, episode)))
+      const text = `About ${formatCount(count)} client requests to ${listText(episode.members)} failed.`
+      return { ...episode, kind: 'errors', opens: warnIfSustained(episode), text }
+    },
+  )
+}
+
+/** Finds slow or failed requests from etcd's Raft counters. Imported metrics have no other sign of slow requests. */
+function slowRaft(timeline: Timeline): Symptom[] {
+  const isSlow = (member: string, step: number) =>
+    (timeline.at('slowReadIndexes', member, step) >= 0.1 || timeline.at('failedProposals', member, step) >= 0.1) &&
+    !timeline.isRestarting(member, step)
+  return episodesWhere(timeline, isSlow).map((episode) => {
+    const text = `Requests to ${listText(episode.members)} timed out or were retried while they waited for Raft.`
+    return { ...episode, kind: 'raft', opens: warnIfSustained(episode), text }
+  })
+}
+
+/** Of these symptoms, only a lost quorum opens an incident. For the others, detectors decide what is routine. */
+function absences(timeline: Timeline): Symptom[] {
+  const symptom = (kind: Symptom['kind'], span: TimeSpan, members: readonly string[], text: string): Symptom[] =>
+    lengthOf(span) < 2_000
+      ? []
+      : [
+          {
+            kind,
+            fromMs: span.fromMs,
+            toMs: span.toMs,
+            members,
+            opens: null,
+            text: `${text} for ${formatDuration(lengthOf(span))}.`,
+          },
+        ]
+  return [
+    ...outagesOf(timeline).flatMap((one) => symptom('outage', one, one.members, `${one.member} did not respond`)),
+    ...timeline.members.flatMap((member) =>
+      leaderlessSpans(timeline, member).flatMap((span) =>
+        symptom('leaderless', span, [member], `${member} had no leader`),
+      ),
+    ),
+    ...quorumLossesOf(timeline)
+      .flatMap((span) => symptom('quorum', span, timeline.members, 'No member was seen as the leader'))
+      .map((one) => ({ ...one, opens: 'critical' as const })),
+  ]
+}
+
+function elections(timeline: Timeline): Symptom[] {
+  return timeline.leaderChanges
+    .filter((change) => classificationOf(change) === 'unplanned')
+    .map(({ atMs, leaderlessMs, fromName, toName, transition }) => ({
+      kind: 'election',
+      fromMs: atMs - Math.min(leaderlessMs, 60_000),
+      toMs: atMs,
+      members: [],
+      // A stopped leader opens no incident. Even in a routine rolling restart, the handover sometimes fails.
+      opens: transition === 'stopped' ? null : 'info',
+      text: `${toName} was elected${fromName === null || fromName === toName ? '' : ` in place of ${fromName}`}. Writes paused for up to ${formatDuration(leaderlessMs)}.`,
+    }))
+}

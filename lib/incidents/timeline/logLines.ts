@@ -1,0 +1,78 @@
+import type { LogKind } from '../../contract/clusters/logKinds'
+import { contains, type TimeSpan } from '../../core/time/timeSpan'
+import { hostOf } from '../../logs/slowRequests'
+import type { LogEntry } from '../../store/interfaces/logs'
+import type { ClusterRef, StoreReader } from '../../store/store'
+
+/** The log lines that detectors read. Each of the `groups` has its own limit, so that one cannot crowd out another. */
+
+export type TimelineLogLine = Pick<LogEntry, 'atMs' | 'member' | 'kind' | 'message' | 'fields'>
+
+const lifecycle: readonly LogKind[] = ['starting', 'ready', 'signal', 'stopped', 'panic', 'fatal', 'process-exited']
+const groups: readonly (readonly LogKind[])[] = [
+  [...lifecycle, 'member-removed', 'corruption', 'defrag-started', 'defrag-finished', 'compaction', 'snapshot-failed'],
+  ['slow-fsync', 'clock-drift', 'disk-full', 'too-many-files', 'cluster-mismatch', 'auth-failed', 'tick-missed'],
+  ['connection-rejected', 'peer-unhealthy'],
+  ['slow-apply', 'slow-call'],
+]
+const linesPerGroup = 3_000
+const earlierLines = 50
+
+export async function readLogLines(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  span: TimeSpan,
+): Promise<TimelineLogLine[]> {
+  const read = (kinds: readonly LogKind[], range: TimeSpan, limit: number) =>
+    reader.logEntries(cluster, { ...range, kinds, limit, order: 'desc' })
+  // One query is enough unless the log is busy.
+  const some = await read(groups.flat(), span, linesPerGroup)
+  const lines =
+    some.length < linesPerGroup ? some : (await Promise.all(groups.map((one) => read(one, span, linesPerGroup)))).flat()
+  // Also read earlier lines. A missing shutdown message proves a crash only if the previous process's log is known.
+  const hasStart = lines.some(({ kind }) => kind === 'starting')
+  const earlier = hasStart ? await read(lifecycle, { fromMs: 0, toMs: span.fromMs - 1 }, earlierLines) : []
+  return [...earlier, ...lines].sort((a, b) => a.atMs - b.atMs)
+}
+
+/** Selects the lines of some kinds in a period. If the period has members, only their lines are selected. */
+export function linesIn(
+  { logLines }: { readonly logLines: readonly TimelineLogLine[] },
+  where: TimeSpan & { readonly members?: readonly string[] },
+  ...kinds: readonly LogKind[]
+): TimelineLogLine[] {
+  return logLines.filter(
+    (line) => kinds.includes(line.kind) && contains(where, line.atMs) && where.members?.includes(line.member) !== false,
+  )
+}
+
+/** Selects the lines about an OS error: those of `kind`, and lifecycle lines (such as fatal ones) that match `text`. */
+export function systemErrorsOf(
+  { logLines }: { readonly logLines: readonly TimelineLogLine[] },
+  kind: LogKind,
+  text: RegExp,
+) {
+  return logLines.filter((line) => line.kind === kind || (lifecycle.includes(line.kind) && text.test(textOf(line))))
+}
+
+export function textOf({ message, fields: { error, signal } }: TimelineLogLine): string {
+  const detail = error ?? signal
+  return detail === undefined || message.includes(detail) ? message : `${message} (${detail})`
+}
+
+/** Groups the items by label, and returns the label with the highest total weight. */
+export function heaviest<T>(
+  items: readonly T[],
+  labelOf: (item: T) => string | undefined,
+  weightOf: (item: T) => number = () => 1,
+): string | undefined {
+  const totals = new Map<string, number>()
+  for (const item of items) {
+    const label = labelOf(item)
+    if (label !== undefined) totals.set(label, (totals.get(label) ?? 0) + weightOf(item))
+  }
+  return [...totals].sort(([, a], [, b]) => b - a)[0]?.[0]
+}
+
+/** Returns the address of a line's client without the port, which differs for each connection. */
+export const remoteHostOf = ({ fields }: TimelineLogLine) => fields.remote && hostOf(fields.remote)

@@ -1,0 +1,81 @@
+import { chained, contains, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import { linesIn, type TimelineLogLine } from './logLines'
+import type { Outage } from './memberHistory'
+import { middle, type Timeline } from './timeline'
+
+/** An outage is seen up to this long after the event that caused it, and log timestamps come from another clock. */
+const lagMs = 10_000
+
+export interface MemberOutage extends Outage {
+  readonly member: string
+  readonly members: readonly [string]
+  /** How the member lost its leadership, if it was the leader. */
+  readonly transition: string | undefined
+  /** The line with which the member began a clean shutdown. */
+  readonly stopLine: TimelineLogLine | undefined
+  readonly isClean: boolean
+}
+
+export function outagesOf(timeline: Timeline): MemberOutage[] {
+  return timeline.histories.flatMap(({ name: member, outages }) =>
+    outages.map((outage, index) => {
+      const fromMs = Math.max(outage.fromMs - lagMs, outages[index - 1]?.toMs ?? 0)
+      const onset = { members: [member] as const, fromMs, toMs: Math.min(outage.toMs + 1_000, outage.fromMs + lagMs) }
+      const { transition } =
+        timeline.leaderChanges.find(({ fromName, atMs }) => fromName === member && contains(onset, atMs)) ?? {}
+      const stopLine = linesIn(timeline, onset, 'signal')[0]
+      const isClean = stopLine !== undefined || transition === 'shutdown' || transition === 'stopped'
+      return { ...outage, member, members: onset.members, transition, stopLine, isClean }
+    }),
+  )
+}
+
+/** Outages are listed only from this length on, because a quick restart is routine. */
+const listedAfterMs = 20_000
+const notifiedAfterMs = 40_000
+/** A clean stop or a rolling restart becomes a warning only after this time, which allows for a reboot. */
+const maintenanceMs = 2 * 60_000
+/** In a rolling restart, a member stops within this time after the previous one is back. */
+const nextTurnMs = 5 * 60_000
+
+export function severityOfOutage(timeline: Timeline, outage: MemberOutage) {
+  const followsAnother = timeline.histories.some(
+    ({ name, outages }) =>
+      name !== outage.member &&
+      outages.some(({ end, toMs }) => end === 'restarted' && contains(widened(outage, nextTurnMs, 0), toMs)),
+  )
+  const limitMs = outage.isClean || followsAnother ? maintenanceMs : notifiedAfterMs
+  if (lengthOf(outage) >= limitMs) return 'warning'
+  return lengthOf(outage) >= listedAfterMs ? 'info' : null
+}
+
+/** Heartbeats alone exceed this many bytes per second. The keep-alive messages of an idle link do not. */
+export const raftTrafficBytes = 150
+
+/** Returns the peers that received Raft messages from a member for most of a period, ignoring 5 s at each end. */
+export function receivingPeers(timeline: Timeline, member: string, span: TimeSpan): string[] {
+  const inner = widened(span, -5_000)
+  if (lengthOf(inner) <= 0) return []
+  return timeline.othersThan(member).filter((peer) => middle(timeline.within('peerBytes', peer, inner, member)) > 0)
+}
+
+/** Returns the periods in which a running member had no leader. */
+export function leaderlessSpans(timeline: Timeline, member: string): TimeSpan[] {
+  return chained(timeline.historyOf(member)?.leaderless ?? [], 3_000).map(hullOf)
+}
+
+/** Whether at least half of the voters were down or had no leader at that time. Unobserved voters count as healthy. */
+export function lacksQuorum(timeline: Timeline, atMs: number): boolean {
+  const states = votersAt(timeline, atMs).map((member) => timeline.stateAt(member, atMs))
+  const lost = states.filter((state) => state === 'down' || state === 'no-leader').length
+  return lost > 0 && lost * 2 >= states.length
+}
+
+export function votersAt(timeline: Timeline, atMs: number): string[] {
+  const recent = { fromMs: atMs - 60_000, toMs: atMs }
+  return timeline.histories.flatMap(({ name, states }) => {
+    const isListed = states.some((one) => overlaps(one, recent)) && timeline.stateAt(name, atMs) !== undefined
+    const isLearner = timeline.stateAt(name, atMs) === 'learner' || timeline.within('voting', name, recent).at(-1) === 0
+    return (isListed || timeline.mean('voting', name, { fromMs: atMs, toMs: atMs + 1 }) > 0) && !isLearner ? [name] : []
+  })
+}

@@ -1,0 +1,166 @@
+import { median } from '../../core/median'
+import { contains, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import type { MemberStateInterval } from '../../store/interfaces/metricImport'
+import type { ClusterRef, LeaderChangeInput, StoreReader } from '../../store/store'
+import { readLogLines, type TimelineLogLine } from './logLines'
+import { type MemberHistory, memberHistory } from './memberHistory'
+import { type SampleGrid, stepMs } from './sampleGrid'
+import type { Signal } from './signals'
+
+/**
+ * Everything that was recorded about a cluster in a period, as detectors read it. A `step` is the index of a 5-second
+ * interval in that period. A missing value is NaN. Every comparison with NaN is false, so a missing metric is evidence
+ * neither for nor against a cause.
+ */
+
+/** The usual value of a signal is its median over at most this long. */
+export const baselineMs = 10 * 60_000
+/** A new process reads its database and catches up, so its metrics are unusual for this long. */
+const warmUpMs = 10_000
+
+export interface Recorded {
+  readonly states: readonly MemberStateInterval[]
+  readonly leaderChanges: readonly LeaderChangeInput[]
+  readonly logLines: readonly TimelineLogLine[]
+}
+
+export async function readTimeline(reader: StoreReader, cluster: ClusterRef, grid: SampleGrid, nowMs: number) {
+  const { fromMs } = grid.span
+  const toMs = Math.min(nowMs, grid.span.toMs)
+  const [states, leaderChanges, logLines] = await Promise.all([
+    reader.memberStates(cluster, fromMs, toMs),
+    reader.leaderChanges(cluster, fromMs, toMs),
+    readLogLines(reader, cluster, { fromMs, toMs }),
+    grid.read(reader, cluster, toMs),
+  ])
+  return new Timeline(grid, toMs, { states, leaderChanges, logLines })
+}
+
+export class Timeline {
+  readonly span: TimeSpan
+  readonly length: number
+  /** See `SampleGrid.scrapeMs`. */
+  readonly scrapeMs: number
+  readonly histories: readonly MemberHistory[]
+  /** Member names, sorted. */
+  readonly members: readonly string[]
+  readonly leaderChanges: readonly LeaderChangeInput[]
+  readonly logLines: readonly TimelineLogLine[]
+  readonly #grid: SampleGrid
+  readonly #values = new Map<Signal, { member: string; peer: string | undefined; values: Float64Array }[]>()
+
+  constructor(grid: SampleGrid, toMs: number, { states, leaderChanges, logLines }: Recorded) {
+    const { fromMs } = grid.span
+    this.#grid = grid
+    this.span = { fromMs, toMs }
+    this.length = Math.max(0, Math.round((toMs - fromMs) / stepMs))
+    this.scrapeMs = grid.scrapeMs()
+    const named = states
+      .filter((one) => one.name !== '' && one.fromMs <= toMs)
+      .map((one) => ({ ...one, toMs: Math.min(one.toMs, toMs) }))
+    this.members = [...new Set(named.map(({ name }) => name))].sort()
+    this.histories = this.members.map((member) =>
+      memberHistory(
+        named.filter(({ name }) => name === member),
+        this.values('processStart', member),
+        { fromMs, scrapeMs: this.scrapeMs },
+      ),
+    )
+    this.leaderChanges = leaderChanges
+    this.logLines = logLines
+  }
+
+  values(signal: Signal, member: string, peer?: string): Float64Array {
+    const known = this.#values.get(signal) ?? []
+    // Detectors call this for every time step, so a cache hit must not allocate.
+    for (const one of known) if (one.member === member && one.peer === peer) return one.values
+    const values = this.#grid.values(signal, member, peer, this.length)
+    this.#values.set(signal, [...known, { member, peer, values }])
+    return values
+  }
+
+  at(signal: Signal, member: string, step: number, peer?: string): number {
+    return this.values(signal, member, peer)[step] ?? Number.NaN
+  }
+
+  /** Whether a signal is ever this high on any member. It lets a detector skip a costly condition. */
+  reaches(signal: Signal, limit: number): boolean {
+    return this.members.some((member) => highest(this.values(signal, member)) >= limit)
+  }
+
+  /** Returns the start of a step. */
+  timeOf(step: number): number {
+    return this.span.fromMs + step * stepMs
+  }
+
+  /** Returns the known values in a period, oldest first. */
+  within(signal: Signal, member: string, { fromMs, toMs }: TimeSpan, peer?: string): number[] {
+    const first = Math.max(0, Math.floor((fromMs - this.span.fromMs) / stepMs))
+    const end = Math.max(0, Math.ceil((toMs - this.span.fromMs) / stepMs))
+    return [...this.values(signal, member, peer).subarray(first, end)].filter((value) => !Number.isNaN(value))
+  }
+
+  mean(signal: Signal, member: string, span: TimeSpan, peer?: string): number {
+    return meanOf(this.within(signal, member, span, peer))
+  }
+
+  peak(signal: Signal, member: string, span: TimeSpan, peer?: string): number {
+    return highest(this.within(signal, member, span, peer))
+  }
+
+  /** Returns the increase of a counter in a period. */
+  total(signal: Signal, member: string, span: TimeSpan, peer?: string): number {
+    return (this.within(signal, member, span, peer).reduce((sum, rate) => sum + rate, 0) * stepMs) / 1000
+  }
+
+  /** Returns the median before a time. The last step is left out, because a problem may have started in it. */
+  usual(signal: Signal, member: string, atMs: number, peer?: string): number {
+    return middle(this.within(signal, member, { fromMs: atMs - baselineMs, toMs: atMs - stepMs }, peer))
+  }
+
+  othersThan(...members: readonly string[]): string[] {
+    return this.members.filter((name) => !members.includes(name))
+  }
+
+  historyOf(member: string): MemberHistory | undefined {
+    return this.histories.find(({ name }) => name === member)
+  }
+
+  stateAt(member: string, atMs: number): MemberStateInterval['state'] | undefined {
+    return this.historyOf(member)?.states.findLast((one) => contains(one, atMs))?.state
+  }
+
+  leaderAt(atMs: number): string | undefined {
+    return this.members.find((member) => this.stateAt(member, atMs) === 'leader')
+  }
+
+  /** Whether the member was down, or had just started, at some time in the period. */
+  wasAbsent(member: string, span: TimeSpan): boolean {
+    return this.historyOf(member)?.outages.some((one) => overlaps(widened(one, 0, warmUpMs), span)) ?? false
+  }
+
+  /** Whether the member's process was stopping or starting in this step. */
+  isRestarting(member: string, step: number): boolean {
+    const atMs = this.timeOf(step)
+    const outages = this.historyOf(member)?.outages ?? []
+    return outages.some((one) => one.end !== 'resumed' && contains(widened(one, stepMs, warmUpMs), atMs))
+  }
+
+  /** Whether etcdscope itself was stalled around this step, so that its own measurements cannot be trusted. */
+  wasStalled(step: number): boolean {
+    return [step - 1, step, step + 1].some((near) => this.at('ownStall', '', near) > 0)
+  }
+}
+
+const known = (values: readonly number[]) => values.filter((value) => !Number.isNaN(value))
+
+/** These statistics ignore missing values. If all are missing, `sumOf` returns 0 and the others return NaN. */
+export const middle = (values: readonly number[]) => median(known(values)) ?? Number.NaN
+export const sumOf = (values: readonly number[]) => known(values).reduce((sum, value) => sum + value, 0)
+export const meanOf = (values: readonly number[]) => sumOf(values) / known(values).length
+export const highest = (values: readonly number[] | Float64Array) => {
+  let most = Number.NaN
+  for (const value of values) if (value > most || Number.isNaN(most)) most = value
+  return most
+}
+export const lowest = (values: readonly number[]) => -highest(values.map((value) => -value))

@@ -1,0 +1,101 @@
+import { afterAll, expect, it } from 'vitest'
+import { signalsOf } from '@/lib/incidents/timeline/signals'
+import { incidents } from '@/lib/query/incidents/incidents'
+import { operations } from '@/lib/query/incidents/operations'
+import type { ClusterRef, StoreReader } from '@/lib/store'
+import type { FaultRecording } from '../../support/history/faultRecording'
+import { faultRecordings, replayFault } from '../../support/history/recordedFaults'
+import { shortOrLong } from '../../support/longRun'
+import { at, type Model, openIncidentDatabase } from './modelCluster'
+
+const db = await openIncidentDatabase()
+afterAll(() => db.close())
+
+const hourMs = 3_600_000
+
+/** Creates a reader that counts the samples it reads. Results are cached per reader, so it starts with no cache. */
+function countingReader({ hasRollups = true } = {}) {
+  const read = { samples: 0, rollups: 0 }
+  const samples: StoreReader['samples'] = async (cluster, query) => {
+    const found = hasRollups || query.rollupMs === undefined ? await db.reader.samples(cluster, query) : []
+    for (const series of found) read[query.rollupMs === undefined ? 'samples' : 'rollups'] += series.samples.length
+    return found
+  }
+  return { read, reader: { ...db.reader, samples } }
+}
+
+async function rollUp(cluster: ClusterRef, fromMs: number, toMs: number) {
+  await db.writer.keepRawSamples(cluster, toMs + hourMs)
+  await db.writer.finishMetricImport(cluster, { fromMs, toMs })
+}
+
+/** Sends the requests of a page at the same time. */
+async function openPage({ name }: ClusterRef, fromMs: number, toMs: number, options = {}) {
+  const { read, reader } = countingReader(options)
+  const scope = { reader, nowMs: toMs + hourMs, version: '' }
+  const range = { cluster: name, from: String(fromMs), to: String(toMs) }
+  const [listed, marked] = await Promise.all([incidents(scope, range), operations(scope, range)])
+  return { read, results: { incidents: listed.items, operations: marked.items } }
+}
+
+it('reads raw samples only around an incident, and for compactions', async () => {
+  const model: Model = (signal, member, seconds) => {
+    if (signal === 'compactedKeys') return seconds % 300 === 150 ? 100 : 0
+    if (signal === 'cpu') return 0.05 + (seconds % 35) / 1000
+    return signal === 'fsync' && member === 'm1' && seconds > 6_900 && seconds <= 6_930 ? 0.3 : undefined
+  }
+  const cluster = await db.addModel(model, { from: -1_200, to: 15_600 })
+  await rollUp(cluster, at(-1_200), at(15_600))
+  const screened = await openPage(cluster, at(60), at(14_300))
+  const full = await openPage(cluster, at(60), at(14_300), { hasRollups: false })
+  expect(screened.results).toEqual(full.results)
+  expect(screened.results.incidents).toMatchObject([{ causes: [{ kind: 'slow-disk', members: ['m1'] }] }])
+  expect(screened.results.operations).toHaveLength(48)
+  expect(screened.read.samples + screened.read.rollups).toBeLessThan(full.read.samples / 5)
+}, 60_000)
+
+it('reads each sample only once across repeated queries that end at the current time', async () => {
+  const { name } = await db.addModel(() => undefined, { to: 400 })
+  const readAt = async (...times: number[]) => {
+    const { read, reader } = countingReader()
+    for (const seconds of times) {
+      await incidents({ reader, nowMs: at(seconds), version: '' }, { cluster: name, from: '-1m', to: 'now' })
+    }
+    return read.samples
+  }
+  const once = await readAt(400)
+  expect(once).toBeGreaterThan(0)
+  expect(await readAt(300, 310, 320, 350, 400)).toBe(once)
+})
+
+/** Prepends half an hour of copies of a recording's healthy start, because a rollup needs a complete baseline. */
+function withPrelude(recording: FaultRecording): FaultRecording {
+  const samples = recording.samples.map(({ atMs, samples }) => {
+    return { atMs, samples: samples.filter((one) => signalsOf(one).length > 0) }
+  })
+  const loopMs = 20_000
+  const firstMs = recording.truth.fromMs + 5_000
+  const loop = samples.filter(({ atMs }) => atMs >= firstMs && atMs < firstMs + loopMs)
+  const prelude = Array.from({ length: 90 }, (_, index) => (90 - index) * loopMs).flatMap((earlierMs) =>
+    loop.map((scrape) => ({ ...scrape, atMs: scrape.atMs - earlierMs })),
+  )
+  return { ...recording, changes: [], samples: [...prelude, ...samples.filter(({ atMs }) => atMs >= firstMs)] }
+}
+
+const recordings = shortOrLong(
+  () => ['watcher-leak-1', 'mass-lease-expiry-1'].flatMap((name) => faultRecordings(name)),
+  faultRecordings,
+)()
+
+it.each(recordings.map((one) => [`${one.truth.scenario}-${one.truth.seed}`, one] as const))(
+  'gives the same results with and without rollups for %s',
+  async (_, recording) => {
+    const { fromMs, toMs } = recording.truth
+    const cluster = await replayFault(db.writer, withPrelude(recording))
+    await rollUp(cluster, fromMs - hourMs, toMs)
+    const screened = await openPage(cluster, fromMs, toMs)
+    expect(screened.read.rollups).toBeGreaterThan(0)
+    expect(screened.results).toEqual((await openPage(cluster, fromMs, toMs, { hasRollups: false })).results)
+  },
+  60_000,
+)
