@@ -177,6 +177,10 @@ securityContext:
 # See docs/reference/environment.md for the variables.
 env: []
 envFrom: []
+# For example, to read rules and Argo CD's health checks from the ConfigMap `checks`:
+#   extraVolumes: [{ name: checks, configMap: { name: checks } }]
+#   extraVolumeMounts: [{ name: checks, mountPath: /checks }]
+#   config: { alerts: { ruleFiles: [/checks/rules.yaml] }, argoHealthChecks: /checks/argocd-cm.yaml }
 extraVolumes: []
 extraVolumeMounts: []
 podAnnotations: {}

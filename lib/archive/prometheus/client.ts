@@ -33,6 +33,7 @@ const success = z.object({
     ),
   }),
   warnings: z.array(z.string()).nullish(),
+  isPartial: z.boolean().nullish(),
 })
 const failure = z.object({ error: z.string() })
 
@@ -80,6 +81,8 @@ export function queryClient(settings: PrometheusSettings, signal: AbortSignal): 
     // leave a permanent gap in the metrics.
     const [warning] = parsed.warnings ?? []
     if (warning !== undefined) throw failed(`returned a partial result: ${quote(warning)}`)
+    // A VictoriaMetrics cluster sets this field instead.
+    if (parsed.isPartial) throw failed('returned a partial result, because a storage node is unavailable')
     return parsed.data.result.map(({ metric, values, value }) => ({
       labels: metric,
       samples: (values ?? [value])

@@ -150,6 +150,16 @@ it('allows connections to the port of Prometheus', async () => {
   expect(find<V1NetworkPolicy>(manifests, 'NetworkPolicy').spec?.egress?.[0]?.ports).toContainEqual({ port: 9009 })
 })
 
+it('allows connections to the endpoints and metrics URLs of every cluster', async () => {
+  const manifests = await renderChart({
+    cluster: { ...etcd, settings: { metricsUrls: ['https://[fd00::1]:9979/metrics'] } },
+    config: { clusters: [{ name: 'other', endpoints: 'http://a:4001,http://b:4002' }] },
+  })
+  expect(find<V1NetworkPolicy>(manifests, 'NetworkPolicy').spec?.egress?.[0]?.ports).toEqual(
+    expect.arrayContaining([{ port: 9979 }, { port: 4001 }, { port: 4002 }]),
+  )
+})
+
 it('renders an empty cluster list if the source is none and config.clusters is empty', async () => {
   expect(parse(await configTextOf({ cluster: { source: 'none' }, config: { clusters: [] } })).clusters).toEqual([])
 })

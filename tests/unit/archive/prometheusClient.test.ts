@@ -69,6 +69,7 @@ describe('the Prometheus client', () => {
     [302, '', 'Redirects are not followed'],
     [200, '<html>Sign in</html>', 'did not return a query result'],
     [200, JSON.stringify({ data: { result: [] }, warnings: ['no store'] }), 'partial result: no store'],
+    [200, JSON.stringify({ data: { result: [] }, isPartial: true }), 'partial result, because a storage node'],
     [200, Buffer.alloc(33 * 2 ** 20), 'more than 32 MiB'],
   ])('explains bad response %# without quoting the token', async (status, body, expected) => {
     reply = { status, body }

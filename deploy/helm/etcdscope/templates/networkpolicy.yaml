@@ -6,6 +6,8 @@
 {{- $urls := concat (list .Values.proxy.httpsProxy .Values.proxy.httpProxy) .Values.cluster.etcd.endpoints }}
 {{- range append (.Values.config.clusters | default list) .Values.cluster.settings }}
   {{- $urls = append $urls (dig "prometheus" "url" "" .) }}
+  {{- /* Each of these settings is a list or a comma-separated string. */}}
+  {{- $urls = concat $urls (regexSplit "[\", ]+" (toJson (list .endpoints .metricsUrls)) -1) }}
 {{- end }}
 {{- range $urls }}
   {{- with regexFind ":[0-9]+(/|$)" . }}
