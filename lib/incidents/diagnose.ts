@@ -1,4 +1,5 @@
 import type { Incident, IncidentCause } from '../contract'
+import { timeOf } from '../core/time/instant'
 import { contains, lengthOf, overlaps, widened } from '../core/time/timeSpan'
 import type { ClusterRef, StoreReader } from '../store/store'
 import type { Analysis } from './analyze'
@@ -8,6 +9,7 @@ import type { IncidentGroup } from './groupIncidents'
 import type { Symptom } from './symptoms'
 import { withWriter } from './withWriter'
 
+const precedingMs = 5 * 60_000
 const maxCauses = 5
 const maxObservations = 12
 /** A weaker finding is not worth mentioning. */
@@ -44,6 +46,10 @@ function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {
     impact,
     causes: ranked,
     observations,
+    precededBy: analysis.operations
+      .filter(({ fromMs }) => fromMs < incident.fromMs && fromMs >= incident.fromMs - precedingMs)
+      .sort((a, b) => a.fromMs - b.fromMs)
+      .map(({ fromMs, kind, summary }) => ({ at: timeOf(fromMs), kind, summary })),
     leaderChanges: analysis.leaderChanges
       .filter(({ atMs }) => contains(widened(incident, 5_000), atMs))
       .sort((a, b) => a.atMs - b.atMs)
@@ -77,7 +83,17 @@ function causeOf({
   nextStep,
 }: DetectorFinding): IncidentCause {
   const names = { members: [...members], prefix: prefix ?? null, client: client ?? null }
-  return { kind: detector.kind, title, score, ...names, summary, evidence: [...evidence], nextStep }
+  return {
+    kind: detector.kind,
+    title,
+    score,
+    confidence: 'possible',
+    check: null,
+    ...names,
+    summary,
+    evidence: [...evidence],
+    nextStep,
+  }
 }
 
 function unknownCause(members: readonly string[], observations: readonly string[]): IncidentCause {
@@ -86,6 +102,8 @@ function unknownCause(members: readonly string[], observations: readonly string[
     title:
       members.length === 0 ? 'Problem with an unknown cause' : `Problem on ${listText(members)} with an unknown cause`,
     score: 0,
+    confidence: 'possible',
+    check: null,
     members: [],
     prefix: null,
     client: null,

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { time } from '../api/common'
-import { leaderChange } from './member'
+import { causeConfidence, leaderChange } from './member'
 
 export const causeKinds = [
   'slow-disk',
@@ -50,6 +50,7 @@ const incidentCause = z.object({
   kind: z.enum(causeKinds),
   title: z.string().describe('A short name of the cause, such as "Slow disk on m2".'),
   score: z.number().min(0).max(1).describe('The strength of the evidence. It is not a probability.'),
+  ...causeConfidence,
   members: memberNames.describe('Names of the members where the cause is. For a link, both of its ends.'),
   prefix: z.string().nullable().describe('The key prefix involved, if it is known.'),
   client: z.string().nullable().describe('The address or user of the client involved, if it is known.'),
@@ -59,6 +60,14 @@ const incidentCause = z.object({
 })
 export type IncidentCause = z.infer<typeof incidentCause>
 
+const operationKinds = ['compaction', 'defragmentation', 'restart', 'snapshot', 'lease-expiry'] as const
+
+const precedingChange = z.object({
+  at: time,
+  kind: z.enum([...operationKinds, 'membership', 'leader-change', 'version', 'setting']),
+  summary: z.string(),
+})
+
 export const incident = z.object({
   id: z.string().describe('Stays the same while the incident develops, and keeps identifying it afterwards.'),
   from: time,
@@ -66,7 +75,7 @@ export const incident = z.object({
   severity: z
     .enum(['info', 'warning', 'critical'])
     .describe('The highest severity so far. An incident with severity info sends no notification.'),
-  title: z.string().describe('The title of the first cause.'),
+  title: z.string().describe('The title of the first cause. It is worded as a suspicion unless that is confirmed.'),
   impact: z.object({
     level: z.enum(['unavailable', 'degraded', 'none', 'unknown']),
     members: memberNames.describe('Names of the members whose clients were affected.'),
@@ -74,12 +83,13 @@ export const incident = z.object({
   }),
   causes: z.array(incidentCause).describe('Most likely first. With weak evidence, the first kind is "unknown".'),
   observations: z.array(z.string()).describe('What was unusual, including effects of the cause.'),
+  precededBy: z.array(precedingChange).describe('What changed in the cluster just before. Oldest first.'),
   leaderChanges: z.array(leaderChange.omit({ causes: true })).describe('Oldest first.'),
 })
 export type Incident = z.infer<typeof incident>
 
 export const operation = z.object({
-  kind: z.enum(['compaction', 'defragmentation', 'restart', 'snapshot', 'lease-expiry']),
+  kind: z.enum(operationKinds),
   members: memberNames,
   from: time,
   to: time.describe('Times are accurate to one scrape interval.'),

@@ -81,6 +81,13 @@ export const memberState = z.object({
 })
 export type MemberState = z.infer<typeof memberState>
 
+export const causeConfidence = {
+  confidence: z
+    .enum(['confirmed', 'possible'])
+    .describe('`confirmed` only if the evidence rules out the other causes that have the same symptoms.'),
+  check: z.string().nullable().describe('What would decide between a possible cause and its alternatives.'),
+}
+
 export const leaderChange = z.object({
   at: time.describe('When the new leader was first seen.'),
   term: int64.describe('The new Raft term. 0 if the change is imported, because no metric reports the term.'),
@@ -110,7 +117,7 @@ export const leaderChange = z.object({
     .describe('Number of terms that elapsed. Greater than 1 if several elections happened between two polls.'),
   revision: int64.nullable(),
   causes: z
-    .array(z.object({ kind: z.string(), score: z.number().min(0).max(1), evidence: z.string() }))
+    .array(z.object({ kind: z.string(), score: z.number().min(0).max(1), evidence: z.string(), ...causeConfidence }))
     .describe('Likely causes, most likely first. Without evidence, the kind is "unknown" and the score is 0.'),
 })
 export type LeaderChange = z.infer<typeof leaderChange>

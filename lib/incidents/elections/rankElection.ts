@@ -25,6 +25,7 @@ const namesOf: Partial<Record<CauseKind, string>> = {
 
 /** Causes with a lower score are dropped as noise. */
 const minScore = 0.2
+const possible = { confidence: 'possible', check: null } as const
 const maxCauses = 8
 /** A cause with this score explains the change. Weak findings are then dropped as likely effects or coincidence. */
 const conclusiveScore = 0.9
@@ -53,8 +54,8 @@ export function rankElection(election: Election): ElectionCause[] {
     .sort((a, b) => b.score - a.score)
     .filter(({ kind }, index, all) => all.findIndex((one) => one.kind === kind) === index)
     .slice(0, maxCauses)
-    .map((cause) => ({ ...cause, score: Math.round(cause.score * 100) / 100 }))
-  return causes.length > 0 ? causes : [{ kind: 'unknown', score: 0, evidence: noEvidenceText(election) }]
+    .map((cause) => ({ ...cause, ...possible, score: Math.round(cause.score * 100) / 100 }))
+  return causes.length > 0 ? causes : [{ kind: 'unknown', score: 0, ...possible, evidence: noEvidenceText(election) }]
 }
 
 function noEvidenceText({ hasMetrics, change }: Election): string {
