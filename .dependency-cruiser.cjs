@@ -32,7 +32,10 @@ const may = {
   ],
   access: ['core', 'config', 'contract', 'store'],
   incidents: ['core', 'contract', 'store', 'format', 'logs'],
+  explain: ['core', 'contract', 'kubernetes', 'store', 'workloads', 'format'],
   query: [
+    'explain',
+    'workloads',
     'incidents',
     'core',
     'config',
@@ -62,6 +65,7 @@ const may = {
     'logs',
   ],
   alerts: [
+    'explain',
     'incidents',
     'promql',
     'core',

@@ -6,7 +6,14 @@ import { change } from '../history/change'
 
 const epoch = z.coerce.number().int().min(1).optional()
 
-export const explainQuery = z.object({ key: z.string().min(1).max(2000), at: atParam.default('now'), epoch })
+export const explainQuery = z.object({
+  key: z.string().min(1).max(2000),
+  at: atParam.default('now'),
+  since: atParam
+    .optional()
+    .describe('When the failure began. Ranks the changes around that time, even if the object looks healthy.'),
+  epoch,
+})
 
 const subject = {
   key: z.string(),
@@ -31,6 +38,13 @@ export const explanationStep = z.object({
 })
 export type ExplanationStep = z.infer<typeof explanationStep>
 
+/** A change that may have caused a symptom. Nothing proves that it did. */
+export const suspect = explanationStep.extend({
+  reasonsFor: z.array(z.string()),
+  reasonsAgainst: z.array(z.string()),
+})
+export type Suspect = z.infer<typeof suspect>
+
 export const explainResponse = z.object({
   ...subject,
   epoch: z.number().int(),
@@ -48,7 +62,8 @@ export const explainResponse = z.object({
     .nullable(),
   causes: z
     .array(explanationStep)
-    .describe('The chain from the root cause to the symptom, root cause first. Empty if no cause was found.'),
+    .describe('The chain from the root cause to the symptom, root cause first. Empty unless the cause is proven.'),
+  suspects: z.array(suspect).describe('Changes that are possibly related, the most likely first.'),
   evidence: z
     .array(explanationStep)
     .describe('If no cause was found, the part of the chain that is known, in the same order.'),

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { atParam, time } from '../api/common'
-import { explanationStep } from './explanation'
+import { explanationStep, suspect } from './explanation'
 
 /** Schemas for the problems of a Kubernetes cluster, grouped by their cause. */
 
@@ -23,7 +23,8 @@ export const kubernetesProblem = z.object({
   symptoms: z.array(problemSymptom).describe('Everything that this cause affects. Workloads come last.'),
   causes: z
     .array(explanationStep)
-    .describe('The chain that leads to the first symptom, root cause first. Empty if no cause was found.'),
+    .describe('The chain that leads to the first symptom, root cause first. Empty unless the cause is proven.'),
+  suspects: z.array(suspect).describe('If no cause is proven, the possibly related changes, the most likely first.'),
 })
 export type KubernetesProblem = z.infer<typeof kubernetesProblem>
 

@@ -37,7 +37,7 @@ export function toolOf(agent: string): string {
 
 /** Returns a function that looks up who made each of the given changes, according to the audit log. */
 export async function authorsOf(
-  scope: Scope,
+  scope: Pick<Scope, 'reader'>,
   cluster: ClusterRef,
   rows: readonly Pick<ChangeRow, 'epoch' | 'revision'>[],
 ) {

@@ -1,5 +1,6 @@
 import type { InputOf, ReleaseRevision, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
+import { releasePrefix } from '../../explain/rules/release'
 import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
@@ -11,7 +12,7 @@ import { rolloutItems } from '../workloads/rolloutItems'
 import { rolloutsAsOf } from '../workloads/rolloutSpans'
 import { changedMetadata } from './changedMetadata'
 import { namedObjectAt } from './namedObject'
-import { releasePrefix, releaseRevisions } from './releases'
+import { releaseRevisions } from './releases'
 import { syncSourceOf } from './syncs'
 
 /** Reports what one Helm operation changed in the cluster, and how its workloads rolled out. */

@@ -1,5 +1,6 @@
 import type { InputOf, ReleaseRevision, ResponseOf } from '../../contract'
 import { timeOf } from '../../core/time/instant'
+import { releasePrefix } from '../../explain/rules/release'
 import { readFingerprint } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
@@ -7,7 +8,6 @@ import { clusterOf, type Scope } from '../common/scope'
 
 /** Helm keeps a Secret per release revision. Its payload is never stored, so releases come from names and labels. */
 
-export const releasePrefix = 'sh.helm.release.v1.'
 const maxWrites = 5_000
 
 export async function releases(scope: Scope, input: InputOf<'releases'>): Promise<ResponseOf<'releases'>> {

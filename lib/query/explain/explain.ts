@@ -3,6 +3,15 @@ import { AppError } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
 import { bytesOfText } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
+import { type CausalStep, type Chain, chainTo, noCause, type ObjectFinding, rootOf } from '../../explain/chain'
+import { diagnose } from '../../explain/diagnose'
+import { type ExplainPoint, ObjectHistory } from '../../explain/objectHistory'
+import { traceChange } from '../../explain/origin'
+import { deniedRequestCause } from '../../explain/rules/permissions'
+import { releaseOf } from '../../explain/rules/release'
+import { backendFinding } from '../../explain/rules/service'
+import { podsFinding } from '../../explain/rules/workload'
+import { isReverted } from '../../explain/suspects'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
 import { textIn } from '../../kubernetes/dependencies/paths'
 import type { AuditRequest } from '../../store'
@@ -12,15 +21,6 @@ import { changeItem } from '../common/changeItem'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { clusterOf, type Scope } from '../common/scope'
 import { resolveTimedPoint } from '../workloads/span'
-import { type CausalStep, type Chain, chainTo, noCause, type ObjectFinding, rootOf } from './chain'
-import { diagnose } from './diagnose'
-import { type ExplainPoint, ObjectHistory } from './objectHistory'
-import { traceChange } from './origin'
-import { deniedRequestCause } from './rules/permissions'
-import { releaseOf } from './rules/release'
-import { backendFinding } from './rules/service'
-import { podsFinding } from './rules/workload'
-import { isReverted } from './suspects'
 
 /** Explains an object's problem or deletion. README.md in this directory describes the method. */
 
@@ -111,7 +111,10 @@ export async function symptomOf(history: ObjectHistory, { subject, reason, summa
   return { reason, summary: sentence, revision: String(since), since: await timeAt(history, since) }
 }
 
-async function stepsOf(history: ObjectHistory, chain: Chain): Promise<Pick<Explanation, 'causes' | 'evidence'>> {
+async function stepsOf(
+  history: ObjectHistory,
+  chain: Chain,
+): Promise<Pick<Explanation, 'causes' | 'evidence' | 'suspects'>> {
   const isDeletionOf = async (step: CausalStep, earlier: CausalStep | undefined) =>
     earlier?.key === step.key && earlier.state === undefined && (await history.at(step.key, step.revision)) === null
   const distinct: CausalStep[] = []
@@ -123,7 +126,7 @@ async function stepsOf(history: ObjectHistory, chain: Chain): Promise<Pick<Expla
     if (!isRepeated && !(await isDeletionOf(step, distinct.at(-1)))) distinct.push(step)
   }
   const steps = await Promise.all(distinct.map((step) => stepItem(history, step)))
-  return chain.isRooted ? { causes: steps, evidence: [] } : { causes: [], evidence: steps }
+  return chain.isRooted ? { causes: steps, evidence: [], suspects: [] } : { causes: [], evidence: steps, suspects: [] }
 }
 
 async function stepItem(history: ObjectHistory, { key, revision, state }: CausalStep): Promise<ExplanationStep> {

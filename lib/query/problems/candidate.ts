@@ -13,7 +13,7 @@ export interface Search {
   readonly tails: ChangeTails
 }
 
-export interface SymptomFinding extends Pick<Explanation, 'causes' | 'evidence'> {
+export interface SymptomFinding extends Pick<Explanation, 'causes' | 'evidence' | 'suspects'> {
   readonly symptom: ProblemSymptom
 }
 
@@ -49,7 +49,12 @@ export function objectCandidate(
     id: key,
     marker,
     async examine() {
-      const { state, symptom, kind, namespace, name, causes, evidence } = await explainAt(scope, cluster, point, key)
+      const { state, symptom, kind, namespace, name, causes, evidence, suspects } = await explainAt(
+        scope,
+        cluster,
+        point,
+        key,
+      )
       if (state !== 'problem' || symptom === null) return null
       const type = typesByReason[symptom.reason] ?? otherType
       const { since } = symptom
@@ -58,7 +63,7 @@ export function objectCandidate(
       const summary = `${symptom.summary}${where}`
       return type === undefined
         ? null
-        : { symptom: { type, key, kind, namespace, name, summary, since }, causes, evidence }
+        : { symptom: { type, key, kind, namespace, name, summary, since }, causes, evidence, suspects }
     },
   }
 }

@@ -35,7 +35,7 @@ export const clientCandidates: CandidateSource = async ({ scope, cluster, point 
       const subject = { key: null, kind: 'User', namespace: namespace || null, name }
       // The first denial may be older than `windowMs`, so the problem is dated from the last change that caused it.
       const since = causes.at(-1)?.at ?? timeOf(newest.atMs)
-      return { symptom: { type: 'client', ...subject, summary, since } as const, causes, evidence }
+      return { symptom: { type: 'client', ...subject, summary, since } as const, causes, evidence, suspects: [] }
     }
     return [{ id, marker: '', examine }]
   })

@@ -8,13 +8,13 @@ export function groupByCause(findings: readonly SymptomFinding[], epoch: number)
   const problems = new Map<string, KubernetesProblem>()
   const seen = new Set<string>()
   for (const finding of findings.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-    const { symptom, causes } = finding
+    const { symptom, causes, suspects } = finding
     const id = idOf(finding, epoch)
     // A client can be denied several kinds of request, but is listed once.
     const identity = JSON.stringify([symptom.type, symptom.kind, symptom.namespace, symptom.name])
     if (seen.has(identity)) continue
     seen.add(identity)
-    const problem = problems.get(id) ?? { id, since: symptom.since, symptoms: [], causes }
+    const problem = problems.get(id) ?? { id, since: symptom.since, symptoms: [], causes, suspects }
     problems.set(id, problem)
     problem.symptoms.push(symptom)
     if (symptom.since < problem.since) problem.since = symptom.since

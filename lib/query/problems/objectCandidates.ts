@@ -1,5 +1,6 @@
+import { releasePrefix } from '../../explain/rules/release'
 import type { TrackedRow } from '../../store/interfaces/workloads'
-import { releasePrefix, releaseStatusOf } from '../delivery/releases'
+import { releaseStatusOf } from '../delivery/releases'
 import { type CandidateSource, objectCandidate } from './candidate'
 import type { Tail } from './changeTails'
 

@@ -44,7 +44,7 @@ export const runawayCandidates: CandidateSource = async ({ tails, point }) => {
       summary: `${rows.length} ${resource} named ${subject} were created${writer} in ${windowMinutes} minutes`,
       since: timeOf(oldest.atMs),
     }
-    return [{ id, marker: '', examine: async () => ({ symptom, causes: [], evidence: [] }) }]
+    return [{ id, marker: '', examine: async () => ({ symptom, causes: [], evidence: [], suspects: [] }) }]
   })
 }
 

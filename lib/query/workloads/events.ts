@@ -7,7 +7,7 @@ import { integerAt, objectAt, textAt } from '../../kubernetes/decode/fields'
 import { timeAt } from '../../kubernetes/decode/identity'
 import type { ObjectRow, StoredKeyName } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
-import type { Descendants } from './descendants'
+import type { Descendants } from '../../workloads/descendants'
 import type { EpochSpan, SpanSource } from './span'
 
 /** Finds the Kubernetes Events about a workload and the objects that it owns, including expired Events. */

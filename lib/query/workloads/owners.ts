@@ -2,7 +2,7 @@ import type { OwnedObject } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { controllerOf, metadataOf, timeAt } from '../../kubernetes/decode/identity'
 import type { StoredKeyName } from '../../store/interfaces/workloads'
-import { textOfKey } from './descendants'
+import { textOfKey } from '../../workloads/descendants'
 import type { ObjectCache } from './objectCache'
 import type { SpanSource } from './span'
 

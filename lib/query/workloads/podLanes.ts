@@ -4,7 +4,7 @@ import { timeOf, timeOrNull } from '../../core/time/instant'
 import { decodeStored } from '../../kubernetes/decode/decodedObjectCache'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import type { OwnedRow, PodStepRow } from '../../store/interfaces/workloads'
-import { type Descendants, endedBy, textOfKey } from './descendants'
+import { type Descendants, endedBy, textOfKey } from '../../workloads/descendants'
 import { kindNameOf } from './insightItems'
 import type { SpanSource } from './span'
 

@@ -1,8 +1,8 @@
 import { prefixRange } from '../../core/text/keyBytes'
+import type { ExplainPoint } from '../../explain/objectHistory'
 import type { StoredInsight, TrackedRow } from '../../store/interfaces/workloads'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
-import type { ExplainPoint } from '../explain/objectHistory'
 import { eventOf, prefixOf } from './events'
 
 /**

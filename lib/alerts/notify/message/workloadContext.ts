@@ -1,7 +1,7 @@
+import { keyTextOf } from '../../../explain/objectHistory'
 import { chainText } from '../../../format/explanation'
 import { clusterOf, type Scope } from '../../../query/common/scope'
 import { explainAt } from '../../../query/explain/explain'
-import { keyTextOf } from '../../../query/explain/objectHistory'
 import { resolveTimedPoint } from '../../../query/workloads/span'
 import type { NotifiedAlert } from '../notification'
 

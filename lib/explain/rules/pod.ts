@@ -1,0 +1,158 @@
+import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { conditionsOf } from '../../kubernetes/decode/fields'
+import {
+  conditionIn,
+  isGone,
+  isSame,
+  isTerminating,
+  objectsIn,
+  textIn,
+  textsIn,
+} from '../../kubernetes/dependencies/paths'
+import { podSpecOf } from '../../kubernetes/dependencies/podSpec'
+import { podStateOf } from '../../kubernetes/kinds/podState'
+import { type Chain, type ObjectFinding, problem } from '../chain'
+import { originOf } from '../follow'
+import { lastBreakOf, onsetOf } from '../lastBreak'
+import type { ObjectHistory } from '../objectHistory'
+import { templateSourceOf } from '../ownership'
+import type { ObjectVersion } from '../version'
+import { isNodeDown, nodeFailureCause } from './nodeState'
+import { unmetReference } from './references'
+import { imageCause, programCause } from './runtime'
+import { schedulingCause } from './scheduling'
+
+/** Reads the symptom of a Pod from its status, and selects the rule that explains it. */
+
+/** The kubelet resets its restart back-off after a container has run this long. */
+const crashLoopMs = 600_000
+
+const stateIn = (pod: JsonObject) => podStateOf(pod, conditionsOf(pod) ?? [])
+const statusesOf = (pod: JsonObject) => [
+  ...objectsIn(pod, 'status.initContainerStatuses'),
+  ...objectsIn(pod, 'status.containerStatuses'),
+]
+const isFine = (pod: JsonObject) => ['ready', 'succeeded'].includes(stateIn(pod).phase)
+
+export async function podFinding(
+  history: ObjectHistory,
+  pod: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
+  const { object } = pod
+  const { phase, reason, problem: found } = stateIn(object)
+  if (phase === 'succeeded') return null
+  const own = isFine(object) || isTerminating(object) ? null : await ownFinding(history, pod, at)
+  const nodeName = textIn(object, 'spec.nodeName')
+  const node = nodeName === '' ? null : await history.get('nodes', null, nodeName, at)
+  if (node !== null && reason === 'Evicted') {
+    const since = await onsetOf(history, pod, (one) => stateIn(one).reason === 'Evicted')
+    const cause = async () => nodeFailureCause(history, await history.at(node.key, since.revision))
+    return problem(pod, since.revision, 'Evicted', `was evicted: ${found?.detail}`, cause)
+  }
+  if (node === null || !isNodeDown(node.object)) return own
+  // If the Pod's problem began before the Node failed, report that problem instead.
+  const down = await onsetOf(history, node, isNodeDown)
+  if (own?.state === 'problem' && own.since < down.revision) return own
+  const summary = `is on Node ${node.name}, which is not ready`
+  return problem(pod, down.revision, 'NodeNotReady', summary, () => nodeFailureCause(history, node))
+}
+
+async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint): Promise<ObjectFinding> {
+  const { object } = pod
+  const { phase, reason, problem: found } = stateIn(object)
+  const detail = found?.detail ?? ''
+  const onset = (isInState: (object: JsonObject) => boolean) => onsetOf(history, pod, isInState)
+  const templateField = async (field: string): Promise<Chain> => {
+    const isSet = (one: JsonObject | null) => isSame(podSpecOf(one)[field], podSpecOf(object)[field])
+    return originOf(history, await lastBreakOf(history, await templateSourceOf(history, pod), at, isSet))
+  }
+
+  if (found?.kind === 'PodsImage') {
+    const since = await onset((one) => stateIn(one).problem?.kind === 'PodsImage')
+    const failing = statusesOf(object).find((one) => textIn(one, 'state.waiting.reason') === reason)
+    const message = [since.object, object]
+      .flatMap(statusesOf)
+      .map((one) => textIn(one, 'state.waiting.message'))
+      .join(' ')
+    const cause = () => imageCause(history, since, textIn(failing, 'name'), message)
+    return problem(pod, since.revision, 'PodsImage', `cannot pull image ${detail} (${reason})`, cause)
+  }
+  if (found?.kind === 'PodsGated') {
+    const since = await onset((one) => stateIn(one).problem?.kind === 'PodsGated')
+    return problem(pod, since.revision, 'PodsGated', `waits for scheduling gates: ${detail}`, () =>
+      templateField('schedulingGates'),
+    )
+  }
+  const unmet =
+    phase === 'pending' || (phase === 'waiting' && found?.kind !== 'PodsCrashing')
+      ? await unmetReference(history, pod, at)
+      : null
+  const unscheduled = conditionIn(object, 'PodScheduled', 'False')
+  if (unscheduled !== undefined) {
+    const since = await onset((one) => conditionIn(one, 'PodScheduled', 'False') !== undefined)
+    const message = textIn(conditionIn(since.object, 'PodScheduled', 'False'), 'message')
+    const claim = /persistentvolumeclaim/i.test(message) ? await unmetReference(history, pod, since.revision) : null
+    // The text after "preemption:" repeats the Node counts.
+    const summary = `cannot be scheduled: ${textIn(unscheduled, 'message').replace(/ (no new claims|preemption:).*/, '')}`
+    return problem(
+      pod,
+      since.revision,
+      'PodsUnschedulable',
+      summary,
+      claim?.cause ?? (() => schedulingCause(history, since, message)),
+    )
+  }
+
+  const since = await onset((one) => !isFine(one))
+  if (unmet !== null) {
+    const first = await unmetReference(history, pod, since.revision)
+    return problem(
+      pod,
+      first === null ? pod.revision : since.revision,
+      'PodsNotStarted',
+      `cannot start: ${unmet.summary}`,
+      (first ?? unmet).cause,
+    )
+  }
+  const uid = textIn(object, 'metadata.uid')
+  const warnings = (await history.events(pod, at))
+    .filter((event) => event.object.type === 'Warning' && event.object.reason !== 'FailedScheduling')
+    .filter((event) => (textIn(event.object, 'involvedObject.uid') || uid) === uid && event.revision > since.revision)
+    .map((event) => textIn(event.object, 'message'))
+  const isLate = found !== null && (found.fromMs ?? 0) <= history.now.atMs
+  const state = isLate || warnings.length > 0 ? 'problem' : 'progressing'
+  if (phase === 'pending' || phase === 'unknown') {
+    const scheduler = textIn(object, 'spec.schedulerName')
+    if (textIn(object, 'spec.nodeName') === '' && scheduler !== '' && scheduler !== 'default-scheduler')
+      return problem(pod, since.revision, 'PodsUnschedulable', `is not handled by scheduler ${scheduler}`, () =>
+        templateField('schedulerName'),
+      )
+    const loss = async () => {
+      const key = history.keyOf('nodes', null, textIn(object, 'spec.nodeName'))
+      return originOf(history, await lastBreakOf(history, { key }, since.revision, isGone))
+    }
+    const summary = warnings[0] === undefined ? 'has not started' : `has not started: ${warnings[0]}`
+    return { ...problem(pod, since.revision, 'PodsNotStarted', summary, loss), state }
+  }
+
+  const statuses = { statuses: statusesOf(object) }
+  const reports = ['state.waiting', 'state.terminated', 'lastState.terminated'].flatMap((part) =>
+    ['reason', 'message'].flatMap((field) => textsIn(statuses, `statuses.${part}.${field}`)),
+  )
+  // A crashing container can be ready for a moment between its restarts, which does not end the failure.
+  const isFailing = (one: JsonObject) => {
+    const startedMs = Date.parse(textIn({ statuses: statusesOf(one) }, 'statuses.state.running.startedAt'))
+    const isBetweenCrashes = stateIn(one).restarts > 0 && pod.atMs - startedMs < crashLoopMs
+    return stateIn(one).phase !== 'pending' && (!isFine(one) || isBetweenCrashes)
+  }
+  const failed = await onset(isFailing)
+  const cause = () => programCause(history, failed, [...reports, ...warnings].join(' '))
+  const summary =
+    found?.kind === 'PodsCrashing'
+      ? `is crashing: ${detail}`
+      : phase === 'failed'
+        ? `has failed: ${[reason, detail].filter(Boolean).join(', ')}`
+        : `is not ready: ${warnings[0] ?? detail.replace(/^not ready: /, 'container ')}`
+  return { ...problem(pod, failed.revision, found?.kind ?? 'PodsNotReady', summary, cause), state }
+}

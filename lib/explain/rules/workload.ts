@@ -1,0 +1,243 @@
+import { needsAttention } from '../../core/cluster/healthRule'
+import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
+import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { controllerOf } from '../../kubernetes/decode/identity'
+import { conditionIn, isTerminating, numberIn, objectIn, objectsIn, textIn } from '../../kubernetes/dependencies/paths'
+import { podSpecOf, serviceAccountOf } from '../../kubernetes/dependencies/podSpec'
+import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem } from '../chain'
+import { originOf } from '../follow'
+import { lastBreakOf, onsetOf, readObjectChange, specOf } from '../lastBreak'
+import type { ObjectHistory } from '../objectHistory'
+import { healthStepsOf, livePodsOf, type PodLifetime, podsOf, workloadOf } from '../ownership'
+import { soleCause, suspectsIn } from '../suspects'
+import type { ObjectVersion } from '../version'
+import { admissionCause, obstacleIn } from './admission'
+import { belowMinimumFinding } from './autoscaler'
+import { controllerOutageCause } from './controller'
+import { runawayFinding } from './mutation'
+import { isNodeDown } from './nodeState'
+import { denialFinding } from './permissions'
+import { podFinding } from './pod'
+import { lostPodCause } from './podRemoval'
+import { noNodesFinding } from './scheduling'
+import { detachedFinding } from './service'
+import { terminatingFinding } from './terminating'
+
+/** Finds a workload's symptom. If there are several, explains the earliest, as later ones cannot have caused it. */
+
+const maxExaminedPods = 12
+/** An Event older than this is stale, because controllers retry a rejected creation at least every 17 minutes. */
+const freshEventMs = 3_600_000
+
+export async function workloadFinding(
+  history: ObjectHistory,
+  workload: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
+  const account = serviceAccountOf(podSpecOf(workload.object))
+  const own =
+    (await runawayFinding(history, workload, at)) ??
+    (await suspension(history, workload, at)) ??
+    (await (workload.resource === 'cronjobs' ? lastJobFinding : podsFinding)(history, workload, at))
+  if (own?.state === 'problem') return own
+  // These problems do not show in the workload's status.
+  return (
+    (await detachedFinding(history, workload, at)) ??
+    (await belowMinimumFinding(history, workload, at)) ??
+    (await noNodesFinding(history, workload, at)) ??
+    (account === 'default' ? null : await denialFinding(history, workload, account, at)) ??
+    own
+  )
+}
+
+const isHeld = ({ object }: ObjectVersion) => isTerminating(object) && textIn(object, 'metadata.finalizers') !== ''
+
+async function suspension(history: ObjectHistory, workload: ObjectVersion, at: bigint): Promise<ObjectFinding | null> {
+  const field = ['suspend', 'paused'].find((name) => objectIn(workload.object, 'spec')[name] === true)
+  if (field === undefined || conditionIn(workload.object, 'Complete', 'True')) return null
+  const failure = await podsFinding(history, workload, at)
+  if (failure?.state === 'problem') return failure
+  const isSet = (object: JsonObject | null) => objectIn(object, 'spec')[field] === true
+  const change = await lastBreakOf(history, specOf(workload), at, isSet)
+  const summary = field === 'paused' ? 'is paused' : 'is suspended'
+  return problem(workload, change?.revision ?? workload.revision, 'Suspended', summary, () => originOf(history, change))
+}
+
+async function lastJobFinding(
+  history: ObjectHistory,
+  cronJob: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
+  const keyRange = prefixRange(history.keyOf('jobs', cronJob.namespace, `${cronJob.name}-`))
+  const rows = await history.changes({ keyRange, ops: ['create'], toRevision: at }, 10)
+  const created = (await Promise.all(rows.map((row) => readObjectChange(history, row)))).filter(
+    ({ after }) => after !== null && controllerOf(after.object)?.name === cronJob.name,
+  )
+  const rejection = await rejectionFinding(history, cronJob, at, created[0]?.revision ?? null)
+  if (rejection !== null) return rejection
+  // The newest Job may have only just started, so the one before it counts too.
+  for (const { key } of created.slice(0, 2)) {
+    const job = await history.at(key, at)
+    if (job === null || conditionIn(job.object, 'Complete', 'True')) break
+    const finding = await podsFinding(history, job, at)
+    if (finding?.state === 'problem')
+      return problem(cronJob, finding.since, finding.reason, 'has a Job that fails', () => chainTo(finding))
+  }
+  return null
+}
+
+/** The problem that keeps a workload from having all of its Pods ready. */
+export async function podsFinding(
+  history: ObjectHistory,
+  workload: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
+  const isJob = workload.resource === 'jobs'
+  if (isJob && conditionIn(workload.object, 'Complete', 'True')) return null
+  const steps = await healthStepsOf(history, workload, at)
+  const step = steps.at(-1)
+  if (!isJob && step?.health === 'Healthy') return null
+  const pods = await livePodsOf(history, workload, at)
+  const hasFailed = isJob && conditionIn(workload.object, 'Failed', 'True') !== undefined
+  // A failed Pod of a running workload has already been replaced.
+  const ignored = ['ready', 'succeeded', ...(hasFailed ? [] : ['failed'])]
+  // A terminating Pod is a problem only for a StatefulSet, which cannot replace it until it is gone.
+  if (workload.resource !== 'statefulsets') ignored.push('terminating')
+  // Include Pods on failed Nodes in any phase. A failed Node reports nothing, so its Pods stay ready or terminating.
+  const stranded = step?.healthReason === 'NodeNotReady' ? await podsOnFailedNodes(history, pods, at) : []
+  const unready = pods
+    .filter((one) => stranded.includes(one) || !ignored.includes(one.steps.at(-1)?.phase ?? ''))
+    .map(({ key }) => key)
+  const versions = await Promise.all(unready.slice(0, maxExaminedPods).map((key) => history.at(key, at)))
+  const found = await Promise.all(
+    versions.map((pod) =>
+      pod === null || (!hasFailed && textIn(pod.object, 'status.phase') === 'Failed')
+        ? null
+        : (isHeld(pod) && workload.resource === 'statefulsets' ? terminatingFinding : podFinding)(history, pod, at),
+    ),
+  )
+  const template = await workloadOf(history, workload, at)
+  const wanted =
+    numberIn(workload.object, 'status.desiredNumberScheduled') ?? numberIn(workload.object, 'spec.replicas') ?? 1
+  const mayLackPods =
+    workload.resource === 'deployments' ||
+    (!hasFailed && pods.filter(({ steps }) => steps.at(-1)?.phase !== 'failed').length < wanted)
+  const lastPod = async () => (await podsOf(history, template, 0n, at)).at(-1)?.created ?? null
+  const rejection = mayLackPods ? await rejectionFinding(history, workload, at, await lastPod()) : null
+  const [first] = [rejection, ...found]
+    .filter((one) => one !== null)
+    .sort((a, b) => Number(a.state !== 'problem') - Number(b.state !== 'problem') || Number(a.since - b.since))
+  if (rejection !== null && first === rejection) return rejection
+
+  const settled = steps.findLastIndex(({ health }) => !needsAttention(health))
+  const since = steps[settled + 1]?.revision ?? workload.revision
+  const lostPod = (until: bigint) => lostPodCause(history, template, steps[settled]?.revision ?? 0n, until)
+  if (first?.state === 'problem') return { ...first, subject: workload, summary: `has a Pod that ${first.summary}` }
+  if (hasFailed) {
+    const failed = await onsetOf(history, workload, (object) => conditionIn(object, 'Failed', 'True') !== undefined)
+    return problem(
+      workload,
+      failed.revision,
+      'JobFailed',
+      `has failed: ${textIn(conditionIn(workload.object, 'Failed', 'True'), 'message')}`,
+    )
+  }
+  if (step === undefined || !needsAttention(step.health)) return null
+  const isStalled = step.health === 'Degraded'
+  // The message of a custom resource's health script is not in `steps`, so read it from the database.
+  const { scope, cluster, now } = history
+  const stored = workload.resource.includes('.')
+    ? await scope.reader.trackedStep(cluster, now.epoch, step.keyId, at)
+    : null
+  const detail =
+    stored?.insights.find(({ kind }) => kind === 'HealthCheck')?.detail ??
+    objectsIn(workload.object, 'status.conditions').find(({ reason }) => reason === step.healthReason)?.message
+  const summary = `is ${step.health.toLowerCase()}: ${typeof detail === 'string' && detail !== '' ? detail : step.healthReason}`
+  const cause = () =>
+    firstRooted(
+      () => lostPod(since),
+      async () => (first === undefined ? noCause : chainTo(first)),
+      async () => (workload.resource.includes('.') ? customCause(history, workload, since) : noCause),
+    )
+  const finding = problem(
+    workload,
+    first && first.since > since ? first.since : since,
+    step.healthReason ?? step.health,
+    summary,
+    cause,
+  )
+  return { ...finding, state: isStalled ? 'problem' : 'progressing' }
+}
+
+async function podsOnFailedNodes(
+  history: ObjectHistory,
+  pods: readonly PodLifetime[],
+  at: bigint,
+): Promise<PodLifetime[]> {
+  const nodes = await Promise.all(pods.map(({ node }) => (node === null ? null : history.get('nodes', null, node, at))))
+  return pods.filter((_pod, index) => isNodeDown(nodes[index]?.object ?? {}))
+}
+
+/** Explains an unhealthy custom resource: its controller is down, or the controller rejected a spec edit. */
+async function customCause(history: ObjectHistory, resource: ObjectVersion, since: bigint): Promise<Chain> {
+  const [written] = await history.changes(
+    { key: bytesOfText(resource.key), significances: ['status'], toRevision: since },
+    1,
+  )
+  return firstRooted(
+    async () => (written === undefined ? noCause : controllerOutageCause(history, written, since)),
+    async () => {
+      // Consider only spec edits between the previous status write and the one that reported the failure.
+      const [previous] = await history.changes(
+        { key: bytesOfText(resource.key), significances: ['status'], toRevision: since - 1n },
+        1,
+      )
+      const after = previous?.revision ?? since
+      return soleCause(history, await suspectsIn(history, resource.key, after, since, (object) => object?.spec))
+    },
+  )
+}
+
+const rejectionIn = (object: JsonObject): string => {
+  const stalled = conditionIn(object, 'Progressing', 'False')
+  return textIn(
+    conditionIn(object, 'ReplicaFailure', 'True') ?? (stalled?.reason === 'ReplicaSetCreateError' ? stalled : null),
+    'message',
+  )
+}
+
+/** Reports rejected creations. Deployments and ReplicaSets show them in a condition, other kinds only in an Event. */
+async function rejectionFinding(
+  history: ObjectHistory,
+  workload: ObjectVersion,
+  at: bigint,
+  lastCreated: bigint | null,
+): Promise<ObjectFinding | null> {
+  let message = rejectionIn(workload.object)
+  let onset: Pick<ObjectVersion, 'revision' | 'atMs'> | undefined
+  if (message !== '') {
+    const obstacle = obstacleIn(message)
+    onset = await onsetOf(
+      history,
+      workload,
+      (object) => rejectionIn(object) !== '' && obstacleIn(rejectionIn(object)) === obstacle,
+    )
+  } else if (workload.resource !== 'deployments') {
+    const events = (await history.events(workload, at)).filter(
+      ({ object, revision, atMs }) =>
+        object.reason === 'FailedCreate' && revision > (lastCreated ?? 0n) && atMs > history.now.atMs - freshEventMs,
+    )
+    message = textIn(events[0]?.object, 'message')
+    const first = events.findLast(({ object }) => obstacleIn(textIn(object, 'message')) === obstacleIn(message))
+    if (first !== undefined)
+      [onset] = await history.changes({ key: bytesOfText(first.key), fromRevision: lastCreated ?? 0n }, 1, 'asc')
+  }
+  if (onset === undefined) return null
+  const began = onset
+  const what = workload.resource === 'cronjobs' ? 'Jobs' : 'Pods'
+  return problem(workload, began.revision, 'PodsRefused', `cannot create ${what}: ${message}`, async () => {
+    const template = await workloadOf(history, workload, at)
+    const admitted = (await podsOf(history, template, 0n, began.revision)).at(-1)?.created ?? null
+    return admissionCause(history, { workload: template, message, onset: began, admitted })
+  })
+}
