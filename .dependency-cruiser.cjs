@@ -79,6 +79,7 @@ const may = {
     'live',
     'format',
   ],
+  api: ['contract', 'access', 'query', 'alerts'],
   simulation: ['core', 'etcd'],
   demo: [
     'core',
@@ -128,7 +129,7 @@ module.exports = {
       severity: 'error',
       comment: 'A route only parses, authorizes and calls a handler.',
       from: { path: '^app/.*route\\.ts$|^app/api/' },
-      to: { path: '^lib/', pathNot: '^lib/(core|contract|http|access|query|live|alerts)/' },
+      to: { path: '^lib/', pathNot: '^lib/(core|contract|http|access|query|live|alerts|api)/' },
     },
     {
       name: 'screens-know-only-the-contract',

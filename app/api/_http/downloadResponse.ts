@@ -34,7 +34,11 @@ function pieceStream(pieces: AsyncGenerator<string>): ReadableStream<Uint8Array>
 }
 
 export function downloadResponse({ fileName, mediaType, pieces }: Export): Response {
-  return new Response(pieceStream(pieces), {
+  return fileResponse(pieceStream(pieces), fileName, mediaType)
+}
+
+export function fileResponse(body: BodyInit, fileName: string, mediaType: string): Response {
+  return new Response(body, {
     headers: {
       'content-type': mediaType,
       'content-disposition': `attachment; filename="${fileName}"`,

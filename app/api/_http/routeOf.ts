@@ -1,13 +1,8 @@
 import type { z } from 'zod'
 import { type Caller, checkPermissions } from '@/lib/access'
-import {
-  type ApiEndpoint,
-  type EndpointName,
-  endpoints,
-  type InputOf,
-  type RequiredPermissions,
-  type ResponseOf,
-} from '@/lib/contract'
+import { type Handlers, handlers } from '@/lib/api/handlers'
+import { type ApiEndpoint, type EndpointName, endpoints, type InputOf, type RequiredPermissions } from '@/lib/contract'
+import { type Route, routes } from '@/lib/contract/api/routes'
 import { traced } from '@/lib/core/tracing'
 import { loopbackHostPolicy } from '@/lib/http/hostPolicy'
 import { methodProblem, requestProblem } from '@/lib/http/problem'
@@ -21,43 +16,38 @@ import {
 } from '@/lib/query/service/serverContext'
 import { parseBody } from './parseBody'
 import { parsePath, parseQuery } from './parseRequest'
+import { type RawHandler, type RawName, rawHandlers } from './rawHandlers'
 import { releaseWhenSent } from './releaseWhenSent'
 import { errorResponse, jsonResponse, problemResponse } from './responses'
 import { checkWrite } from './writeGuard'
 
 type Handler = (request: Request, context: { params: Promise<Record<string, string | string[]>> }) => Promise<Response>
-type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
+export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
 type Methods = Record<Method, Handler>
 
 const readDeadlineMs = 60_000
 
-interface EndpointHandler {
-  readonly name: EndpointName
-  readonly handler: Handler
+type JsonName = keyof typeof handlers
+const jsonHandlers: Handlers<JsonName, WriteScope> = handlers
+const isJson = (name: string): name is JsonName => Object.hasOwn(handlers, name)
+const isRaw = (name: string): name is RawName => Object.hasOwn(rawHandlers, name)
+
+/** Creates the route of all endpoints with this path. Other methods are rejected with a list of the allowed ones. */
+export function routeOf(path: string): Methods {
+  const found: Partial<Methods> = {}
+  for (const [name, route] of Object.entries<Route>(routes)) {
+    if (route.path !== path) continue
+    if (isJson(name)) found[route.method ?? 'GET'] = jsonHandler(name)
+    if (isRaw(name)) found[route.method ?? 'GET'] = rawHandler(name)
+  }
+  return methodsOf(found)
 }
 
-/** Creates a route with one GET endpoint that returns JSON. */
-export function routeOf<N extends EndpointName>(
-  name: N,
-  query: (scope: WriteScope, input: InputOf<N>) => Promise<ResponseOf<N>>,
-): Methods {
-  return routesOf({ GET: on(name, query) })
-}
+const rawHandler = <N extends RawName>(name: N) => endpointHandler<N>(name, rawHandlers[name])
 
-/** Like `routeOf`, but the handler builds the response itself. */
-export function rawRouteOf<N extends EndpointName>(
-  name: N,
-  respond: (requestContext: RequestContext, input: InputOf<N>, request: Request) => Promise<Response>,
-): Methods {
-  return routesOf({ GET: onRaw(name, respond) })
-}
-
-/** Creates the handler of a JSON endpoint, for `routesOf`. */
-export function on<N extends EndpointName>(
-  name: N,
-  query: (scope: WriteScope, input: InputOf<N>) => Promise<ResponseOf<N>>,
-): EndpointHandler {
-  return onRaw(name, async (services, input, request) => {
+function jsonHandler<N extends JsonName>(name: N): Handler {
+  return endpointHandler(name, async (services, input, request) => {
+    const query = await jsonHandlers[name]()
     const run = () => query(scopeOf(services, request.signal), input)
     if (request.method !== 'GET' || services.cancellable === undefined) return jsonResponse(await run())
     // Endpoints with a concurrency limit, such as verification, are slow by design and have no deadline.
@@ -66,13 +56,9 @@ export function on<N extends EndpointName>(
   })
 }
 
-/** Like `on`, but the handler builds the response itself. */
-export function onRaw<N extends EndpointName>(
-  name: N,
-  respond: (requestContext: RequestContext, input: InputOf<N>, request: Request) => Promise<Response>,
-): EndpointHandler {
+function endpointHandler<N extends EndpointName>(name: N, respond: RawHandler<N>): Handler {
   const endpoint: RequestSchemas & RequiredPermissions & Pick<ApiEndpoint, 'path' | 'slotPool'> = endpoints[name]
-  const handler: Handler = async (request, context) => {
+  return guarded(name, async (request, context) => {
     const services = await authorize(endpoint, request)
     const params = parsePath(endpoint.params, (await context.params) ?? {})
     const query = parseQuery(endpoint.query, new URL(request.url).searchParams)
@@ -87,8 +73,7 @@ export function onRaw<N extends EndpointName>(
       release()
       throw error
     }
-  }
-  return { name, handler }
+  })
 }
 
 interface RequestSchemas {
@@ -112,15 +97,6 @@ async function authorize(endpoint: RequiredPermissions & { path: string }, reque
 /** Returns the key for request limits: the user, or for an anonymous caller the address in X-Forwarded-For. */
 function limitKeyOf({ via, name }: Caller, request: Request): string {
   return name === null ? (request.headers.get('x-forwarded-for') ?? '') : `${via} ${name}`
-}
-
-/** Creates a route with several methods. Other methods are rejected with a list of the allowed ones. */
-export function routesOf(handlersByMethod: Partial<Record<Method, EndpointHandler>>): Methods {
-  return methodsOf(
-    Object.fromEntries(
-      Object.entries(handlersByMethod).map(([method, { name, handler }]) => [method, guarded(name, handler)]),
-    ),
-  )
 }
 
 /** Creates a route with one public GET endpoint that needs no database. */

@@ -1,67 +1,18 @@
-import { alerts } from '../../alerts/handlers/alerts'
+import { downloads, type Handlers, handlers } from '../../api/handlers'
 import type { Settings } from '../../config/settings'
-import type { InputOf, ResponseOf } from '../../contract'
 import { systemClock } from '../../core/clock'
 import { errorMessage } from '../../core/errors'
 import { LiveHub } from '../../live'
-import { allChanges } from '../../query/allClusters/allChanges'
-import { changes } from '../../query/changes/changes'
-import { compare } from '../../query/changes/compare'
-import { type Export, exportKeys } from '../../query/changes/export'
-import { history } from '../../query/changes/history'
 import type { Scope } from '../../query/common/scope'
-import { withSlashFallback } from '../../query/common/slashFallback'
-import { exportChanges } from '../../query/evidence/exportChanges'
-import { explain } from '../../query/explain/explain'
-import { incident, incidents } from '../../query/incidents/incidents'
-import { logLines } from '../../query/logs/logLines'
-import { members } from '../../query/members/members'
-import { operatorLog } from '../../query/record/operatorLog'
-import { verify } from '../../query/record/verify'
 import { maskedReader } from '../../query/redaction/maskedReader'
-import { report } from '../../query/report/report'
-import { rollback } from '../../query/restore/rollback'
-import { listClusters } from '../../query/service/clusters'
-import { blame } from '../../query/values/blame'
-import { diff } from '../../query/values/diff'
-import { keys } from '../../query/values/keys'
-import { value } from '../../query/values/value'
-import { workloads } from '../../query/workloads/list'
 import { existingFingerprintKey } from '../../runtime/dataFolder'
 import { discoverEndpoints } from '../../runtime/readSettings'
 import { openReader, upgradeDatabase } from '../../store'
 import { checkedInput } from './parameters'
 import { requireExistingDatabase } from './requireExistingDatabase'
-import type { ChangeNotification, Download, QueryEndpoint, Source } from './source'
+import type { ChangeNotification, QueryEndpoint, Source } from './source'
 
-/** The query of each endpoint. The routes in app/api call the same functions. */
-const queries: { readonly [N in QueryEndpoint]: (scope: Scope, input: InputOf<N>) => Promise<ResponseOf<N>> } = {
-  clusters: listClusters,
-  members,
-  incidents,
-  incident,
-  changes: (scope, input) => withSlashFallback(scope, input, changes),
-  allChanges,
-  keys: (scope, input) => withSlashFallback(scope, input, keys),
-  value: (scope, input) => withSlashFallback(scope, input, value),
-  history: (scope, input) => withSlashFallback(scope, input, history),
-  compare: (scope, input) => withSlashFallback(scope, input, compare),
-  diff: (scope, input) => withSlashFallback(scope, input, diff),
-  blame: (scope, input) => withSlashFallback(scope, input, blame),
-  rollback,
-  workloads,
-  explain,
-  alerts,
-  logLines,
-  verify,
-  operatorLog,
-}
-
-const downloads: { readonly [N in Download]: (scope: Scope, input: InputOf<N>) => Promise<Export> } = {
-  export: exportKeys,
-  exportChanges,
-  report,
-}
+const queries: Handlers<QueryEndpoint, Scope> = handlers
 
 /** Short enough for `--follow` to appear immediate. */
 const pollIntervalMs = 100
@@ -83,7 +34,7 @@ export async function openDatabaseSource(options: {
   return {
     async request(name, parameters) {
       signal.throwIfAborted()
-      return queries[name](scope(), checkedInput(name, parameters))
+      return (await queries[name]())(scope(), checkedInput(name, parameters))
     },
     async *download(name, parameters) {
       yield* (await downloads[name](scope(), checkedInput(name, parameters))).pieces

@@ -117,7 +117,7 @@ import { streamQuery } from './stream'
 
 /**
  * An API route with its request and response schemas. Route handlers parse requests with it, and the OpenAPI document
- * is generated from it. A test checks that the endpoints match the route files.
+ * is generated from it.
  */
 export interface ApiEndpoint<
   P extends z.ZodObject = z.ZodObject,

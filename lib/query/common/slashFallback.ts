@@ -3,7 +3,7 @@ import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
 import type { ClusterRow } from '../../store/store'
 import { clusterOf, type Scope } from './scope'
 
-interface KeyQuery {
+export interface KeyQuery {
   readonly cluster: string
   readonly key?: string | undefined
   readonly prefix?: string | undefined

@@ -1,5 +1,0 @@
-import { routeOf } from '@/app/api/_http/routeOf'
-import { leases } from '@/lib/query/members/liveEtcd'
-
-export const dynamic = 'force-dynamic'
-export const { GET, POST, PUT, PATCH, DELETE } = routeOf('leases', leases)

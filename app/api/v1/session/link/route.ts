@@ -1,9 +1,0 @@
-import { jsonResponse } from '@/app/api/_http/responses'
-import { onRaw, routesOf } from '@/app/api/_http/routeOf'
-
-export const dynamic = 'force-dynamic'
-export const { GET, POST, PUT, PATCH, DELETE } = routesOf({
-  POST: onRaw('signInWithLink', async ({ access }, { body }, request) =>
-    jsonResponse({ done: true }, await access.passwords.useLink(body, request.headers)),
-  ),
-})

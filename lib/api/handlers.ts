@@ -1,0 +1,121 @@
+import type { EndpointName, InputOf, ResponseOf } from '../contract'
+import type { Export } from '../query/changes/export'
+import type { Scope, WriteScope } from '../query/common/scope'
+import { type KeyQuery, withSlashFallback } from '../query/common/slashFallback'
+
+// The server and the CLI share these tables. A handler loads on first use, because loading all of them slows the start.
+
+export type Handlers<Names extends EndpointName, S> = {
+  readonly [N in Names]: () => Promise<(scope: S, input: InputOf<N>) => Promise<ResponseOf<N>>>
+}
+
+function eitherSlash<I extends KeyQuery, A extends object>(query: (scope: Scope, input: I) => Promise<A>) {
+  return (scope: Scope, input: I) => withSlashFallback(scope, input, query)
+}
+
+/** The endpoints that return JSON. Those that need the HTTP request are in app/api/_http/rawHandlers.ts. */
+export const handlers = {
+  health: async () => (await import('../query/service/health')).health,
+  clusters: async () => (await import('../query/service/clusters')).listClusters,
+  overview: async () => (await import('../query/allClusters/overview')).overview,
+  recordCosts: async () => (await import('../query/allClusters/storageCosts')).storageCosts,
+  allChanges: async () => (await import('../query/allClusters/allChanges')).allChanges,
+  searchClusters: async () => (await import('../query/allClusters/searchClusters')).searchClusters,
+  cluster: async () => (await import('../query/service/clusters')).cluster,
+  renameCluster: async () => (await import('../query/service/clusterLifecycle')).renameCluster,
+  archiveCluster: async () => (await import('../query/service/clusterLifecycle')).archiveCluster,
+  deleteCluster: async () => (await import('../query/service/clusterLifecycle')).deleteCluster,
+  members: async () => (await import('../query/members/members')).members,
+  memberStates: async () => (await import('../query/members/memberStates')).memberStates,
+  leaderChanges: async () => (await import('../query/members/leaderChanges')).leaderChanges,
+  incidents: async () => (await import('../query/incidents/incidents')).incidents,
+  incident: async () => (await import('../query/incidents/incidents')).incident,
+  operations: async () => (await import('../query/incidents/operations')).operations,
+  leases: async () => (await import('../query/members/liveEtcd')).leases,
+  leaseHolders: async () => (await import('../query/changes/leaseHolders')).leaseHolders,
+  applications: async () => (await import('../query/applications/applications')).applications,
+  etcdUsers: async () => (await import('../query/members/liveEtcd')).etcdUsers,
+  kinds: async () => (await import('../query/common/kinds')).kinds,
+  metrics: async () => (await import('../query/members/metrics')).metrics,
+  series: async () => (await import('../query/members/series')).series,
+  activity: async () => (await import('../query/changes/activity')).activity,
+  growth: async () => (await import('../query/changes/growth')).growth,
+  ledger: async () => (await import('../query/record/topWriters')).topWriters,
+  search: async () => (await import('../query/changes/search')).search,
+  changes: async () => eitherSlash((await import('../query/changes/changes')).changes),
+  keys: async () => eitherSlash((await import('../query/values/keys')).keys),
+  value: async () => eitherSlash((await import('../query/values/value')).value),
+  history: async () => eitherSlash((await import('../query/changes/history')).history),
+  diff: async () => eitherSlash((await import('../query/values/diff')).diff),
+  blame: async () => eitherSlash((await import('../query/values/blame')).blame),
+  compare: async () => eitherSlash((await import('../query/changes/compare')).compare),
+  rollback: async () => (await import('../query/restore/rollback')).rollback,
+  deletions: async () => (await import('../query/changes/deletions')).deletions,
+  fights: async () => (await import('../query/changes/managerConflicts')).listManagerConflicts,
+  encryption: async () => (await import('../query/values/encryption')).encryption,
+  podConfig: async () => (await import('../query/values/podConfig')).podConfig,
+  author: async () => (await import('../query/audit/author')).author,
+  explain: async () => (await import('../query/explain/explain')).explain,
+  effects: async () => (await import('../query/explain/effects')).effects,
+  problems: async () => (await import('../query/problems/problems')).problems,
+  requests: async () => (await import('../query/audit/requests')).requests,
+  clients: async () => (await import('../query/audit/requests')).clients,
+  logLines: async () => (await import('../query/logs/logLines')).logLines,
+  logRequests: async () => (await import('../query/logs/logRequests')).logRequests,
+  logStops: async () => (await import('../query/logs/logStops')).logStops,
+  logSources: async () => (await import('../query/logs/logSources')).logSources,
+  alerts: async () => (await import('../alerts/handlers/alerts')).alerts,
+  alert: async () => (await import('../alerts/handlers/alerts')).oneAlert,
+  alertHistory: async () => (await import('../alerts/handlers/alerts')).alertHistory,
+  acknowledgeAlert: async () => (await import('../alerts/handlers/alerts')).acknowledgeAlert,
+  alertRules: async () => (await import('../alerts/handlers/alertRules')).alertRules,
+  createAlertRule: async () => (await import('../alerts/handlers/alertRules')).createAlertRule,
+  backtestAlertRule: async () => (await import('../alerts/handlers/backtestAlertRule')).backtestAlertRule,
+  importAlertRules: async () => (await import('../alerts/handlers/ruleCode')).importAlertRules,
+  alertRule: async () => (await import('../alerts/handlers/alertRules')).alertRule,
+  changeAlertRule: async () => (await import('../alerts/handlers/alertRules')).changeAlertRule,
+  deleteAlertRule: async () => (await import('../alerts/handlers/alertRules')).deleteAlertRule,
+  releases: async () => (await import('../query/delivery/releases')).releases,
+  release: async () => (await import('../query/delivery/release')).release,
+  gitops: async () => (await import('../query/delivery/gitops')).gitops,
+  workloads: async () => (await import('../query/workloads/list')).workloads,
+  workload: async () => (await import('../query/workloads/detail')).workload,
+  workloadSummary: async () => (await import('../query/workloads/summary')).workloadSummary,
+  silences: async () => (await import('../alerts/handlers/silences')).silences,
+  createSilence: async () => (await import('../alerts/handlers/silences')).createSilence,
+  silence: async () => (await import('../alerts/handlers/silences')).silence,
+  changeSilence: async () => (await import('../alerts/handlers/silences')).changeSilence,
+  deleteSilence: async () => (await import('../alerts/handlers/silences')).deleteSilence,
+  channels: async () => (await import('../alerts/handlers/channels')).channels,
+  createChannel: async () => (await import('../alerts/handlers/channels')).createChannel,
+  channel: async () => (await import('../alerts/handlers/channels')).channel,
+  changeChannel: async () => (await import('../alerts/handlers/channels')).changeChannel,
+  deleteChannel: async () => (await import('../alerts/handlers/channels')).deleteChannel,
+  testChannel: async () => (await import('../alerts/handlers/testChannel')).testChannel,
+  verify: async () => (await import('../query/record/verify')).verify,
+  retention: async () => (await import('../query/record/retention')).retention,
+  setRetention: async () => (await import('../query/record/retention')).setRetention,
+  previewRetention: async () => (await import('../query/record/retention')).previewRetention,
+  redaction: async () => (await import('../query/redaction/redaction')).redaction,
+  probableCredentials: async () => (await import('../query/redaction/probableCredentials')).probableCredentials,
+  operatorLog: async () => (await import('../query/record/operatorLog')).operatorLog,
+  session: async () => (await import('../access/handlers/session')).session,
+  users: async () => (await import('../access/handlers/users')).users,
+  createUser: async () => (await import('../access/handlers/users')).createUser,
+  changeUser: async () => (await import('../access/handlers/users')).changeUser,
+  deleteUser: async () => (await import('../access/handlers/users')).deleteUser,
+  createUserLink: async () => (await import('../access/handlers/users')).createUserLink,
+  endUserSessions: async () => (await import('../access/handlers/users')).endUserSessions,
+  tokens: async () => (await import('../access/handlers/tokens')).tokens,
+  createToken: async () => (await import('../access/handlers/tokens')).createToken,
+  deleteToken: async () => (await import('../access/handlers/tokens')).deleteToken,
+  checkConnection: async () => (await import('../query/members/liveEtcd')).checkConnection,
+} satisfies Partial<Handlers<EndpointName, WriteScope>>
+
+export type DownloadName = 'export' | 'exportChanges' | 'report'
+
+export const downloads: { readonly [N in DownloadName]: (scope: Scope, input: InputOf<N>) => Promise<Export> } = {
+  export: async (...args) => (await import('../query/changes/export')).exportKeys(...args),
+  exportChanges: async (...args) => (await import('../query/evidence/exportChanges')).exportChanges(...args),
+  report: async (...args) => (await import('../query/report/report')).report(...args),
+}
