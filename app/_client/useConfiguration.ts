@@ -1,8 +1,7 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from './api'
 import { useDenialReason, useSession } from './session'
+import { useApi } from './useApi'
 
 /** The query polls, because a failed reload writes nothing to the database and so causes no live update. */
 const pollMs = 15_000
@@ -11,10 +10,9 @@ const pollMs = 15_000
 export function useConfiguration() {
   const hasSession = useSession().data !== undefined
   const isAllowed = useDenialReason('configuration') === null
-  return useQuery({
-    queryKey: ['configuration'],
-    queryFn: ({ signal }) => request('configuration', {}, signal),
-    enabled: hasSession && isAllowed,
-    refetchInterval: ({ state }) => (state.data?.file === null ? false : pollMs),
-  }).data
+  return useApi(
+    'configuration',
+    {},
+    { enabled: hasSession && isAllowed, refetchInterval: ({ state }) => (state.data?.file === null ? false : pollMs) },
+  ).data
 }

@@ -1,10 +1,9 @@
 'use client'
 
-import { useInfiniteQuery } from '@tanstack/react-query'
 import { useEffect, useRef } from 'react'
 import type { ResponseOf } from '@/lib/contract'
-import { type QueryParams, request } from './api'
-import { keepAcrossRanges } from './keepAcrossRanges'
+import type { QueryParams } from './api'
+import { useApiPages } from './useApi'
 
 const PODS_PER_PAGE = 500
 /** This many pages load automatically. */
@@ -25,15 +24,14 @@ const merge = ({ pages }: { pages: Page[] }): Page =>
 /** Loads the ConfigMap and Secret versions that Pods started with. `readsAll` lifts the limit of `AUTO_PAGES`. */
 export function usePodConfig(cluster: string, params: QueryParams<'podConfig'>, readsAll = false) {
   const pages = useRef(1)
-  const query = useInfiniteQuery({
-    ...keepAcrossRanges({ queryKey: ['changes', cluster, 'pod-config', params] }),
-    queryFn: ({ pageParam, signal }) =>
-      request('podConfig', { cluster, ...params, limit: PODS_PER_PAGE, cursor: pageParam }, signal),
-    initialPageParam: undefined as string | undefined,
-    getNextPageParam: (page) => page.nextCursor,
-    select: merge,
-    meta: { everyMs: pages.current * REFETCH_MS_PER_PAGE },
-  })
+  const query = useApiPages(
+    'podConfig',
+    { cluster, ...params, limit: PODS_PER_PAGE },
+    {
+      select: merge,
+      meta: { everyMs: pages.current * REFETCH_MS_PER_PAGE },
+    },
+  )
   const { data, hasNextPage, isFetching, isError, fetchNextPage } = query
   pages.current = Math.max(1, Math.ceil((data?.pods ?? 0) / PODS_PER_PAGE))
   const continues = hasNextPage && !isFetching && !isError && (readsAll || pages.current < AUTO_PAGES)

@@ -1,7 +1,7 @@
 'use client'
 
-import { useGrowth } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Bytes, Count, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -24,7 +24,7 @@ export function GrowthPanel({ cluster, named = false, rows = 8, className = '' }
   const shared = useSharedSearch()
   // The range can end in the future, as it does for an active alert. Nothing is recorded there yet, so use "now".
   const to = Number(params.to) >= nowMs ? 'now' : toTimeParam(params.to)
-  const query = useGrowth(cluster, { by: 'resource', limit: rows, from: toTimeParam(params.from), to })
+  const query = useApi('growth', { cluster, by: 'resource', limit: rows, from: toTimeParam(params.from), to })
   const { data } = query
   const maxGrowth = Math.max(1, ...(data?.items ?? []).map(({ grownBytes }) => Math.abs(grownBytes)))
   return (

@@ -1,13 +1,18 @@
 'use client'
 
-import { usePruned } from '@/app/_client/queries'
+import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
 import { screenHref } from '@/lib/contract/plain'
 
 /** Notes what retention has pruned, next to lists that may be incomplete. Renders nothing if nothing was pruned. */
 export function PrunedNote({ cluster }: { cluster: string }) {
-  const horizons = usePruned(cluster).data ?? []
+  const horizons =
+    useApi(
+      'changes',
+      { cluster, limit: 1 },
+      { refresh: { topic: 'state', everyMs: 20_000 }, select: (page) => page.thinned },
+    ).data ?? []
   const shared = useSharedSearch()
   if (horizons.length === 0) return null
   const newest = Math.max(...horizons.map(({ epoch }) => epoch))

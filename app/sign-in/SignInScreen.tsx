@@ -1,9 +1,9 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
 import { useEffect, useState } from 'react'
+import { useApi } from '@/app/_client/useApi'
 import { withBasePath } from '@/lib/core/basePath'
-import { endpointHref, request } from '../_client/api'
+import { endpointHref } from '../_client/api'
 import { FieldError } from '../_ui/FormParts'
 import { FailedState, LoadingState } from '../_ui/States'
 import { LinkForm } from './LinkForm'
@@ -21,7 +21,7 @@ export function SignInScreen() {
     window.addEventListener('hashchange', read)
     return () => window.removeEventListener('hashchange', read)
   }, [])
-  const session = useQuery({ queryKey: ['session'], queryFn: ({ signal }) => request('session', {}, signal) })
+  const session = useApi('session', {})
   const isSignedIn =
     session.data !== undefined && session.data.user !== null && address !== null && address.link === null
   useEffect(() => {

@@ -1,10 +1,9 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
 import { formatMetric } from '@/app/_client/format'
-import { useAlertEvents, useAlertRules, useCluster } from '@/app/_client/queries'
+import { useCluster } from '@/app/_client/queries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
+import { useApi, useApiItems } from '@/app/_client/useApi'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
@@ -24,11 +23,8 @@ import { RunbookPanel } from './RunbookPanel'
 import './alerts.css'
 
 /** The page that notifications link to. It stays available after the alert has resolved. */
-export function AlertScreen({ cluster, parts: [id = ''] }: ScreenProps) {
-  const query = useQuery({
-    queryKey: ['alerts', cluster, 'alert', id],
-    queryFn: ({ signal }) => request('alert', { id }, signal),
-  })
+export function AlertScreen({ parts: [id = ''] }: ScreenProps) {
+  const query = useApi('alert', { id })
   const alert = query.data
   if (alert !== undefined) return <AlertDetails alert={alert} />
   return (
@@ -47,7 +43,7 @@ function AlertDetails({ alert }: { alert: Alert }) {
   const duration = formatRoundedDuration(Math.max(0, endMs - Date.parse(alert.startsAt)))
   const isResolved = alert.endsAt !== null
   const subject = alertLabelsText(alert.labels)
-  const rules = useAlertRules(null)
+  const rules = useApiItems('alertRules', {})
   const rule = rules.data?.find(({ id }) => id === alert.ruleId)
   const runbook = rule?.runbook ?? null
   // Hide an annotation that repeats the runbook's mitigation. Unedited built-in rules have such an annotation.
@@ -138,7 +134,7 @@ const eventLabels = {
 } as const
 
 function Timeline({ alert }: { alert: Alert }) {
-  const query = useAlertEvents({ alert: alert.id, cluster: alert.cluster, limit: 50 })
+  const query = useApi('alertHistory', { alert: alert.id, cluster: alert.cluster, limit: 50 })
   return (
     <Panel title="Timeline" note={query.data?.nextCursor ? 'the newest 50 events' : undefined} flush>
       {queryState(query, { failed: 'The timeline could not be loaded' }) ?? (

@@ -1,7 +1,8 @@
 'use client'
 
-import { useAlerts, useChannels, useFiringAlerts, useSilences } from '@/app/_client/queries'
+import { useAlerts, useFiringAlerts } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useApiItems } from '@/app/_client/useApi'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Headline } from '@/app/_ui/Headline'
 import { unsuppressed } from '@/lib/format/severity'
@@ -16,8 +17,8 @@ export function AlertsScreen({ cluster }: Pick<ScreenProps, 'cluster'>) {
   const { nowMs } = useRange()
   const firing = useFiringAlerts(cluster)
   const pending = useAlerts({ state: 'pending', cluster })
-  const silences = useSilences()
-  const channels = useChannels()
+  const silences = useApiItems('silences', {})
+  const channels = useApiItems('channels', {})
   const alerts = sortAlerts(firing.data?.items ?? [])
   const pendingAlerts = unsuppressed(pending.data?.items ?? [])
   const summary = alertsSummary({

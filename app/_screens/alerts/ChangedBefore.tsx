@@ -1,7 +1,7 @@
 'use client'
 
 import { exactTimestamp, formatClock } from '@/app/_client/format'
-import { useChanges } from '@/app/_client/queries'
+import { useApi } from '@/app/_client/useApi'
 import { LinkButton } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
@@ -19,7 +19,8 @@ export function ChangedBefore({ alert }: { alert: Alert }) {
   const toMs = Date.parse(alert.activeAt)
   const fromMs = toMs - beforeMs
   const { namespace } = labels
-  const query = useChanges(cluster, {
+  const query = useApi('changes', {
+    cluster,
     significance: ['spec', 'metadata'],
     ...(namespace === undefined ? {} : { namespace: [namespace] }),
     from: String(fromMs),

@@ -1,8 +1,8 @@
 'use client'
 
 import { formatCount } from '@/app/_client/format'
-import { useTopWriters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useApiItems } from '@/app/_client/useApi'
 import { Chips, FilterChip } from '@/app/_ui/Chip'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import { SearchField } from '@/app/_ui/SearchField'
@@ -45,7 +45,7 @@ export function CompareScope({ cluster, namespace, app, onNamespace, onApp }: Co
 /** Lists the namespaces that were written to in the time range, including deleted ones. */
 function Namespaces({ cluster, onChoose }: { cluster: string; onChoose: (namespace: string) => void }) {
   const { params } = useRange()
-  const written = useTopWriters(cluster, { by: 'namespace', limit: 200, ...params })
+  const written = useApiItems('ledger', { cluster, by: 'namespace', limit: 200, ...params })
   const values = (written.data ?? []).flatMap(({ label, changes }) =>
     label === null || label === '' ? [] : [{ value: label, note: `${formatCount(changes)} changes` }],
   )

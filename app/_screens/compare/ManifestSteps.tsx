@@ -1,9 +1,9 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { endpointHref, type QueryParams, request } from '@/app/_client/api'
+import { endpointHref, type QueryParams } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
+import { useApi } from '@/app/_client/useApi'
 import { download, saveFile } from '@/app/_ui/SaveButton'
 import { queryState } from '@/app/_ui/States'
 import type { RollbackResponse } from '@/lib/contract'
@@ -16,11 +16,16 @@ import { Steps } from './Steps'
  * large for that, it is downloaded from the export endpoint.
  */
 export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryParams<'rollback'> }) {
-  const query = useQuery({
-    queryKey: ['moment', cluster, 'rollback', what],
-    gcTime: 0,
-    queryFn: ({ signal }) => request('rollback', { cluster, ...what }, signal),
-  })
+  const query = useApi(
+    'rollback',
+    { cluster, ...what },
+    {
+      gcTime: 0,
+
+      // Never show the manifest of another point in time.
+      placeholderData: () => undefined,
+    },
+  )
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
   const { file, commands, objects, unchanged, truncated, warnings } = query.data
   const save = ({ name, text, exportQuery }: NonNullable<typeof file>) =>

@@ -2,9 +2,10 @@
 
 import dynamic from 'next/dynamic'
 import { useMemo } from 'react'
-import { useChanges, useCluster } from '@/app/_client/queries'
+import { useCluster } from '@/app/_client/queries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import { defaultRange, type Range, widerRange } from '@/app/_client/urlState'
+import { useApi } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { RecordingNotes } from '../RecordingNotes'
@@ -83,7 +84,7 @@ const AGE_MARGIN_MS = 10_000
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()
   const clusterInfo = useCluster(cluster).data
-  const newest = useChanges(cluster, { ...requestParams(filters), limit: 1, order: 'desc' }).data?.items[0]
+  const newest = useApi('changes', { cluster, ...requestParams(filters), limit: 1, order: 'desc' }).data?.items[0]
   if (clusterInfo === undefined || clusterInfo.firstTime === null || clusterInfo.state === 'archived') return null
   const isSearch = isSearching(filters)
   const from = isSearch ? clusterInfo.firstTime : newest?.at

@@ -1,9 +1,8 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
 import type { SteadyCluster } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
+import { useApi } from '@/app/_client/useApi'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { Status } from '@/app/_ui/StatusMark'
 import { screenHref } from '@/lib/contract/plain'
@@ -20,11 +19,11 @@ export function MissingMetricsNote({ cluster }: { cluster: SteadyCluster }) {
 
 /** Says what an audit log would add, until the first audit event arrives. */
 export function AuditLogNote({ cluster }: { cluster: string }) {
-  const { data } = useQuery({
-    queryKey: ['audit-span', cluster],
-    queryFn: ({ signal }) => request('clients', { cluster, from: '-1m', to: 'now' }, signal),
-    enabled: useDenialReason('clients') === null,
-  })
+  const { data } = useApi(
+    'clients',
+    { cluster, from: '-1m', to: 'now' },
+    { refresh: { topic: 'recorded' }, enabled: useDenialReason('clients') === null },
+  )
   if (data?.span !== null) return null
   return (
     <p className="recording-note mid">

@@ -1,9 +1,8 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useApiItems } from '@/app/_client/useApi'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
@@ -34,11 +33,7 @@ const panels: readonly (readonly [title: string, query: MetricQuery, note: strin
 export function StorageScreen({ cluster: name }: { cluster: string }) {
   const cluster = useCluster(name).data
   // Unlike `useMetrics`, this query refetches as samples arrive, so panels appear once access to metrics is granted.
-  const metrics = useQuery({
-    queryKey: ['metrics', name, 'names'],
-    queryFn: async ({ signal }) => (await request('metrics', { cluster: name }, signal)).items,
-    meta: { everyMs: 5_000 },
-  })
+  const metrics = useApiItems('metrics', { cluster: name }, { refresh: { topic: 'metrics', everyMs: 5_000 } })
   const { nowMs } = useRange()
   const fallback = queryState(metrics, { failed: 'The metrics could not be loaded' })
   if (fallback !== null || cluster === undefined) return fallback

@@ -1,12 +1,10 @@
-import { useQuery } from '@tanstack/react-query'
 import { formatCount } from '@/app/_client/format'
-import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
-import { searchWorkloadsQuery } from '@/app/_client/workloadQueries'
+import { useApi } from '@/app/_client/useApi'
 import type { WorkloadsResponse } from '@/lib/contract'
 
 /** The current Nodes, with those that are not ready first. The counts cover all Nodes, whatever the limit. */
 export const useNodes = (cluster: string, limit: number, enabled = true, offset = 0) =>
-  useQuery(keepAcrossRanges({ ...searchWorkloadsQuery(cluster, { kind: ['Node'], limit, offset }), enabled }))
+  useApi('workloads', { cluster, kind: ['Node'], limit, offset }, { enabled })
 
 /** Summarizes how many Nodes are ready. If `isLive` is false, the counts are labelled as the last recorded state. */
 export function nodesStatus({ counts, items }: Pick<WorkloadsResponse, 'counts' | 'items'>, isLive: boolean) {

@@ -1,6 +1,6 @@
 'use client'
 
-import { useMetrics } from '@/app/_client/queries'
+import { useApiItems } from '@/app/_client/useApi'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import { Segmented } from '@/app/_ui/Segmented'
@@ -18,7 +18,7 @@ const groupings = [
 
 /** Charts any collected metric, or a PromQL expression. */
 export function ExplorePanel({ cluster, members }: { cluster: string; members: readonly NamedMember[] }) {
-  const metrics = useMetrics(cluster).data ?? []
+  const metrics = useApiItems('metrics', { cluster }).data ?? []
   const [name] = useUrlParam('metric')
   const [aggParam, setAgg] = useUrlParam('agg')
   const [by, setBy] = useUrlParam('by')

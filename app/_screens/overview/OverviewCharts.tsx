@@ -12,9 +12,9 @@ import { useActivity, useLeaderChanges, useMemberStates, useMembers, useSeries }
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { urlStateParams } from '@/app/_client/urlState'
+import { useApi } from '@/app/_client/useApi'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
-import { useWorkloadSummary } from '@/app/_client/workloadQueries'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import { leaderChangeHref, revisionsMetric, screenHref, storageLatencyMetric } from '@/lib/contract/plain'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
@@ -182,7 +182,7 @@ function Replicas({ cluster }: ClusterProps) {
   const { params, span } = useRange()
   const { open } = useOpen(cluster)
   const { endMs } = useRangeEnd()
-  const query = useWorkloadSummary(cluster, { by: 'kind', ...params })
+  const query = useApi('workloadSummary', { cluster, by: 'kind', ...params })
   const replicas = query.data?.replicas
   const series = useMemo(
     (): ChartSeries[] =>

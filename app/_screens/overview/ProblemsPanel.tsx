@@ -1,11 +1,10 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
-import { request } from '@/app/_client/api'
 import { useHasIncidents, useIncidents } from '@/app/_client/incidentQueries'
 import { useFiringAlerts } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
@@ -28,12 +27,11 @@ const CONTINUE_MS = 1_000
 
 /** Polls, because a problem can begin without a change, such as when a Helm operation stays pending. */
 export const useProblems = (cluster: string, enabled: boolean) =>
-  useQuery({
-    queryKey: ['problems', cluster],
-    queryFn: ({ signal }) => request('problems', { cluster }, signal),
-    refetchInterval: ({ state }) => (state.data?.unfinished ? CONTINUE_MS : REFETCH_MS),
-    enabled,
-  })
+  useApi(
+    'problems',
+    { cluster },
+    { refetchInterval: ({ state }) => (state.data?.unfinished ? CONTINUE_MS : REFETCH_MS), enabled },
+  )
 
 /** Lists what is wrong and why: open incidents, Kubernetes problems, firing alerts and the latest ended incidents. */
 export function ProblemsPanel({ cluster, query }: { cluster: string; query: ReturnType<typeof useProblems> }) {

@@ -3,8 +3,8 @@
 import { useQuery } from '@tanstack/react-query'
 import { formatCount } from '@/app/_client/format'
 import { showLine } from '@/app/_client/keyName'
-import { allChangesQuery } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { apiQuery } from '@/app/_client/useApi'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { Revision, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -42,7 +42,7 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
   const rangeParams = isChosen ? params : {}
   const names = isAllClusters ? undefined : clusters.map(({ name }) => name)
   const queryOf = (op: Change['op'][]) => ({
-    ...allChangesQuery({
+    ...apiQuery('allChanges', {
       cluster: names,
       significance: ['spec', 'metadata'],
       resource: withoutDerived,

@@ -1,9 +1,7 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
-import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
 import { useRange } from '@/app/_client/range'
+import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -15,13 +13,7 @@ const examined = 'the newest changes of this range'
 export function ConflictsPanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const shared = useSharedSearch()
-  const { data } = useQuery(
-    keepAcrossRanges({
-      queryKey: ['changes', cluster, 'fights', params],
-      queryFn: ({ signal }) => request('fights', { cluster, ...params }, signal),
-      meta: { everyMs: 30_000 },
-    }),
-  )
+  const { data } = useApi('fights', { cluster, ...params })
   if (data === undefined) return null
   if (data.items.length === 0) {
     return data.truncated ? <p className="dim">No conflict was found in {examined}.</p> : null

@@ -2,9 +2,10 @@
 
 import { useMemo } from 'react'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
-import { useActivity, useCluster, useTopWriters } from '@/app/_client/queries'
+import { useActivity, useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
+import { useApiItems } from '@/app/_client/useApi'
 import { GrowthPanel } from '@/app/_screens/GrowthPanel'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Deferred } from '@/app/_ui/Deferred'
@@ -27,7 +28,7 @@ export function RevisionsScreen({ cluster }: { cluster: string }) {
   const stepMs = stepForSpan(spanMs, 60)
   const changes = useActivity(cluster, { metric: 'changes', by: 'significance', top: 5, stepMs, ...params })
   const bytes = useActivity(cluster, { metric: 'bytes', by: 'significance', top: 5, stepMs, ...params })
-  const keys = useTopWriters(cluster, { by: 'key', limit: 200, ...params })
+  const keys = useApiItems('ledger', { cluster, by: 'key', limit: 200, ...params })
   const loops = useMemo(() => hotLoops(keys.data ?? [], recordedMs), [keys.data, recordedMs])
   const headline = revisionsSummary({ changes: changes.data, bytes: bytes.data, loops, spanMs: recordedMs })
   if (clusterQuery.unknown) return <UnknownCluster name={cluster} />

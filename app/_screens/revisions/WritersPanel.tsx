@@ -2,8 +2,8 @@
 
 import { useMemo } from 'react'
 import { exactBytes, formatShare } from '@/app/_client/format'
-import { useTopWriters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useApiItems } from '@/app/_client/useApi'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Bytes, Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -20,7 +20,7 @@ export function WritersPanel({ cluster }: { cluster: string }) {
   const choice = useActivityChoice()
   // Grouping by operation does not identify a writer, so fall back to the field manager.
   const by = choice.by === 'op' ? 'manager' : choice.by
-  const query = useTopWriters(cluster, { by, limit: 100, ...params })
+  const query = useApiItems('ledger', { cluster, by, limit: 100, ...params })
   const columns = useMemo(() => columnsBy(by), [by])
   return (
     <Panel title={`Writes by ${by}`} note="bytes per day at the rate of this range" flush>

@@ -1,7 +1,7 @@
 'use client'
 
 import { endpointHref } from '@/app/_client/api'
-import { useAbout } from '@/app/_client/queries'
+import { useApi } from '@/app/_client/useApi'
 import { useConfiguration } from '@/app/_client/useConfiguration'
 import { Bytes, Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -10,7 +10,7 @@ import { FailedState, LoadingState } from '@/app/_ui/States'
 const engines = { sqlite: 'SQLite', postgresql: 'PostgreSQL' } as const
 
 export function AboutPanel() {
-  const about = useAbout()
+  const about = useApi('about', {})
   const configuration = useConfiguration()
   return (
     <Panel title="About">

@@ -1,8 +1,8 @@
 'use client'
 
 import { formatSpan } from '@/app/_client/format'
-import { useStorageCosts } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
+import { useApiItems } from '@/app/_client/useApi'
 import { Bytes, Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { ShareBar } from '@/app/_ui/QuotaBar'
@@ -15,7 +15,7 @@ const MAX_RESOURCES = 8
 /** Shows the daily growth of the history: by resource for this cluster, and in total for the others. */
 export function CostPanel({ cluster }: { cluster: string }) {
   const refusal = useDenialReason('recordCosts')
-  const query = useStorageCosts()
+  const query = useApiItems('recordCosts', {})
   if (refusal !== null) return null
   const own = query.data?.find((one) => one.cluster === cluster)
   const others = (query.data ?? []).filter((one) => one.cluster !== cluster)

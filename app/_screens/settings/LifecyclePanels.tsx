@@ -5,8 +5,9 @@ import { type FormEvent, useEffect, useState } from 'react'
 import { request } from '@/app/_client/api'
 import { problemMessage } from '@/app/_client/apiProblem'
 import { goTo } from '@/app/_client/navigation'
-import { useAbout, useCluster } from '@/app/_client/queries'
+import { useCluster } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
+import { useApi } from '@/app/_client/useApi'
 import { Button } from '@/app/_ui/Button'
 import { FieldError, FormField } from '@/app/_ui/FormParts'
 import { Panel } from '@/app/_ui/Panel'
@@ -15,7 +16,7 @@ import { screenHref } from '@/lib/contract/plain'
 /** Lets an admin rename, archive or delete the cluster. */
 export function LifecyclePanels({ cluster: name }: { cluster: string }) {
   const state = useCluster(name).data?.state
-  const configured = useAbout().data?.clusters
+  const configured = useApi('about', {}).data?.clusters
   if (useDenialReason('renameCluster') !== null || state === undefined || configured === undefined) return null
   const isInUse = configured.some((one) => one.name === name) || (state !== 'stopped' && state !== 'archived')
   return (

@@ -2,7 +2,7 @@
 
 import { useState } from 'react'
 import { formatCount } from '@/app/_client/format'
-import { useProbableCredentials } from '@/app/_client/queries'
+import { useApi } from '@/app/_client/useApi'
 import { Button } from '@/app/_ui/Button'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { Count } from '@/app/_ui/Figures'
@@ -13,7 +13,11 @@ import { suggestedRule } from './prepareRedaction'
 /** Scans for values that look like credentials. It reads every current value, so it starts only on request. */
 export function ProbableCredentialsPanel({ cluster }: { cluster: string }) {
   const [isRequested, setRequested] = useState(false)
-  const { data, isError, error, refetch, isFetching } = useProbableCredentials(cluster, isRequested)
+  const { data, isError, error, refetch, isFetching } = useApi(
+    'probableCredentials',
+    { cluster },
+    { staleTime: 'static', enabled: isRequested },
+  )
   const hasItems = data !== undefined && data.items.length > 0
   return (
     <Panel

@@ -1,6 +1,6 @@
 'use client'
 
-import { useRedaction } from '@/app/_client/queries'
+import { useApi } from '@/app/_client/useApi'
 import { Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { FailedState, LoadingState } from '@/app/_ui/States'
@@ -10,7 +10,7 @@ import { describeDefaultRedaction, describeRedactionRule, unpurgedWarning } from
 
 /** Lists the redaction rules with the number of keys that each matches, so that a rule without matches stands out. */
 export function RedactionPanel({ cluster }: { cluster: string }) {
-  const { data, isError, error, refetch } = useRedaction(cluster)
+  const { data, isError, error, refetch } = useApi('redaction', { cluster })
   const hasRules = data !== undefined && data.rules.length > 0
   return (
     <Panel

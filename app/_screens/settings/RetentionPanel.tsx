@@ -1,8 +1,8 @@
 'use client'
 
 import { useState } from 'react'
-import { useRetentionPreview } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
+import { useApi } from '@/app/_client/useApi'
 import { Button } from '@/app/_ui/Button'
 import { Bytes } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
@@ -19,7 +19,9 @@ export function RetentionPanel({ cluster, retention }: { cluster: string; retent
   const refusal = useDenialReason('setRetention')
   const isReadOnly = retention.source === 'file' || refusal !== null
   const changed = !samePolicy(draft, retention.policy)
-  const preview = useRetentionPreview(cluster, changed ? draft : null)
+  const preview = useApi('previewRetention', changed ? { cluster, body: draft } : null, {
+    placeholderData: (previous) => previous,
+  })
   const freed = changed ? preview.data : undefined
   const total = retention.classes.reduce((sum, { bytes }) => sum + bytes, 0)
   return (

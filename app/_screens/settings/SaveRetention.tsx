@@ -4,6 +4,7 @@ import { type UseQueryResult, useMutation, useQueryClient } from '@tanstack/reac
 import { useState } from 'react'
 import { request } from '@/app/_client/api'
 import { problemMessage } from '@/app/_client/apiProblem'
+import { apiQuery } from '@/app/_client/useApi'
 import { Button } from '@/app/_ui/Button'
 import type { RetentionPolicy, RetentionPreview } from '@/lib/contract'
 import { describeRetentionPreview } from './prepareRetention'
@@ -22,7 +23,7 @@ export function SaveRetention({ cluster, draft, changed, preview, onDiscard }: S
   const [draftToConfirm, setDraftToConfirm] = useState<RetentionPolicy | null>(null)
   const save = useMutation({
     mutationFn: () => request('setRetention', { cluster, body: draft }),
-    onSuccess: (response) => client.setQueryData(['retention', cluster], response),
+    onSuccess: (response) => client.setQueryData(apiQuery('retention', { cluster }).queryKey, response),
   })
   if (!changed) return <p className="mid">Change a retention period to preview how much space it frees.</p>
   const estimate = preview.isPlaceholderData ? undefined : preview.data

@@ -1,6 +1,7 @@
 'use client'
 
-import { useCluster, useRetention } from '@/app/_client/queries'
+import { useCluster } from '@/app/_client/queries'
+import { useApi } from '@/app/_client/useApi'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { Headline } from '@/app/_ui/Headline'
 import { FailedState, LoadingState } from '@/app/_ui/States'
@@ -14,7 +15,7 @@ import './settings.css'
 
 export function SettingsScreen({ cluster: name }: { cluster: string }) {
   const { unknown } = useCluster(name)
-  const retention = useRetention(name)
+  const retention = useApi('retention', { cluster: name })
   if (unknown) return <UnknownCluster name={name} />
   if (retention.data === undefined) {
     if (!retention.isError) return <LoadingState />

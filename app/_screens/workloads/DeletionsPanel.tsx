@@ -1,9 +1,8 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
 import { formatDuration } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
+import { useApiItems } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import type { PendingDeletion } from '@/lib/contract'
@@ -16,11 +15,7 @@ const STUCK_AFTER_MS = 60_000
 export function DeletionsPanel({ cluster }: { cluster: string }) {
   const { nowMs } = useRange()
   const shared = useSharedSearch()
-  const { data } = useQuery({
-    queryKey: ['changes', cluster, 'deletions'],
-    queryFn: async ({ signal }) => (await request('deletions', { cluster }, signal)).items,
-    meta: { everyMs: 30_000 },
-  })
+  const { data } = useApiItems('deletions', { cluster })
   const stuck = (data ?? []).filter(({ since }) => nowMs - Date.parse(since) > STUCK_AFTER_MS)
   if (stuck.length === 0) return null
   return (

@@ -5,8 +5,8 @@ import { Chart } from '@/app/_charts/Chart'
 import { StepSpark } from '@/app/_charts/StepSpark'
 import { formatCount, formatDuration, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
+import { useApi } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
-import { useWorkloadSummary } from '@/app/_client/workloadQueries'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { Segmented } from '@/app/_ui/Segmented'
@@ -30,7 +30,7 @@ export function SummaryPanel({ cluster, actions }: { cluster: string; actions: W
   const { endMs } = useRangeEnd()
   const [param, setParam] = useUrlParam('by')
   const by = param === 'kind' ? 'kind' : 'namespace'
-  const query = useWorkloadSummary(cluster, { by, ...params })
+  const query = useApi('workloadSummary', { cluster, by, ...params })
   const totals = query.data?.cluster
   const series = useMemo(() => notCurrentSeries(totals?.unhealthy ?? []), [totals?.unhealthy])
   const columns = useMemo(() => groupColumns(by), [by])

@@ -2,7 +2,7 @@
 
 import { formatCount } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
-import { useWorkloadSummary } from '@/app/_client/workloadQueries'
+import { useApi } from '@/app/_client/useApi'
 import { Chips, FilterChip } from '@/app/_ui/Chip'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import { SearchField } from '@/app/_ui/SearchField'
@@ -83,7 +83,7 @@ interface CountedValuesProps {
 
 function CountedValues({ cluster, actions, name }: CountedValuesProps) {
   const { params } = useRange()
-  const summary = useWorkloadSummary(cluster, { by: name, ...params })
+  const summary = useApi('workloadSummary', { cluster, by: name, ...params })
   const values = (summary.data?.groups ?? [])
     .flatMap(({ label, counts }) => (label === null ? [] : [{ value: label, note: formatCount(counts.total) }]))
     .sort((a, b) => a.value.localeCompare(b.value))

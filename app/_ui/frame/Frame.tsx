@@ -7,12 +7,13 @@ import { flushSync } from 'react-dom'
 import { ChartScope } from '@/app/_charts/ChartScope'
 import { CursorProvider } from '@/app/_charts/cursor'
 import { leaderMarks, operationMarks } from '@/app/_charts/prepareMarks'
-import { useHasIncidents, useOperations } from '@/app/_client/incidentQueries'
+import { useHasIncidents } from '@/app/_client/incidentQueries'
 import { useConnectivity } from '@/app/_client/live/connectivity'
 import { followLinks } from '@/app/_client/navigation'
 import { useClustersSelector, useIsDemoStarting, useLeaderChanges, useOnlyCluster } from '@/app/_client/queries'
 import { RangeProvider, useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
+import { useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useTimeZone } from '@/app/_client/useTimeZone'
 import { loadScreen, Screen } from '@/app/_screens/Screen'
@@ -159,7 +160,7 @@ function PageScope({ cluster, path, children }: { cluster: string | null; path: 
   const enabled = useDenialReason('leaderChanges') === null && isSettled && cluster !== null
   const changes = useLeaderChanges(cluster ?? '', params, { enabled }).data
   const hasOperations = useHasIncidents(cluster) && screensWithOperations.test(path)
-  const { data } = useOperations(cluster ?? '', params, hasOperations && isSettled)
+  const { data } = useApiItems('operations', hasOperations && isSettled ? { cluster: cluster ?? '', ...params } : null)
   const operations = hasOperations ? data : undefined
   const marks = useMemo(
     () => [...leaderMarks(changes ?? []), ...operationMarks(operations ?? [])],

@@ -1,7 +1,8 @@
 'use client'
 
-import { useChannels, useFiringAlerts, useSilences } from '@/app/_client/queries'
+import { useFiringAlerts } from '@/app/_client/queries'
 import { useDenialReason, useSession } from '@/app/_client/session'
+import { useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { useClusterRules } from '@/app/_screens/alerts/rules/useClusterRules'
@@ -23,13 +24,13 @@ export function SectionTabs(props: SectionTabsProps) {
 }
 
 function AlertTabs(props: SectionTabsProps) {
-  const silences = useSilences({ enabled: useDenialReason('silences') === null })
+  const silences = useApiItems('silences', {}, { enabled: useDenialReason('silences') === null })
   const firing = useFiringAlerts(props.cluster).data?.items
   const counts = {
     alerts: firing && unsuppressed(firing).length,
     'alerts/rules': useClusterRules(props.cluster).rules?.length,
     'alerts/silences': silences.data?.filter(({ state }) => state !== 'expired').length,
-    'alerts/channels': useChannels({ enabled: useDenialReason('channels') === null }).data?.length,
+    'alerts/channels': useApiItems('channels', {}, { enabled: useDenialReason('channels') === null }).data?.length,
   }
   return <TabRow {...props} counts={counts} />
 }

@@ -1,7 +1,8 @@
 'use client'
 
-import { useAlertRules, useClusters, useSearch } from '@/app/_client/queries'
+import { useClusters } from '@/app/_client/queries'
 import { useSession } from '@/app/_client/session'
+import { useApi, useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { allHistoryHref, ruleHref, screenHref } from '@/lib/contract/plain'
@@ -22,9 +23,12 @@ export function usePaletteResults(
   const user = useSession().data?.user
   const first = cluster ?? clusters[0]?.name ?? null
   const shouldSearch = open && debouncedText !== ''
-  const found = useSearch(cluster, debouncedText, { enabled: shouldSearch })
+  const found = useApi(
+    'searchClusters',
+    shouldSearch ? { cluster: cluster === null ? undefined : [cluster], q: debouncedText } : null,
+  )
   const isSearching = text !== debouncedText || (shouldSearch && found.isPending)
-  const rules = useAlertRules(first, { enabled: open }).data ?? []
+  const rules = useApiItems('alertRules', { cluster: first ?? undefined }, { enabled: open }).data ?? []
   const hasKubernetes = useHasKubernetes(first)
   const isManaged = useIsManaged(first)
   const lowerCaseText = text.toLowerCase()

@@ -1,19 +1,9 @@
-import { readdirSync } from 'node:fs'
-import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { z } from 'zod'
+import { rawHandlers } from '@/app/api/_http/rawHandlers'
+import { handlers } from '@/lib/api/handlers'
 import { type ApiEndpoint, endpoints } from '@/lib/contract'
 import { openapiDocument } from '@/lib/contract/api/openapi'
-
-const app = join(import.meta.dirname, '../../../app')
-
-/** Returns the URL path of every route file, except the catch-all. */
-function routePaths(): string[] {
-  return readdirSync(app, { recursive: true, encoding: 'utf8' })
-    .filter((file) => /(^|[\\/])route\.ts$/.test(file) && !file.includes('[['))
-    .map((file) => `/${file.replaceAll('\\', '/').replace(/\/route\.ts$/, '')}`.replace(/\[(\w+)\]/g, '{$1}'))
-    .sort()
-}
 
 interface Document {
   paths: Record<string, Record<string, Operation>>
@@ -35,8 +25,9 @@ interface Parameter {
 const document = JSON.parse(JSON.stringify(openapiDocument('1.2.3'))) as Document
 
 describe('the OpenAPI document', () => {
-  it('lists exactly the routes in app', () => {
-    expect(Object.keys(document.paths).sort()).toEqual(routePaths())
+  it('lists exactly the endpoints that have a handler', () => {
+    const listed = Object.values(document.paths).flatMap((path) => Object.values(path).map((one) => one.operationId))
+    expect(listed.sort()).toEqual(['livez', 'readyz', ...Object.keys(handlers), ...Object.keys(rawHandlers)].sort())
   })
 
   it('resolves every reference within itself', () => {

@@ -1,9 +1,9 @@
 'use client'
 
 import { useMemo } from 'react'
-import { useChannels } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
+import { useApiItems } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -21,7 +21,7 @@ const none: readonly Channel[] = []
 
 export function ChannelsScreen() {
   const { nowMs } = useRange()
-  const query = useChannels()
+  const query = useApiItems('channels', {})
   const [open, setOpen] = useUrlParam('channel')
   const mayAdd = useDenialReason('createChannel') === null
   const channels = query.data ?? none

@@ -1,10 +1,9 @@
 'use client'
 
-import { useInfiniteQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { request } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
+import { useApiPages } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { Chips, FilterChip } from '@/app/_ui/Chip'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -20,13 +19,7 @@ const PAGE = 200
 export function AlertHistoryScreen({ cluster }: { cluster: string }) {
   const { nowMs } = useRange()
   const [rule, setRule] = useUrlParam('rule')
-  const query = useInfiniteQuery({
-    queryKey: ['alerts', cluster, 'event-pages', rule],
-    queryFn: ({ pageParam, signal }) =>
-      request('alertHistory', { cluster, rule: rule ?? undefined, limit: PAGE, cursor: pageParam }, signal),
-    initialPageParam: undefined as string | undefined,
-    getNextPageParam: (page) => page.nextCursor ?? undefined,
-  })
+  const query = useApiPages('alertHistory', { cluster, rule: rule ?? undefined, limit: PAGE })
   const events = useMemo(() => query.data?.pages.flatMap(({ items }) => items) ?? [], [query.data])
   const columns = useMemo(() => eventColumns(nowMs, setRule), [nowMs, setRule])
   const blocked = queryState(query, {

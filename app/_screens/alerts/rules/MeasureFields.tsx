@@ -1,7 +1,7 @@
 'use client'
 
 import { useEffect, useRef, useState } from 'react'
-import { useMetrics } from '@/app/_client/queries'
+import { useApiItems } from '@/app/_client/useApi'
 import { Segmented } from '@/app/_ui/Segmented'
 import { Select } from '@/app/_ui/Select'
 import { type AlertExpression, type AlertMeasure, alertStates, changeGroupNames } from '@/lib/contract/plain'
@@ -94,7 +94,7 @@ const acrossOptions = [
 ] as const
 
 function MetricFields({ cluster, measure, set }: { cluster: string; measure: MeasureOf<'metric'>; set: SetMeasure }) {
-  const metrics = useMetrics(cluster)
+  const metrics = useApiItems('metrics', { cluster })
   return (
     <>
       <InlineText

@@ -1,7 +1,7 @@
 'use client'
 
-import { useChannels } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
+import { useApiItems } from '@/app/_client/useApi'
 import { Button } from '@/app/_ui/Button'
 import type { AlertRuleInput } from '@/lib/contract'
 import { matchingChannels } from './matchingChannels'
@@ -16,7 +16,7 @@ interface NotifyLineProps {
 /** Shows the channels whose filters match the rule's alerts. A rule does not name its channels. */
 export function NotifyLine({ cluster, draft, onOpenChannel }: NotifyLineProps) {
   const mayAdd = useDenialReason('createChannel') === null
-  const { data: channels } = useChannels({ enabled: useDenialReason('channels') === null })
+  const { data: channels } = useApiItems('channels', {}, { enabled: useDenialReason('channels') === null })
   if (channels === undefined) return null
   const matching = matchingChannels(draft, channels, cluster)
   return (

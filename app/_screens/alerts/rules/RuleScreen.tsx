@@ -1,7 +1,7 @@
 'use client'
 
 import { useSearchParams } from 'next/navigation'
-import { useAlertRules } from '@/app/_client/queries'
+import { useApiItems } from '@/app/_client/useApi'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Headline } from '@/app/_ui/Headline'
 import { queryState, UnknownState } from '@/app/_ui/States'
@@ -13,7 +13,7 @@ import { shortExpression } from './ruleText'
 
 /** Shows and edits one rule. The ID `new` creates a rule. */
 export function RuleScreen({ cluster, parts: [id = 'new'] }: ScreenProps) {
-  const query = useAlertRules(null)
+  const query = useApiItems('alertRules', {})
   const search = useSearchParams()
   const rule = query.data?.find((one) => one.id === id || one.name === id)
   const blocked = id === 'new' ? null : queryState(query, { failed: 'The rule could not be loaded' })

@@ -1,5 +1,6 @@
 import { useMemo } from 'react'
-import { useAlertRules, useSteadyCluster } from '@/app/_client/queries'
+import { useSteadyCluster } from '@/app/_client/queries'
+import { useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { needsKubernetes } from './templates'
 
@@ -12,7 +13,7 @@ const unusedGroups = {
 
 /** Returns a cluster's rules, without the built-in rules that need data which this cluster cannot provide. */
 export function useClusterRules(cluster: string) {
-  const query = useAlertRules(cluster)
+  const query = useApiItems('alertRules', { cluster })
   const hasKubernetes = useHasKubernetes(cluster)
   const hasPrometheus = useSteadyCluster(cluster)?.prometheus !== undefined
   const unused = unusedGroups[useIsManaged(cluster) ? (hasPrometheus ? 'prometheus' : 'apiserver') : 'etcd']

@@ -2,9 +2,9 @@
 
 import { useMemo } from 'react'
 import { formatTimestamp, plural } from '@/app/_client/format'
-import { useSilences } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
+import { useApiItems } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -23,7 +23,7 @@ const none: readonly Silence[] = []
 
 export function SilencesScreen() {
   const { nowMs } = useRange()
-  const query = useSilences()
+  const query = useApiItems('silences', {})
   const [open, setOpen] = useUrlParam('silence')
   const [newLabels, setNewLabels] = useUrlParam('new')
   const [shown, setShown] = useUrlParam('show')

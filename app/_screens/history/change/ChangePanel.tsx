@@ -3,8 +3,9 @@
 import { isNotCovered } from '@/app/_client/apiProblem'
 import { formatKeyVersion } from '@/app/_client/format'
 import { keyText } from '@/app/_client/keyName'
-import { useChanges, useDiff } from '@/app/_client/queries'
+import { useDiff } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch, writeParams } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { Bytes, Revision, Time } from '@/app/_ui/Figures'
@@ -36,7 +37,11 @@ interface ChangePanelProps {
 export function ChangePanel({ cluster, at, newestEpoch, known, onClose }: ChangePanelProps) {
   const id = parseChangeId(at)
   const loaded = id === null ? undefined : known.find((change) => matchesChangeId(change, id, newestEpoch))
-  const fetched = useChanges(cluster, revisionParams(id, newestEpoch), { enabled: id !== null && loaded === undefined })
+  const fetched = useApi(
+    'changes',
+    { cluster, ...revisionParams(id, newestEpoch) },
+    { enabled: id !== null && loaded === undefined },
+  )
   const change =
     loaded ?? (id === null ? undefined : fetched.data?.items.find((one) => matchesChangeId(one, id, newestEpoch)))
   if (change !== undefined)

@@ -1,7 +1,6 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
+import { useApi } from '@/app/_client/useApi'
 import { Time } from '@/app/_ui/Figures'
 import type { Change, SyncedRevision } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
@@ -15,11 +14,7 @@ export function GitopsRows({
   change: Pick<Change, 'revision' | 'epoch' | 'key'>
 }) {
   const params = { revision: change.revision, epoch: change.epoch, key: change.key ?? undefined }
-  const { data } = useQuery({
-    queryKey: ['changes', cluster, 'gitops', params],
-    queryFn: ({ signal }) => request('gitops', { cluster, ...params }, signal),
-    meta: { everyMs: 15_000 },
-  })
+  const { data } = useApi('gitops', { cluster, ...params })
   if (data?.source == null) return null
   const { source, sync, manual } = data
   return (

@@ -2,8 +2,8 @@
 
 import { useState } from 'react'
 import { formatCount } from '@/app/_client/format'
-import { useTopWriters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
 import {
@@ -61,7 +61,7 @@ export function AddFilter({ cluster, actions }: { cluster: string | null; action
 
 function CountedValues({ cluster, name, actions }: { cluster: string; name: CountedFilter; actions: FilterActions }) {
   const { params } = useRange()
-  const counts = useTopWriters(cluster, { by: name, limit: 500, ...params })
+  const counts = useApiItems('ledger', { cluster, by: name, limit: 500, ...params })
   const values = (counts.data ?? [])
     .filter((row) => row.label !== '')
     .sort((a, b) => b.changes - a.changes)

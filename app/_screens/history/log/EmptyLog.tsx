@@ -1,8 +1,8 @@
 'use client'
 
 import { formatCount, formatTimestamp } from '@/app/_client/format'
-import { useChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useApi } from '@/app/_client/useApi'
 import { Button, LinkButton } from '@/app/_ui/Button'
 import { objectHref } from '@/lib/contract/plain'
 import { activeFilters, hidesNoise, requestParams } from '../filters/historyFilters'
@@ -18,7 +18,7 @@ interface EmptyLogProps {
 export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
   const { filters } = actions
   const { nowMs } = useRange()
-  const latestMatch = useChanges(cluster, { ...requestParams(filters), limit: 1, order: 'desc' }).data?.items[0]
+  const latestMatch = useApi('changes', { cluster, ...requestParams(filters), limit: 1, order: 'desc' }).data?.items[0]
   const isFiltered = activeFilters(filters).length > 0 || filters.q !== ''
   const newestMs = latestMatch === undefined ? null : Date.parse(latestMatch.at)
   return (

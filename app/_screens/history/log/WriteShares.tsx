@@ -1,8 +1,8 @@
 'use client'
 
 import { formatShare } from '@/app/_client/format'
-import { useTopWriters } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { useApiItems } from '@/app/_client/useApi'
 import { Chips } from '@/app/_ui/Chip'
 import type { FilterActions } from '../filters/useHistoryFilters'
 
@@ -20,7 +20,7 @@ interface WriteSharesProps {
  * would not match the time range exactly.
  */
 export function WriteShares({ cluster, by, actions }: WriteSharesProps) {
-  const rows = useTopWriters(cluster, { by, limit: 1000, ...useRange().params }).data ?? []
+  const rows = useApiItems('ledger', { cluster, by, limit: 1000, ...useRange().params }).data ?? []
   const total = rows.reduce((sum, { changes }) => sum + changes, 0)
   const top = rows.filter(({ label }) => label !== '').sort((a, b) => b.changes - a.changes)
   if (top.length === 0) return null

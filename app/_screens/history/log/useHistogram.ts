@@ -4,8 +4,9 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import type { QueryParams } from '@/app/_client/api'
-import { changesQuery, useActivity } from '@/app/_client/queries'
+import { useActivity } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { apiQuery } from '@/app/_client/useApi'
 import { type HistoryFilters, isClusterWide, shownSignificances } from '../filters/historyFilters'
 import type { ChangeLog } from './mergePages'
 import { type ChangeHistogram, countHiddenNoise, histogramOfActivity, histogramOfChanges } from './prepareHistogram'
@@ -37,7 +38,7 @@ export function useHistogram(
   const activity = useActivity(cluster, { metric: 'changes', by: 'significance', ...range, stepMs, top: 8 })
   const partial = log !== undefined && log.nextCursor !== null
   const counted = useQuery({
-    ...changesQuery(cluster, { ...params, limit: MAX_COUNTED, order: 'desc' }),
+    ...apiQuery('changes', { cluster, ...params, limit: MAX_COUNTED, order: 'desc' }),
     enabled: partial,
     meta: { everyMs: COUNT_EVERY_MS },
   })

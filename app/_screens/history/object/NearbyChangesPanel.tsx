@@ -3,8 +3,8 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { formatCount } from '@/app/_client/format'
-import { changesQuery } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
+import { apiQuery } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
@@ -39,7 +39,7 @@ export function NearbyChangesPanel({ cluster, version }: { cluster: string; vers
   const { nowMs } = useRange()
   const settled = nowMs > atMs + WINDOW_MS + RECORDING_LAG_MS
   const query = useQuery({
-    ...changesQuery(cluster, around),
+    ...apiQuery('changes', { cluster, ...around }),
     // A past window cannot change, so use a query key that live updates do not invalidate.
     ...(settled && { queryKey: ['recorded', cluster, 'around', around] }),
     enabled: version !== null,

@@ -1,9 +1,8 @@
 'use client'
 
-import { useInfiniteQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { request } from '@/app/_client/api'
 import { useRange } from '@/app/_client/range'
+import { useApiPages } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
@@ -32,14 +31,7 @@ export function NotablePanel({ cluster }: { cluster: string }) {
   const { params } = useRange()
   const [chosen, setChosen] = useUrlParam('kind')
   const kind = kinds.find(({ value }) => value === chosen)?.value ?? 'refused'
-  const query = useInfiniteQuery({
-    queryKey: ['metrics', cluster, 'requests', kind, params],
-    queryFn: ({ pageParam, signal }) =>
-      request('requests', { cluster, kind, ...params, limit: pageSize, cursor: pageParam }, signal),
-    initialPageParam: undefined as string | undefined,
-    getNextPageParam: (page) => page.nextCursor ?? undefined,
-    meta: { everyMs: 15_000 },
-  })
+  const query = useApiPages('requests', { cluster, kind, ...params, limit: pageSize })
   const items = useMemo(() => query.data?.pages.flatMap((page) => page.items) ?? [], [query.data])
   const fallback = queryState(query, {
     failed: 'The requests could not be loaded',

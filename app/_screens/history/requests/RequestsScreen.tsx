@@ -1,10 +1,9 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
-import { request } from '@/app/_client/api'
 import { useRange } from '@/app/_client/range'
+import { useApi } from '@/app/_client/useApi'
 import { DataTable } from '@/app/_ui/DataTable'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
@@ -26,11 +25,7 @@ import './requests.css'
 /** Shows API server requests by client, and lists notable requests individually. */
 export function RequestsScreen({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
-  const query = useQuery({
-    queryKey: ['metrics', cluster, 'clients', params],
-    queryFn: ({ signal }) => request('clients', { cluster, ...params }, signal),
-    meta: { everyMs: 15_000 },
-  })
+  const query = useApi('clients', { cluster, ...params })
   const { data } = query
   const series = useMemo(() => clientSeries(data?.items ?? [], span, data?.span ?? null), [data, span])
   if (data?.span === null) {

@@ -1,7 +1,7 @@
 'use client'
 
 import { formatBytes, formatClockShort, formatCount } from '@/app/_client/format'
-import { useTopWriters } from '@/app/_client/queries'
+import { useApiItems } from '@/app/_client/useApi'
 import { LoadingState } from '@/app/_ui/States'
 import type { LedgerRow } from '@/lib/contract'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
@@ -11,8 +11,8 @@ const ROWS = 5
 /** Lists the resources and field managers with the most writes in the two minutes around a leader change. */
 export function BusiestSections({ cluster, around }: { cluster: string; around: TimeSpan }) {
   const range = { from: String(around.fromMs), to: String(around.toMs), limit: ROWS }
-  const resources = useTopWriters(cluster, { by: 'resource', ...range })
-  const managers = useTopWriters(cluster, { by: 'manager', ...range })
+  const resources = useApiItems('ledger', { cluster, by: 'resource', ...range })
+  const managers = useApiItems('ledger', { cluster, by: 'manager', ...range })
   const times = `${formatClockShort(around.fromMs)} to ${formatClockShort(around.toMs)}`
   return (
     <>

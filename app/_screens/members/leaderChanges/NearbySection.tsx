@@ -1,7 +1,8 @@
 'use client'
 
 import { exactTimestamp, formatClock } from '@/app/_client/format'
-import { useChanges, useMemberStates, useSeries } from '@/app/_client/queries'
+import { useMemberStates, useSeries } from '@/app/_client/queries'
+import { useApi } from '@/app/_client/useApi'
 import { LoadingState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
 import { ChangeLine } from '../../history/change/ChangeLine'
@@ -22,8 +23,8 @@ export function NearbySection({ cluster, change }: { cluster: string; change: Le
   const { around, atMs } = comparisonWindows(change)
   const wide = { from: String(atMs - MEMBER_WINDOW_MS), to: String(atMs + MEMBER_WINDOW_MS) }
   const filter = { significance: ['spec', 'metadata'], resource: withoutDerived, limit: 200 } as const
-  const before = useChanges(cluster, { ...filter, from: String(around.fromMs), to: String(atMs), order: 'desc' })
-  const after = useChanges(cluster, { ...filter, from: String(atMs + 1), to: String(around.toMs), order: 'asc' })
+  const before = useApi('changes', { cluster, ...filter, from: String(around.fromMs), to: String(atMs), order: 'desc' })
+  const after = useApi('changes', { cluster, ...filter, from: String(atMs + 1), to: String(around.toMs), order: 'asc' })
   const earlier = configurationOf(before.data?.items ?? [])
   const later = configurationOf(after.data?.items.toReversed() ?? [])
   const changes = [...earlier.slice(0, ROWS_BEFORE), ...later.slice(-ROWS_AFTER)]

@@ -1,7 +1,5 @@
 'use client'
-
-import { useQuery } from '@tanstack/react-query'
-import { leaderChangesQuery, useLeaderChanges } from '@/app/_client/queries'
+import { useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import type { LeaderChange } from '@/lib/contract'
 import { leaderChangeId } from '@/lib/contract/plain'
@@ -22,8 +20,7 @@ export function useSelectedChange(cluster: string, term: string | null): Selecte
   const { outerParams } = useRange()
   const rangeQuery = useLeaderChanges(cluster, outerParams)
   const inRange = rangeQuery.data?.find((change) => leaderChangeId(change) === term) ?? null
-  const historyQuery = useQuery({
-    ...leaderChangesQuery(cluster, ALL_HISTORY),
+  const historyQuery = useLeaderChanges(cluster, ALL_HISTORY, {
     enabled: term !== null && rangeQuery.data !== undefined && inRange === null,
   })
   const change =

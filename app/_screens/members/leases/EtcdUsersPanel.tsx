@@ -1,8 +1,7 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
 import { Fragment, useState } from 'react'
-import { request } from '@/app/_client/api'
+import { useApi } from '@/app/_client/useApi'
 import { Button } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { LoadingState, queryState, UnknownState } from '@/app/_ui/States'
@@ -21,11 +20,7 @@ function describePermission({ type, from, to, prefix }: EtcdPermission): string 
 /** Shows etcd's users and roles. They load only on demand, because these requests go through the Raft log. */
 export function EtcdUsersPanel({ cluster }: { cluster: string }) {
   const [isRequested, setIsRequested] = useState(false)
-  const query = useQuery({
-    queryKey: ['etcd', cluster, 'users'],
-    queryFn: ({ signal }) => request('etcdUsers', { cluster }, signal),
-    enabled: isRequested,
-  })
+  const query = useApi('etcdUsers', { cluster }, { enabled: isRequested })
   return (
     <Panel title="etcd users and roles">
       {isRequested ? (

@@ -1,18 +1,14 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
 import { formatCount, formatDuration, plural } from '@/app/_client/format'
 import { leaseHex } from '@/app/_client/keyName'
+import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import type { Lease } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
-
-/** Remaining TTLs change without any write, so they are polled. They need not be accurate to the second. */
-const pollIntervalMs = 15_000
 
 function columnsOf(cluster: string, shared: string): readonly Column<Lease>[] {
   return [
@@ -85,11 +81,7 @@ function columnsOf(cluster: string, shared: string): readonly Column<Lease>[] {
 /** Lists etcd's current leases. The keys attached to a lease are deleted when it expires. */
 export function LeasesPanel({ cluster }: { cluster: string }) {
   const shared = useSharedSearch()
-  const query = useQuery({
-    queryKey: ['etcd', cluster, 'leases'],
-    queryFn: ({ signal }) => request('leases', { cluster }, signal),
-    refetchInterval: pollIntervalMs,
-  })
+  const query = useApi('leases', { cluster })
   const response = query.data
   const fallback = queryState(query, { failed: 'The leases could not be loaded' })
   const more =

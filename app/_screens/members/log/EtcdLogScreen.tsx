@@ -1,13 +1,13 @@
 'use client'
 
 import { useRange } from '@/app/_client/range'
+import { useApi } from '@/app/_client/useApi'
 import { CopyButton } from '@/app/_ui/CopyButton'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { ExpensiveRequestsPanel } from './ExpensiveRequestsPanel'
 import { LogLinesPanel } from './LogLinesPanel'
-import { useLogSources } from './logQueries'
 import { sourcesHeadline } from './prepareLog'
 import { SourcesPanel } from './SourcesPanel'
 import { StopsPanel } from './StopsPanel'
@@ -16,7 +16,7 @@ import './log.css'
 /** etcd's own log: why members stopped, which requests are expensive, and the lines themselves. */
 export function EtcdLogScreen({ cluster }: { cluster: string }) {
   const { params } = useRange()
-  const query = useLogSources(cluster)
+  const query = useApi('logSources', { cluster })
   const { data } = query
   if (data === undefined) return queryState(query, { failed: 'The log sources could not be loaded' })
   return (

@@ -2,6 +2,7 @@
 
 import type { RangeParams } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
+import { useApi } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Bytes, Count, Duration, Time } from '@/app/_ui/Figures'
@@ -9,7 +10,6 @@ import { Panel } from '@/app/_ui/Panel'
 import { Segmented } from '@/app/_ui/Segmented'
 import { queryState } from '@/app/_ui/States'
 import type { LogRequestGroup, ResponseOf } from '@/lib/contract'
-import { useLogRequests } from './logQueries'
 import { droppedText } from './prepareLog'
 
 const groupings = [
@@ -18,7 +18,7 @@ const groupings = [
 ] as const
 
 export function ExpensiveRequestsPanel({ cluster, range }: { cluster: string; range: RangeParams }) {
-  const query = useLogRequests(cluster, range)
+  const query = useApi('logRequests', { cluster, ...range })
   const [chosen, setBy] = useUrlParam('log-by')
   const by = chosen === 'client' ? 'client' : 'prefix'
   const rows = query.data?.[by === 'client' ? 'byClient' : 'byPrefix'] ?? []

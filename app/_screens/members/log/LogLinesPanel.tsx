@@ -2,6 +2,7 @@
 
 import { Fragment, useMemo } from 'react'
 import type { RangeParams } from '@/app/_client/api'
+import { useApi, useApiPages } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
@@ -13,7 +14,6 @@ import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import type { LogLine } from '@/lib/contract'
 import { logFacts, logText } from '@/lib/format/logLine'
-import { useLogLines, useLogSources } from './logQueries'
 import { droppedText, levelTones } from './prepareLog'
 import './log.css'
 
@@ -35,8 +35,16 @@ export function LogLinesPanel({ cluster, range, defaultLevel = 'debug' }: LogLin
   const [member, setMember] = useUrlParam('log-member')
   const [chosenLevel, setLevel] = useUrlParam('log-level')
   const level = levels.find(({ value }) => value === chosenLevel)?.value ?? defaultLevel
-  const sources = useLogSources(cluster).data?.items ?? []
-  const query = useLogLines(cluster, { ...range, member: member || undefined, level })
+  const sources = useApi('logSources', { cluster }).data?.items ?? []
+  const query = useApiPages(
+    'logLines',
+    { cluster, ...range, member: member || undefined, level, limit: 200 },
+    {
+      // Stop polling once the user has loaded a second page, because each refetch would reload all pages.
+      refetchInterval: ({ state }) => ((state.data?.pages.length ?? 0) > 1 ? false : 5000),
+      placeholderData: (previous) => previous,
+    },
+  )
   const lines = useMemo(() => query.data?.pages.flatMap((page) => page.items) ?? [], [query.data])
   const [selectedId, select] = useUrlParam('log-line')
   const selected = lines.find(({ id }) => id === selectedId) ?? null

@@ -1,18 +1,18 @@
 'use client'
 
 import type { RangeParams } from '@/app/_client/api'
+import { useApi } from '@/app/_client/useApi'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import { logFacts } from '@/lib/format/logLine'
-import { useLogStops } from './logQueries'
 import { levelTones, stopText } from './prepareLog'
 import './log.css'
 
 /** Shows the last log lines before each stop of a member. Renders nothing if no member stopped in the range. */
 export function StopsPanel({ cluster, range }: { cluster: string; range: RangeParams }) {
-  const query = useLogStops(cluster, range)
+  const query = useApi('logStops', { cluster, ...range })
   if (query.isPending || query.data?.items.length === 0) return null
   return (
     <Panel

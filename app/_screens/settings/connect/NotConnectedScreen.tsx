@@ -1,9 +1,8 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
 import { useSteadyCluster } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
+import { useApi } from '@/app/_client/useApi'
 import { Button, LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
@@ -31,12 +30,14 @@ export function NotConnectedScreen({ cluster: name }: { cluster: string }) {
 }
 
 function ConnectionTest({ cluster, isEtcd }: { cluster: string; isEtcd: boolean }) {
-  const test = useQuery({
-    queryKey: ['connection-test', cluster],
-    queryFn: ({ signal }) => request('checkConnection', { body: { cluster } }, signal),
-    // Keep the result when the user moves between screens. Only the button repeats the test.
-    staleTime: Number.POSITIVE_INFINITY,
-  })
+  const test = useApi(
+    'checkConnection',
+    { body: { cluster } },
+    {
+      // Keep the result when the user moves between screens. Only the button repeats the test.
+      staleTime: Number.POSITIVE_INFINITY,
+    },
+  )
   return (
     <Panel title="Connection test">
       <div className="connect-outcome">

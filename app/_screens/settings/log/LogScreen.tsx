@@ -1,10 +1,9 @@
 'use client'
 
-import { useInfiniteQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { request } from '@/app/_client/api'
 import { exactTimestamp, formatTimestamp, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
+import { useApiPages } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Headline } from '@/app/_ui/Headline'
@@ -21,12 +20,7 @@ const pageSize = 200
 /** Shows who changed rules, silences, channels, retention, users and tokens, and whether the log is intact. */
 export function LogScreen() {
   const { nowMs } = useRange()
-  const query = useInfiniteQuery({
-    queryKey: ['access', 'log'],
-    queryFn: ({ pageParam, signal }) => request('operatorLog', { limit: pageSize, cursor: pageParam }, signal),
-    initialPageParam: undefined as string | undefined,
-    getNextPageParam: (page) => page.nextCursor ?? undefined,
-  })
+  const query = useApiPages('operatorLog', { limit: pageSize })
   const [open, setOpen] = useUrlParam('entry')
   const entries = useMemo(() => query.data?.pages.flatMap(({ items }) => items) ?? none, [query.data])
   const columns = useMemo(() => columnsOf(nowMs), [nowMs])

@@ -1,11 +1,12 @@
 'use client'
 
-import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query'
+import { useMutation, useQueryClient } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 import { request } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useSession } from '@/app/_client/session'
+import { useApiItems } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { DataTable } from '@/app/_ui/DataTable'
@@ -25,14 +26,8 @@ const noTokens: readonly ApiToken[] = []
 export function PeopleScreen() {
   const { nowMs } = useRange()
   const signIn = useSession().data?.signIn
-  const usersQuery = useQuery({
-    queryKey: ['access', 'users'],
-    queryFn: async ({ signal }) => (await request('users', {}, signal)).items,
-  })
-  const tokensQuery = useQuery({
-    queryKey: ['access', 'tokens'],
-    queryFn: async ({ signal }) => (await request('tokens', {}, signal)).items,
-  })
+  const usersQuery = useApiItems('users', {})
+  const tokensQuery = useApiItems('tokens', {})
   const [open, setOpen] = useUrlParam('user')
   const [creating, setCreating] = useUrlParam('new')
   const users = usersQuery.data ?? noUsers

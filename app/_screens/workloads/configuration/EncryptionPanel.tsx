@@ -1,8 +1,6 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
-import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
+import { useApi } from '@/app/_client/useApi'
 import { Count } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import type { EncryptionUse } from '@/lib/contract'
@@ -12,13 +10,7 @@ const maxExamples = 3
 
 /** Shows the key with which the API server encrypted each resource. Renders nothing if no resource is encrypted. */
 export function EncryptionPanel({ cluster }: { cluster: string }) {
-  const { data } = useQuery(
-    keepAcrossRanges({
-      queryKey: ['changes', cluster, 'encryption'],
-      queryFn: ({ signal }) => request('encryption', { cluster }, signal),
-      meta: { everyMs: 300_000 },
-    }),
-  )
+  const { data } = useApi('encryption', { cluster })
   if (data === undefined || data.items.length === 0) return null
   const old = data.items.filter(({ newest }) => !newest).reduce((sum, { objects }) => sum + objects, 0)
   return (

@@ -1,9 +1,8 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
 import { formatDuration, plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
+import { useApi } from '@/app/_client/useApi'
 import { Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
@@ -45,11 +44,7 @@ export function ReleaseDetail({ cluster, revision }: { cluster: string; revision
   const { nowMs } = useRange()
   const { namespace, name, version, fromRevision } = revision
   const params = { namespace, name, version, revision: fromRevision }
-  const query = useQuery({
-    queryKey: ['changes', cluster, 'release', params],
-    queryFn: ({ signal }) => request('release', { cluster, ...params }, signal),
-    meta: { everyMs: 2_000 },
-  })
+  const query = useApi('release', { cluster, ...params })
   const { data } = query
   if (data === undefined)
     return <div className="panel">{queryState(query, { failed: 'The release could not be loaded' })}</div>

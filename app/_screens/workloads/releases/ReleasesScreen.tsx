@@ -1,9 +1,7 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
-import { request } from '@/app/_client/api'
-import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
+import { useApi } from '@/app/_client/useApi'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { type Column, DataTable } from '@/app/_ui/DataTable'
 import { Time } from '@/app/_ui/Figures'
@@ -63,13 +61,7 @@ const columns: readonly Column<ReleaseRevision>[] = [
 export function ReleasesScreen({ cluster }: { cluster: string }) {
   const [selected, select] = useUrlParam('release')
   const [search, setSearch] = useUrlParam('q')
-  const query = useQuery(
-    keepAcrossRanges({
-      queryKey: ['changes', cluster, 'releases'],
-      queryFn: ({ signal }) => request('releases', { cluster }, signal),
-      meta: { everyMs: 5_000 },
-    }),
-  )
+  const query = useApi('releases', { cluster })
   const all = query.data?.items
   const rows = useMemo(
     () => (all ?? []).filter((one) => namespacedName(one).includes(search?.trim().toLowerCase() ?? '')),

@@ -5,8 +5,8 @@ import { ApiProblem, isNotCovered } from '@/app/_client/apiProblem'
 import { useCluster } from '@/app/_client/queries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import { fittedDuration, type Range } from '@/app/_client/urlState'
+import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
-import { useWorkload } from '@/app/_client/workloadQueries'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
 import { Headline } from '@/app/_ui/Headline'
@@ -43,7 +43,7 @@ interface WorkloadRef {
 export function WorkloadScreen({ cluster, parts: [kind = '', namespace = '', name = ''] }: ScreenProps) {
   const which = { kind, namespace: namespace === '-' ? null : namespace, name }
   const { params } = useRange()
-  const query = useWorkload(cluster, which, params)
+  const query = useApi('workload', { cluster, ...which, namespace: which.namespace ?? '-', ...params })
   useScreenDefaultRange(useSinceRollout(cluster, query.data))
   if (query.data === undefined) {
     return (

@@ -1,0 +1,81 @@
+import type { QueryMeta } from '@tanstack/react-query'
+import type { EndpointName, StreamTopic } from '@/lib/contract'
+
+/** When to read an endpoint again. `everyMs` limits the rate of live updates (see live/refresh.ts). */
+export interface RefreshPolicy extends QueryMeta {
+  /** Defaults to `changes`. The server never announces `recorded` or `access`. */
+  readonly topic?: StreamTopic | 'recorded' | 'access'
+  /** For data that changes without a live update. */
+  readonly pollMs?: number
+}
+
+/** Metrics are scraped every five seconds, so refetching more often gives nothing new. */
+export const SCRAPE_INTERVAL_MS = 5000
+
+const once = { topic: 'recorded' } as const
+const polled = (pollMs: number) => ({ ...once, pollMs })
+/** `metrics` is not enough, because incidents also change while no member can be scraped. */
+const incident = { topic: 'metrics', topics: ['members', 'state', 'leader'], everyMs: 10_000 } as const
+
+/** The more a response costs the server, the longer its interval. */
+export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
+  clusters: { topic: 'state', topics: ['leader', 'changes'], everyMs: SCRAPE_INTERVAL_MS },
+  overview: { topics: ['leader', 'workloads'], everyMs: 5000 },
+  about: { topic: 'state' },
+  // `members` frames report only state changes. `metrics` updates latency, Raft lag and sizes.
+  members: { topic: 'members', topics: ['leader', 'state', 'metrics'], everyMs: SCRAPE_INTERVAL_MS },
+  memberStates: { topic: 'members', topics: ['leader', 'metrics'] },
+  leaderChanges: { topic: 'leader' },
+  series: { topic: 'metrics' },
+  incident,
+  incidents: incident,
+  operations: { topic: 'metrics', everyMs: 30_000 },
+  requests: { topic: 'metrics', everyMs: 15_000 },
+  clients: { topic: 'metrics', everyMs: 15_000 },
+  workload: { topic: 'workloads', everyMs: 1000 },
+  workloads: { topic: 'workloads', everyMs: 10_000 },
+  workloadSummary: { topic: 'workloads', everyMs: 10_000 },
+  value: { everyMs: 1000 },
+  ledger: { everyMs: 2000 },
+  release: { everyMs: 2000 },
+  applications: { everyMs: 3000 },
+  releases: { everyMs: 5000 },
+  explain: { everyMs: 5000 },
+  // The audit event that names the author can arrive 30 seconds after the change.
+  author: { everyMs: 10_000 },
+  gitops: { everyMs: 15_000 },
+  effects: { everyMs: 30_000 },
+  growth: { everyMs: 30_000 },
+  fights: { everyMs: 30_000 },
+  deletions: { everyMs: 30_000 },
+  encryption: { everyMs: 300_000 },
+  alert: { topic: 'alerts' },
+  alerts: { topic: 'alerts' },
+  alertHistory: { topic: 'alerts' },
+  alertRules: { topic: 'alerts', everyMs: 1000 },
+  silences: { topic: 'alerts' },
+  channels: { topic: 'alerts' },
+  users: { topic: 'access' },
+  tokens: { topic: 'access' },
+  operatorLog: { topic: 'access' },
+  // The stream has no topic for etcd's log.
+  logSources: polled(5000),
+  logLines: once,
+  logRequests: polled(15_000),
+  logStops: polled(15_000),
+  leases: polled(15_000),
+  retention: polled(20_000),
+  redaction: polled(20_000),
+  recordCosts: polled(60_000),
+  session: once,
+  configuration: once,
+  metrics: once,
+  problems: once,
+  etcdUsers: once,
+  rollback: once,
+  searchClusters: once,
+  probableCredentials: once,
+  previewRetention: once,
+  backtestAlertRule: once,
+  checkConnection: once,
+}

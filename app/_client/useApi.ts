@@ -1,0 +1,69 @@
+import {
+  type InfiniteData,
+  skipToken,
+  type UseInfiniteQueryOptions,
+  type UseQueryOptions,
+  useInfiniteQuery,
+  useQuery,
+} from '@tanstack/react-query'
+import type { EndpointName, ResponseOf } from '@/lib/contract'
+import { type Input, request } from './api'
+import { keepAcrossRanges } from './keepAcrossRanges'
+import { type RefreshPolicy, refreshPolicies } from './refreshPolicies'
+
+/** TanStack Query's options, and overrides of the endpoint's refresh policy. */
+type Options<N extends EndpointName, T> = Partial<UseQueryOptions<ResponseOf<N>, Error, T>> & {
+  readonly refresh?: RefreshPolicy
+}
+type Returning<Shape> = { [N in EndpointName]: ResponseOf<N> extends Shape ? N : never }[EndpointName]
+
+/** Relative ranges such as `-15m` stay relative in the key, so a live page reuses one cache entry. */
+function commonOptions(name: EndpointName, input: unknown, refresh?: RefreshPolicy) {
+  const { topic = 'changes', pollMs = false as const, ...meta } = { ...refreshPolicies[name], ...refresh }
+  const cluster: unknown = Object(input).cluster ?? '*'
+  return keepAcrossRanges({ queryKey: [topic, cluster, name, input], meta, refetchInterval: pollMs })
+}
+
+/** Describes the query of an endpoint. A null input disables it. */
+export function apiQuery<N extends EndpointName, T = ResponseOf<N>>(
+  name: N,
+  input: Input<N> | null,
+  { refresh, ...options }: Options<N, T> = {},
+): UseQueryOptions<ResponseOf<N>, Error, T> {
+  return {
+    ...commonOptions(name, input, refresh),
+    queryFn: input === null ? skipToken : ({ signal }) => request(name, input, signal),
+    ...options,
+  }
+}
+
+/** Reads an endpoint and keeps the response up to date. */
+export const useApi = <N extends EndpointName, T = ResponseOf<N>>(
+  name: N,
+  input: Input<N> | null,
+  options?: Options<N, T>,
+) => useQuery(apiQuery(name, input, options))
+
+const itemsOf = <R extends { items: unknown }>(response: R): R['items'] => response.items
+
+/** Like `useApi`, but returns only the items of a list. */
+export const useApiItems = <N extends Returning<{ items: unknown }>>(
+  name: N,
+  input: Input<N> | null,
+  options?: Options<N, ResponseOf<N>['items']>,
+) => useApi(name, input, { ...options, select: itemsOf<ResponseOf<N>> })
+
+/** Like `useApi`, for a list that is read page by page. */
+export function useApiPages<N extends Returning<{ nextCursor: string | null }>, T = InfiniteData<ResponseOf<N>>>(
+  name: N,
+  input: Input<N> & object,
+  options?: Partial<UseInfiniteQueryOptions<ResponseOf<N>, Error, T>>,
+) {
+  return useInfiniteQuery<ResponseOf<N>, Error, T>({
+    ...commonOptions(name, { ...input, isPaged: true }),
+    queryFn: ({ pageParam, signal }) => request(name, { ...input, cursor: pageParam }, signal),
+    initialPageParam: undefined,
+    getNextPageParam: (page) => page.nextCursor,
+    ...options,
+  })
+}
