@@ -2,13 +2,14 @@ import { type Grant, needsAllClustersMessage, needsAllNamespacesMessage } from '
 import { AppError } from '../core/errors'
 import type { AlertRow, ClusterRef, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
+import { withoutClient } from './limitedLogEntry'
 import { isSilenceShown } from './limitedOperator'
 
 /**
  * Restricts reads to the clusters and namespaces of a grant. This is the only place that enforces that isolation. Every
  * method is listed explicitly, so a new one does not compile until its visibility is decided:
- * - `requireCluster` wraps reads that reveal no keys, such as metrics, or that take the ID of an already visible key.
- * - `requireAllNamespaces` wraps reads that cover the keys of all namespaces.
+ * - `requireCluster` wraps reads that reveal no keys, or that take the ID of an already visible key.
+ * - `requireAllNamespaces` wraps reads that cover the keys of all namespaces, or the members and their metrics.
  * - The other reads are filtered by namespace. Cluster-scoped objects are hidden from a namespace-limited grant.
  */
 export function limitedReader(reader: StoreReader, grant: Grant): StoreReader {
@@ -92,10 +93,6 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     timeOf: requireCluster(reader.timeOf),
     chainHead: requireCluster(reader.chainHead),
     metricNames: requireCluster(reader.metricNames),
-    series: requireCluster(reader.series),
-    samples: requireCluster(reader.samples),
-    memberStates: requireCluster(reader.memberStates),
-    leaderChanges: requireCluster(reader.leaderChanges),
     horizons: requireCluster(reader.horizons),
     uiPolicy: requireCluster(reader.uiPolicy),
     retentionState: requireCluster(reader.retentionState),
@@ -103,17 +100,19 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     derivedThrough: requireCluster(reader.derivedThrough),
     auditSpan: requireCluster(reader.auditSpan),
     authorsOf: requireCluster(reader.authorsOf),
-    notableRequests: requireCluster(reader.notableRequests),
-    clientLoads: requireCluster(reader.clientLoads),
+    notableRequests: async (cluster, query) =>
+      (await requireCluster(reader.notableRequests)(cluster, query)).filter(({ request }) => {
+        // A workload's own requests explain its failures, even if they are for cluster-scoped objects.
+        const [, namespace = null] = /^system:serviceaccount:([^:]+):/.exec(request.actingAs || request.user) ?? []
+        return isVisible(request) || isVisible({ namespace })
+      }),
     verifyAudit: requireCluster(reader.verifyAudit),
     logCounts: requireCluster(reader.logCounts),
     logSources: requireCluster(reader.logSources),
     logEntries: async (cluster, query) =>
-      (await requireCluster(reader.logEntries)(cluster, query)).map((entry) => {
-        const { key, prefix, namespace = null, user, remote, ...fields } = entry.fields
-        if (isVisible({ namespace })) return entry
-        return { ...entry, fields: key === undefined ? fields : { ...fields, isKeyHidden: true } }
-      }),
+      (await requireCluster(reader.logEntries)(cluster, query)).map((entry) =>
+        isVisible({ namespace: entry.fields.namespace ?? null }) ? entry : withoutClient(entry),
+      ),
 
     changes: visibleChanges,
     history: (cluster, key, page) => visibleChanges(cluster, { key }, { ...page, order: 'desc' }),
@@ -178,6 +177,11 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     podSteps: requireCluster(reader.podSteps),
     resourcesOf: requireCluster(reader.resourcesOf),
 
+    series: requireAllNamespaces(reader.series),
+    samples: requireAllNamespaces(reader.samples),
+    memberStates: requireAllNamespaces(reader.memberStates),
+    leaderChanges: requireAllNamespaces(reader.leaderChanges),
+    clientLoads: requireAllNamespaces(reader.clientLoads),
     activity: requireAllNamespaces(reader.activity),
     topWriters: requireAllNamespaces(reader.topWriters),
     growth: requireAllNamespaces(reader.growth),

@@ -1,10 +1,14 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
+import { ifAllowed } from '../../query/allClusters/selectClusters'
 import { snapshotOf } from '../../query/common/recordedSnapshot'
 import { clusterOf, type Scope } from '../../query/common/scope'
 import { backtest } from '../evaluation/backtest'
+import { ruleDependencies } from '../evaluation/dependencies'
 import { checkRule } from '../rules/checkRule'
+import { expressionOf } from '../rules/expressionOf'
 import { ruleFileOf } from '../rules/ruleFile'
+import { topicOf } from '../rules/topicOf'
 import { labelledClusters, loadEffectiveRules, recordedMetrics, ruleOf } from './alertRules'
 
 /** Backtests an existing rule, given by name or ID, or an unsaved rule definition. */
@@ -16,8 +20,13 @@ export async function backtestAlertRule(
   const cluster = await clusterOf(scope, name)
   const rule = typeof requested === 'string' ? (await ruleOf(scope, requested, 'rule')).rule : requested
   checkRule(rule, await recordedMetrics(scope), await labelledClusters(scope))
+  // The evaluator loads the members' `up` for most rules. A rule about keys also works for a caller who is denied that.
+  const isAboutKeys =
+    topicOf(rule.measure) === 'keys' && ruleDependencies([expressionOf(rule.measure)]).metrics.size === 0
+  const samples: Scope['reader']['samples'] = async (...query) =>
+    (await ifAllowed(scope.reader.samples(...query))) ?? []
   return await backtest({
-    reader: scope.reader,
+    reader: isAboutKeys ? { ...scope.reader, samples } : scope.reader,
     cluster,
     rule,
     ...parseRange(range, scope.nowMs),

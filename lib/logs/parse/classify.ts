@@ -41,10 +41,12 @@ export function classify(record: LogRecord): { kind: LogKind; message: string; f
   const fields: LogFields = {
     ...typedFields(known.groups, zap ?? {}),
     ...(known.kind === 'starting' ? { name: text(zap?.name) } : {}),
-    ...(readRequest === undefined ? { details: untypedDetails(zap) } : defined(readRequest(zap ?? {}, message))),
+    ...(readRequest === undefined
+      ? { details: untypedDetails(message, zap) }
+      : defined(readRequest(zap ?? {}, message))),
   }
   for (const name of ['remote', 'user', 'role', 'signal', 'alarm', 'version', 'name', 'error'] as const) {
-    if (fields[name] !== undefined) fields[name] = scrub(fields[name])
+    if (fields[name] !== undefined) fields[name] = scrub(fields[name], message)
   }
   const isFreeText = zap === undefined && (known.kind === 'other' || readRequest !== undefined)
   const stored = scrub(isFreeText ? withoutQuoted(message) : message)
@@ -72,8 +74,8 @@ function typedFields(groups: JsonObject, zap: JsonObject): LogFields {
   return fields
 }
 
-const untypedDetails = (zap: JsonObject = {}) =>
-  detailsOf(Object.fromEntries(Object.entries(zap).filter(([name]) => !typedNames.has(name))))
+const untypedDetails = (message: string, zap: JsonObject = {}) =>
+  detailsOf(Object.fromEntries(Object.entries(zap).filter(([name]) => !typedNames.has(name))), message)
 
 const defined = (fields: LogFields): LogFields =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))

@@ -21,8 +21,12 @@ const replacements: readonly (readonly [RegExp, string])[] = [
   [/[\u0000-\u001f\u007f-\u009f]/g, ' '],
 ]
 
-export function scrub(text: string): string {
+/** `message` is the message of the line, if `text` is one of its fields. */
+export function scrub(text: string, message = ''): string {
   let result = text.slice(0, 2 * maxTextLength)
+  // The path of a discovery URL is the token that lets a member join the cluster.
+  if (/discovery/i.test(result) || /discovery/i.test(message))
+    result = result.replace(/(:\/\/[^\s/"]{1,300}\/|\/_etcd\/registry\/)[^\s")]+/g, '$1…')
   for (const [pattern, replacement] of replacements) result = result.replace(pattern, replacement)
   return (result.length > maxTextLength ? `${result.slice(0, maxTextLength)}…` : result).trim().replace(/\p{Cs}/gu, '')
 }
@@ -40,7 +44,7 @@ const secretName = /token|password|secret|key|value|discovery/i
 /** Fields that are stored elsewhere, or that repeat on every line. */
 const redundant = new Set(['ts', 'step_count', 'trace_id', 'expected-duration', 'git-sha'])
 
-export function detailsOf(fields: JsonObject): Record<string, string> | undefined {
+export function detailsOf(fields: JsonObject, message: string): Record<string, string> | undefined {
   const details: [string, string][] = []
   for (const [name, value] of Object.entries(fields)) {
     if (redundant.has(name) || secretName.test(name) || !/^[a-z][\w -]{0,50}$/i.test(name)) continue
@@ -49,7 +53,7 @@ export function detailsOf(fields: JsonObject): Record<string, string> | undefine
     const text = Array.isArray(value) && value.every((one) => typeof one === 'string') ? value.join(', ') : value
     if (typeof text === 'number' || typeof text === 'boolean') details.push([name, String(text)])
     else if (typeof text === 'string' && text !== '' && harmlessName.test(name))
-      details.push([name, scrub(text.slice(0, 200))])
+      details.push([name, scrub(text.slice(0, 200), message)])
     if (details.length === maxDetails) break
   }
   return details.length === 0 ? undefined : Object.fromEntries(details)

@@ -3,6 +3,7 @@ import type { LogStop } from '../../contract/clusters/etcdLog'
 import type { LogKind } from '../../contract/clusters/logKinds'
 import { parseRange, timeOf } from '../../core/time/instant'
 import type { LogPosition, StoredLogEntry } from '../../store'
+import { ifAllowed } from '../allClusters/selectClusters'
 import { clusterOf, type Scope } from '../common/scope'
 import { logLineOf } from './logLines'
 
@@ -43,10 +44,10 @@ export async function logStops(scope: Scope, input: InputOf<'logStops'>): Promis
   const query = { fromMs: fromMs - lookbackMs, toMs, member: input.member, order: 'desc' } as const
   const [events, states, sources] = await Promise.all([
     reader.logEntries(cluster, { ...query, kinds: lifecycleKinds, limit: maxEvents }),
-    reader.memberStates(cluster, fromMs, toMs),
+    ifAllowed(reader.memberStates(cluster, fromMs, toMs)),
     reader.logSources(cluster),
   ])
-  const outages = states
+  const outages = (states ?? [])
     .filter(({ state, name }) => state === 'down' && (input.member ?? name) === name)
     .filter(({ name }) => sources.some(({ member }) => member === name))
   const logged = loggedStops(events.toReversed())

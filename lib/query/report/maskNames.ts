@@ -11,6 +11,10 @@ const patterns = {
     // An IPv6 address has "::" or eight groups, which distinguishes it from a time of day.
     String.raw`(?<![\w:])(?:[0-9a-f:]{0,39}::[0-9a-f:]{0,39}[0-9a-f]|(?:[0-9a-f]{1,4}:){7}[0-9a-f]{1,4})`,
     String.raw`(?<![\w.@-])[\w@-]+(?:\.[\w@-]+)*\.[a-z][\w-]+(?::\d+)?`,
+    // A host name without a dot is recognized by its port, or by its place in one of Go's DNS and certificate errors.
+    String.raw`(?<![\w.:-])[a-z][\w-]*:\d{2,5}(?!\w|:\d)`,
+    String.raw`(?<=\blookup )[\w-]+(?=:| on | failed)`,
+    String.raw`(?<=certificate is valid for (?:[^\s,]+, ){0,50}(?:not )?|wanted to match )(?!not )[\w-]+`,
   ].join('|'),
   id: String.raw`\b[0-9a-f]{14,16}\b`,
 }

@@ -8,6 +8,7 @@ import {
 } from '../../contract'
 import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { ClusterRow, EpochRow } from '../../store/store'
+import { ifAllowed } from '../allClusters/selectClusters'
 import { contentsOf } from '../applications/contents'
 import { changeCoverage, rangeItem } from '../common/coverage'
 import { type RecordedSnapshot, snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
@@ -43,9 +44,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const sizes = { ...sizesOf(members), ...lastSnapshot?.storage }
   // If the cluster's history cannot be read, the list must still show the other clusters.
   const isReadable = row.storageError === undefined
-  const forecast = isReadable
-    ? await quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs)
-    : { growthBytesPerDay: null, fullAt: null, mainPrefix: null }
+  const forecast = isReadable ? await ifAllowed(quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs)) : null
   return {
     name: row.name,
     clusterId: lastSnapshot?.clusterId ?? epoch?.etcdClusterId ?? null,
@@ -81,12 +80,18 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
       to: timeOrNull(gap.afterMs),
     })),
     ...sizes,
-    quota: { ...forecast, reclaimableBytes: reclaimable(members) },
+    quota: {
+      growthBytesPerDay: null,
+      fullAt: null,
+      mainPrefix: null,
+      ...forecast,
+      reclaimableBytes: reclaimable(members),
+    },
     alarms: lastSnapshot?.alarms ?? [],
     restrictions: lastSnapshot?.restrictions ?? [],
     alarmsKnown: lastSnapshot?.alarmsKnown ?? true,
     foreign: staleness === null ? (lastSnapshot?.foreign ?? []) : [],
-    backup: members.length === 0 || !isReadable ? null : await backupOf(scope.reader, row, scope.nowMs),
+    backup: members.length === 0 || !isReadable ? null : await ifAllowed(backupOf(scope.reader, row, scope.nowMs)),
     ...(!isReadable && { historyUnavailable: true }),
     ...(degraded.length > 0 && { degraded }),
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),

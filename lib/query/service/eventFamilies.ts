@@ -1,4 +1,5 @@
 import type { ClusterRow } from '../../store/store'
+import { ifAllowed } from '../allClusters/selectClusters'
 import type { Scope } from '../common/scope'
 import { isScaling, rolloutsAsOf } from '../workloads/rolloutSpans'
 import { type ExportedSample, type Family, family } from './prometheusText'
@@ -38,7 +39,7 @@ export async function eventFamilies(scope: Scope): Promise<Family[]> {
 }
 
 async function recentLeaderChanges({ reader, nowMs }: Scope, cluster: ClusterRow): Promise<ExportedSample[]> {
-  const changes = await reader.leaderChanges(cluster, nowMs - windowMs, nowMs)
+  const changes = (await ifAllowed(reader.leaderChanges(cluster, nowMs - windowMs, nowMs))) ?? []
   const samples = changes.map(({ term, toName, toMemberId, planned, atMs }) => ({
     labels: { cluster: cluster.name, term: String(term), leader: toName || toMemberId, planned: String(planned) },
     value: atMs / 1000,

@@ -1,5 +1,6 @@
 import { type Cluster, hasLeader } from '../../contract'
 import { gapsWithin } from '../../contract/history/gaps'
+import { ifAllowed } from '../allClusters/selectClusters'
 import type { Scope } from '../common/scope'
 import { channelFamilies } from './channelFamilies'
 import { listClusters } from './clusters'
@@ -76,7 +77,8 @@ async function leaderChangeCounts(scope: Scope): Promise<ExportedSample[]> {
   const rows = (await scope.reader.clusters()).filter(({ storageError }) => storageError === undefined)
   const all = await Promise.all(
     rows.map(async (row) => {
-      const changes = await scope.reader.leaderChanges(row, 0, scope.nowMs)
+      const changes = await ifAllowed(scope.reader.leaderChanges(row, 0, scope.nowMs))
+      if (changes === null) return []
       const planned = changes.filter((change) => change.planned).length
       return [
         { labels: { cluster: row.name, planned: 'true' }, value: planned },

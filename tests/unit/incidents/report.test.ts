@@ -58,6 +58,9 @@ describe('masking', () => {
     ['lookup etcd-1.prod.example.com failed', 'lookup address-1 failed'],
     ['valid for "db.internal", not https://etcd-1:2380.', 'valid for quoted-1, not url-1.'],
     ['alice@example.com read /registry/secrets/shop/', 'address-1 read path-1'],
+    ['lookup etcd-payments-7 on 10.0.0.2:53: no such host', 'lookup address-1 on address-2: no such host'],
+    ['dial tcp payments:2380: i/o timeout', 'dial tcp address-1: i/o timeout'],
+    ['certificate is valid for db-a, db-b, not db-c', 'certificate is valid for address-1, address-2, not address-3'],
     ['peer 8e9e05c52164694d', 'peer id-1'],
     [
       'At 14:02:07, etcd 3.5.30 sent 1.6 MiB/s and took 2.5 s.',
