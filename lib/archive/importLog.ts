@@ -1,3 +1,4 @@
+import { stat } from 'node:fs/promises'
 import path from 'node:path'
 import { maxLogLines } from '../contract/clusters/logKinds'
 import { AppError } from '../core/errors'
@@ -23,19 +24,37 @@ const linesOf = ({ file, signal }: LogImportOptions, onSkipped = () => {}) =>
 /** Imports the saved log of one member. `trimmed` counts the cluster's lines that the size limit removed afterwards. */
 export async function importLog(
   options: LogImportOptions,
-): Promise<LogIngest['totals'] & { member: string; trimmed: number }> {
+): Promise<LogIngest['totals'] & { member: string; trimmed: number; advice: string | null }> {
   const { store, cluster, file, nowMs } = options
   const member = options.member ?? (await findMember(options))
-  const ingest = createLogIngest(options, { member, type: 'import', name: path.basename(file) }, options.timeZone)
+  const source = { member, type: 'import' as const, name: path.basename(file) }
+  const ingest = createLogIngest(options, source, options.timeZone, await findOrigin(options, member))
   for await (const lines of linesOf(options, ingest.skip)) await ingest.add(lines, { nowMs })
   const { stored, duplicates, dropped } = ingest.totals
-  if (stored + duplicates + dropped === 0) throw notALog(file)
+  if (stored + duplicates + dropped === 0) throw notALog(file, ingest.advice())
   await ingest.report(null)
   const trimmed = await store.trimLog(cluster, { beforeMs: 0, maxLines: maxLogLines })
-  return { ...ingest.totals, member, trimmed }
+  return { ...ingest.totals, member, trimmed, advice: ingest.advice() }
 }
 
-const notALog = (file: string) => badFile(`${file} contains no lines in one of etcd's log formats.`)
+const notALog = (file: string, advice: string | null = null) =>
+  badFile(`${file} contains no lines in one of etcd's log formats. ${advice ?? ''}`.trim())
+
+/** Returns the prefix of the member's lines if the file merges several logs, as `docker compose logs` does. */
+async function findOrigin(options: LogImportOptions, member: string): Promise<string | undefined> {
+  // A pipe can be read only once.
+  if (!(await stat(options.file).catch(() => null))?.isFile()) return undefined
+  const { parse, origins } = createLogParser({ member })
+  for await (const lines of linesOf(options))
+    if (parse(lines, options.nowMs).entries.length > 0 && origins.size === 0) break
+  if (origins.size <= 1) return undefined
+  const words = (name: string) => `-${name.replace(/[_.@]/g, '-')}-`
+  const own = origins.has(member) ? [member] : [...origins].filter((one) => words(one).includes(words(member)))
+  if (own.length === 1) return own[0]
+  throw badFile(
+    `${options.file} merges the logs of ${[...origins].join(', ')}. Name one with --member, or split the file.`,
+  )
+}
 
 /** Finds the member that wrote the log, from the name in its startup lines or the member ID in its Raft lines. */
 async function findMember(options: LogImportOptions): Promise<string> {

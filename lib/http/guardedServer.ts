@@ -57,6 +57,8 @@ export function createGuardedServer(guards: Guards, handle: RequestHandler): Ser
   const listener = (request: IncomingMessage, response: ServerResponse) => {
     responding.add(request.socket)
     response.once('close', () => responding.delete(request.socket))
+    // Discard what a handler left unread, because it would block the next request on this connection.
+    response.once('finish', () => request.removeAllListeners('data').removeAllListeners('readable').resume())
     readForwarded(request)
     const policy = contentSecurityPolicy(dev)
     // Next.js reads the script nonce from this request header.

@@ -15,6 +15,8 @@ export interface LogTarget {
 
 export interface LogIngest {
   readonly totals: Readonly<Record<'lines' | 'unrecognized' | 'stored' | 'duplicates' | 'dropped', number>>
+  /** Why lines were not recognized, if the cause is known. */
+  advice(): string | null
   /** Stores the next lines. Lines older than `sinceMs` are skipped, unless `isLive` marks them as just written. */
   add(lines: readonly string[], at: { nowMs: number; isLive?: boolean; sinceMs?: number }): Promise<void>
   /** Counts a line that was too long to be read. */
@@ -26,14 +28,16 @@ export interface LogIngest {
 /** Parsing this many lines takes about 10 ms. The parser then yields to the event loop. */
 const linesPerTurn = 300
 
-export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone?: string): LogIngest {
+export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone?: string, origin?: string): LogIngest {
   const { store, cluster } = target
-  const parser = createLogParser({ member: source.member, timeZone })
+  const parser = createLogParser({ member: source.member, timeZone, origin })
   const restrict = keyRestriction(target)
   const totals = { lines: 0, unrecognized: 0, stored: 0, duplicates: 0, dropped: 0 }
   let lastLineMs: number | null = null
+  let advice: string | null = null
   return {
     totals,
+    advice: () => advice,
     async add(lines, { nowMs, isLive = false, sinceMs = 0 }) {
       const entries: LogEntry[] = []
       for (let from = 0; from < lines.length; from += linesPerTurn) {
@@ -43,6 +47,8 @@ export function createLogIngest(target: LogTarget, source: LogSourceId, timeZone
         totals.lines += parsed.lines
         totals.unrecognized += parsed.unrecognized
       }
+      if (totals.unrecognized > 0 && lines.some((line) => /"MESSAGE" ?: ?null/.test(line)))
+        advice = 'journalctl omitted messages above 4,096 bytes. Export the log again with --all.'
       if (entries.length === 0) return
       const result = await store.appendLog(cluster, entries.map(restrict))
       for (const count of ['stored', 'duplicates', 'dropped'] as const) totals[count] += result[count]

@@ -8,7 +8,7 @@ const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
  * browser.
  *
  * - Browsers send `Origin` or `Sec-Fetch-Site`, which a page cannot set. Scripts send neither and are allowed.
- * - A body must be `application/json`. Forms cannot send that type, and other origins need a CORS preflight, which is
+ * - A body must be JSON or JSON lines. Forms cannot send those types, and other origins need a CORS preflight, which is
  * never granted.
  */
 export function checkWrite(method: string, headers: Headers, names: HostPolicy): void {
@@ -18,7 +18,7 @@ export function checkWrite(method: string, headers: Headers, names: HostPolicy):
   const origin = headers.get('origin')
   if (origin !== null && !names.isOwnOrigin(origin, headers.get('host'))) throw crossOriginError()
   const type = headers.get('content-type')
-  if (type !== null && !/^application\/json(\s*;|$)/i.test(type)) {
+  if (type !== null && !/^application\/(json|x-ndjson|jsonl)(\s*;|$)/i.test(type)) {
     throw badRequest('content-type', 'The request body must be JSON. Send Content-Type: application/json.')
   }
 }

@@ -9,6 +9,8 @@ export interface LogRecord {
   readonly atMs: number | undefined
   readonly level: EtcdLogLevel
   readonly message: string
+  /** The Go package or source file that wrote the line. */
+  readonly caller?: string | undefined
   /** The fields of a line from zap, etcd's logger. Absent in a text format, where the message has all the data. */
   readonly fields?: JsonObject
   /** The timestamp as etcd wrote it. It is more precise than `atMs`, and the same however the line was delivered. */
@@ -29,8 +31,8 @@ const levelOf = (name: unknown) => (typeof name === 'string' ? levels.get(name.t
 const slashTime = String.raw`(?<time>\d{4}/\d\d/\d\d [\d:.]{8,15})`
 /** The formats of capnslog, Raft, gRPC and Go's logger. Go's logger has no levels and logs only problems. */
 const textFormats = [
-  /^(?<time>\d{4}-\d\d-\d\d [\d:.]{8,18}) (?<level>[CEWNIDT]) \| (?:[\w/.-]{1,60}: )?/,
-  new RegExp(`^raft ?${slashTime} (?<level>[A-Z]{4,7}): `),
+  /^(?<time>\d{4}-\d\d-\d\d [\d:.]{8,18}) (?<level>[CEWNIDT]) \| (?:(?<caller>[\w/.-]{1,60}): )?/,
+  new RegExp(`^(?<caller>raft) ?${slashTime} (?<level>[A-Z]{4,7}): `),
   new RegExp(`^(?<level>[A-Z]{4,7}): ${slashTime} `),
   new RegExp(`^${slashTime} (?:(?<level>[A-Z]{4,7}): )?`),
 ]
@@ -48,27 +50,44 @@ export function recordOf(line: Unwrapped, context: LogTimeContext): LogRecord | 
       atMs: atMs ?? readLogTime(stamp, context, line.atMs),
       level,
       stamp,
+      caller: match.groups?.caller,
       message: line.text.slice(match[0].length),
     }
   }
   return consoleRecord(line, context)
 }
 
-function zapRecord(fields: JsonObject, line: Unwrapped, context: LogTimeContext): LogRecord | null {
-  const { ts, msg: message } = fields
-  const level = levelOf(fields.level)
+function zapRecord(json: JsonObject, line: Unwrapped, context: LogTimeContext): LogRecord | null {
+  // A shipper can merge its own fields with etcd's. They must not make the line differ from its other copies.
+  const { date, time, timestamp, pid, ...fields } = json
+  const { ts = fields['talos-time'], msg: message = fields.message } = fields
+  const level = levelOf(fields.level ?? fields['talos-level'])
   if (level === undefined || typeof message !== 'string') return null
-  if (typeof ts === 'number') return { atMs: secondsToMs(ts), level, message, fields, stamp: String(ts) }
-  if (typeof ts !== 'string') return { atMs: undefined, level, message, fields }
-  return { atMs: readLogTime(ts, context, line.atMs), level, message, fields, stamp: ts }
+  const caller = typeof fields.caller === 'string' ? fields.caller : undefined
+  if (typeof ts === 'number') return { atMs: secondsToMs(ts), level, message, caller, fields, stamp: String(ts) }
+  if (typeof ts !== 'string') return { atMs: undefined, level, message, caller, fields }
+  return { atMs: readLogTime(ts, context, line.atMs), level, message, caller, fields, stamp: ts }
 }
 
-/** Reads zap's console format, whose columns are the time, level, logger, caller, message and fields. */
+const recordStart = /\{ ?"|\d{4}-\d\d-\d\d(?: [\d:.]{8,18} [CEWNIDT] \| |T\S{8,24}\s+(?!std)[a-z]{4,6}\s)|raft ?\d{4}\//
+
+/** Reads a record that follows an unknown prefix. Text in quotes is not searched, because it is data. */
+export function recordAfterPrefix(line: Unwrapped, context: LogTimeContext): LogRecord | null {
+  const from = line.text.slice(0, 1_000).search(recordStart)
+  if (from < 0 || line.text.slice(0, from).split('"').length % 2 === 0) return null
+  const text = line.text.slice(from)
+  return recordOf({ ...line, text, json: jsonObjectOf(text.slice(0, text.lastIndexOf('}') + 1)) }, context)
+}
+
+/**
+ * Reads zap's console format, whose columns are the time, level, logger, caller, message and fields. A terminal
+ * or rsyslog may have replaced the tabs.
+ */
 function consoleRecord(line: Unwrapped, context: LogTimeContext): LogRecord | null {
-  const [ts = '', level, ...columns] = line.text.split('\t', 8)
+  const [ts = '', level, ...columns] = line.text.split(line.text.includes('\t') ? '\t' : / {2,}|#011/, 8)
   if (columns.length === 0 || readLogTime(ts, context) === undefined) return null
   const fields = columns.length > 1 && columns.at(-1)?.startsWith('{') ? jsonObjectOf(columns.pop() ?? '') : undefined
   const caller = columns.slice(0, 2).findIndex((column) => /\.go:\d+$/.test(column))
   const logger = caller === 1 ? columns[0] : undefined
-  return zapRecord({ ...fields, ts, level, logger, msg: columns[caller + 1] }, line, context)
+  return zapRecord({ ...fields, ts, level, logger, caller: columns[caller], msg: columns[caller + 1] }, line, context)
 }

@@ -2,8 +2,8 @@ import { hash } from 'node:crypto'
 import type { LogFields } from '../../contract/clusters/etcdLog'
 import type { LogEntry } from '../../store'
 import { classify } from './classify'
-import { type LogRecord, recordOf } from './formats'
-import { processExit } from './messages'
+import { type LogRecord, recordAfterPrefix, recordOf } from './formats'
+import { embedsEtcd, isEtcd, isEtcdExit, isEtcdTool, isFromClient, isFromServer } from './programs'
 import { scrub, withoutQuoted } from './scrub'
 import type { LogTimeContext } from './times'
 import { jsonObjectOf, type Unwrapped, unwrap } from './wrappers'
@@ -16,6 +16,8 @@ export interface ParsedLines {
 }
 
 export interface LogParser {
+  /** The Pods, containers or nodes that the prefixes of etcd's lines have named so far. */
+  readonly origins: ReadonlySet<string>
   /**
    * Parses the next lines of the log. Set `isLive` if they were written just now, so that a line without a timestamp
    * gets the current time instead of the previous line's.
@@ -26,6 +28,7 @@ export interface LogParser {
 /** A transaction's line has about 100 bytes per operation, so this is far more than etcd writes. */
 export const maxLogLineLength = 1024 * 1024
 const maxStackFrames = 8
+const maxNames = 100
 /** By default, etcd logs `request stats` only for calls slower than this. At debug level, it logs every call. */
 const slowCallMs = 300
 
@@ -37,9 +40,19 @@ const stackLine =
 /** journalctl's notes, etcd 3.4's notice about its logger, and the lines of the components that k3s embeds. */
 const otherOutput = /^(-- |\[WARNING\] Deprecated|[IWEF]\d{4} \d\d:|time="|Trace\[\d)/
 
+export interface LogParserOptions {
+  readonly member: string
+  readonly timeZone?: string | undefined
+  /** In a merged log, only the lines with this prefix are read. */
+  readonly origin?: string | undefined
+}
+
 /** Creates the parser for one member's log. It is stateful, because a line or a panic can span several calls. */
-export function createLogParser(options: { member: string; timeZone?: string | undefined }): LogParser {
-  const { member, timeZone } = options
+export function createLogParser(options: LogParserOptions): LogParser {
+  const { member, timeZone, origin } = options
+  const origins = new Set<string>()
+  /** Processes and containers with other names that have written etcd's lines, such as `docker run` in a unit. */
+  const launchers = new Set<string>()
   const partial = new Map<string | undefined, string>()
   let previous: { atMs: number; stamp: string } | null = null
   /** The fields of the panic or fatal line whose stack trace follows. */
@@ -72,13 +85,35 @@ export function createLogParser(options: { member: string; timeZone?: string | u
     return { atMs: knownMs ?? Math.floor(fallbackMs), member, level: record.level, ...parsed, digest }
   }
 
+  function isFromOtherProgram({ container, program, pid }: Unwrapped, record: LogRecord | null): boolean {
+    if (record !== null && isFromClient(record)) return true
+    const name = (container ?? program)?.slice(0, 200)
+    if (name === undefined || isEtcd(name)) return false
+    if (embedsEtcd(name)) return record !== null && record.caller === undefined
+    if (record !== null && isFromServer(record) && !isEtcdTool(name)) {
+      if (launchers.size >= maxNames) launchers.clear()
+      launchers.add(`${name} ${pid}`)
+    }
+    return !launchers.has(`${name} ${pid}`)
+  }
+
   function read(line: Unwrapped, context: LogTimeContext, fallbackMs: number): LogEntry | 'skipped' | 'unrecognized' {
     const { text, program } = line
+    if (origin !== undefined && line.origin !== origin) return 'skipped'
     const plain = (kind: 'panic' | 'process-exited', level: 'fatal' | 'error') => {
       const message = scrub(withoutQuoted(text))
       return entryOf(line, { atMs: undefined, level, message }, { kind, message, fields: {} }, fallbackMs)
     }
+    if (program === 'systemd' || program === 'init.scope' || program === 'kernel')
+      return isEtcdExit(text) ? plain('process-exited', 'error') : 'skipped'
+    // Under systemd, etcd 3.4 logs plain text without a time or level. The journal provides both.
+    const hasPlainText = program === 'etcd' || program === 'etcd.service'
     let record = recordOf(line, context)
+    if (record === null && !hasPlainText && !otherOutput.test(text) && !panicStart.test(text)) {
+      record = recordAfterPrefix(line, context)
+      if (record !== null && !isFromServer(record) && !isFromClient(record)) record = null
+    }
+    if (isFromOtherProgram(line, record)) return 'skipped'
     if (record === null) {
       if (text.trim() === '' || otherOutput.test(text)) return 'skipped'
       if (panicStart.test(text)) {
@@ -86,26 +121,28 @@ export function createLogParser(options: { member: string; timeZone?: string | u
         crash = entry.fields
         return entry
       }
-      if (program === 'systemd' || program === 'kernel')
-        return processExit.test(text) ? plain('process-exited', 'error') : 'skipped'
       const frame = text.length > 500 ? undefined : stackFrame.exec(text)?.[1]
       if (frame !== undefined && crash !== null) addFrame(crash, frame)
+      if (text.trimStart().startsWith('{')) return 'unrecognized'
       if (stackLine.test(text.slice(0, 500)) || frame?.includes('/') || (frame !== undefined && crash !== null))
         return 'skipped'
-      // Under systemd, etcd 3.4 logs plain text without a time or level. The journal provides both.
-      if (program !== 'etcd' || text.startsWith('{')) return 'unrecognized'
+      if (!hasPlainText) return 'unrecognized'
       record = { atMs: undefined, level: line.level ?? 'info', message: text }
     }
-    // Kubernetes components log their etcd client's retries in the same format.
-    if (record.fields?.logger === 'etcd-client') return 'skipped'
     if (record.level === 'debug' && record.message !== 'request stats') return 'skipped'
     const parsed = classify(record)
     if (record.level === 'debug' && (parsed.fields.tookMs ?? 0) < slowCallMs) return 'skipped'
+    // Many programs log JSON with a level and a message. etcd adds the source file, and a crash must come from its code.
+    const isDoubtful = record.level === 'fatal' || (record.caller === undefined && parsed.kind === 'other')
+    if (record.fields && isDoubtful && !isFromServer(record) && !isEtcd(line.container ?? program ?? ''))
+      return 'unrecognized'
+    if (line.origin !== undefined && origins.size < maxNames) origins.add(line.origin)
     crash = record.level === 'fatal' ? parsed.fields : null
     return entryOf(line, record, parsed, fallbackMs)
   }
 
   return {
+    origins,
     parse(lines, nowMs, isLive = false) {
       const context = { nowMs, timeZone }
       const entries: LogEntry[] = []

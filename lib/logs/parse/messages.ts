@@ -86,6 +86,9 @@ export const messageRules = [
     'corruption',
     '(found|detected) (different|same) (hash|revision then different hash|compact revision)',
     'failed compaction hash check',
+    '[Dd]etected compaction hash mismatch',
+    '(compact )?revision from follower must be less than',
+    'same compact revision then hashes must match',
     '<any>(data inconsistency|data corruption|mismatched hashes)',
   ),
   rule('lease-revoke-failed', 'failed to revoke (lease|<id>)'),
@@ -120,7 +123,3 @@ export const errorRules: readonly (readonly [LogKind, RegExp])[] = [
   ['disk-full', /no space left on device|disk quota exceeded/],
   ['too-many-files', /too many open files/],
 ]
-
-/** What systemd and the kernel log when etcd's process ends. */
-export const processExit =
-  /^(?:(?:etcd|k3s|rke2)[\w@.-]{0,40}: (?:Main process exited|A process of this unit has been killed)|.{0,60}Killed process \d+ \(etcd\))/

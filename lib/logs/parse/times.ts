@@ -1,7 +1,8 @@
 /** Reads the timestamps of log lines. Some formats have no time zone, and journald's text also has no year. */
 
 const dateTime = /^(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))?(Z|[+-]\d\d:?\d\d)?$/
-const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec']
+const months = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ')
+const languages = 'de fr es pt it nl sv da nb pl cs hu ro tr id ru uk zh ja ko'.split(' ')
 const dayMs = 86_400_000
 /** Every time zone's offset is a multiple of this. */
 const offsetStepMs = 900_000
@@ -27,10 +28,21 @@ export function readLogTime(text: string, context: LogTimeContext, nearMs?: numb
 /** Reads `Jan 10 07:55:33` as its most recent occurrence. */
 export function readSyslogTime(text: string, context: LogTimeContext): number | undefined {
   const [name = '', day = '', time] = text.split(/ +/)
-  const date = `${String(months.indexOf(name) + 1).padStart(2, '0')}-${day.padStart(2, '0')} ${time}`
+  const date = `${String(monthOf(name.toLowerCase().replace('.', ''))).padStart(2, '0')}-${day.padStart(2, '0')} ${time}`
   const year = new Date(context.nowMs + dayMs).getUTCFullYear()
   const ms = readLogTime(`${year}-${date}`, context)
   return ms !== undefined && ms <= context.nowMs + dayMs ? ms : readLogTime(`${year - 1}-${date}`, context)
+}
+
+let translatedMonths: string[] | undefined
+
+/** journalctl abbreviates months in the user's language. Returns 0 if the name is unknown or ambiguous. */
+function monthOf(name: string): number {
+  if (months.includes(name)) return months.indexOf(name) + 1
+  const nameIn = (language: string, at: number) => new Date(2000, at, 15).toLocaleString(language, { month: 'long' })
+  translatedMonths ??= months.map((_, at) => ` ${languages.map((one) => nameIn(one, at)).join(' ')}`.toLowerCase())
+  const found = translatedMonths.flatMap((names, at) => (names.includes(` ${name}`) ? at + 1 : []))
+  return found.length === 1 ? (found[0] ?? 0) : 0
 }
 
 /** Consecutive lines nearly always share an offset, and formatting a date is slow. */

@@ -1,5 +1,6 @@
+import { stripVTControlCharacters } from 'node:util'
 import type { EtcdLogLevel } from '../../contract/clusters/logKinds'
-import type { JsonObject } from '../../core/json/jsonObject'
+import { isJsonObject, type JsonObject } from '../../core/json/jsonObject'
 import { type LogTimeContext, readLogTime, readSyslogTime } from './times'
 
 /** Removes the prefixes and JSON envelopes that container runtimes, journald and log shippers add to a line. */
@@ -15,15 +16,29 @@ export interface Unwrapped {
   /** The program and the level that journald recorded. */
   readonly program?: string | undefined
   readonly level?: EtcdLogLevel | undefined
+  readonly pid?: string | undefined
+  readonly container?: string | undefined
+  /** The Pod, container or node in the prefix of a tool that merges several logs. */
+  readonly origin?: string | undefined
 }
 
 const isoTime = String.raw`\d{4}-\d\d-\d\dT[\d:.]{8,18}(?:Z|[+-][\d:]{4,5})`
 const cri = new RegExp(`^(${isoTime}) (stdout|stderr) ([FP])(?: |$)`)
+/** The times of syslog and of journalctl's short-iso, short, short-full, short-unix and short-monotonic formats. */
+const journalTime = String.raw`(?<iso>${isoTime})|(?<syslog>\S{2,8} +\d\d? [\d:.]{8,15})|[^\s:|]{1,8} (?<full>[\d-]{10} [\d:.]{8,15}) (?<zone>[\w+-]{3,6})|(?<unix>\d{10}\.\d+)|\[ *[\d.]+\]`
 const journal = new RegExp(
-  String.raw`^(?:(${isoTime})|([A-Z][a-z]{2} [ \d]\d [\d:.]{8,15})) \S{1,255} ([\w.@/-]{1,64})(?:\[\d+\]:|(?<=etcd):)(?: |$)`,
+  String.raw`^(?:<\d+>| )?(?:${journalTime}) \S{1,255} (?<program>[\w.@/()-]{1,100})(?:\[(?<pid>\d+)\])?:(?: |$)`,
 )
-const timestamped = new RegExp(`^(${isoTime})(?: |$)`)
-const podPrefix = /^\[pod\/[^\]\s]{1,400}\] /
+const prefixes = [
+  // A timestamp, unless it is the first column of etcd's console format.
+  new RegExp(`^(?<time>${isoTime})(?: (?! +[a-z]{4,6}  )|$)`),
+  // kubectl logs --prefix.
+  /^\[pod\/(?<origin>[^\]\s/]{1,253})\/(?<container>[^\]\s]{1,63})\] /,
+  // Docker Compose and Swarm.
+  /^(?<origin>(?<container>[\w.@-]{1,200})) +\|(?: |$)/,
+  // talosctl logs.
+  /^(?!panic:)(?<origin>[\da-z][\w.:-]{0,252}): (?=\{"|panic: |fatal error: |\d{4}-\d\d-\d\d )/,
+]
 const priorities: readonly EtcdLogLevel[] = ['fatal', 'fatal', 'fatal', 'error', 'warn', 'info', 'info', 'debug']
 /** Wrappers can nest: a log shipper's record can contain a container runtime's line, which contains a journald line. */
 const maxDepth = 4
@@ -38,10 +53,11 @@ export function jsonObjectOf(text: string): JsonObject | undefined {
 }
 
 export function unwrap(line: string, context: LogTimeContext): Unwrapped {
-  let outer: Unwrapped = { text: line }
+  let outer: Unwrapped = { text: line.includes('\x1b') ? stripVTControlCharacters(line) : line }
   for (let depth = 0; depth < maxDepth && !outer.isPartial; depth++) {
     const json = jsonObjectOf(outer.text)
     const inner = json === undefined ? unwrapText(outer.text, context) : unwrapRecord(json, context)
+    if (json !== undefined) outer = { ...outer, ...writerOf(json) }
     if (inner === null) return { ...outer, json, atMs: outer.atMs ?? (json && timeOf(json, context)) }
     outer = { ...outer, ...inner, atMs: inner.atMs ?? outer.atMs }
   }
@@ -54,22 +70,30 @@ function unwrapText(line: string, context: LogTimeContext): Unwrapped | null {
     const [prefix, time = '', stream, flag] = match
     return { text: line.slice(prefix.length), atMs: readLogTime(time, context), stream, isPartial: flag === 'P' }
   }
-  const [header, iso, syslog = '', program] = journal.exec(line) ?? []
-  if (header !== undefined) {
-    const atMs = iso === undefined ? readSyslogTime(syslog, context) : readLogTime(iso, context)
-    return { text: line.slice(header.length), atMs, program }
+  const header = journal.exec(line)
+  const { iso, syslog, full, zone, unix, program = '', pid } = header?.groups ?? {}
+  // After kubectl's timestamp, "fatal error:" looks like a host and a program without a process ID.
+  if (header !== null && (iso === undefined || pid !== undefined || /^(etcd|kernel|systemd)$/.test(program))) {
+    const written = iso ?? `${full}${zone === 'UTC' || zone === 'GMT' ? 'Z' : ''}`
+    const atMs = syslog ? readSyslogTime(syslog, context) : (secondsToMs(Number(unix)) ?? readLogTime(written, context))
+    return { text: line.slice(header[0].length), atMs, program, pid }
   }
-  const [prefix, time = ''] = timestamped.exec(line) ?? podPrefix.exec(line) ?? []
-  return prefix === undefined ? null : { text: line.slice(prefix.length), atMs: readLogTime(time, context) }
+  for (const prefix of prefixes) {
+    const found = prefix.exec(line)
+    if (found === null) continue
+    const { time = '', ...names } = found.groups ?? {}
+    return { text: line.slice(found[0].length), atMs: readLogTime(time, context), ...names }
+  }
+  return null
 }
 
-/** Reads the JSON of Docker, journalctl, Fluent Bit (`log`, `date`) and Vector (`message`, `timestamp`). */
+/** Reads the JSON of Docker, journalctl, Fluent Bit, Vector, Loki, OpenTelemetry, Cloud Logging and Talos. */
 function unwrapRecord(record: JsonObject, context: LogTimeContext): Unwrapped | null {
-  if (typeof record.msg === 'string' && 'level' in record) return null
-  const content = record.MESSAGE ?? record.log ?? record.message
+  if ('caller' in record || (typeof record.msg === 'string' && 'level' in record)) return null
+  const content =
+    record.MESSAGE ?? record.log ?? record.message ?? record.line ?? record.body ?? record.textPayload ?? record.msg
   const text = Array.isArray(content) ? Buffer.from(content.filter(Number.isInteger)).toString() : content
   if (typeof text !== 'string') return null
-  const program = record.SYSLOG_IDENTIFIER ?? record._COMM
   // Docker ends every complete line with a line break. A shipper removes it, and adds fields of its own.
   const isDocker = 'log' in record && 'time' in record && Object.keys(record).every((key) => dockerKeys.has(key))
   return {
@@ -77,16 +101,24 @@ function unwrapRecord(record: JsonObject, context: LogTimeContext): Unwrapped | 
     atMs: timeOf(record, context),
     stream: typeof record.stream === 'string' ? record.stream : undefined,
     isPartial: isDocker ? !text.endsWith('\n') : (record._p ?? record.logtag) === 'P',
-    program: typeof program === 'string' ? program : undefined,
     level: priorities[Number(record.PRIORITY)],
   }
+}
+
+/** Returns the program or container that a shipper's record names. */
+export function writerOf(record: JsonObject): Pick<Unwrapped, 'program' | 'container'> {
+  const program = record.SYSLOG_IDENTIFIER ?? record._COMM ?? record.ident ?? record.appname
+  const { container_name: container = record['talos-service'] } = isJsonObject(record.kubernetes)
+    ? record.kubernetes
+    : record
+  return { ...(typeof program === 'string' && { program }), ...(typeof container === 'string' && { container }) }
 }
 
 const dockerKeys = new Set(['log', 'stream', 'time', 'attrs'])
 
 function timeOf(record: JsonObject, context: LogTimeContext): number | undefined {
   if (record.__REALTIME_TIMESTAMP !== undefined) return secondsToMs(Number(record.__REALTIME_TIMESTAMP) / 1e6)
-  const time = record.time ?? record.timestamp ?? record['@timestamp'] ?? record.date
+  const time = record.time ?? record.timestamp ?? record['@timestamp'] ?? record.date ?? record['talos-time']
   return typeof time === 'number'
     ? secondsToMs(time)
     : typeof time === 'string'

@@ -4,7 +4,7 @@ import { logMemberName } from '../../contract/clusters/etcdLog'
 import { AppError, badRequest } from '../../core/errors'
 import { isJsonObject } from '../../core/json/jsonObject'
 import { createLogIngest } from '../../logs/logIngest'
-import { jsonObjectOf } from '../../logs/parse/wrappers'
+import { jsonObjectOf, writerOf } from '../../logs/parse/wrappers'
 import type { LogWriter } from '../../store'
 import { clusterOf, type Scope } from '../common/scope'
 import { logTargetOf } from './logTarget'
@@ -24,14 +24,20 @@ export async function sendLogs(
   if (store === undefined) throw new AppError('UNSUPPORTED', 'This server does not accept log lines.')
   const target = logTargetOf(scope, cluster, store)
   const result = { stored: 0, duplicates: 0, dropped: 0, unrecognized: 0 }
-  for (const [member, lines] of linesByMember(recordsOf(body), input.member)) {
+  const records = recordsOf(body)
+  for (const [member, lines] of linesByMember(records, input.member)) {
     const ingest = createLogIngest(target, { member, type: 'push', name: '' }, input.timeZone)
     await ingest.add(lines, { nowMs: scope.nowMs })
-    await ingest.report(null)
+    await ingest.report(ingest.advice())
     for (const count of ['stored', 'duplicates', 'dropped', 'unrecognized'] as const)
       result[count] += ingest.totals[count]
   }
-  return result
+  if (records.length === 0 || result.stored + result.duplicates + result.dropped > 0) return result
+  throw badBody(
+    result.unrecognized > 0
+      ? "Nothing was stored, because no record is in one of etcd's log formats. Send each line in the field log or message."
+      : 'Nothing was stored, because the request has only debug lines, stack traces or lines of other programs.',
+  )
 }
 
 function recordsOf(body: string): unknown[] {
@@ -41,9 +47,27 @@ function recordsOf(body: string): unknown[] {
     )
   }
   if (body.trim() === '') throw badBody('The request body is empty. Send a JSON array of log records.')
-  const records: unknown[] = /^\s*\[\s*[{"\]]/.test(body) ? arrayOf(body) : body.trimEnd().split('\n', maxRecords + 1)
+  const records: unknown[] = /^\s*\[\s*[{"\]]/.test(body)
+    ? arrayOf(body)
+    : (joinedObjects(body) ?? body.trimEnd().split('\n', maxRecords + 1))
   if (records.length <= maxRecords) return records
   throw badBody(`The request body has more than ${maxRecords.toLocaleString('en-US')} lines. Send smaller batches.`)
+}
+
+/** Splits JSON objects that are not one per line, as in Fluent Bit's json_stream. Returns null for any other body. */
+function joinedObjects(body: string): string[] | null {
+  const objects: string[] = []
+  let [depth, from, isQuoted] = [0, 0, false]
+  for (let at = 0; at < body.length && objects.length <= maxRecords; at++) {
+    const char = body.charAt(at)
+    if (depth === 0 && !/[\s{]/.test(char)) return null
+    if (char === '\\') at++
+    else if (char === '"') isQuoted = !isQuoted
+    else if (isQuoted && char === '\n') return null
+    else if (!isQuoted && char === '{' && depth++ === 0) from = at
+    else if (!isQuoted && char === '}' && --depth === 0) objects.push(body.slice(from, at + 1))
+  }
+  return depth === 0 ? objects : null
 }
 
 function arrayOf(body: string): unknown[] {
@@ -72,8 +96,8 @@ function linesByMember(records: readonly unknown[], fallback: string | undefined
 
 /** Keeps only plain fields and lists of them. A shipper's metadata is not needed, and can be nested without limit. */
 function lineOf(record: unknown): string {
-  const isPlain = (value: unknown) => typeof value !== 'object'
-  const fields = Object.entries(isJsonObject(record) ? record : {})
+  const isPlain = (value: unknown) => value === null || typeof value !== 'object'
+  const fields = Object.entries(isJsonObject(record) ? { ...record, container_name: writerOf(record).container } : {})
   const plain = fields.filter(([, value]) => isPlain(value) || (Array.isArray(value) && value.every(isPlain)))
   return JSON.stringify(Object.fromEntries(plain))
 }

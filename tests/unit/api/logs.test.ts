@@ -74,12 +74,20 @@ describe('pushed lines', () => {
     [[{ log: 'x' }], {}, 'names no member'],
     ['[{"log": "token', {}, 'not valid JSON'],
     [' ', {}, 'is empty'],
+    [[{ member: 'a', text: 'x' }], {}, 'Nothing was stored'],
     [Array.from({ length: 16 }, (_, nth) => ({ member: `m${nth}` })), {}, 'more than 15 members'],
     ['x', { 'content-encoding': 'gzip' }, 'Turn off compression'],
   ])('are rejected with the cause (%#)', async (body, headers, cause) => {
     await serve()
     const response = await callRoute('sendLogs', {}, { body, headers })
     expect([response.status, await response.text()]).toEqual([400, expect.stringContaining(cause)])
+  })
+
+  it.each(['', '\n'])('are read from JSON objects that are joined with %j', async (separator) => {
+    await serve()
+    const body = [1, 2].map((nth) => JSON.stringify({ log: zapLine(startMs + nth, '}{') })).join(separator)
+    const headers = { 'content-type': 'application/x-ndjson' }
+    expect(await (await callRoute('sendLogs', { member: 'a' }, { body, headers })).json()).toMatchObject({ stored: 2 })
   })
 
   it('are stored without the keys that are outside the recording scope', async () => {

@@ -48,6 +48,15 @@ function raw(port: number, ...texts: string[]): Promise<{ status: number; header
 const get = (url: string, more = '') => `GET ${url} HTTP/1.1\r\nHost: localhost\r\n${more}Connection: close\r\n\r\n`
 
 describe('the guarded server', () => {
+  it('serves the next request after a handler has read only part of a body', async () => {
+    const port = await startServer({}, async (request, response) => {
+      await request[Symbol.asyncIterator]().next()
+      response.end(request.method)
+    })
+    const post = `POST /api/x HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000000\r\n\r\n${'x'.repeat(1e6)}`
+    expect(await raw(port, post, get('/'))).toMatchObject({ status: 200, body: 'GET' })
+  })
+
   it.each<[string, string, Partial<Limits>, number]>([
     ['a URL that is too long', get(`/${'a'.repeat(300)}`), { urlBytes: 200 }, 414],
     ['headers that are too large', get('/', `Cookie: ${'a'.repeat(2_000)}\r\n`), { headerBytes: 1_000 }, 431],

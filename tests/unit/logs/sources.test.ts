@@ -146,11 +146,11 @@ describe('an imported file', () => {
   async function importer() {
     const { store, cluster, folder } = await setup()
     const signal = new AbortController().signal
-    const run = (file: string) =>
-      importLog({ store, cluster, scope: null, kubernetesPrefixes: [], file, nowMs: afterLogsMs, signal })
-    const withText = (text: string) => {
+    const run = (file: string, member?: string) =>
+      importLog({ store, cluster, scope: null, kubernetesPrefixes: [], file, member, nowMs: afterLogsMs, signal })
+    const withText = (text: string, member?: string) => {
       writeFileSync(path.join(folder, 'saved.log'), text)
-      return run(path.join(folder, 'saved.log'))
+      return run(path.join(folder, 'saved.log'), member)
     }
     return { run, withText }
   }
@@ -159,6 +159,18 @@ describe('an imported file', () => {
     const { run } = await importer()
     expect(await run(logFixture('3.4-capnslog-m1'))).toMatchObject({ member: 'm1', unrecognized: 0, dropped: 0 })
     expect(await run(logFixture('3.4-capnslog-m1'))).toMatchObject({ stored: 0 })
+  })
+
+  it('yields only the lines of its member if it merges several logs', async () => {
+    const { withText } = await importer()
+    const merged = `etcd1-1  | ${line(1)}\netcd10-1 | ${line(2)}\netcd10-1 | ${line(3)}`
+    expect(await withText(merged, 'etcd1')).toMatchObject({ stored: 1 })
+    await expect(withText(merged, 'other')).rejects.toThrow('merges the logs of etcd1-1, etcd10-1')
+  })
+
+  it('explains the messages that journalctl omitted', async () => {
+    const { withText } = await importer()
+    expect((await withText(`${line(1)}\n{"MESSAGE":null,"_COMM":"etcd"}`, 'a')).advice).toContain('--all')
   })
 
   it('is rejected if its member is unknown or ambiguous, or if it is not a log', async () => {
