@@ -48,6 +48,12 @@ const requirements = (): Requirement[] => [
     isInstalled('node-exporter'),
     install('prometheus-node-exporter', 'node_exporter'),
   ],
+  [
+    'victoria-metrics',
+    'VictoriaMetrics',
+    isInstalled('victoria-metrics'),
+    install('victoria-metrics', 'victoriametrics'),
+  ],
   ['node-20', 'Node.js 20.19', isInstalled('node-20'), conda('node-20.19', 'nodejs=20.19')],
   ['node-26', 'Node.js 26', isInstalled('node-26'), conda('node-26', 'nodejs=26')],
   ['actionlint', 'actionlint', isInstalled('actionlint'), conda('actionlint', 'actionlint')],

@@ -6,8 +6,8 @@ import { SampleSeries } from './view'
  * has left every window. A sample that arrives after a newer one of its series is ignored.
  */
 
-/** Live reads overlap by this much to catch late samples. A sample from Prometheus is stored about 25 s late. */
-const overlapMs = 60_000
+/** Live reads overlap by this much to catch late samples. Remote write can delay a sample by minutes. */
+const overlapMs = 5 * 60_000
 /** Samples are kept this much longer than their window, because a window's first increase starts before the window. */
 const marginMs = 60_000
 

@@ -58,7 +58,8 @@ export function queryClient(settings: PrometheusSettings, signal: AbortSignal): 
           'content-type': 'application/x-www-form-urlencoded',
           'accept-encoding': 'gzip',
         },
-        body: String(new URLSearchParams({ query, time: (atMs / 1000).toFixed(3) })),
+        // Without `nocache`, VictoriaMetrics evaluates functions 30 s in the past. Other servers ignore it.
+        body: String(new URLSearchParams({ query, time: (atMs / 1000).toFixed(3), nocache: '1' })),
         ...(tls.ca && { ca: tls.ca }),
         ...(tls.cert && tls.key && { cert: tls.cert, key: tls.key }),
         signal: AbortSignal.any([signal, deadline]),

@@ -5,8 +5,8 @@ import { nextTick } from '../../core/time/scheduler'
 import type { AsyncReader } from '../../store'
 import { type Period, queryClient } from './client'
 import type { RoleReport } from './leaderChanges'
-import { type PeriodData, readPeriod } from './readPeriod'
-import { type ClusterIdentity, noTargetsMessage } from './targets'
+import { maxLagMs, type PeriodData, type Progress, readPeriod } from './readPeriod'
+import { type ClusterIdentity, findTargets, intervalsOf, newestScrapeMs, noTargetsMessage } from './targets'
 
 /**
  * Copies from Prometheus the data that etcdscope did not record itself (ADR 0041). It backfills the past, newest first.
@@ -19,7 +19,9 @@ import { type ClusterIdentity, noTargetsMessage } from './targets'
  */
 const settleMs = 15_000
 const pollMs = 10_000
-/** The longest period that is read at once. The store keeps this much of a series in one storage page. */
+/** A delay of up to this much is usual for remote write. A longer one is reported. */
+const usualDelayMs = 60_000
+/** The longest period that is backfilled at once. The store keeps this much of a series in one storage page. */
 const periodMs = 2 * 3_600_000
 /** After an outage, at most this much is copied, because the store keeps raw samples for only a day. */
 const maxCatchUpMs = 12 * 3_600_000
@@ -44,6 +46,9 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
   let targets: PeriodData['targets'] = []
   const quotaBytes = new Map<string, number>()
   const lastScrapedMs = new Map<string, number>()
+  let lastScrapes: Progress['lastScrapes'] = new Map()
+  let baselines = lastScrapes
+  let readMs = 0
   let firstLeader: RoleReport | null = null
 
   /** Returns when etcdscope last scraped the member, or `runningSinceMs` if there has been no scrape yet. */
@@ -75,20 +80,21 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
     return { member, atMs: firstStateMs - 1, isLeader: true, changesSeen: Number.NaN }
   }
 
-  async function copy(known: PrometheusCursor, identity: ClusterIdentity, period: Period, keep: 'oldest' | 'newest') {
+  async function copy(known: PrometheusCursor, identity: ClusterIdentity, period: Period, live: Progress | null) {
     const data = await readPeriod(query, {
-      ...{ identity, period, keep, firstLeader },
+      ...{ identity, period, live, baselines, firstLeader },
       named: context.namedMetrics(),
       lacksStates: (atMs) => atMs < known.firstStateMs || (members === null && atMs >= known.startedMs),
       lacksMetrics: (id, fromMs, toMs) =>
         toMs < known.firstMetricMs || (members === null ? toMs : fromMs) > scrapedUntilMs(id, known),
     })
-    const range = { fromMs: data.period.fromMs + 1, toMs: data.period.toMs }
     const lists = data.samples.filter((list) => list.length > 0)
+    const range = { fromMs: Math.min(...lists.flatMap(([first]) => first?.atMs ?? [])), toMs: data.period.toMs }
+    const isHistory = range.fromMs < known.startedMs
+    if (isHistory) await writer.keepRawSamples(cluster, Math.min(range.toMs, known.startedMs))
     if (range.fromMs > clock.nowMs() - rolledUpAfterMs) {
       for (const { atMs, samples } of lists.flat()) await writer.writeSamples(cluster, atMs, samples)
-    } else if (lists.length > 0) {
-      if (keep === 'newest') await writer.keepRawSamples(cluster, range.toMs)
+    } else {
       for (const list of lists) {
         for (let first = 0; first < list.length; first += scrapesPerWrite) {
           signal.throwIfAborted()
@@ -99,7 +105,22 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
     }
     if (data.states.length > 0) await writer.importMemberStates(cluster, null, data.states)
     for (const change of data.leaderChanges) await writer.recordLeaderChange(cluster, change)
-    return data
+    if (data.period.fromMs <= known.fromMs) baselines = data.baselines
+    const oldestSampleMs = isHistory
+      ? Math.min(range.fromMs, known.oldestSampleMs ?? range.fromMs)
+      : known.oldestSampleMs
+    return { ...data, oldestSampleMs }
+  }
+
+  /** Throws if samples are overdue for the whole cluster, or for a member that depends on them. */
+  function checkDelivery({ copiedMs = {} }: PrometheusCursor, identity: ClusterIdentity, dueMs: number): void {
+    if (targets.length === 0) throw new AppError('NOT_FOUND', noTargetsMessage(identity))
+    const overdueMs = dueMs - usualDelayMs - 2 * Math.max(...intervalsOf(targets))
+    const late = (identity.members ?? targets).filter(({ id }) => (copiedMs[id] ?? newestScrapeMs(targets)) < overdueMs)
+    if (late.length === 0) return
+    const names = [...new Set(late.map(({ name }) => name))].join(', ')
+    const advice = 'Check its scrapes and remote write. The metrics have a gap unless the samples arrive later'
+    throw new AppError('NOT_FOUND', `Prometheus has no recent samples of ${names}. ${advice}.`)
   }
 
   /** Reads the newest samples if they are due, and one period of the backfill. Returns true if more remains to read. */
@@ -116,28 +137,42 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
     if (cursor.oldestSampleMs === null) await context.saveStatus()
 
     const dueMs = clock.nowMs() - settleMs
-    if (targets.length === 0 || dueMs - cursor.toMs >= pollMs / 2) {
+    if (cursor.copiedMs === undefined && cursor.fromMs === cursor.toMs) {
+      // The backfill reads each period once, so it must end before the samples that are still on their way.
+      const recent = await findTargets(query, identity, { fromMs: cursor.toMs - periodMs, toMs: cursor.toMs })
+      const atMs = Math.max(
+        Math.min(cursor.toMs, goalOf(cursor) + 1),
+        cursor.toMs - periodMs,
+        newestScrapeMs(recent) - maxLagMs,
+      )
+      cursor = { ...cursor, fromMs: atMs, toMs: atMs, copiedMs: {} }
+    }
+    let isBehind = false
+    if (dueMs - readMs >= pollMs / 2) {
       const fromMs = Math.max(cursor.toMs, dueMs - maxCatchUpMs)
-      const period = { fromMs, toMs: Math.max(fromMs, Math.min(dueMs, fromMs + periodMs)) }
-      const data = await copy(cursor, identity, period, 'oldest')
-      cursor = { ...cursor, toMs: data.period.toMs }
-      targets = data.targets
+      const live = { copiedMs: cursor.copiedMs ?? {}, lastScrapes }
+      const data = await copy(cursor, identity, { fromMs, toMs: Math.max(fromMs, dueMs) }, live)
+      // A member that is missing from one response keeps its progress.
+      const ahead = Object.entries(live.copiedMs).filter(([, atMs]) => atMs > data.settledMs)
+      const copiedMs = { ...Object.fromEntries(ahead), ...data.copiedMs }
+      cursor = { ...cursor, toMs: data.settledMs, copiedMs, oldestSampleMs: data.oldestSampleMs }
+      isBehind = data.period.toMs < dueMs && data.settledMs > fromMs
+      if (!isBehind) readMs = dueMs
+      ;({ targets, lastScrapes } = data)
       for (const { metric, labels, value } of data.samples.flatMap((list) => list.at(-1)?.samples ?? [])) {
         if (metric === quotaMetric && value > 0) quotaBytes.set(labels.member_id ?? '', value)
       }
     }
     const goalMs = goalOf(cursor)
-    if (cursor.fromMs > goalMs) {
+    if (cursor.fromMs > goalMs && !isBehind) {
       const fromMs = Math.max(goalMs, Math.floor((cursor.fromMs - 1) / periodMs) * periodMs)
-      const { period, samples } = await copy(cursor, identity, { fromMs, toMs: cursor.fromMs }, 'newest')
-      const firstsMs = samples.flatMap(([first]) => first?.atMs ?? [])
-      const oldestSampleMs = firstsMs.length > 0 ? Math.min(...firstsMs) : cursor.oldestSampleMs
+      const { period, oldestSampleMs } = await copy(cursor, identity, { fromMs, toMs: cursor.fromMs }, null)
       cursor = { ...cursor, fromMs: period.fromMs, oldestSampleMs }
       const found = oldestSampleMs === null ? 'no earlier samples' : `samples from ${isoOf(oldestSampleMs)} onward`
       if (period.fromMs <= goalMs) log(`the backfill from Prometheus is complete, and found ${found}`)
     }
-    if (cursor.fromMs > goalMs || dueMs - cursor.toMs >= pollMs) return true
-    if (targets.length === 0) throw new AppError('NOT_FOUND', noTargetsMessage(identity))
+    if (cursor.fromMs > goalMs || isBehind) return true
+    checkDelivery(cursor, identity, dueMs)
     return false
   }
 

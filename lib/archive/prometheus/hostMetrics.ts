@@ -57,14 +57,12 @@ export async function findHost(query: InstantQuery, target: PrometheusTarget, pe
   return null
 }
 
-export async function readHostSamples(
-  query: InstantQuery,
-  host: Labels,
-  target: PrometheusTarget,
-  period: Period,
-): Promise<TimedSamples[]> {
+export function readHostMetrics(query: InstantQuery, host: Labels, period: Period): Promise<RemoteSeries[]> {
   const wanted = selector({ ...host, __name__: sources.map(({ from }) => from), mode: ['steal', ''] })
-  const found = await query(wanted + rangeOf(period), period.toMs)
+  return query(wanted + rangeOf(period), period.toMs)
+}
+
+export function hostSamplesOf(found: readonly RemoteSeries[], target: PrometheusTarget): TimedSamples[] {
   const labels = { member: target.name, member_id: target.id }
   const samples = sources.flatMap(({ metric, from, combine }) => {
     const series = found.filter((one) => one.labels.__name__ === from)

@@ -4,11 +4,11 @@ import { type Scrape, seriesKey, sortedLabels } from '../../collector/members/me
 import { wantedFamilies } from '../../collector/members/metrics/wantedMetrics'
 import { groupBy } from '../../core/groupBy'
 import { metricKind } from '../../promql/exposedMetrics'
-import { defaultReadOptions, importedSeries } from '../metrics/importedSeries'
+import { defaultReadOptions, importedSeries, serverIdMetric } from '../metrics/importedSeries'
 import { SampleBuffer } from '../metrics/sampleBuffer'
 import { scrapesOf } from '../metrics/targetScrapes'
 import { type InstantQuery, literal, type Period, type RemoteSeries, rangeOf, selector } from './client'
-import type { PrometheusTarget } from './targets'
+import { type PrometheusTarget, sameScrapeMs } from './targets'
 
 /** Reads a target's raw samples and regroups them into scrapes, as the import of a file does. */
 
@@ -23,7 +23,8 @@ const patternsOf = (families: readonly string[]) =>
   families.map((name) => (metricKind(name) === 'histogram' ? `${name}_(bucket|sum)` : name))
 
 export function readMetrics(query: InstantQuery, target: PrometheusTarget, metrics: readonly string[], period: Period) {
-  return query(selector({ ...target.labels, __name__: patternsOf(metrics) }) + rangeOf(period), period.toMs)
+  const names = patternsOf([...metrics, serverIdMetric])
+  return query(selector({ ...target.labels, __name__: names }) + rangeOf(period), period.toMs)
 }
 
 /** Reads every metric that the collector stores. */
@@ -36,6 +37,13 @@ export async function readAllMetrics(
   const isGrpc = (name: string) => name.startsWith('grpc_')
   const families = [...wantedFamilies, ...named.families.keys(), 'up']
   const range = rangeOf(period)
+  // This query comes first, so that the later ones cover every scrape that it returns.
+  const others = await readMetrics(
+    query,
+    target,
+    families.filter((name) => !isGrpc(name)),
+    period,
+  )
   // etcd exposes about 900 gRPC series, most of which stay 0. Only the methods and codes in use are read.
   const used = await query(`max_over_time(${callsMetric}${selector(target.labels)}${range}) > 0`, period.toMs)
   const valuesOf = (label: string) => [...new Set(used.map(({ labels }) => literal(labels[label] ?? '')))]
@@ -45,8 +53,7 @@ export async function readAllMetrics(
     grpc_method: [...valuesOf('grpc_method'), ...streamMethods],
     grpc_code: [...valuesOf('grpc_code'), ''],
   })
-  const others = families.filter((name) => !isGrpc(name))
-  return [...(await readMetrics(query, target, others, period)), ...(await query(calls + range, period.toMs))]
+  return [...others, ...(await query(calls + range, period.toMs))]
 }
 
 /** Returns the target's scrapes, oldest first. A failed scrape contains only `up`. */
@@ -57,11 +64,18 @@ export function* scrapesFrom(
   named = noNamedMetrics,
 ): Generator<Scrape> {
   const buffer = new SampleBuffer()
-  const successful = new Set(target.scrapesMs)
+  // Thanos chooses a replica for each query and series, and replicas scrape at different times. The scrape times are
+  // therefore taken from this result, and a sample of another replica joins the scrape that is close to it.
+  const isOwnId = ({ labels }: RemoteSeries) => labels.__name__ === serverIdMetric && labels.server_id === target.id
+  const scrapesMs = found.find(isOwnId)?.samples.map(([atMs]) => atMs) ?? []
+  const [successful, toleranceMs] = [new Set(scrapesMs), sameScrapeMs(target)]
+  const scrapeAt = (atMs: number) =>
+    successful.has(atMs) ? atMs : scrapesMs.find((one) => Math.abs(one - atMs) <= toleranceMs)
   for (const {
     labels: { __name__: name = '', ...labels },
     samples,
   } of found) {
+    if (name === serverIdMetric) continue
     const series = importedSeries(
       { name, labels: { ...labels, instance: target.instance } },
       defaultReadOptions,
@@ -71,7 +85,8 @@ export function* scrapesFrom(
     if (series.wanted.sparse && series.part === 'value' && samples.every(([, value]) => value === 0)) continue
     for (const [atMs, value] of samples) {
       // Keep this member's scrapes and failed scrapes. Other samples are from another member at the same address.
-      if (successful.has(atMs) || (name === 'up' && value === 0)) buffer.push(series, atMs, value)
+      const scrapeMs = name === 'up' && value === 0 ? atMs : scrapeAt(atMs)
+      if (scrapeMs !== undefined) buffer.push(series, scrapeMs, value)
     }
   }
   for (const scrape of scrapesOf(buffer.of(target.instance), target, names))

@@ -4,15 +4,24 @@ import type { Scrape } from '../../collector/members/metrics/scrape'
 import type { LeaderChangeInput, MemberStateInterval } from '../../store'
 import { Increases } from '../metrics/increases'
 import { MemberLane } from '../metrics/memberLanes'
-import type { InstantQuery, Period } from './client'
-import { findHost, readHostSamples, type TimedSamples } from './hostMetrics'
+import { arrivedThroughMs } from './arrival'
+import type { InstantQuery, Period, RemoteSeries } from './client'
+import { findHost, hostSamplesOf, readHostMetrics, type TimedSamples } from './hostMetrics'
 import { leaderChangesOf, leaderMetrics, type RoleReport, roleReportOf } from './leaderChanges'
 import { readAllMetrics, readMetrics, scrapesFrom } from './memberScrapes'
-import { type ClusterIdentity, findTargets, intervalsOf, type PrometheusTarget, peersMetric } from './targets'
+import {
+  type ClusterIdentity,
+  findTargets,
+  intervalsOf,
+  newestScrapeMs,
+  type PrometheusTarget,
+  peersMetric,
+  sameScrapeMs,
+} from './targets'
 
 /**
- * Reads one period of a cluster from Prometheus. The scrapes just before the period are read too, as a baseline. The
- * result therefore depends on no other period, and periods can be read in any order and repeated.
+ * Reads one period of a cluster from Prometheus. The scrapes just before the period are read too, as a baseline, so
+ * past periods can be read in any order and repeated. Live reads return only what has fully arrived (ADR 0053).
  */
 
 /** A response with this many scrapes has about 3 MB. A larger one would block the thread that polls the members. */
@@ -22,13 +31,24 @@ const baselineScrapes = 4
 /** After a gap in the samples, the search for the previous leader goes back this many scrape intervals. */
 const leaderSearchScrapes = 2_880
 const dayMs = 86_400_000
+/** A member, host or series is awaited until the rest of the cluster is this far ahead of it. */
+export const maxLagMs = 5 * 60_000
+
+export interface Progress {
+  /** How far each member and host has been read. */
+  readonly copiedMs: Readonly<Record<string, number>>
+  /** The last scrape that was read of each member. */
+  readonly lastScrapes: ReadonlyMap<string, Scrape>
+}
 
 export interface PeriodRequest {
   readonly identity: ClusterIdentity
   readonly named: NamedMetrics
   readonly period: Period
-  /** Which part of the period to read if the whole period has too many scrapes. */
-  readonly keep: 'oldest' | 'newest'
+  /** Null for the backfill. Of a period with too many scrapes, it reads the end, and a live read reads the start. */
+  readonly live: Progress | null
+  /** The baselines of the period that follows a backfilled one. */
+  readonly baselines: ReadonlyMap<string, Scrape>
   /** Whether the database lacks the member's metrics between these times. */
   readonly lacksMetrics: (memberId: string, fromMs: number, toMs: number) => boolean
   /** Whether the database lacks member states and leader changes at this time. */
@@ -37,8 +57,12 @@ export interface PeriodRequest {
   readonly firstLeader: RoleReport | null
 }
 
-export interface PeriodData {
+export interface PeriodData extends Progress {
   readonly period: Period
+  /** No further samples are expected up to this time. */
+  readonly settledMs: number
+  /** Each member's last scrape before the period. */
+  readonly baselines: ReadonlyMap<string, Scrape>
   readonly targets: readonly (PrometheusTarget & { readonly host: string | null })[]
   /** Each list is in ascending order. */
   readonly samples: readonly (readonly TimedSamples[])[]
@@ -47,13 +71,13 @@ export interface PeriodData {
 }
 
 export async function readPeriod(query: InstantQuery, request: PeriodRequest): Promise<PeriodData> {
-  const { identity, named, lacksMetrics, lacksStates, firstLeader } = request
+  const { identity, named, live, lacksMetrics, lacksStates, firstLeader } = request
   let { fromMs, toMs } = request.period
   const found = await findTargets(query, identity, { fromMs: fromMs - maxSpanMs, toMs })
   const intervals = intervalsOf(found)
   // The margin allows for the jitter of scrape times.
   const maxLengthMs = Math.ceil(1.05 * maxScrapes * Math.min(...intervals))
-  if (request.keep === 'oldest') toMs = Math.min(toMs, fromMs + maxLengthMs)
+  if (live !== null) toMs = Math.min(toMs, fromMs + maxLengthMs)
   else fromMs = Math.max(fromMs, toMs - maxLengthMs)
   const read = { fromMs: fromMs - Math.min(maxSpanMs, Math.ceil(baselineScrapes * Math.max(...intervals))), toMs }
   const isInside = ({ atMs }: { atMs: number }) => atMs > fromMs && atMs <= toMs
@@ -62,16 +86,47 @@ export async function readPeriod(query: InstantQuery, request: PeriodRequest): P
   const targets: PeriodData['targets'][number][] = []
   const samples: TimedSamples[][] = []
   const scraped = new Map<PrometheusTarget, Scrape[]>()
+  const overdueMs = Math.min(toMs, Math.max(fromMs, newestScrapeMs(found) - maxLagMs))
+  const copiedMs: Record<string, number> = {}
+  const [lastScrapes, baselines] = [new Map<string, Scrape>(), new Map<string, Scrape>()]
+  const startOf = (key: string) => Math.max(fromMs, live?.copiedMs[key] ?? 0)
+  const isNew = (key: string, atMs: number) => atMs > startOf(key) && atMs <= (copiedMs[key] ?? toMs)
+  const advance = (key: string, target: PrometheusTarget, series: readonly RemoteSeries[]) => {
+    const sinceMs = Math.max(overdueMs, copiedMs[key] ?? startOf(key))
+    copiedMs[key] = live === null ? toMs : Math.max(sinceMs, arrivedThroughMs(series, sinceMs, sameScrapeMs(target)))
+  }
   for (const target of found) {
     const host = await findHost(query, target, { fromMs: fromMs - maxSpanMs, toMs })
     targets.push({ ...target, host: host?.instance ?? null })
     // Read further back, because the host can have a longer scrape interval than the member.
-    if (host)
-      samples.push((await readHostSamples(query, host, target, { fromMs: fromMs - maxSpanMs, toMs })).filter(isInside))
+    if (host) {
+      const [key, series] = [
+        `host of ${target.id}`,
+        await readHostMetrics(query, host, { fromMs: fromMs - maxSpanMs, toMs }),
+      ]
+      advance(key, target, series)
+      samples.push(hostSamplesOf(series, target).filter(({ atMs }) => isNew(key, atMs)))
+    }
     const isWanted = [fromMs, toMs].some((atMs) => lacksStates(atMs) || lacksMetrics(target.id, atMs, atMs))
     if (!isWanted) continue
     const series = await readAllMetrics(query, target, read, named)
-    scraped.set(target, await inSlices(scrapesFrom(series, target, names, named)))
+    advance(target.id, target, series)
+    // Adjacent periods share one scrape, so that their increases fit together even if the replica changes.
+    const shared = (live?.lastScrapes ?? request.baselines).get(target.id)
+    const isShared =
+      shared !== undefined &&
+      shared.atMs >= (target.scrapesMs[0] ?? 0) - sameScrapeMs(target) &&
+      shared.atMs <= newestScrapeMs([target]) + 2 * sameScrapeMs(target)
+    const endMs = isShared && live === null ? shared.atMs : (copiedMs[target.id] ?? toMs)
+    const arrived = (await inSlices(scrapesFrom(series, target, names, named))).filter(({ atMs }) => atMs <= endMs)
+    const all = isShared
+      ? [...arrived.filter(({ atMs }) => atMs !== shared.atMs), shared].sort((a, b) => a.atMs - b.atMs)
+      : arrived
+    const baseline = all.findLast(({ atMs }) => atMs <= fromMs)
+    if (baseline) baselines.set(target.id, baseline)
+    scraped.set(target, all)
+    const newest = all.at(-1)
+    if (newest && newest.atMs > (lastScrapes.get(target.id)?.atMs ?? 0)) lastScrapes.set(target.id, newest)
   }
 
   const isConfirmedDown = downReports([...scraped.values()].flat(), 2 * Math.max(...intervals))
@@ -80,24 +135,27 @@ export async function readPeriod(query: InstantQuery, request: PeriodRequest): P
   for (const [target, all] of scraped) {
     const [increases, lane] = [new Increases(), new MemberLane(target)]
     const own: TimedSamples[] = []
-    const successful = new Set(target.scrapesMs)
-    for (const scrape of all.filter(({ atMs }) => successful.has(atMs) || isConfirmedDown(target, atMs))) {
+    for (const scrape of all.filter(({ atMs, series }) => series.size > 1 || isConfirmedDown(target, atMs))) {
       const { atMs } = scrape
       const isNewState = lacksStates(atMs)
-      if (isNewState) lane.take(scrape)
+      if (isNewState && atMs >= (live?.lastScrapes.get(target.id)?.atMs ?? 0)) lane.take(scrape)
       if (isNewState) reports.push(...roleReportOf(scrape, target))
       // Copy `up` only for times when etcdscope did not poll the members, because polling records `up` too.
       const kept = increases
         .samplesOf(scrape)
         .filter(({ metric, spanMs }) => (metric === 'up' ? isNewState : lacksMetrics(target.id, atMs - spanMs, atMs)))
-      if (isInside(scrape) && kept.length > 0) own.push({ atMs, samples: kept })
+      if (isNew(target.id, atMs) && kept.length > 0) own.push({ atMs, samples: kept })
       await pause()
     }
     samples.push(own)
-    states.push(...lane.intervals.filter((interval) => interval.toMs > fromMs))
+    states.push(...lane.intervals.filter((interval) => interval.toMs > startOf(target.id)))
   }
 
-  if (firstLeader !== null && isInside(firstLeader)) reports.push(firstLeader)
+  const awaitedMs = Object.values(copiedMs)
+  const settledMs = Math.max(overdueMs, Math.min(toMs, ...(awaitedMs.length > 0 ? awaitedMs : [newestScrapeMs(found)])))
+  // The first observed leader is compared only after the scrapes before it have arrived.
+  if (firstLeader !== null && isInside(firstLeader) && firstLeader.atMs <= (copiedMs[firstLeader.member.id] ?? toMs))
+    reports.push(firstLeader)
   const claims = reports.filter(({ isLeader }) => isLeader)
   if (claims.length > 0 && claims.every(isInside)) {
     const searchMs = Math.min(dayMs, leaderSearchScrapes * Math.min(...intervals))
@@ -105,10 +163,11 @@ export async function readPeriod(query: InstantQuery, request: PeriodRequest): P
   }
   return {
     period: { fromMs, toMs },
+    ...{ settledMs, copiedMs, lastScrapes, baselines },
     targets,
     samples,
     states,
-    leaderChanges: leaderChangesOf(reports).filter(isInside),
+    leaderChanges: leaderChangesOf(reports).filter(({ toMemberId, atMs }) => isNew(toMemberId ?? '', atMs)),
   }
 }
 

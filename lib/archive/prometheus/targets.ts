@@ -111,6 +111,13 @@ export function intervalsOf(targets: readonly PrometheusTarget[]): number[] {
   return found.length > 0 ? found : [usualIntervalMs]
 }
 
+/** Samples of two replicas that are at most this far apart count as one scrape. */
+export const sameScrapeMs = (target: PrometheusTarget) => Math.min(...intervalsOf([target])) / 2
+
+/** The time of the newest successful scrape, or 0. */
+export const newestScrapeMs = (targets: readonly PrometheusTarget[]) =>
+  Math.max(0, ...targets.map(({ scrapesMs }) => scrapesMs.at(-1) ?? 0))
+
 export function noTargetsMessage({ match }: ClusterIdentity): string {
   const labels = Object.keys(match).length === 0 ? '' : selector(match)
   return `Prometheus has no recent ${serverIdMetric}${labels} samples of this cluster's members. Check that it scrapes them and keeps that metric.`

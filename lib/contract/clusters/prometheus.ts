@@ -33,6 +33,8 @@ export const prometheusCursor = z.object({
   fromMs: z.number(),
   toMs: z.number(),
   startedMs: z.number(),
+  /** How far each member and host has been read. `toMs` waits for the slowest of them. */
+  copiedMs: z.record(z.string(), z.number()).optional(),
   oldestSampleMs: z.number().nullable(),
   /** The times of the earliest member state and member metric that were stored before the backfill. */
   firstStateMs: z.number(),

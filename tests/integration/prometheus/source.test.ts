@@ -3,11 +3,13 @@
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { text as textOf } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { gunzipSync } from 'node:zlib'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { withoutBackfill } from '@/lib/alerts/engine/withoutBackfill'
 import { followPrometheus } from '@/lib/archive/prometheus/followPrometheus'
 import { createCollectorStatus, snapshotOf } from '@/lib/collector'
@@ -117,19 +119,26 @@ interface RunOptions {
   readonly steps?: number
   /** The PromQL expression of an enabled rule. */
   readonly expr?: string
+  /** Called after each poll. Returns the time of the next poll, or null to stop. */
+  readonly nextPoll?: () => number | null
 }
 
-/** Runs the source with a clock frozen at `nowMs`, until it waits for the next poll. Returns the saved snapshot. */
+/** Runs the source with a clock frozen at `startMs`, until it waits for the next poll. Returns the saved snapshot. */
 async function run(
   cluster: ClusterRef,
-  nowMs: number,
-  { variables, listed = members, steps = Infinity, expr = 'up' }: RunOptions = {},
+  startMs: number,
+  { variables, listed = members, steps = Infinity, expr = 'up', nextPoll }: RunOptions = {},
 ) {
   const named = Object.entries({ ...env, ...variables }).map(([name, value]) => [`ETCDSCOPE_PROMETHEUS_${name}`, value])
   const abort = new AbortController()
   const log: string[] = []
   let stepsLeft = steps
-  const sleep = async (ms: number) => (ms > 0 || --stepsLeft === 0 ? abort.abort() : undefined)
+  let nowMs = startMs
+  const sleep = async (ms: number) => {
+    const nextMs = ms > 0 ? nextPoll?.() : null
+    if (nextMs) nowMs = nextMs
+    else if (ms > 0 || --stepsLeft === 0) abort.abort()
+  }
   const source = followPrometheus(reader, {
     ...{ cluster, writer, signal: abort.signal, clock: { nowMs: () => nowMs, sleep }, saveStatus: async () => {} },
     settings: environmentPrometheus(Object.fromEntries(named), { folder, hasEtcd: listed !== null }),
@@ -278,4 +287,70 @@ it.each([
   const { status } = await run(cluster, endMs, { listed, variables: { MATCH } })
   expect(status.error).toContain(message)
   expect(await reader.metricNames(cluster)).toEqual([])
+})
+
+/** Serves the real Prometheus' results after `change` has edited their raw series. Returns the URL. */
+async function storeWith(
+  change: (series: { metric: Record<string, string>; values?: [number, string][] }[]) => unknown[],
+) {
+  const server = createServer(async (request, response) => {
+    const headers = { authorization: request.headers.authorization }
+    const body = new URLSearchParams(await textOf(request))
+    const { data } = await (await fetch(prometheus.url + request.url, { method: 'POST', headers, body })).json()
+    response.end(JSON.stringify({ data: { result: change(data.result) } }))
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => void server.close())
+  return `http://127.0.0.1:${server.address().port}`
+}
+
+async function expectWholeRecording(cluster: ClusterRef) {
+  const counted = (await samplesOf(cluster, fsync)).map(({ labels, samples }) => [
+    labels.member_id,
+    samples.reduce((sum, { value }) => sum + value, 0),
+  ])
+  expect(counted.sort()).toEqual(members.map(({ id, name }) => [id, recordedFsyncs(name)]).sort())
+  expect(await changesOf(cluster)).toMatchObject(elections.map(({ to }) => ({ toMemberId: idOf(to) })))
+}
+
+const MATCH = 'cluster=eu,job=kube-etcd'
+const firstInstance = recording.series.find(({ metric }) => metric.server_id === members[0].id).metric.instance
+
+it.each([
+  ['all', () => 20],
+  ['one-member', ({ instance }) => (instance === firstInstance ? 3 : 0)],
+  ['some-buckets', ({ le }) => (le?.endsWith('4') ? 2 : 0)],
+])('loses nothing if samples are late: %s', async (name, minutesLate) => {
+  let nowMs = boundaryMs
+  const URL = await storeWith((series) =>
+    series.map((one) => ({
+      ...one,
+      values: one.values?.filter(([seconds]) => seconds * 1000 <= nowMs - minutesLate(one.metric) * minuteMs),
+    })),
+  )
+  const cluster = await writer.ensureCluster(`late-${name}`, 'apiserver', false)
+  const nextPoll = () => {
+    nowMs += 7 * minuteMs
+    return nowMs < endMs + 30 * minuteMs ? nowMs : null
+  }
+  const { status } = await run(cluster, nowMs, { listed: null, variables: { URL, MATCH }, nextPoll })
+  await expectWholeRecording(cluster)
+  expect(status.error).toContain('Prometheus has no recent samples of')
+})
+
+it('loses nothing if the replica changes between queries, as it does in Thanos', async () => {
+  let [queries, nowMs] = [0, boundaryMs]
+  const URL = await storeWith((series) => {
+    const chosen = 'aababba'[queries++ % 7]
+    return series.flatMap(({ metric: { replica, ...metric }, ...rest }) =>
+      replica === chosen ? { metric, ...rest } : [],
+    )
+  })
+  const cluster = await writer.ensureCluster('deduplicated', 'apiserver', false)
+  const nextPoll = () => {
+    nowMs += 7 * minuteMs
+    return nowMs < endMs + 10 * minuteMs ? nowMs : null
+  }
+  await run(cluster, nowMs, { listed: null, variables: { URL, MATCH }, nextPoll })
+  await expectWholeRecording(cluster)
 })

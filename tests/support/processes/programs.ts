@@ -48,6 +48,7 @@ const finders = {
     ),
   postgres: () => withVersion(findAll('postgres'), /\) (1[5-9]|[2-9]\d)/),
   prometheus: () => findAll('prometheus')[0],
+  'victoria-metrics': () => findAll('victoria-metrics')[0],
   'node-exporter': () => findAll('prometheus-node-exporter', 'node_exporter')[0],
   promtool: () => findAll('promtool')[0],
   'prometheus-alertmanager': () => findAll('prometheus-alertmanager', 'alertmanager')[0],
