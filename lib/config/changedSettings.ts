@@ -65,7 +65,8 @@ export function describeChanges(before: Settings, after: Settings): string[] {
     removed: without(before.clusters, after.clusters),
   }
   const alertsOf = ({ alerts: { intervalMs, rules, notify } }: Settings) => {
-    const { channels, allowPrivateTargets, allowTargets, ca } = notify
+    const { channels, allowTargets, ca } = notify
+    const allowPrivateTargets = [notify.allowPrivateTargets, notify.forbidPrivateTargets]
     return { interval: intervalMs, rules, channels, allowPrivateTargets, allowTargets, caFile: ca }
   }
   const oldAlerts = alertsOf(before)

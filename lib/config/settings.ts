@@ -153,6 +153,8 @@ export interface NotifySettings {
   readonly channels: readonly ChannelInput[]
   /** Allows channels to connect to private, local and reserved addresses. */
   readonly allowPrivateTargets: boolean
+  /** Set if the configuration file has `allowPrivateTargets: false`, which overrides the setting of each channel. */
+  readonly forbidPrivateTargets?: true
   /** The non-public hosts, addresses and networks that channels may connect to. */
   readonly allowTargets: readonly string[]
   /** An additional CA certificate in PEM format for verifying receivers. */

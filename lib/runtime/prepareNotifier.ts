@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { loadChannels } from '../alerts/notify/channels/loadChannels'
 import { createDeliver, type Deliver, sendTimeoutMs } from '../alerts/notify/deliver'
-import { compilePolicy } from '../alerts/notify/network/addressRules'
+import { compilePolicy, policyOf } from '../alerts/notify/network/addressRules'
 import { systemResolve } from '../alerts/notify/network/checkedTarget'
 import { type Notifier, startNotifier } from '../alerts/notify/startNotifier'
 import type { Settings } from '../config/settings'
@@ -15,8 +15,9 @@ import { loadSecretKeys } from './dataFolder'
 const stopWithinMs = 1_500
 
 export function deliverOf({ alerts: { notify } }: Settings, clock: Clock): Deliver {
-  const check = compilePolicy({ allowPrivate: notify.allowPrivateTargets, allow: notify.allowTargets })
-  return createDeliver({ check, resolve: systemResolve, timeoutMs: sendTimeoutMs, nowMs: clock.nowMs, ca: notify.ca })
+  const network = { resolve: systemResolve, timeoutMs: sendTimeoutMs, nowMs: clock.nowMs, ca: notify.ca }
+  return (channel, delivery) =>
+    createDeliver({ ...network, check: compilePolicy(policyOf(notify, channel)) })(channel, delivery)
 }
 
 /** Sends notifications for as long as this process coordinates alerting. */

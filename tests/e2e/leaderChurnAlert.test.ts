@@ -78,9 +78,9 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
   const [direct, relayed] = [await payloadAt('/direct'), await payloadAt('/alertmanager')]
   const summary = 'prod: 4 leader changes in the last hour (threshold 3)'
   expect(direct.title).toBe(`[FIRING:1] ${summary}`)
-  expect(direct.text).toMatch(/^Current health .*3 of 3 members healthy.*\nLikely cause: .+\nDetails: http/)
+  expect(direct.text).toMatch(/^Current health .*3 of 3 members healthy.*\n(Cause|Possible cause): .+\nDetails: http/)
   expect(relayed.alerts[0].annotations).toMatchObject({ summary, description: direct.text.split('\nDetails')[0] })
-  expect(await list<Alert>('alerts?rule=etcdHighNumberOfLeaderChanges')).toEqual([])
+  expect(await list<Alert>('alerts?rule=etcdUnexplainedLeaderChurn')).toEqual([])
 
   await page.goto(relayed.alerts[0].generatorURL)
   const rows = page.getByRole('region', { name: 'Leader changes' }).getByRole('listitem')

@@ -4,8 +4,8 @@ import { type ReactNode, useState } from 'react'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { Button, LinkButton } from '@/app/_ui/Button'
-import type { Alert } from '@/lib/contract'
-import { causeHref, leaderChangeHref, ruleHref, silenceHref } from '@/lib/contract/plain'
+import type { Alert, AlertRule } from '@/lib/contract'
+import { causeHref, leaderChangeHref, ruleHref, screenHref, silenceHref } from '@/lib/contract/plain'
 import { AcknowledgeForm } from './AcknowledgeForm'
 import { acknowledgementText, groupDeliveryText } from './deliveryText'
 
@@ -43,13 +43,16 @@ export function AlertActions({ alerts, children }: { alerts: readonly Alert[]; c
   )
 }
 
-export function AlertLinks({ alert }: { alert: Alert }) {
+export function AlertLinks({ alert, topic }: { alert: Alert; topic: AlertRule['topic'] | undefined }) {
   const { cluster } = alert
   const cause = causeHref(cluster, alert)
   return (
     <>
       {alert.leaderChangeTerm !== null && (
         <LinkButton href={leaderChangeHref(cluster, alert.leaderChangeTerm)}>Latest leader change</LinkButton>
+      )}
+      {topic === 'database' && cause?.label !== 'Growth' && (
+        <LinkButton href={screenHref(cluster, 'revisions')}>Growth</LinkButton>
       )}
       {cause !== null && <LinkButton href={cause.href}>{cause.label}</LinkButton>}
       <LinkButton href={ruleHref(cluster, alert.ruleId)}>Rule</LinkButton>

@@ -60,7 +60,7 @@ function AlertDetails({ alert }: { alert: Alert }) {
       <div className="panel alert-status">
         <CurrentHealth name={alert.cluster} nowMs={nowMs} />
         <AlertActions alerts={[alert]}>
-          <AlertLinks alert={alert} />
+          <AlertLinks alert={alert} topic={rule?.topic} />
         </AlertActions>
       </div>
       <div className="alerts-grid">

@@ -15,7 +15,7 @@ import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
-import { leaderChangeId, screenHref } from '@/lib/contract/plain'
+import { leaderChangeId, ruleHref } from '@/lib/contract/plain'
 import { comparisonWindows } from './leaderChanges/prepareComparison'
 import { ActivityTrack, MetricTracks } from './MetricTracks'
 import type { NamedMember } from './memberNames'
@@ -65,7 +65,7 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
         <>
           <MarkLegend />
           {mayAlert && (
-            <LinkButton icon="alerts" href={screenHref(cluster, 'alerts/rules/new', { for: 'leader-changes' })}>
+            <LinkButton icon="alerts" href={ruleHref(cluster, 'etcdUnexplainedLeaderChurn')}>
               Alert on this
             </LinkButton>
           )}

@@ -44,6 +44,7 @@ export const leaderRules: readonly BuiltInRule[] = [
         'Fix the most frequent cause, which is usually a slow disk, CPU starvation or an unreliable network.',
       ],
     },
+    { enabled: false },
   ),
   rule(
     'etcdUnexplainedLeaderChurn',
@@ -70,12 +71,19 @@ export const leaderRules: readonly BuiltInRule[] = [
       ],
     },
   ),
-  rule('etcdUnplannedLeaderChange', stateMeasure('unplanned-leader-changes', 5 * minute), '>=', [['info', 1, 0]], {
-    summary: '{{ cluster }}: {{ labels.latest }} from {{ labels.from }} to {{ labels.to }}',
-    description: 'No planned handover was observed.',
-    meaning: 'The cluster elected a new leader, and maintenance does not explain it.',
-    impact: 'Writes paused until the election finished. A single change rarely causes lasting harm.',
-    diagnosis: ['Open the leader change from the alert page to see its likely causes and their evidence.'],
-    mitigation: ['No action is needed if the cluster is healthy and the change does not repeat.'],
-  }),
+  rule(
+    'etcdUnplannedLeaderChange',
+    stateMeasure('unplanned-leader-changes', 5 * minute),
+    '>=',
+    [['info', 1, 0]],
+    {
+      summary: '{{ cluster }}: {{ labels.latest }} from {{ labels.from }} to {{ labels.to }}',
+      description: 'No planned handover was observed.',
+      meaning: 'The cluster elected a new leader, and maintenance does not explain it.',
+      impact: 'Writes paused until the election finished. A single change rarely causes lasting harm.',
+      diagnosis: ['Open the leader change from the alert page to see its likely causes and their evidence.'],
+      mitigation: ['No action is needed if the cluster is healthy and the change does not repeat.'],
+    },
+    { enabled: false },
+  ),
 ]

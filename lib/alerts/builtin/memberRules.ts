@@ -11,11 +11,13 @@ import {
   stateMeasure,
 } from './build'
 
+export const incidentRule = 'etcdIncident'
+export const incidentDescription = 'etcdscope has found an incident. Its page has the evidence and the next step.'
 export const incidentSummary = '{{ cluster }}: {{ labels.title }}'
 
 export const memberRules: readonly BuiltInRule[] = [
   rule(
-    'etcdIncident',
+    incidentRule,
     stateMeasure('incident-severity'),
     '>=',
     // Wait 10 seconds for evidence to arrive, so that the notification can name the incident's cause.
@@ -25,7 +27,7 @@ export const memberRules: readonly BuiltInRule[] = [
     ],
     {
       summary: incidentSummary,
-      description: 'etcdscope has found an incident. The notification names its likely cause and the next step.',
+      description: incidentDescription,
       meaning:
         'Clients see slow or failing requests, or a detector has found a condition that leads to them. Routine compaction and rolling restarts do not count.',
       impact: 'The incident lists the members whose clients are affected. A critical one affects the whole cluster.',

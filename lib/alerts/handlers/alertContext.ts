@@ -4,7 +4,8 @@ import { timeOf } from '../../core/time/instant'
 import type { Scope, WriteScope } from '../../query/common/scope'
 import type { AcknowledgeableAlert } from '../../store'
 import { loadChannels } from '../notify/channels/loadChannels'
-import { labelsOf } from '../notify/notification'
+import { incidentAlertsAt } from '../notify/incidents/incidentAlerts'
+import { labelsOf, notifiedAlertOf } from '../notify/notification'
 import { deliveryOutlook } from '../notify/outlook'
 import { compileSilences } from '../notify/silencing'
 
@@ -19,13 +20,17 @@ type ContextLookup = (alerts: readonly AcknowledgeableAlert[]) => Promise<AlertW
 export async function alertContext(scope: Scope & Partial<Pick<WriteScope, 'notify'>>): Promise<ContextLookup> {
   const { reader, nowMs, notify } = scope
   const silencing = compileSilences(await reader.silences(nowMs))
+  const incidents = incidentAlertsAt(reader, silencing, nowMs)
   const channels = notify && (await loadChannels(reader, notify.keys, notify.settings.channels))
   const names = new Map((channels ?? (await reader.channels())).map(({ id, name }) => [id, name]))
   const outlook = channels && deliveryOutlook(reader, channels, nowMs)
   return async (alerts) => {
     const notifications = groupBy(await reader.notifiedOf(alerts.map(({ id }) => id)), ({ alertId }) => alertId)
     const contextOf = async (row: AcknowledgeableAlert): Promise<AlertContext> => {
-      const silence = row.phase === 'resolved' ? null : silencing.of(labelsOf(row), nowMs)
+      const silence =
+        row.phase === 'resolved'
+          ? null
+          : (silencing.of(labelsOf(row), nowMs) ?? (await incidents.silenceOf(notifiedAlertOf(row))))
       const own = notifications.get(row.id) ?? []
       const context = {
         silencedBy: silence?.id ?? null,

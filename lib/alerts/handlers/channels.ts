@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import {
   type Channel,
   type ChannelInput,
@@ -16,6 +17,7 @@ import type { DecryptedChannel } from '../notify/channels/decryptedChannel'
 import { decryptChannel, loadChannels } from '../notify/channels/loadChannels'
 import { sealSecrets } from '../notify/channels/sealedSecrets'
 import { channelPlaceholders } from '../notify/message/messageText'
+import { policyOf } from '../notify/network/addressRules'
 import { blockedTarget } from '../notify/network/blockedTarget'
 import { systemResolve } from '../notify/network/checkedTarget'
 import { unknownPlaceholder } from '../rules/template'
@@ -88,6 +90,11 @@ async function save(
   createdMs: number,
 ): Promise<Channel> {
   validateChannel(body)
+  checkPrivateAddress(
+    scope,
+    body,
+    existing.find((one) => one.id === id),
+  )
   if (existing.some((other) => other.id !== id && other.name === body.name)) {
     throw badRequest('name', `A channel named ${JSON.stringify(body.name)} already exists.`)
   }
@@ -102,6 +109,22 @@ async function save(
   }
   await scope.operator.saveChannel(row)
   return itemOf(scope, decryptChannel(row, scope.notify.keys))
+}
+
+/** An admin allows one destination. An editor can change the rest of that channel, but cannot point it elsewhere. */
+function checkPrivateAddress(
+  { caller, notify }: WriteScope,
+  body: ChannelInput,
+  stored: ChannelInput | undefined,
+): void {
+  if (!body.allowPrivateAddress || (stored?.allowPrivateAddress && isDeepStrictEqual(stored.target, body.target)))
+    return
+  const denied = (message: string) => new AppError('PERMISSION_DENIED', message, { subject: 'allowPrivateAddress' })
+  if (notify.settings.forbidPrivateTargets)
+    throw denied(
+      'The configuration file sets alerts.allowPrivateTargets to false. Add the address to alerts.allowTargets.',
+    )
+  if (caller.role !== 'admin') throw denied('Only an admin can allow a private address, or change one that is allowed.')
 }
 
 function validateChannel({ target, template }: ChannelInput): void {
@@ -135,7 +158,6 @@ async function itemOf(scope: WriteScope, one: DecryptedChannel): Promise<Channel
 async function itemsOf(scope: WriteScope, open: readonly DecryptedChannel[]): Promise<Channel[]> {
   const { reader } = scope
   const [rows, health, counts] = await Promise.all([reader.channels(), reader.channelHealth(), reader.outboxCounts()])
-  const { allowPrivateTargets: allowPrivate, allowTargets: allow } = scope.notify.settings
   const items = open.map(async ({ fault, ...one }): Promise<Channel> => {
     const row = rows.find(({ id }) => id === one.id)
     const { shown, secrets } = splitTarget(one.target)
@@ -146,7 +168,9 @@ async function itemsOf(scope: WriteScope, open: readonly DecryptedChannel[]): Pr
     const isUntried =
       row !== undefined && row.updatedMs > Math.max(attempts?.lastSentMs ?? 0, attempts?.lastErrorMs ?? 0)
     const blocked =
-      one.enabled && isUntried ? await blockedTarget(one.target, { allowPrivate, allow }, systemResolve) : null
+      one.enabled && isUntried
+        ? await blockedTarget(one.target, policyOf(scope.notify.settings, one), systemResolve)
+        : null
     return {
       ...one,
       target: shown,

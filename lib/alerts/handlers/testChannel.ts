@@ -3,7 +3,7 @@ import type { InputOf, ResponseOf } from '../../contract'
 import type { WriteScope } from '../../query/common/scope'
 import type { DecryptedChannel } from '../notify/channels/decryptedChannel'
 import { createDeliver, sendTimeoutMs } from '../notify/deliver'
-import { compilePolicy } from '../notify/network/addressRules'
+import { compilePolicy, policyOf } from '../notify/network/addressRules'
 import { systemResolve } from '../notify/network/checkedTarget'
 import type { Notification, NotifiedAlert } from '../notify/notification'
 import { notSent } from '../notify/sendOutcome'
@@ -19,7 +19,7 @@ export async function testChannel(
 ): Promise<ResponseOf<'testChannel'>> {
   const channel = await channelOf(scope, id)
   const { settings } = scope.notify
-  const check = compilePolicy({ allowPrivate: settings.allowPrivateTargets, allow: settings.allowTargets })
+  const check = compilePolicy(policyOf(settings, channel))
   const network = { check, resolve: systemResolve, timeoutMs: sendTimeoutMs, nowMs: Date.now, ca: settings.ca }
   const startedMs = performance.now()
   const notification = testMessage(channel, scope.nowMs)
@@ -47,7 +47,7 @@ function testMessage(channel: DecryptedChannel, nowMs: number): Notification {
     firing: false,
     labels: { alertname: 'etcdscopeTest', cluster: 'none', severity: 'info', channel: channel.name },
     annotations: { description: 'No action is required.' },
-    summary: `Test notification for channel ${channel.name}`,
+    summary: `Test notification from etcdscope for channel ${channel.name}`,
     value: 1,
     threshold: 0,
     comparison: '>',

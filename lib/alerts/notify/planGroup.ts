@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { severityRank } from '../../format/severity'
 import { runbookOf } from '../builtin'
+import { incidentRule } from '../builtin/memberRules'
 import { type Notification, type NotificationReason, notifiedAlert } from './notification'
 
 /**
@@ -35,7 +36,7 @@ export type GroupDocument = z.infer<typeof groupDocument>
 
 /** Why an alert is muted, and when to check again. */
 export interface Mute {
-  readonly by: 'silence' | 'quiet hours' | 'inhibition'
+  readonly by: 'silence' | 'quiet hours' | 'inhibition' | 'incident'
   readonly untilMs: number
 }
 
@@ -85,8 +86,10 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
     return mute === null || mute.by === 'quiet hours'
   })
   const unmuted = members.filter((one) => !muted.has(one))
+  // A muted incident is not repeated, so it cannot stand in for the alerts that have joined it.
+  const covering = members.filter((one) => one.alert.rule !== incidentRule || !muted.has(one))
   const unsent = unmuted.filter(
-    (one) => (one.alert.firing ? !one.told : !one.endTold) && (rules.keepAlive || !isKnownProblem(one, members)),
+    (one) => (one.alert.firing ? !one.told : !one.endTold) && (rules.keepAlive || !isKnownProblem(one, covering)),
   )
   const newsSinceMs = unsent.length === 0 ? null : (group.newsSinceMs ?? nowMs)
   const next = { ...group, members, newsSinceMs }
@@ -106,16 +109,20 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
 /**
  * Tests whether an unsent alert of a built-in rule adds nothing new. That is the case if a firing alert with the same
  * `problem` annotation and at least the same severity was already sent. The unsent alert then triggers no message, but
- * is included in the group's next message.
+ * is included in the group's next message. The same holds for any alert that has joined the group of an incident.
  */
 export function isKnownProblem({ alert, told }: GroupMember, members: readonly GroupMember[]): boolean {
   const { problem } = alert.annotations
+  const hasSameCause = (other: GroupMember['alert']) =>
+    other.rule === incidentRule
+      ? alert.rule !== incidentRule
+      : problem !== undefined && other.annotations.problem === problem && runbookOf(alert.rule) !== null
   const covers = (other: GroupMember) =>
     other.told &&
     other.alert.firing &&
-    other.alert.annotations.problem === problem &&
+    hasSameCause(other.alert) &&
     severityRank[other.alert.severity] >= severityRank[alert.severity]
-  return !told && problem !== undefined && runbookOf(alert.rule) !== null && members.some(covers)
+  return !told && members.some(covers)
 }
 
 /** Clamps the stored times to now, so that a clock that was set back does not delay messages. */
@@ -199,14 +206,14 @@ function planMessage(
       reason,
       stillFiring: stillFiring.length > 0,
       firingSeverities: [...new Set(stillFiring.map(({ alert }) => alert.severity))],
-      // Firing alerts come first, then higher severities.
+      // Firing alerts come first, then an incident, then higher severities.
       alerts: included.map((one) => one.alert).toSorted((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs),
     },
   }
 }
 
-function rank({ firing, severity }: GroupMember['alert']): number {
-  return (firing ? 0 : 10) - severityRank[severity]
+function rank({ firing, rule, severity }: GroupMember['alert']): number {
+  return (firing ? 0 : 10) + (rule === incidentRule ? 0 : 5) - severityRank[severity]
 }
 
 function planWait(

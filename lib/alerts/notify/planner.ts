@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto'
 import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, StoreReader } from '../../store'
+import { incidentRule } from '../builtin/memberRules'
 import { firingAlerts } from '../handlers/firingAlerts'
 import type { DecryptedChannel } from './channels/decryptedChannel'
+import { type IncidentAlerts, incidentAlertsAt, type recentIncidents } from './incidents/incidentAlerts'
 import type { WithContext } from './message/withContext'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
 import { type GroupDocument, type GroupMember, type Mute, planGroup } from './planGroup'
@@ -16,16 +18,14 @@ import { compileSilences, type Silencing } from './silencing'
  */
 
 export interface PlannerOptions {
-  readonly reader: Pick<
-    StoreReader,
-    'alerts' | 'alert' | 'alertTransitionsAfter' | 'silences' | 'notifyState' | 'outboxCounts'
-  >
+  readonly reader: StoreReader
   readonly writer: NotifyWriter
   /** Loads the current channels with their secrets, sorted by name. */
   readonly loadChannels: () => Promise<readonly DecryptedChannel[]>
   /** Generates a unique idempotency key. */
   readonly newKey: () => string
   readonly contextAt: (nowMs: number) => WithContext
+  readonly readIncidents?: typeof recentIncidents
 }
 
 export interface PlanResult {
@@ -41,11 +41,14 @@ const transitionsPerCycle = 500
 export const outboxLimit = 500
 /** How often an alert that a more severe one inhibits is checked again. No transition marks the end of inhibition. */
 const inhibitionCheckMs = 15_000
+const incidentCheckMs = 1_000
 
 interface TouchedGroup {
   readonly route: ChannelRoute
   readonly groupKey: string
   document: GroupDocument
+  /** The alerts that an incident mutes in this cycle, by ID. */
+  incidentMutes?: Map<string, Mute>
 }
 
 export class Planner {
@@ -84,7 +87,11 @@ export class Planner {
     for (const { kind, alert } of transitions) {
       if (kind !== 'pending' && kind !== 'cancelled') await this.#routeAlert(touched, alert)
     }
-    await this.#addDue(touched, nowMs)
+    // When an incident starts, the alerts that wait for it go into its first message.
+    const hasIncident = transitions.some(({ kind, alert }) => kind === 'firing' && alert.rule === incidentRule)
+    await this.#addDue(touched, hasIncident ? nowMs + incidentCheckMs : nowMs)
+    const incidents = incidentAlertsAt(reader, this.#silencing, nowMs, this.#options.readIncidents)
+    for (const group of touched.values()) await this.#applyIncidents(touched, group, incidents, nowMs)
     const through = transitions.at(-1)?.seq ?? cursor
     const planned = await this.#commit(touched, { fromCursor: cursor, cursor: through, nowMs, ownership })
     // The revision is saved last, so that a failed cycle reconciles again.
@@ -112,6 +119,7 @@ export class Planner {
   async #reconcile(touched: Map<string, TouchedGroup>): Promise<void> {
     const firing = await firingAlerts(this.#options.reader)
     const ids = new Set(firing.map((alert) => alert.id))
+    const unlisted: AcknowledgeableAlert[] = []
     for (const route of this.#routes) {
       for (const row of await this.#options.writer.groupsOf(route.channel.id)) {
         const group = this.#touch(touched, route, row)
@@ -120,12 +128,13 @@ export class Planner {
           if (ids.has(alert.id)) continue
           const ended = await this.#options.reader.alert(alert.id)
           // An alert that is no longer in the database ended long ago.
-          if (ended !== null) await this.#routeAlert(touched, ended)
+          if (ended !== null) unlisted.push(ended)
           else merge(group, { ...alert, firing: false, endsMs: alert.endsMs ?? alert.startsMs }, null)
         }
       }
     }
-    for (const alert of firing) await this.#routeAlert(touched, alert)
+    // Routing comes last, because it needs the group keys of all channels.
+    for (const alert of [...unlisted, ...firing]) await this.#routeAlert(touched, alert)
   }
 
   /** Updates the alert in its group for every channel that it is routed to. */
@@ -133,22 +142,22 @@ export class Planner {
     if (alert.phase === 'pending' || alert.phase === 'cancelled') return
     const labels = labelsOf(alert)
     for (const route of this.#routes) {
-      const groupKey =
-        this.#groupKeys.get(`${route.channel.id}\n${alert.id}`) ?? groupKeyOf(alert, labels, route.channel)
-      const known = await this.#group(touched, route, groupKey)
+      const known = await this.#groupOf(touched, route, alert)
       const member = known.document.members.some((one) => one.alert.id === alert.id)
       // An alert stays in its group after the channel's filters change. Otherwise its resolution would never be sent.
       if (!member && !route.accepts(alert.severity, labels)) continue
       merge(known, notifiedAlertOf(alert), alert.supersededBy)
-      touched.set(`${route.channel.id}\n${groupKey}`, known)
+      touched.set(`${route.channel.id}\n${known.groupKey}`, known)
     }
   }
 
-  async #group(
+  async #groupOf(
     touched: ReadonlyMap<string, TouchedGroup>,
     route: ChannelRoute,
-    groupKey: string,
+    alert: AcknowledgeableAlert,
   ): Promise<TouchedGroup> {
+    const groupKey =
+      this.#groupKeys.get(`${route.channel.id}\n${alert.id}`) ?? groupKeyOf(alert, labelsOf(alert), route.channel)
     const known = touched.get(`${route.channel.id}\n${groupKey}`)
     if (known !== undefined) return known
     const row = await this.#options.writer.group(route.channel.id, groupKey)
@@ -176,6 +185,38 @@ export class Planner {
     }
   }
 
+  /** Mutes the alerts of silenced incidents, and moves each unsent alert to the group of an incident that explains it. */
+  async #applyIncidents(
+    touched: Map<string, TouchedGroup>,
+    group: TouchedGroup,
+    incidents: IncidentAlerts,
+    nowMs: number,
+  ): Promise<void> {
+    const { route, document } = group
+    // Alertmanager does its own grouping.
+    const mayJoin = !route.rules.keepAlive && !document.members.some(({ alert }) => alert.rule === incidentRule)
+    group.incidentMutes = new Map()
+    for (const { alert, told, supersededBy } of document.members) {
+      const silence = await incidents.silenceOf(alert)
+      if (silence !== null) {
+        group.incidentMutes.set(alert.id, {
+          by: 'silence',
+          untilMs: Math.min(silence.endsMs, nowMs + inhibitionCheckMs),
+        })
+        continue
+      }
+      const incident =
+        mayJoin && alert.firing && !told && supersededBy === null ? await incidents.toJoin(alert, route) : null
+      if (incident === 'wait') group.incidentMutes.set(alert.id, { by: 'incident', untilMs: nowMs + incidentCheckMs })
+      if (incident === 'wait' || incident === null) continue
+      const target = await this.#groupOf(touched, route, incident)
+      merge(target, notifiedAlertOf(incident), incident.supersededBy)
+      merge(target, alert, null)
+      touched.set(`${route.channel.id}\n${target.groupKey}`, target)
+      group.document = { ...group.document, members: group.document.members.filter((one) => one.alert !== alert) }
+    }
+  }
+
   async #commit(
     touched: ReadonlyMap<string, TouchedGroup>,
     cycle: { fromCursor: number; cursor: number; nowMs: number; ownership: Ownership },
@@ -195,7 +236,7 @@ export class Planner {
       waiting.set(channel.id, outbox)
       const { group, dueMs, message } = planGroup(document, rules, {
         nowMs,
-        muteOf: (member) => this.#muteOf(member, channel, nowMs),
+        muteOf: (member) => one.incidentMutes?.get(member.alert.id) ?? this.#muteOf(member, channel, nowMs),
         waiting: outbox.groups.has(groupKey),
         full: outbox.notifications >= outboxLimit,
       })
@@ -282,7 +323,9 @@ function groupLabelsOf(
   groupKey: string,
   { groupBy }: DecryptedChannel,
 ): Record<string, string> {
-  const common = commonLabels(alerts.map((alert) => alert.labels))
+  // An incident's group keeps its labels when other alerts join it.
+  const own = alerts.filter(({ rule }) => rule === incidentRule)
+  const common = commonLabels((own.length > 0 ? own : alerts).map((alert) => alert.labels))
   const names = ['alertname', 'cluster', ...groupBy, ...labelNamesIn(groupKey)]
   return Object.fromEntries(Object.entries(common).filter(([name]) => names.includes(name)))
 }

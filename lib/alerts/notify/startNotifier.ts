@@ -10,7 +10,7 @@ import type { Deliver } from './deliver'
 import { contextAt } from './message/withContext'
 import { Planner, type PlannerOptions } from './planner'
 
-export interface NotifierOptions {
+export interface NotifierOptions extends Pick<PlannerOptions, 'readIncidents'> {
   readonly reader: StoreReader
   readonly writer: NotifyWriter
   readonly loadChannels: () => Promise<readonly DecryptedChannel[]>

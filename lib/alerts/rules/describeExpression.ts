@@ -77,7 +77,7 @@ export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
   'application-unconverged-seconds': 'seconds for which an application has differed from its desired state',
   'incident-severity': 'severity of each open incident (0 for info, 1 for warning, 2 for critical)',
   'voting-members': 'current voting members',
-  'members-down': 'voting members that are down or have no leader',
+  'members-down': 'voting members that are down or, if all respond, have no leader',
   'quorum-lost': '1 while quorum is lost',
   'cluster-id-mismatch': '1 for each endpoint that belongs to another cluster',
   'backup-age-hours': 'hours since etcd last served a snapshot',

@@ -20,6 +20,9 @@ export interface EffectiveRule {
 export const builtinId = (name: string) => `builtin-${name}`
 export const settingsId = (name: string) => `settings-${name}`
 
+/** A migration adds a row with this ID to the databases of releases in which these rules were enabled by default. */
+const upgraded = { rowId: 'all-leader-rules', rules: ['etcdHighNumberOfLeaderChanges', 'etcdUnplannedLeaderChange'] }
+
 /** Merges and sorts the rules. Stored rules that do not parse are skipped, so any built-in default applies instead. */
 export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readonly AlertRuleRow[]): EffectiveRule[] {
   const parsedRows = rows.flatMap((row) => {
@@ -30,8 +33,10 @@ export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readon
   const edits = new Map(
     parsedRows.flatMap(({ row, rule }) => (row.source === 'builtin' ? [[row.id, { row, rule }]] : [])),
   )
+  const keptEnabled = rows.some(({ id }) => id === upgraded.rowId) ? upgraded.rules : []
   const found: EffectiveRule[] = builtins
     .filter((rule) => !inSettings.has(rule.name))
+    .map((rule) => (keptEnabled.includes(rule.name) ? { ...rule, enabled: true } : rule))
     .map((original) => {
       const id = builtinId(original.name)
       const edit = edits.get(id)

@@ -72,6 +72,7 @@ function notifyOf(
   return {
     channels: config === null ? [] : configChannels(config, context),
     allowPrivateTargets: alerts.allowPrivateTargets ?? readFlag(context.env, 'ETCDSCOPE_ALLOW_PRIVATE_TARGETS'),
+    ...(alerts.allowPrivateTargets === false && { forbidPrivateTargets: true }),
     allowTargets: alerts.allowTargets ?? [],
     ca: config === null || alerts.caFile === undefined ? null : readCaFile(config, alerts.caFile, context.folder),
     externalUrl: (alerts.externalUrl ?? context.ownUrl).replace(/\/+$/, ''),

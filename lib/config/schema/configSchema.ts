@@ -34,7 +34,10 @@ const alerts = z.strictObject({
     z.array(z.record(z.string(), z.unknown())).max(100),
     'Notification channels. They are read-only in the UI.',
   ),
-  allowPrivateTargets: optionalKey(z.boolean(), 'Allows channels to send to any private address.', 'false'),
+  allowPrivateTargets: optionalKey(
+    z.boolean(),
+    'If true, all channels may send to private addresses. If false, admins cannot allow that for a channel.',
+  ),
   allowTargets: optionalKey(
     z
       .array(z.string().regex(/^[A-Za-z0-9*._:/-]{1,253}$/, 'a host, an address or a network such as 10.0.0.0/8'))

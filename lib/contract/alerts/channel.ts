@@ -90,6 +90,10 @@ export const channelInput = z.strictObject({
   name: z.string().trim().min(1, 'a name is required').max(120).describe('Unique channel name.'),
   enabled: z.boolean().default(true).describe('Whether the channel sends notifications.'),
   target: channelTarget.describe('Where notifications are sent.'),
+  allowPrivateAddress: z
+    .boolean()
+    .optional()
+    .describe('Lets this channel send to a private or loopback address. Only an admin can set it.'),
   matchers: z
     .array(labelMatcher)
     .max(20)

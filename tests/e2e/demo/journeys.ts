@@ -83,14 +83,18 @@ describe('a user, within three clicks,', () => {
     await done()
   })
 
-  it('creates an alert for frequent leader changes', async () => {
+  it('opens the built-in rule for frequent leader changes', async () => {
     const { page, click, done } = await visit()
     await click(page.getByRole('region', { name: 'Leader changes' }).getByRole('link', { name: 'demo' }))
     await click(page.getByRole('link', { name: 'Alert on this' }))
-    await page.waitForURL(/alerts\/rules\/new/)
-    expect(await page.getByRole('textbox', { name: 'Threshold', exact: true }).inputValue()).toBe('3')
-    await click(page.getByRole('button', { name: 'Save rule' }))
-    await page.waitForURL(/alerts\/rules(?!\/new)/)
+    await page.waitForURL(/alerts\/rules\/etcdUnexplainedLeaderChurn/)
+    expect(
+      await page
+        .getByRole('textbox', { name: /^Threshold/ })
+        .first()
+        .inputValue(),
+    ).toBe('3')
+    await page.getByRole('button', { name: /^Save/ }).waitFor()
     await done()
   })
 

@@ -31,11 +31,12 @@ export function installedEtcd(): ReadonlyMap<EtcdVersion, EtcdBinaries> {
 }
 
 /**
- * Returns the preferred version if it is installed, and any supported version otherwise. A test that depends on the
+ * Returns ETCD_BIN, or else the preferred version, or else any supported version. A test that depends on the
  * version needs a tag such as `etcd-3-5`.
  */
 export async function etcdBinary(preferred: EtcdVersion): Promise<EtcdBinaries> {
-  const binaries = installedEtcd().get(preferred) ?? [...installedEtcd().values()][0]
+  const binaries =
+    (process.env.ETCD_BIN ? undefined : installedEtcd().get(preferred)) ?? [...installedEtcd().values()][0]
   if (binaries === undefined) throw new Error('No supported version of etcd is installed. See CONTRIBUTING.md.')
   return binaries
 }

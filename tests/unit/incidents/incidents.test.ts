@@ -2,6 +2,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
 import { evaluateRule, prepareRule } from '@/lib/alerts/evaluation/preparedRule'
+import { recentIncidents } from '@/lib/alerts/notify/incidents/incidentAlerts'
 import { incidentText } from '@/lib/alerts/notify/message/incidentText'
 import { incidentDetail } from '@/lib/contract'
 import { causesOf } from '@/lib/incidents/elections/causesOf'
@@ -150,8 +151,9 @@ it('a long incident keeps its ID, comes first in the overview and fires one aler
   expect(transitions).toEqual(
     ['600 pending', '620 firing', '1560 resolved'].map((step) => `${step} ${id} Slow disk on m2`),
   )
-  expect((await incidentText(otherReader(), cluster, id, at(620))).text).toMatch(
-    /^Likely cause: The disk of m2 is slow: .* Impact: Clients of m2 were affected\. .* Next step: Run `iostat/,
+  const [open] = await recentIncidents(otherReader(), cluster, at(620))
+  expect(incidentText(open)).toMatch(
+    /^(Cause|Possible cause): The disk of m2 is slow: .*\nImpact: Clients of m2 were affected\. .*\nNext step: Run iostat/s,
   )
 
   const { items } = await overview(scopeAt(at(1_490), otherReader()), {

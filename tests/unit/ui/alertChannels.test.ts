@@ -151,7 +151,7 @@ describe('a channel in the list', () => {
     expect(channelsSummary([channel(), failing])).toMatchObject({
       tone: 'critical',
       sentence: '1 channel cannot be reached',
-      reasons: 'ops: a.example refuses. 1 message queued. ',
+      reasons: 'Open ops to see the error. 1 message queued. ',
     })
   })
 })

@@ -67,6 +67,12 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
   const errorOf = (field: string) => errorForField(save.error, field)
   const formError =
     remove.error ?? (save.error !== null && !inlineErrorFields.test(problem?.parameter ?? '') ? save.error : null)
+  const checkbox = (field: 'enabled' | 'sendResolved' | 'allowPrivateAddress', label: string) => (
+    <label className="form-check">
+      <input type="checkbox" checked={draft[field]} onChange={(event) => change({ [field]: event.target.checked })} />
+      {label}
+    </label>
+  )
   const submit = (event: FormEvent) => {
     event.preventDefault()
     save.mutate()
@@ -119,6 +125,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
             stored={channel?.secretSet === true ? channel.target.kind : null}
             errorOf={errorOf}
           />
+          {checkbox('allowPrivateAddress', 'Allow a private address (admins only)')}
           <FormGroup label="Minimum severity" error={errorOf('minSeverity')}>
             <Segmented
               label="Minimum severity"
@@ -145,22 +152,8 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
             <QuietFields hours={draft.quietHours} onChange={(quietHours) => change({ quietHours })} errorOf={errorOf} />
           </FormGroup>
           <AdvancedFields draft={draft} change={change} errorOf={errorOf} />
-          <label className="form-check">
-            <input
-              type="checkbox"
-              checked={draft.sendResolved}
-              onChange={(event) => change({ sendResolved: event.target.checked })}
-            />
-            Notify when an alert resolves
-          </label>
-          <label className="form-check">
-            <input
-              type="checkbox"
-              checked={draft.enabled}
-              onChange={(event) => change({ enabled: event.target.checked })}
-            />
-            Enabled
-          </label>
+          {checkbox('sendResolved', 'Notify when an alert resolves')}
+          {checkbox('enabled', 'Enabled')}
         </fieldset>
       </form>
     </SidePanel>

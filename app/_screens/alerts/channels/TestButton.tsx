@@ -15,9 +15,12 @@ export function TestButton({ channel, compact = false }: { channel: Channel; com
     onSettled: () => client.invalidateQueries({ queryKey: ['alerts', '*', 'channels'] }),
   })
   const result = test.data
+  // The channel's state already shows the error of a failed test.
+  const detail =
+    !compact && result?.ok === false && channel.health.lastError === result.detail ? 'The test failed.' : result?.detail
   const message =
     result !== undefined
-      ? `${result.detail} ${formatDuration(result.tookMs)}`
+      ? `${detail} ${formatDuration(result.tookMs)}`
       : test.isError
         ? problemMessage(test.error)
         : null

@@ -12,6 +12,7 @@ export interface ChannelDraft {
   readonly kind: ChannelKind
   /** The target's fields as text. Secrets are empty unless the user enters them again. */
   readonly target: Readonly<Record<string, string>>
+  readonly allowPrivateAddress: boolean
   readonly minSeverity: Severity
   readonly matchers: readonly LabelMatcher[]
   readonly groupBy: string
@@ -31,6 +32,7 @@ export const newChannel: ChannelDraft = {
   enabled: true,
   kind: 'webhook',
   target: {},
+  allowPrivateAddress: false,
   minSeverity: 'warning',
   matchers: [],
   groupBy: '',
@@ -56,6 +58,7 @@ export function draftOf(channel: Channel): ChannelDraft {
     enabled: channel.enabled,
     kind,
     target: Object.fromEntries(texts),
+    allowPrivateAddress: channel.allowPrivateAddress ?? false,
     minSeverity: channel.minSeverity,
     matchers: channel.matchers,
     groupBy: channel.groupBy.join(', '),
@@ -76,6 +79,7 @@ export function bodyOf(draft: ChannelDraft): Input<'createChannel'>['body'] {
     name: draft.name,
     enabled: draft.enabled,
     target: targetOf(draft),
+    allowPrivateAddress: draft.allowPrivateAddress || undefined,
     minSeverity: draft.minSeverity,
     matchers: draft.matchers.filter(({ name, value }) => name !== '' || value !== ''),
     groupBy: listOf(draft.groupBy),

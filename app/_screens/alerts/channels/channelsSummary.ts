@@ -8,7 +8,7 @@ export function channelsSummary(channels: readonly Channel[] | undefined) {
   const waiting = used.reduce((sum, { health }) => sum + health.waiting, 0)
   if (used.length === 0) return { tone: 'warn' as const, sentence: 'No channel is enabled' }
   const reasons = [
-    ...failing.map(({ name, health }) => `${name}: ${health.lastError ?? 'not reached'}`),
+    ...(failing.length > 0 ? [`Open ${failing.map(({ name }) => name).join(' or ')} to see the error`] : []),
     ...(waiting > 0 ? [`${plural(waiting, 'message')} queued`] : []),
   ]
   return {

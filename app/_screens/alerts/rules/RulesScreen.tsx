@@ -3,6 +3,7 @@
 import { useMemo } from 'react'
 import { endpointHref } from '@/app/_client/api'
 import { plural } from '@/app/_client/format'
+import { useAlerts } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { LinkButton } from '@/app/_ui/Button'
@@ -28,7 +29,8 @@ export function RulesScreen({ cluster }: { cluster: string }) {
       (rules ?? []).filter((rule) => matchesSearch(rule, text ?? '')).sort((a, b) => a.group.localeCompare(b.group)),
     [rules, text],
   )
-  const columns = useMemo(() => ruleColumns(cluster), [cluster])
+  const firing = useAlerts({ state: 'firing', cluster }).data?.items
+  const columns = useMemo(() => ruleColumns(cluster, firing), [cluster, firing])
   const blocked = queryState(query, {
     failed: 'The rules could not be loaded',
     isEmpty: shown.length === 0,

@@ -1,6 +1,6 @@
 import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
-import type { AlertRule } from '@/lib/contract'
+import type { Alert, AlertRule } from '@/lib/contract'
 import { ruleHref } from '@/lib/contract/plain'
 import { highestSeverity, severityTone } from '@/lib/format/severity'
 import { measureText, templatePreview, thresholdsText } from './ruleText'
@@ -17,7 +17,7 @@ const sources: Readonly<Record<AlertRule['source'], string>> = {
   settings: 'config file',
 }
 
-export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
+export function ruleColumns(cluster: string, firing: readonly Alert[] = []): readonly Column<AlertRule>[] {
   return [
     { id: 'group', head: 'Topic', width: '186px', sort: ({ group }) => group, cell: ({ group }) => group },
     {
@@ -42,7 +42,9 @@ export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
       width: '104px',
       sort: ({ state }) => states[state].rank,
       text: ({ state }) => states[state].label,
-      cell: (rule) => <Status tone={toneOf(rule)}>{rule.error === null ? states[rule.state].label : 'Error'}</Status>,
+      cell: (rule) => (
+        <Status tone={toneOf(rule, firing)}>{rule.error === null ? states[rule.state].label : 'Error'}</Status>
+      ),
     },
     {
       id: 'condition',
@@ -76,10 +78,10 @@ export function ruleColumns(cluster: string): readonly Column<AlertRule>[] {
 const purposeOf = ({ runbook, annotations }: AlertRule) =>
   runbook?.meaning.replaceAll('`', '') ?? templatePreview(annotations.summary ?? '')
 
-function toneOf(rule: AlertRule): StatusTone {
+function toneOf(rule: AlertRule, firing: readonly Alert[]): StatusTone {
   if (rule.error !== null) return 'warn'
   if (rule.state === 'disabled') return 'unknown'
   if (rule.state === 'pending') return 'progress'
   if (rule.state === 'inactive') return 'ok'
-  return severityTone[highestSeverity(rule.thresholds) ?? 'warning']
+  return severityTone[highestSeverity(firing.filter(({ ruleId }) => ruleId === rule.id)) ?? 'warning']
 }

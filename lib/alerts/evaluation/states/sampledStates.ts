@@ -83,7 +83,16 @@ export const hashDivergence = votersOnly(
   newestOf('etcdscope_hash_agrees', (agrees) => (agrees === 0 ? 1 : 0), ['member']),
 )
 export const votingMembers = newestOf('etcdscope_members', asIs, [])
-export const membersDown = newestOf('etcdscope_members_unhealthy', asIs, [])
+const unhealthy = newestOf('etcdscope_members_unhealthy', asIs, [])
+const unresponsive = votersOnly(newestOf('up', (up) => (up === 0 ? 1 : null), ['member_id']))
+/** As in etcd's monitoring mixin, members without a leader count only if all respond. Otherwise they are the survivors. */
+export const membersDown: SampledState = {
+  ...unhealthy,
+  at(view, windowMs) {
+    const down = unresponsive.at(view, windowMs).length
+    return unhealthy.at(view, windowMs).map((one) => (down > 0 && down < one.value ? { ...one, value: down } : one))
+  },
+}
 export const quorumLost = newestOf('etcdscope_has_quorum', (hasQuorum) => 1 - hasQuorum, [])
 export const clusterIdMismatch: SampledState = {
   kind: 'samples',

@@ -8,6 +8,7 @@ import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../store'
 import { windowMsOf } from '../../rules/ruleWindow'
 import { topicOf } from '../../rules/topicOf'
 import { isoOf, type NotifiedAlert } from '../notification'
+import { causeLabels } from './incidentText'
 
 interface ExplainInput {
   readonly reader: StoreReader
@@ -56,7 +57,7 @@ async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
   const frequency = (kind: string) => causes.filter((one) => one.kind === kind).length
   const [cause] = causes.toSorted((a, b) => frequency(b.kind) - frequency(a.kind))
   return [
-    `Likely cause: ${cause?.evidence ?? 'unknown'}.`,
+    cause === undefined ? 'The cause is unknown.' : `${causeLabels[cause.confidence]}: ${cause.evidence}.`,
     ...(changes.length > 1 ? [`Planned changes: ${changes.length - notPlanned.length} of ${changes.length}.`] : []),
     ...(unknown > 0 ? [`Changes that could not be classified: ${unknown}.`] : []),
     `Latest change: ${describeLeaderChange(latest)}`,

@@ -1,16 +1,23 @@
-import { findIncidents } from '../../../incidents/findIncidents'
-import { timeOfId } from '../../../incidents/incidentIds'
-import type { ClusterRef, StoreReader } from '../../../store'
+import type { Incident } from '../../../contract'
 
-/** Returns an incident's title and a text with its first cause, impact and next step, or null if it is not found. */
-export async function incidentText(reader: StoreReader, cluster: ClusterRef, id: string, nowMs: number) {
-  const atMs = timeOfId(id)
-  if (Number.isNaN(atMs)) return null
-  const near = await findIncidents({ reader, nowMs }, cluster, { fromMs: atMs, toMs: atMs + 30_000 }, 10)
-  const incident = near.find((one) => one.id === id) ?? near[0]
-  const cause = incident?.causes[0]
-  if (incident === undefined || cause === undefined) return null
-  const impact = cause.kind === 'unknown' ? '' : ` Impact: ${incident.impact.summary}`
-  const text = `${cause.kind === 'unknown' ? '' : 'Likely cause: '}${cause.summary}${impact} Next step: ${cause.nextStep}`
-  return { title: incident.title, text }
+export const causeLabels = { confirmed: 'Cause', possible: 'Possible cause' } as const
+const maxChanges = 3
+
+/** Describes an incident's first cause, impact, preceding changes and next step as plain text, one on each line. */
+export function incidentText({ causes: [cause], impact, precededBy }: Incident): string {
+  if (cause === undefined) return impact.summary
+  const isKnown = cause.kind !== 'unknown'
+  const omitted = precededBy.length > maxChanges ? ` (the last ${maxChanges} of ${precededBy.length} changes)` : ''
+  const changes = precededBy.slice(-maxChanges).map(({ summary }) => asSentence(summary))
+  return [
+    isKnown ? `${causeLabels[cause.confidence]}: ${cause.summary}` : cause.summary,
+    cause.check && !cause.summary.includes(cause.check) && `To confirm: ${cause.check}`,
+    isKnown && `Impact: ${impact.level === 'none' ? 'No effect on clients was measured.' : impact.summary}`,
+    changes.length > 0 && `Just before${omitted}: ${changes.join(' ')}`,
+    `Next step: ${cause.nextStep}`,
+  ]
+    .flatMap((line) => (line ? asSentence(line.replaceAll('`', '')) : []))
+    .join('\n')
 }
+
+const asSentence = (text: string) => (text.endsWith('.') ? text : `${text}.`)

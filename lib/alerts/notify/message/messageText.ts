@@ -43,7 +43,9 @@ export function messageText(channel: DecryptedChannel, { notification, externalU
   const { title, body } = channel.template
   const filled = (text: string, alert: NotifiedAlert) =>
     fillTemplate(text, { plain: templateValues(alert, alerts.length, externalUrl), labels: alert.labels })
-  const rawTitle = title === undefined || first === undefined ? `[${state}] ${subjectOf(alerts)}` : filled(title, first)
+  const isTest = reason === 'test'
+  const subject = isTest ? first?.summary : subjectOf(alerts)
+  const rawTitle = title === undefined || first === undefined ? `[${state}] ${subject}` : filled(title, first)
   // Line breaks would end an e-mail header.
   const line = truncate(
     escapeBidi(rawTitle)
@@ -57,7 +59,7 @@ export function messageText(channel: DecryptedChannel, { notification, externalU
   const linesOf = (alert: NotifiedAlert) => [
     ...(isInTitle(alert) ? [] : [`${alert.firing ? 'FIRING' : 'RESOLVED'} ${alert.severity}: ${alert.summary}`]),
     ...detailLines(alert).filter((detail) => alert === first || !firstDetails.includes(detail)),
-    ...referenceLines(alert, externalUrl),
+    ...(isTest ? [`Details: ${alertUrl(externalUrl, alert)}`] : referenceLines(alert, externalUrl)),
   ]
   const shown = alerts.slice(0, partsLimit)
   return {

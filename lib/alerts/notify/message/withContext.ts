@@ -6,8 +6,9 @@ import { clusterItem } from '../../../query/service/clusters'
 import type { StoreReader } from '../../../store'
 import { builtInRules } from '../../builtin'
 import { quotaFullSummary } from '../../builtin/databaseRules'
-import { incidentSummary } from '../../builtin/memberRules'
+import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { effectiveRules } from '../../rules/effectiveRules'
+import { recentIncidents } from '../incidents/incidentAlerts'
 import type { NotifiedAlert } from '../notification'
 import { explain, utcTime } from './explain'
 import { incidentText } from './incidentText'
@@ -56,10 +57,12 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
         ? null
         : { surroundings, ...(forecast && summarized(`database full in ${forecast.left}`)) }
     }
-    const incident = await incidentText(reader, row, alert.labels.incident, nowMs)
-    if (incident === null) return null
-    const { title, text: surroundings } = incident
-    return { surroundings, ...(rule.annotations.summary === incidentSummary && summarized(title)) }
+    const incident = (await recentIncidents(reader, row, nowMs)).find(({ id }) => id === alert.labels.incident)
+    if (incident === undefined) return null
+    const { summary, annotations } = rule.annotations.summary === incidentSummary ? summarized(incident.title) : alert
+    // The incident's own text replaces the rule's generic description.
+    const specific = Object.entries(annotations).filter(([, text]) => text !== incidentDescription)
+    return { surroundings: incidentText(incident), summary, annotations: Object.fromEntries(specific) }
   }
   return async (alert) => {
     const cluster = await clusters(alert.cluster, async () => clusterItem(scope, await clusterOf(scope, alert.cluster)))
@@ -82,7 +85,11 @@ function healthLine(current: Cluster, nowMs: number, surroundings: string): stri
   const isRepeated = quotaProblems(current, nowMs).some(({ label }) => surroundings.includes(label))
   const cluster = isRepeated ? { ...current, quota: { ...current.quota, fullAt: null } } : current
   const findings = [clusterHealth(cluster, nowMs), ...clusterProblems(cluster, nowMs).slice(1, problemsLimit)]
-  return `Current health (${utcTime(nowMs)}): ${findings.map(formatHealth).join('. ')}.`
+  // Several findings can have the member count as their label or detail. It is stated once.
+  const sentences = findings.map((one, at) =>
+    findings.slice(0, at).some((earlier) => formatHealth(earlier).includes(one.label)) ? one.detail : formatHealth(one),
+  )
+  return `Current health (${utcTime(nowMs)}): ${sentences.join('. ')}.`
 }
 
 /** Reads once per key. A failure or a timeout is logged and results in null. */

@@ -1,4 +1,6 @@
 import { BlockList, isIP } from 'node:net'
+import type { NotifySettings } from '../../../config/settings'
+import type { ChannelInput } from '../../../contract'
 
 /**
  * Limits the addresses that a channel may connect to, to prevent SSRF. Any user who can edit channels could otherwise
@@ -9,7 +11,27 @@ export interface TargetPolicy {
   readonly allowPrivate: boolean
   /** Additional allowed hosts (`alerts.internal`, `*.corp.example`), addresses and networks (`10.0.0.0/8`). */
   readonly allow: readonly string[]
+  /** Allows `siteNetworks`. */
+  readonly allowSite?: boolean
 }
+
+export function policyOf(settings: NotifySettings, channel: Pick<ChannelInput, 'allowPrivateAddress'>): TargetPolicy {
+  const allowSite = channel.allowPrivateAddress === true && !settings.forbidPrivateTargets
+  return { allowPrivate: settings.allowPrivateTargets, allow: settings.allowTargets, allowSite }
+}
+
+/** What an admin can allow for a channel. It excludes link-local addresses, where most clouds serve credentials. */
+const siteNetworks = [
+  '10.0.0.0/8',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '100.64.0.0/10',
+  '127.0.0.0/8',
+  '::1',
+  'fc00::/7',
+]
+/** The metadata services of Alibaba Cloud, AWS and Google Cloud that are within those networks. */
+const metadataNetworks = ['100.100.100.200', 'fd00:ec2::/32', 'fd20:ce::254']
 
 /** Special-purpose networks, from IANA's IPv4 registry. */
 const blockedV4: readonly (readonly [string, number])[] = [
@@ -50,13 +72,8 @@ export type AddressCheck = (host: string, address: string | null) => boolean
 /** Returns a function that tests whether a connection to a host may use one of its resolved addresses. */
 export function compilePolicy(policy: TargetPolicy): AddressCheck {
   if (policy.allowPrivate) return (_host, address) => address === null || isIP(address) !== 0
-  const allowed = new BlockList()
-  const hosts: string[] = []
-  for (const entry of policy.allow) {
-    const network = networkOf(entry)
-    if (network === null) hosts.push(entry.toLowerCase())
-    else allowed.addSubnet(network.address, network.bits, network.family)
-  }
+  const [allowed, site, metadata] = [listOf(policy.allow), listOf(siteNetworks), listOf(metadataNetworks)]
+  const hosts = policy.allow.filter((entry) => networkOf(entry) === null).map((entry) => entry.toLowerCase())
   return (host, given) => {
     if (given !== null && isIP(given) === 0) return false
     if (hosts.some((pattern) => matchesHost(pattern, host.toLowerCase().replace(/\.$/, '')))) return true
@@ -64,9 +81,16 @@ export function compilePolicy(policy: TargetPolicy): AddressCheck {
     const address = withoutMapping(given)
     const family = isIP(address) === 4 ? 'ipv4' : 'ipv6'
     if (allowed.check(address, family)) return true
+    if (policy.allowSite && site.check(address, family)) return !metadata.check(address, family)
     if (blocked.check(address, family)) return false
     return family === 'ipv4' || global.check(address, family)
   }
+}
+
+function listOf(entries: readonly string[]): BlockList {
+  const list = new BlockList()
+  for (const one of entries.map(networkOf)) if (one !== null) list.addSubnet(one.address, one.bits, one.family)
+  return list
 }
 
 /** Parses an allow list entry as a network or an address. Returns null for anything else, such as a hostname. */

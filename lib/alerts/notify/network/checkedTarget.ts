@@ -29,8 +29,8 @@ export async function checkedAddresses(
   const bad = addresses.find(({ address }) => !check(bare, address))
   if (bad !== undefined) {
     throw new BlockedTargetError(
-      `${bare} is ${bad.address === bare ? '' : `${bad.address}, `}a private, local or reserved address, so notifications to it are blocked. ` +
-        'Add it to alerts.allowTargets, or set alerts.allowPrivateTargets or ETCDSCOPE_ALLOW_PRIVATE_TARGETS=1.',
+      `${bare} is ${bad.address === bare ? '' : `${bad.address}, `}a private, local or reserved address, so it is blocked. ` +
+        'Add it to alerts.allowTargets, or allow a private address for this channel as an admin.',
     )
   }
   if (addresses.length === 0) throw new BlockedTargetError(`${bare} does not resolve to an IP address.`)

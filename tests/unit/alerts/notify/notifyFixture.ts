@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest'
 import type { DecryptedChannel, Delivery } from '@/lib/alerts/notify/channels/decryptedChannel'
 import { notSent, type SendOutcome, sent } from '@/lib/alerts/notify/sendOutcome'
-import { type Notifier, startNotifier } from '@/lib/alerts/notify/startNotifier'
+import { type Notifier, type NotifierOptions, startNotifier } from '@/lib/alerts/notify/startNotifier'
 import { channelInput } from '@/lib/contract'
 import type { AlertInput, Ownership, StoredPhase } from '@/lib/store'
 import { openAlertStore, openNotifyStore, openOperatorWriter } from '@/lib/store'
@@ -45,6 +45,7 @@ export function down(): SendOutcome {
 /** Runs a notifier on a real database with fake receivers. It writes alerts as the engine would. */
 export async function notifyFixture(
   channels: readonly DecryptedChannel[] = [fakeChannel('hook')],
+  readIncidents?: NotifierOptions['readIncidents'],
 ): Promise<NotifyFixture> {
   const clock = new FakeClock()
   const startMs = clock.nowMs()
@@ -138,6 +139,7 @@ export async function notifyFixture(
           writer,
           loadChannels: async () => current,
           deliver,
+          readIncidents,
           // Reading the context takes real time, which the fake clock does not wait for. See context.test.ts.
           contextAt: () => async (alert) => alert,
           ownership: () => owned,

@@ -1,0 +1,95 @@
+import type { Incident } from '../../../contract'
+import { severityRank } from '../../../format/severity'
+import { findIncidents } from '../../../incidents/findIncidents'
+import { recurrenceMs } from '../../../incidents/groupIncidents'
+import type { AcknowledgeableAlert, ClusterRef, SilenceRow, StoreReader } from '../../../store'
+import { builtInRules } from '../../builtin'
+import { incidentRule } from '../../builtin/memberRules'
+import { effectiveRules } from '../../rules/effectiveRules'
+import { labelsOf, type NotifiedAlert } from '../notification'
+import { isQuiet } from '../quietHours'
+import type { ChannelRoute } from '../routes'
+import type { Silencing } from '../silencing'
+import { explains } from './explains'
+
+/** The longest time that an alert waits for the notification of an incident that explains it. */
+const maxWaitMs = 45_000
+/** These rules fire at once, before the incident that always follows them has been detected. */
+const earlyRules = ['etcdAlarm', 'etcdHashDivergence']
+const detectionMs = 25_000
+
+/** Returns the incidents whose alerts can still be open. An alert resolves only after `recurrenceMs`. */
+export const recentIncidents = (
+  reader: StoreReader,
+  cluster: ClusterRef,
+  nowMs: number,
+): Promise<readonly Incident[]> =>
+  findIncidents({ reader, nowMs }, cluster, { fromMs: nowMs - 2 * recurrenceMs, toMs: nowMs }, 50)
+
+export type IncidentAlerts = ReturnType<typeof incidentAlertsAt>
+
+/** Relates alerts to the incidents that explain them. Its reads are cached, so create one per cycle or request. */
+export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowMs: number, read = recentIncidents) {
+  let open: Promise<readonly AcknowledgeableAlert[]> | undefined
+  let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
+  const incidents = new Map<number, Promise<readonly Incident[]>>()
+
+  async function ruleNamed(name: string) {
+    rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
+    return (await rules).find(({ unused, rule }) => unused === null && rule.name === name)?.rule
+  }
+
+  /** Returns the open alerts of the incidents that explain an alert and are at least as severe. */
+  async function explaining(alert: NotifiedAlert): Promise<AcknowledgeableAlert[]> {
+    if (alert.rule === incidentRule) return []
+    open ??= reader.alerts({ rule: incidentRule, phases: ['pending', 'firing'] }, { limit: 1_000, after: null })
+    const candidates = (await open).filter(
+      ({ cluster, severity, supersededBy }) =>
+        cluster.name === alert.cluster &&
+        supersededBy === null &&
+        severityRank[severity] >= severityRank[alert.severity],
+    )
+    const cluster = candidates[0]?.cluster
+    const rule = cluster && (await ruleNamed(alert.rule))
+    if (cluster === undefined || rule === undefined) return []
+    // An incident that cannot be read explains nothing, so the alert is sent by itself.
+    const recent = incidents.get(cluster.id) ?? read(reader, cluster, nowMs).catch(() => [])
+    incidents.set(cluster.id, recent)
+    const found = (await recent).filter((incident) => explains(incident, rule.measure, alert.labels))
+    return candidates.filter(({ labels }) => found.some(({ id }) => id === labels.incident))
+  }
+
+  return {
+    /** Returns the silence of an incident that explains the alert. */
+    async silenceOf(alert: NotifiedAlert): Promise<SilenceRow | null> {
+      if (!silencing.hasIncidents) return null
+      return (await explaining(alert)).flatMap((one) => silencing.ofIncident(labelsOf(one), nowMs) ?? [])[0] ?? null
+    },
+
+    /** Returns the incident's alert whose notification an alert joins, `wait` if one is expected shortly, or null. */
+    async toJoin(
+      alert: NotifiedAlert,
+      { channel, accepts }: ChannelRoute,
+    ): Promise<AcknowledgeableAlert | 'wait' | null> {
+      const reaches = (severity: NotifiedAlert['severity'], labels: Record<string, string>) =>
+        accepts(severity, labels) &&
+        channel.groupBy.every((name) => labels[name] === alert.labels[name]) &&
+        silencing.of(labels, nowMs) === null &&
+        !isQuiet(channel.quietHours, severity, nowMs)
+      const ageMs = Math.abs(nowMs - alert.startsMs)
+      const candidates = (await explaining(alert)).filter((one) => reaches(one.severity, labelsOf(one)))
+      for (const one of candidates.filter(({ phase }) => phase === 'firing')) {
+        const delivery = (await reader.notifiedOf([one.id])).find(({ channelId }) => channelId === channel.id)
+        // If nothing is queued yet, both alerts are sent in the same message.
+        if (delivery === undefined || delivery.state === 'sent') return one
+      }
+      if (candidates.length > 0) return ageMs < maxWaitMs ? 'wait' : null
+      const { cluster, severity } = alert
+      const isEarly =
+        earlyRules.includes(alert.rule) &&
+        ageMs < detectionMs &&
+        reaches(severity, { alertname: incidentRule, cluster, severity })
+      return isEarly && (await ruleNamed(incidentRule))?.enabled ? 'wait' : null
+    },
+  }
+}

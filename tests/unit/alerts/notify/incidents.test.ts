@@ -1,0 +1,183 @@
+import { describe, expect, it } from 'vitest'
+import { builtInRules } from '@/lib/alerts/builtin'
+import { explains } from '@/lib/alerts/notify/incidents/explains'
+import { incidentText } from '@/lib/alerts/notify/message/incidentText'
+import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
+import { topicOf } from '@/lib/alerts/rules/topicOf'
+import { down, fakeChannel, minuteMs, notifyFixture } from './notifyFixture'
+
+const incidentOf = (kind: string, cause = {}) => ({
+  id: 'one',
+  causes: [
+    {
+      kind,
+      members: ['m1'],
+      summary: 'm1 failed',
+      confidence: 'confirmed',
+      check: null,
+      nextStep: 'Run `df`.',
+      ...cause,
+    },
+  ],
+  impact: { level: 'none', members: [], summary: 'Writes took 15 ms, against 15 ms before.' },
+  precededBy: [],
+  leaderChanges: kind === 'member-crash' ? [{ planned: false }] : [],
+})
+const alerts = {
+  incident: { rule: 'etcdIncident', labels: { incident: 'one' } },
+  churn: { rule: 'etcdUnexplainedLeaderChurn', labels: {} },
+  alarm: { rule: 'etcdAlarm', labels: { type: 'NOSPACE' }, severity: 'critical' },
+}
+
+async function running(channels = [fakeChannel('hook')], read = async () => [incidentOf('member-crash')]) {
+  const fixture = await notifyFixture(channels, read)
+  let notifier = fixture.start()
+  const wait = async (seconds: number) => {
+    notifier.wake()
+    for (let second = 0; second < seconds; second++) await fixture.clock.advance(1_000)
+  }
+  return {
+    ...fixture,
+    wait,
+    sent: () => fixture.summaries().map((line) => line.replace(/^\d+m (hook )?/, '')),
+    async set(id: keyof typeof alerts, phase = 'firing', overrides = {}) {
+      await fixture.alert(id, phase, { ...alerts[id], ...overrides })
+      await wait(3)
+    },
+    async restartAfter(step: () => Promise<void>) {
+      await notifier.stop()
+      await step()
+      notifier = fixture.start()
+      await wait(3)
+    },
+  }
+}
+
+describe('an alert that an incident explains', () => {
+  it('sends nothing of its own until it outlasts the incident', async () => {
+    const { set, sent, received } = await running()
+    await set('incident')
+    await set('churn')
+    expect(sent()).toEqual(['firing [incident] []'])
+    await set('incident', 'resolved')
+    await set('churn', 'resolved')
+    expect(sent()).toEqual(['firing [incident] []', 'firing [churn] [incident]', 'resolved [] [churn]'])
+    expect(new Set(received.map(({ notification }) => notification.groupKey)).size).toBe(1)
+  })
+
+  it('is sent after the incident even by a channel that omits resolutions', async () => {
+    const { set, sent } = await running([fakeChannel('hook', { sendResolved: false })])
+    await set('incident')
+    await set('churn')
+    await set('incident', 'resolved')
+    expect(sent()).toEqual(['firing [incident] []', 'firing [churn] []'])
+  })
+
+  it('stays with the incident on every channel after a restart', async () => {
+    const { set, sent, alert, restartAfter } = await running([fakeChannel('a'), fakeChannel('b')])
+    await set('incident')
+    await set('churn')
+    await restartAfter(() => alert('churn', 'resolved'))
+    expect(sent().sort()).toEqual(['a firing [incident] []', 'b firing [incident] []'])
+  })
+
+  it('waits for the incident of a full database, which then leads the message', async () => {
+    const { set, sent, received } = await running(undefined, async () => [incidentOf('quota-exceeded')])
+    await set('alarm')
+    await set('incident', 'pending', { severity: 'critical' })
+    await set('incident')
+    expect(sent()).toEqual(['firing [alarm incident] []'])
+    expect(received[0].notification.alerts[0].id).toBe('incident')
+  })
+
+  it.each([
+    ['alarm', 25],
+    ['churn', 45],
+  ])('stops waiting if the incident does not fire (%s)', async (id, seconds) => {
+    const { set, sent, wait } = await running()
+    await set('incident', 'pending')
+    await set(id)
+    await wait(seconds)
+    expect(sent()).toEqual([`firing [${id}] []`])
+  })
+
+  it.each([
+    ['it is more severe', {}, { severity: 'critical' }],
+    [
+      'the channel does not accept the incident',
+      { matchers: [{ name: 'alertname', op: '!=', value: 'etcdIncident' }] },
+      {},
+    ],
+    ['the channel groups by rule', { groupBy: ['alertname'] }, {}],
+    ['the receiver is Alertmanager', { target: { kind: 'alertmanager', url: 'http://receiver.test/' } }, {}],
+  ])('is sent by itself if %s', async (_when, channel, overrides) => {
+    const { set, sent } = await running([fakeChannel('hook', channel)])
+    await set('incident')
+    await set('churn', 'firing', overrides)
+    expect(sent()).toContain('firing [churn] []')
+  })
+
+  it('is sent by itself if the incident cannot be read', async () => {
+    const { set, sent } = await running(undefined, () => Promise.reject(new Error('unreadable')))
+    await set('incident')
+    await set('churn')
+    expect(sent()).toContain('firing [churn] []')
+  })
+
+  it("is queued by itself if the incident's message is not delivered", async () => {
+    const { set, wait, responders, reader } = await running()
+    responders.set('hook', down)
+    await set('incident')
+    await set('churn')
+    await wait(45)
+    expect(await reader.notifiedOf(['churn'])).toMatchObject([{ state: 'waiting' }])
+  })
+
+  it('is silenced with the incident, until that ends', async () => {
+    const { set, sent, silence, wait } = await running()
+    await silence({ forMs: 60 * minuteMs, label: ['incident', 'one'] })
+    await set('incident')
+    await set('churn')
+    await wait(50)
+    expect(sent()).toEqual([])
+    await set('incident', 'resolved')
+    await wait(15)
+    expect(sent()).toEqual(['firing [churn] []'])
+  })
+
+  it('is not silenced with the whole rule etcdIncident', async () => {
+    const { set, sent, silence } = await running()
+    await silence({ forMs: 60 * minuteMs, label: ['alertname', 'etcdIncident'] })
+    await set('incident')
+    await set('churn')
+    expect(sent()).toEqual(['firing [churn] []'])
+  })
+})
+
+it.each([
+  ['slow-disk', { member: 'm1' }, 'etcdMemberLagging etcdHighFsyncDurations etcdHighCommitDurations'],
+  ['slow-disk', { member: 'm2' }, ''],
+  ['member-down', {}, 'etcdMembersDown etcdQuorumAtRisk'],
+  ['corruption', { type: 'NOSPACE' }, 'etcdHashDivergence'],
+  ['unknown', {}, ''],
+])('the cause %s explains only its own symptoms with the labels %j', (kind, labels, names) => {
+  const explained = builtInRules.filter(({ measure }) => explains(incidentOf(kind), measure, labels))
+  expect(explained.map(({ name }) => name).join(' ')).toBe(names)
+})
+
+it('words a possible cause as a suspicion, in plain text', () => {
+  const rest = 'Impact: No effect on clients was measured.\nNext step: Run df.'
+  expect(incidentText(incidentOf('member-crash'))).toBe(`Cause: m1 failed.\n${rest}`)
+  expect(incidentText(incidentOf('member-crash', { confidence: 'possible', check: 'Read its log.' }))).toBe(
+    `Possible cause: m1 failed.\nTo confirm: Read its log.\n${rest}`,
+  )
+})
+
+it('enables one rule for leader churn in a new installation, and keeps three in an upgraded one', () => {
+  const enabled = (rows) =>
+    effectiveRules(builtInRules, rows).flatMap(({ rule }) =>
+      rule.enabled && topicOf(rule.measure) === 'leadership' ? rule.name : [],
+    )
+  expect(enabled([])).toEqual(['etcdUnexplainedLeaderChurn'])
+  expect(enabled([{ id: 'all-leader-rules', source: 'builtin', document: {} }])).toHaveLength(3)
+})
