@@ -9,7 +9,7 @@ import { Swatch } from './Legend'
 import { GapLayer, MarkLayer } from './Overlays'
 import { PlotArea } from './PlotArea'
 import { type LaneState, laneStateLabel, prepareLanes } from './prepareLanes'
-import { type ChartMark, placeMarks } from './prepareMarks'
+import { type ChartMark, countLike, placeMarks } from './prepareMarks'
 import { Tracks } from './Tracks'
 import { useWidth } from './useWidth'
 import { ZoomButtons } from './ZoomButtons'
@@ -176,7 +176,7 @@ function MarkRow({ title, caption, onOpen, selectedId, width }: MarkRowProps) {
               style={{ left: `${position * 100}%` }}
               onClick={() => onOpen?.(mark)}
             >
-              <MarkTag kind={mark.kind} count={together.length} />
+              <MarkTag kind={mark.kind} count={countLike(mark, together)} />
               {fits && caption !== undefined && <em>{caption(mark)}</em>}
               <span className="visually-hidden">{label}</span>
             </button>

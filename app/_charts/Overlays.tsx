@@ -4,7 +4,7 @@ import { formatDuration, formatTimestamp } from '../_client/format'
 import { MarkTag } from '../_ui/MarkTag'
 import { Tooltip } from '../_ui/Tooltip'
 import { useChartScope } from './ChartScope'
-import { type ChartMark, placeMarks } from './prepareMarks'
+import { type ChartMark, countLike, placeMarks } from './prepareMarks'
 import type { ChartGap } from './prepareSeries'
 
 /** The layers behind and over a plot are positioned in percent, so that they stay aligned with the data. */
@@ -73,7 +73,7 @@ export function MarkLayer({ widthPx, tags = false, onOpen, selectedId }: MarkLay
             {tags && (
               <Tooltip content={label}>
                 <button type="button" className="plot-mark-tag" aria-label={label} onClick={() => onOpen?.(mark)}>
-                  <MarkTag kind={mark.kind} count={together.length} />
+                  <MarkTag kind={mark.kind} count={countLike(mark, together)} />
                 </button>
               </Tooltip>
             )}

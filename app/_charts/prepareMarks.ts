@@ -79,7 +79,8 @@ export function placeMarks(
   })
 }
 
-const operationMarkKinds: Readonly<Record<Operation['kind'], MarkKind>> = {
+/** Changes of membership, version and settings get no marker, because most coincide with a restart. */
+const operationMarkKinds: Partial<Record<Operation['kind'], MarkKind>> = {
   compaction: 'compaction',
   defragmentation: 'defrag',
   restart: 'restart',
@@ -96,12 +97,14 @@ const MAX_COMPACTION_MARKS = 24
 export function operationMarks(operations: readonly Operation[]): readonly ChartMark[] {
   const others = operations.filter(({ kind }) => kind !== 'compaction')
   const shown = operations.length - others.length > MAX_COMPACTION_MARKS ? others : operations
-  return shown.map(({ kind, members, from, summary }) => {
+  return shown.flatMap(({ kind, members, from, summary }) => {
+    const mark = operationMarkKinds[kind]
+    if (mark === undefined) return []
     const ms = Date.parse(from)
     return {
       id: `${kind}-${members}-${ms}`,
       ms,
-      kind: operationMarkKinds[kind],
+      kind: mark,
       label: `${formatClock(ms)}: ${summary}`,
     }
   })
@@ -109,6 +112,10 @@ export function operationMarks(operations: readonly Operation[]): readonly Chart
 
 /** Returns the `leaderChangeId` of a leader change's marker, or null for any other marker. */
 export const termOfMark = ({ id }: Pick<ChartMark, 'id'>): string | null => /^leader-(\d+)$/.exec(id)?.[1] ?? null
+
+/** Counts the merged markers with the same letter, so that a leader change and a restart do not read as two changes. */
+export const countLike = (mark: ChartMark, merged: readonly ChartMark[]) =>
+  merged.filter(({ kind }) => markLetter[kind] === markLetter[mark.kind]).length
 
 export function leaderMarks(changes: readonly LeaderChange[]): readonly ChartMark[] {
   return changes.map((change) => {

@@ -153,7 +153,9 @@ function dataProblems(cluster: Cluster): HealthProblem[] {
       'NOSPACE',
       hasFreeSpace(cluster)
         ? 'space is available, but etcd rejects writes until you disarm the alarm'
-        : `etcd rejects writes${wasNeverCompacted(cluster) ? ', and its history has never been compacted' : ''}`,
+        : isFullOfLiveKeys(cluster)
+          ? 'etcd rejects writes, and live keys fill most of the database'
+          : `etcd rejects writes${wasNeverCompacted(cluster) ? ', and its history has never been compacted' : ''}`,
     ),
     ...alarm('UNKNOWN', 'run etcdctl alarm list for details'),
   ]
@@ -162,6 +164,10 @@ function dataProblems(cluster: Cluster): HealthProblem[] {
 export function hasFreeSpace({ dbSizeBytes, quotaBytes, noQuota }: Cluster): boolean {
   return noQuota || (dbSizeBytes !== null && quotaBytes !== null && dbSizeBytes < quotaBytes * nearlyFullShare)
 }
+
+/** Half of the quota is enough, because keys and partly filled pages also take space. */
+export const isFullOfLiveKeys = ({ quota, quotaBytes }: Cluster): boolean =>
+  quotaBytes !== null && (quota.liveBytes ?? 0) >= quotaBytes / 2
 
 export function wasNeverCompacted({ compactRevision }: Cluster): boolean {
   return compactRevision !== null && BigInt(compactRevision) <= 0n

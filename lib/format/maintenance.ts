@@ -1,5 +1,5 @@
 import { type Cluster, healthOf, type Member, roleOf } from '../contract/plain'
-import { hasFreeSpace, wasNeverCompacted } from './clusterHealth'
+import { hasFreeSpace, isFullOfLiveKeys, wasNeverCompacted } from './clusterHealth'
 import { shellQuote } from './shellQuote'
 
 /** Maintenance procedures as etcdctl commands for the operator to run. etcdscope never runs them. */
@@ -126,9 +126,12 @@ function reclaimSpace(cluster: Cluster, healthyVoters: readonly Member[], source
   }
   if (isFull && hasFreeSpace(cluster)) return procedure(disarm(healthyVoters))
   const autoCompaction = 'This cluster has never been compacted. Set --auto-compaction-retention on every member.'
+  const deleteKeys =
+    'Delete unneeded keys or raise --quota-backend-bytes, because compaction does not free live keys. Then open these steps again, so that the compaction includes the deletions.'
   const stillFull = 'If a database is still near its quota, delete keys and repeat, or raise --quota-backend-bytes.'
   return procedure(
     snapshot(source),
+    ...(isFullOfLiveKeys(cluster) ? [{ text: deleteKeys }] : []),
     ...compact(cluster, source),
     ...healthyVoters.map((member) => defragment(member, healthyVoters)),
     {

@@ -1,5 +1,5 @@
 import type { Operation } from '../contract'
-import type { TimeSpan } from '../core/time/timeSpan'
+import { lengthOf, type TimeSpan } from '../core/time/timeSpan'
 import { formatCount, formatDuration } from '../format/units'
 import type { LeaderChangeInput } from '../store/store'
 import { detectors } from './detectors'
@@ -10,6 +10,7 @@ import { massExpiriesOf } from './detectors/leaseExpiry'
 import { snapshotsOf } from './detectors/snapshotTransfer'
 import { type DetectorFinding, findingOf } from './finding'
 import { type Symptom, symptomsOf } from './symptoms'
+import { changesOf } from './timeline/clusterChanges'
 import { outagesOf } from './timeline/outages'
 import type { Timeline } from './timeline/timeline'
 
@@ -57,11 +58,15 @@ function operationsOf(timeline: Timeline): TimedOperation[] {
     ),
     ...outagesOf(timeline)
       .filter(({ end }) => end === 'restarted')
-      .map((one) =>
-        failedStartsOf(timeline, one).length > 0
-          ? operation('restart', { ...one, fromMs: one.toMs }, `${one.member} started after failed attempts.`)
-          : operation('restart', one, `${one.member} restarted${one.isClean ? ' after a clean shutdown' : ''}.`),
-      ),
+      .map((one) => {
+        const downtime = lengthOf(one) > 0 ? ` It was down for ${formatDuration(lengthOf(one))}.` : ''
+        const text =
+          failedStartsOf(timeline, one).length > 0
+            ? 'started after failed attempts.'
+            : `restarted${one.isClean ? ' after a clean shutdown' : ''}.${downtime}`
+        return operation('restart', { ...one, fromMs: one.toMs }, `${one.member} ${text}`)
+      }),
+    ...changesOf(timeline),
     ...snapshotsOf(timeline).map((one) =>
       operation('snapshot', one, `${one.sender} sent a snapshot to ${one.receiver ?? 'a client'}.`),
     ),

@@ -1,15 +1,18 @@
-import type { Incident, IncidentCause } from '../contract'
+import type { CauseKind, Incident, IncidentCause } from '../contract'
 import { timeOf } from '../core/time/instant'
 import { contains, lengthOf, overlaps, widened } from '../core/time/timeSpan'
 import type { ClusterRef, StoreReader } from '../store/store'
 import type { Analysis } from './analyze'
+import { assess } from './confidence'
 import { leaderChangeItem } from './elections/leaderChangeItem'
 import { convincingScore, type DetectorFinding, listText } from './finding'
 import type { IncidentGroup } from './groupIncidents'
 import type { Symptom } from './symptoms'
+import { stepMs } from './timeline/sampleGrid'
 import { withWriter } from './withWriter'
 
 const precedingMs = 5 * 60_000
+const repeatsSymptom: readonly CauseKind[] = ['member-down', 'traffic-drop', 'rejected-requests']
 const maxCauses = 5
 const maxObservations = 12
 /** A weaker finding is not worth mentioning. */
@@ -31,25 +34,23 @@ export async function diagnose(
 function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {
   const symptoms = strongest(incident.symptoms)
   const effects = incident.effects.filter(
-    ({ score, detector }) => score >= convincingScore && detector.kind !== 'member-down',
+    ({ score, detector }) => score >= convincingScore && !repeatsSymptom.includes(detector.kind),
   )
   const observations = [...symptoms.map(({ text }) => text), ...effects.map(effectText)].slice(0, maxObservations)
-  const causes = incident.causes.filter(({ score }) => score >= minScore).map(causeOf)
+  const causes = incident.causes.filter(({ score }) => score >= minScore).map((one) => causeOf(one, incident))
+  const precededBy = changesBefore(incident, analysis)
   const isExplained = (causes[0]?.score ?? 0) >= convincingScore
   const impact = impactOf(incident, symptoms, analysis)
   const ranked = isExplained
     ? causes.filter(({ score }) => score >= convincingScore)
-    : [unknownCause(impact.members, observations), ...causes]
+    : [unknownCause(impact.members, precededBy), ...causes]
   return {
     severity: incident.severity,
     title: ranked[0]?.title ?? '',
     impact,
     causes: ranked,
     observations,
-    precededBy: analysis.operations
-      .filter(({ fromMs }) => fromMs < incident.fromMs && fromMs >= incident.fromMs - precedingMs)
-      .sort((a, b) => a.fromMs - b.fromMs)
-      .map(({ fromMs, kind, summary }) => ({ at: timeOf(fromMs), kind, summary })),
+    precededBy,
     leaderChanges: analysis.leaderChanges
       .filter(({ atMs }) => contains(widened(incident, 5_000), atMs))
       .sort((a, b) => a.atMs - b.atMs)
@@ -62,7 +63,7 @@ const effectText = ({ title, evidence }: DetectorFinding) =>
 
 /** Keeps the longest symptom of each kind and set of members. */
 function strongest(symptoms: readonly Symptom[]): Symptom[] {
-  const order = ['quorum', 'reads', 'outage', 'leaderless', 'errors', 'raft', 'election']
+  const order = ['quorum', 'reads', 'outage', 'leaderless', 'errors', 'raft', 'traffic', 'election']
   return symptoms
     .toSorted((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind) || lengthOf(b) - lengthOf(a))
     .filter(
@@ -71,32 +72,34 @@ function strongest(symptoms: readonly Symptom[]): Symptom[] {
     )
 }
 
-function causeOf({
-  detector,
-  title,
-  score,
-  members,
-  prefix,
-  client,
-  summary,
-  evidence,
-  nextStep,
-}: DetectorFinding): IncidentCause {
+function causeOf(finding: DetectorFinding, incident: IncidentGroup): IncidentCause {
+  const { kind, score, members, prefix, client, evidence, nextStep } = finding
   const names = { members: [...members], prefix: prefix ?? null, client: client ?? null }
-  return {
-    kind: detector.kind,
-    title,
-    score,
-    confidence: 'possible',
-    check: null,
-    ...names,
-    summary,
-    evidence: [...evidence],
-    nextStep,
-  }
+  return { kind, score, ...assess(finding, incident), ...names, evidence: [...evidence], nextStep }
 }
 
-function unknownCause(members: readonly string[], observations: readonly string[]): IncidentCause {
+function changesBefore({ fromMs }: IncidentGroup, { operations, leaderChanges }: Analysis): Incident['precededBy'] {
+  // An incident's start is accurate to one step. An election or restart within that step is more likely an effect.
+  const moves = leaderChanges
+    .filter(({ atMs, planned }) => planned || atMs < fromMs)
+    .map(({ atMs, planned, fromName, toName }) => ({
+      fromMs: atMs,
+      kind: 'leader-change' as const,
+      summary: planned
+        ? `${fromName ?? 'The leader'} transferred leadership to ${toName}.`
+        : `${toName} became the leader.`,
+    }))
+  return [...operations.filter((one) => one.kind !== 'restart' || one.fromMs <= fromMs), ...moves]
+    .filter((one) => one.fromMs >= fromMs - precedingMs && one.fromMs <= fromMs + stepMs)
+    .sort((a, b) => a.fromMs - b.fromMs)
+    .slice(-maxObservations)
+    .map(({ fromMs, kind, summary }) => ({ at: timeOf(fromMs), kind, summary }))
+}
+
+function unknownCause(members: readonly string[], precededBy: Incident['precededBy']): IncidentCause {
+  const change =
+    precededBy.findLast(({ kind }) => kind === 'setting' || kind === 'version' || kind === 'membership') ??
+    precededBy.findLast(({ kind }) => kind !== 'compaction')
   return {
     kind: 'unknown',
     title:
@@ -107,8 +110,8 @@ function unknownCause(members: readonly string[], observations: readonly string[
     members: [],
     prefix: null,
     client: null,
-    summary: `The recorded data does not show the cause. ${observations[0] ?? ''}`.trim(),
-    evidence: observations.map((text) => ({ text, supports: true, source: 'state' })),
+    summary: `The recorded data does not show the cause.${change ? ` This changed shortly before: ${change.summary}` : ''}`,
+    evidence: [],
     nextStep: "Compare the members' metrics before and during the incident, and read etcd's log for that time.",
   }
 }
@@ -116,11 +119,15 @@ function unknownCause(members: readonly string[], observations: readonly string[
 function impactOf(incident: IncidentGroup, symptoms: readonly Symptom[], { observed }: Analysis): Incident['impact'] {
   const watched = observed.filter((span) => overlaps(span, incident))
   const all = [...new Set(watched.flatMap(({ members }) => members))].sort()
-  const blocking = incident.causes.find(({ opens, detector }) => opens === 'critical' && detector.isChronic)
+  const blocking = incident.causes.find(
+    ({ opens, kind }) => opens === 'critical' && (kind === 'quota-exceeded' || kind === 'corruption'),
+  )
   if (blocking !== undefined) return { level: 'unavailable', members: all, summary: 'The cluster rejects writes.' }
   // Ignore symptoms that are much shorter than the longest, such as a brief delay on another member in an election.
   const longestMs = Math.max(0, ...symptoms.map(lengthOf))
-  const main = symptoms.filter((one) => lengthOf(one) * 3 >= longestMs || one.kind === 'quorum')
+  const main = symptoms.filter(
+    (one) => lengthOf(one) * 3 >= longestMs || one.kind === 'quorum' || one.kind === 'outage',
+  )
   const [first] = main
   if (first === undefined) {
     const [unprobed] = incident.causes.flatMap(({ score, members, detector }) =>
@@ -140,5 +147,11 @@ function impactOf(incident: IncidentGroup, symptoms: readonly Symptom[], { obser
       : all.every((name) => members.includes(name))
         ? 'Clients of all members were affected. '
         : `Clients of ${listText(members)} were affected. `
-  return { level: first.kind === 'quorum' ? 'unavailable' : 'degraded', members, summary: extent + first.text }
+  const outage = main.find((one) => one !== first && one.kind === 'outage')
+  if (first.kind === 'traffic') {
+    // Clients that send nothing may be unable to, or may have nothing to send.
+    return { level: incident.severity === 'critical' ? 'unavailable' : 'unknown', members: [], summary: first.text }
+  }
+  const summary = `${extent}${first.text} ${outage?.text ?? ''}`.trim()
+  return { level: first.kind === 'quorum' ? 'unavailable' : 'degraded', members, summary }
 }

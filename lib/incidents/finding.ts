@@ -1,9 +1,10 @@
 import type { CauseEvidence, CauseKind, Incident } from '../contract'
-import type { TimeSpan } from '../core/time/timeSpan'
-import { formatMetric } from '../format/units'
+import { hullOf, lengthOf, type TimeSpan } from '../core/time/timeSpan'
+import { formatDuration, formatMetric } from '../format/units'
+import type { Rivals } from './rivals'
 import { type TimelineLogLine, textOf } from './timeline/logLines'
 import { type Signal, signals } from './timeline/signals'
-import { meanOf, middle, type Timeline } from './timeline/timeline'
+import { meanOf, middle, sumOf, type Timeline } from './timeline/timeline'
 
 /** Types that all detectors share. A detector reports findings. A finding's score is the sum of its clues' weights. */
 
@@ -24,6 +25,16 @@ export interface Suspicion extends TimeSpan {
   readonly nextStep: string
   /** Clues that do not apply are false. */
   readonly clues: readonly (Clue | false)[]
+  /** True if the clues rule out the alternatives in `rivals.ts`. A clue against the cause overrides it. */
+  readonly isConfirmed?: boolean
+  /** The title while the cause is not confirmed. By default, `title` is marked as suspected. */
+  readonly suspectedTitle?: string
+  /** Replaces the entry in `rivals.ts`. */
+  readonly rivals?: Rivals
+  /** The kind to report, if the evidence points away from the detector's own kind. */
+  readonly kind?: CauseKind
+  /** The number of writes or bytes that the finding claims. A prefix is named only if it accounts for half of them. */
+  readonly excess?: number
   readonly prefix?: string | undefined
   readonly client?: string | undefined
   /** How long the incident stays open after the condition was last seen. */
@@ -40,11 +51,14 @@ export interface Detector {
   readonly isClusterWide?: true
   /** Describes harm to clients that etcdscope's read probes miss, because the probes use one established connection. */
   readonly unprobedImpact?: (names: string) => string
+  /** Describes several findings of one incident as one cause. */
+  readonly combine?: (findings: readonly DetectorFinding[]) => Partial<DetectorFinding>
   readonly detect: (timeline: Timeline) => readonly Suspicion[]
 }
 
 export interface DetectorFinding extends Omit<Suspicion, 'clues'> {
   readonly detector: Detector
+  readonly kind: CauseKind
   readonly score: number
   readonly evidence: readonly CauseEvidence[]
 }
@@ -54,7 +68,17 @@ export function findingOf(detector: Detector, { clues, ...suspicion }: Suspicion
   const total = found.reduce((sum, { weight }) => sum + weight, 0)
   const score = Math.round(Math.min(0.99, Math.max(0, total)) * 100) / 100
   const evidence = found.map(({ weight, ...fact }) => ({ ...fact, supports: weight >= 0 }))
-  return { ...suspicion, detector, score, evidence, opens: score >= convincingScore ? suspicion.opens : null }
+  const isConfirmed =
+    suspicion.isConfirmed === true && score >= convincingScore && evidence.every(({ supports }) => supports)
+  return {
+    kind: detector.kind,
+    ...suspicion,
+    detector,
+    isConfirmed,
+    score,
+    evidence,
+    opens: score >= convincingScore ? suspicion.opens : null,
+  }
 }
 
 export const stateClue = (weight: number, text: string): Clue => ({ weight, text, source: 'state' })
@@ -74,6 +98,14 @@ export function logClue(weight: number, line: TimelineLogLine | undefined): Clue
 
 export function listText(items: readonly string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
+}
+
+/** Returns "for 5 s", or "3 times within 29 s, for 15 s in total". */
+export function durationsText(spans: readonly TimeSpan[]): string {
+  const total = `for ${formatDuration(sumOf(spans.map(lengthOf)))}`
+  return spans.length < 2
+    ? total
+    : `${spans.length} times within ${formatDuration(lengthOf(hullOf(spans)))}, ${total} in total`
 }
 
 /** Compares a signal (a metric) in `where` with its earlier values, and with its values on the other members. */

@@ -1,4 +1,5 @@
-import { lengthOf, type TimeSpan, widened } from '../core/time/timeSpan'
+import { groupBy } from '../core/groupBy'
+import { hullOf, lengthOf, type TimeSpan, widened } from '../core/time/timeSpan'
 import { convincingScore, type DetectorFinding } from './finding'
 
 /** An effect can outlast its cause by this time. An effect can also appear to precede its cause by half this time. */
@@ -28,7 +29,8 @@ export function isEffect(finding: DetectorFinding, all: readonly DetectorFinding
  * lasts about as long as they do, so late and brief findings rank lower.
  */
 export function rankCauses(findings: readonly DetectorFinding[], incident: TimeSpan): DetectorFinding[] {
-  const keyOf = ({ detector, members }: DetectorFinding) => `${detector.kind} ${members}`
+  const keyOf = ({ detector, kind, members }: DetectorFinding) =>
+    detector.combine && kind === detector.kind ? kind : `${kind} ${members}`
   const rankOf = (finding: DetectorFinding) => {
     if (finding.score < convincingScore) return finding.score - 1
     if (finding.score >= decisiveScore) return finding.score + 1
@@ -38,12 +40,13 @@ export function rankCauses(findings: readonly DetectorFinding[], incident: TimeS
     const isLate = same.every(({ fromMs }) => fromMs > incident.fromMs + effectLagMs / 2)
     return finding.score + 0.3 * coverage - (isLate ? 0.1 : 0) - (finding.opens === null ? 0.1 : 0)
   }
-  const best = new Map<string, DetectorFinding>()
-  for (const finding of findings.toSorted((a, b) => b.score - a.score || lengthOf(b) - lengthOf(a))) {
-    if (!best.has(keyOf(finding))) best.set(keyOf(finding), finding)
-  }
-  return [...best.values()]
-    .map((finding) => ({ finding, rank: rankOf(finding) }))
+  const sorted = findings.toSorted((a, b) => b.score - a.score || lengthOf(b) - lengthOf(a))
+  return [...groupBy(sorted, keyOf).values()]
+    .flatMap(([best, ...rest]) => {
+      if (best === undefined) return []
+      const all = [best, ...rest.filter(({ score }) => score >= convincingScore)]
+      return { finding: { ...best, ...hullOf(all), ...best.detector.combine?.(all) }, rank: rankOf(best) }
+    })
     .sort((a, b) => b.rank - a.rank)
     .map(({ finding }) => finding)
 }

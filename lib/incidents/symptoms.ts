@@ -1,17 +1,19 @@
 import type { Incident } from '../contract'
 import { classificationOf } from '../contract/clusters/leaderTransition'
-import { lengthOf, type TimeSpan } from '../core/time/timeSpan'
-import { formatCount, formatDuration, formatShare } from '../format/units'
+import { chained, hullOf, lengthOf, type TimeSpan } from '../core/time/timeSpan'
+import { formatDuration, formatShare } from '../format/units'
 import { quorumLossesOf } from './detectors/quorumLost'
-import { compareWithBaseline, listText } from './finding'
-import { episodesWhere, surgeOf, sustainedMs } from './timeline/episodes'
+import { errorSurgesOf, errorsText } from './detectors/rejectedRequests'
+import { trafficDropsOf } from './detectors/trafficDrop'
+import { compareWithBaseline, durationsText, listText } from './finding'
+import { episodesWhere, joined, surgeOf, sustainedMs } from './timeline/episodes'
 import { leaderlessSpans, outagesOf } from './timeline/outages'
 import { lowest, sumOf, type Timeline } from './timeline/timeline'
 
 /** Symptoms are what clients experienced. They set an incident's impact, and can open one even if no cause is found. */
 
 export interface Symptom extends TimeSpan {
-  readonly kind: 'reads' | 'errors' | 'raft' | 'outage' | 'leaderless' | 'quorum' | 'election'
+  readonly kind: 'reads' | 'errors' | 'raft' | 'outage' | 'leaderless' | 'quorum' | 'election' | 'traffic'
   /** The members whose clients were affected. */
   readonly members: readonly string[]
   readonly opens: Incident['severity'] | null
@@ -22,7 +24,7 @@ export interface Symptom extends TimeSpan {
 const slowReadS = 0.2
 
 export function symptomsOf(timeline: Timeline): Symptom[] {
-  return [slowReads, failedCalls, slowRaft, absences, elections].flatMap((find) => find(timeline))
+  return [slowReads, failedCalls, lostTraffic, slowRaft, absences, elections].flatMap((find) => find(timeline))
 }
 
 const warnIfSustained = ({ activeMs }: { activeMs: number }) => (activeMs >= sustainedMs ? ('warning' as const) : null)
@@ -55,7 +57,9 @@ function slowReads(timeline: Timeline): Symptom[] {
     const failedShare = total('readFailures') / total('readProbes')
     const names = listText(episode.members)
     const sentences = [
-      ...(reads.during > 0 ? [`Reads through ${names} took ${reads.text}.`] : []),
+      ...(reads.during > 0 && (!(failedShare > 0) || !(reads.during < 2 * reads.before))
+        ? [`Reads through ${names} took ${reads.text}.`]
+        : []),
       ...(failedShare > 0 ? [`Of the reads through ${names}, ${formatShare(failedShare)} failed.`] : []),
     ]
     return { ...episode, kind: 'reads', text: sentences.join(' ') }
@@ -63,14 +67,22 @@ function slowReads(timeline: Timeline): Symptom[] {
 }
 
 function failedCalls(timeline: Timeline): Symptom[] {
-  return episodesWhere(timeline, surgeOf(timeline, 'failedCalls', { floor: 0.5, times: 5, always: 5 })).map(
-    (episode) => {
-      const count = sumOf(episode.members.map((member) => timeline.total('failedCalls', member, episode)))
-      const text = `About ${formatCount(count)} client requests to ${listText(episode.members)} failed.`
-      return { ...episode, kind: 'errors', opens: warnIfSustained(episode), text }
-    },
-  )
+  const serverErrors = episodesWhere(timeline, surgeOf(timeline, 'failedCalls', { floor: 0.5, times: 5, always: 5 }))
+  return [
+    ...serverErrors.map((episode) => ({ ...episode, opens: warnIfSustained(episode) })),
+    ...joined(errorSurgesOf(timeline)).map((episode) => ({ ...episode, opens: null })),
+  ].map((episode) => ({ ...episode, kind: 'errors', text: errorsText(timeline, episode) }))
 }
+
+const lostTraffic = (timeline: Timeline): Symptom[] =>
+  trafficDropsOf(timeline).map(({ fromMs, toMs, text }) => ({
+    kind: 'traffic',
+    fromMs,
+    toMs,
+    members: [],
+    opens: null,
+    text,
+  }))
 
 /** Finds slow or failed requests from etcd's Raft counters. Imported metrics have no other sign of slow requests. */
 function slowRaft(timeline: Timeline): Symptom[] {
@@ -85,29 +97,35 @@ function slowRaft(timeline: Timeline): Symptom[] {
 
 /** Of these symptoms, only a lost quorum opens an incident. For the others, detectors decide what is routine. */
 function absences(timeline: Timeline): Symptom[] {
-  const symptom = (kind: Symptom['kind'], span: TimeSpan, members: readonly string[], text: string): Symptom[] =>
-    lengthOf(span) < 2_000
-      ? []
-      : [
-          {
-            kind,
-            fromMs: span.fromMs,
-            toMs: span.toMs,
-            members,
-            opens: null,
-            text: `${text} for ${formatDuration(lengthOf(span))}.`,
-          },
-        ]
+  const symptom = (
+    kind: Symptom['kind'],
+    spans: readonly TimeSpan[],
+    members: readonly string[],
+    what: string,
+  ): Symptom[] =>
+    // Repeated absences are one symptom. Each loss of quorum is separate, because it keeps an incident open.
+    chained(
+      spans.filter((span) => lengthOf(span) >= 2_000),
+      kind === 'quorum' ? 0 : 60_000,
+    ).map((chain) => ({
+      ...hullOf(chain),
+      kind,
+      members,
+      opens: kind === 'quorum' ? 'critical' : null,
+      text: `${what} ${durationsText(chain)}.`,
+    }))
+  const outages = outagesOf(timeline)
   return [
-    ...outagesOf(timeline).flatMap((one) => symptom('outage', one, one.members, `${one.member} did not respond`)),
-    ...timeline.members.flatMap((member) =>
-      leaderlessSpans(timeline, member).flatMap((span) =>
-        symptom('leaderless', span, [member], `${member} had no leader`),
+    ...timeline.members.flatMap((member) => [
+      ...symptom(
+        'outage',
+        outages.filter((one) => one.member === member),
+        [member],
+        `${member} did not respond`,
       ),
-    ),
-    ...quorumLossesOf(timeline)
-      .flatMap((span) => symptom('quorum', span, timeline.members, 'No member was seen as the leader'))
-      .map((one) => ({ ...one, opens: 'critical' as const })),
+      ...symptom('leaderless', leaderlessSpans(timeline, member), [member], `${member} had no leader`),
+    ]),
+    ...symptom('quorum', quorumLossesOf(timeline), timeline.members, 'No member was seen as the leader'),
   ]
 }
 

@@ -1,5 +1,6 @@
 import type { CauseKind } from '../contract'
 import { prefixOfKey } from '../core/text/prefixOfKey'
+import { lengthOf } from '../core/time/timeSpan'
 import { formatShare } from '../format/units'
 import type { ChangeRow, ClusterRef, StoreReader } from '../store/store'
 import type { DetectorFinding } from './finding'
@@ -17,8 +18,6 @@ const questions: Partial<Record<CauseKind, typeof byBytes>> = {
   'lease-expiry': { op: 'deletes', noun: 'removed keys', weightOf: () => 1 },
 }
 
-const completed = new WeakMap<DetectorFinding, DetectorFinding>()
-
 /** Adds the prefix and the field manager that account for most of a finding's writes. */
 export async function withWriter(
   reader: StoreReader,
@@ -26,8 +25,7 @@ export async function withWriter(
   finding: DetectorFinding,
 ): Promise<DetectorFinding> {
   const question = questions[finding.detector.kind]
-  const known = completed.get(finding)
-  if (question === undefined || known !== undefined) return known ?? finding
+  if (question === undefined) return finding
   const { op, noun, weightOf } = question
   // For a chronic condition such as a full database, look before the finding, because the writes precede the alarm.
   const span = finding.detector.isChronic
@@ -40,18 +38,18 @@ export async function withWriter(
   const totalOf = (some: readonly ChangeRow[]) => some.reduce((sum, row) => sum + weightOf(row), 0)
   const share = totalOf(own) / totalOf(rows)
   const text = `In a sample of the recorded changes, ${formatShare(share)} of the ${noun} are under ${prefix}.`
-  const result: DetectorFinding =
-    prefix === undefined || !(share >= 0.5)
-      ? finding
-      : {
-          ...finding,
-          prefix,
-          client:
-            finding.client ??
-            (op === 'writes' ? heaviest(own, ({ manager }) => manager ?? undefined, weightOf) : undefined),
-          summary: `${finding.summary} Most of the ${noun} are under ${prefix}.`,
-          evidence: [...finding.evidence, { text, supports: true, source: 'history' }],
-        }
-  completed.set(finding, result)
-  return result
+  // The excess may be outside the recorded scope, or may not be writes at all. A full sample covers only part of the span.
+  const sampledMs = (rows[0]?.atMs ?? 0) - (rows.at(-1)?.atMs ?? 0)
+  const estimate = totalOf(own) * (rows.length < sampleSize ? 1 : lengthOf(span) / Math.max(1, sampledMs))
+  return prefix === undefined || !(share >= 0.5 && estimate >= (finding.excess ?? 0) / 2)
+    ? finding
+    : {
+        ...finding,
+        prefix,
+        client:
+          finding.client ??
+          (op === 'writes' ? heaviest(own, ({ manager }) => manager ?? undefined, weightOf) : undefined),
+        summary: `${finding.summary} Most of the ${noun} are under ${prefix}.`,
+        evidence: [...finding.evidence, { text, supports: true, source: 'history' }],
+      }
 }

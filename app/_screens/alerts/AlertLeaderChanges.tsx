@@ -48,8 +48,7 @@ export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs
                 <div className="alert-head">
                   <b>
                     <a className="link" href={leaderChangeHref(alert.cluster, leaderChangeId(change))}>
-                      {change.fromName ?? 'unknown'} → {change.toName}:{' '}
-                      {causeTitle(change.causes[0]?.kind ?? 'unknown')}
+                      {change.fromName ?? 'unknown'} → {change.toName}: {causeTitle(change.causes[0])}
                     </a>
                   </b>
                   <Time value={change.at} as="moment" nowMs={nowMs} />

@@ -259,7 +259,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     return membersView({
       observed: result.observed,
       leader: result.leader,
-      healthy: result.read?.ok ?? null,
+      healthy: result.read && (result.read.ok || readProbes.hasSlowSuccess),
       readError: result.read?.error ?? null,
       compactRevision: newer(scraper.compactRevision, hashChecker.compactRevision),
       extras: {
@@ -305,7 +305,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     const alarms = clusterAlarms(members, scraper.alarms)
     return [
       ...statusSamples(members, slowdown() > 1),
-      ...quorumSamples(observed, read?.ok ?? null),
+      ...quorumSamples(observed, read && (read.ok || readProbes.hasSlowSuccess)),
       ...clusterSamples(members, compared(), alarms, alarmMemory.raised),
     ]
   }

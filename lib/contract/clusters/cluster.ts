@@ -145,6 +145,10 @@ export const cluster = z.object({
     growthBytesPerDay: z.number().nullable(),
     mainPrefix: z.string().nullable(),
     reclaimableBytes: z.number().nullable(),
+    liveBytes: z
+      .number()
+      .optional()
+      .describe('The size of the recorded live values. Present only during a NOSPACE alarm.'),
   }),
   alarms: z.array(alarm),
   restrictions: z

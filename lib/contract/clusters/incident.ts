@@ -32,6 +32,11 @@ export const causeKinds = [
   'clock-drift',
   'fd-exhaustion',
   'memory-growth',
+  'leader-placement',
+  'membership-change',
+  'cluster-mismatch',
+  'rejected-requests',
+  'traffic-drop',
   'unknown',
 ] as const
 export type CauseKind = (typeof causeKinds)[number]
@@ -60,11 +65,20 @@ const incidentCause = z.object({
 })
 export type IncidentCause = z.infer<typeof incidentCause>
 
-const operationKinds = ['compaction', 'defragmentation', 'restart', 'snapshot', 'lease-expiry'] as const
+const operationKinds = [
+  'compaction',
+  'defragmentation',
+  'restart',
+  'snapshot',
+  'lease-expiry',
+  'membership',
+  'version',
+  'setting',
+] as const
 
 const precedingChange = z.object({
   at: time,
-  kind: z.enum([...operationKinds, 'membership', 'leader-change', 'version', 'setting']),
+  kind: z.enum([...operationKinds, 'leader-change']),
   summary: z.string(),
 })
 

@@ -93,6 +93,12 @@ const rows: readonly Row[] = [
   ['etcdscope_members_unhealthy', 'count', 'gauge', 'Voting members that are down or have no leader.'],
   ['etcdscope_member_voting', 'ratio', 'gauge', '1 for each current voting member, 0 for each learner.'],
   ['etcdscope_has_quorum', 'ratio', 'gauge', '1 if the cluster has quorum, 0 if it is lost. Absent while unknown.'],
+  [
+    'etcdscope_member_connect_error',
+    'count',
+    'gauge',
+    '1 while a member is down for a known reason: refused, dns or tls.',
+  ],
   ['etcdscope_foreign_endpoint', 'count', 'gauge', '1 for each endpoint that responds with a different cluster ID.'],
   ['etcdscope_failures_tolerated', 'count', 'gauge', 'Additional member failures that quorum can survive.'],
   ['etcdscope_recording_lag_seconds', 'seconds', 'gauge', 'Age of the oldest revision that is not yet recorded.'],

@@ -8,6 +8,8 @@ import { lowest, type Timeline } from '../timeline/timeline'
 /** What etcd and bbolt log when they cannot read their own files. */
 const damagedFile =
   /crc mismatch|corrupt|invalid database|checksum error|freepages|page \d+ already freed|snap: |walpb|wal: (max entry|file not found|slice bounds)/i
+/** These errors also mention data files, but the files are missing or inaccessible. */
+const otherFault = /truncated, or lost|permission denied|no space left|read-only file system|too many open files/
 
 export const corruption: Detector = {
   kind: 'corruption',
@@ -31,6 +33,7 @@ function divergences(timeline: Timeline): Suspicion[] {
       ...episode,
       members,
       opens: hasAlarm ? 'critical' : 'warning',
+      isConfirmed: true,
       title: members.length > 0 ? `Data of ${names} differs` : 'Data corruption',
       summary: `The members do not have the same data${members.length > 0 ? `: ${names} differs` : ''}. ${hasAlarm ? 'etcd rejects requests until the CORRUPT alarm is disarmed.' : 'Clients get different results from different members.'}`,
       nextStep: `${replaceText(names)}${hasAlarm ? ' Finally, run `etcdctl alarm disarm`.' : ''}`,
@@ -53,11 +56,14 @@ function damagedFiles(timeline: Timeline): Suspicion[] {
       'fatal',
       'corruption',
     )
-    const line = lines.find((one) => damagedFile.test(textOf(one)) || one.kind === 'corruption')
+    const line = lines.find(
+      (one) => (damagedFile.test(textOf(one)) && !otherFault.test(textOf(one))) || one.kind === 'corruption',
+    )
     if (line === undefined) return []
     return {
       ...outage,
       opens: 'warning' as const,
+      isConfirmed: true,
       title: `${outage.member} cannot start: its data files are damaged`,
       summary: `${outage.member} cannot run, because its data files are damaged.`,
       nextStep: replaceText(outage.member),

@@ -1,8 +1,18 @@
-import { chained, hullOf, lengthOf, overlaps, widened } from '../../core/time/timeSpan'
-import { formatDuration, formatMetric } from '../../format/units'
-import { compareWithBaseline, type Detector, listText, metricClue, type Suspicion, stateClue } from '../finding'
+import { chained, contains, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import { formatMetric } from '../../format/units'
+import { goDurationMs } from '../../logs/parse/goText'
+import {
+  compareWithBaseline,
+  type Detector,
+  durationsText,
+  listText,
+  metricClue,
+  type Suspicion,
+  stateClue,
+} from '../finding'
+import { networkOrPause, networkOutage, unloggedPause } from '../silence'
 import { type Episode, episodesOf, joined, sustainedMs } from '../timeline/episodes'
-import { receivingPeers } from '../timeline/outages'
+import { receivingPeers, votersAt } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import { highest, lowest, middle, sumOf, type Timeline } from '../timeline/timeline'
 
@@ -10,6 +20,8 @@ import { highest, lowest, middle, sumOf, type Timeline } from '../timeline/timel
 const slowStatusS = 0.03
 /** A shorter outage is just one late response, and does not count as a pause. */
 const minPauseMs = 1_500
+/** Pauses up to this far apart are one fault. */
+const repeatMs = 15_000
 
 export const cpuStarvation: Detector = {
   kind: 'cpu-starvation',
@@ -17,7 +29,7 @@ export const cpuStarvation: Detector = {
   detect(timeline) {
     const perMember = timeline.members.flatMap((member) => {
       const lateSteps = episodesOf(timeline, member, (step) => respondsLate(timeline, member, step))
-      return chained([...lateSteps, ...pausesOf(timeline, member)], 15_000).map((chain) => ({
+      return chained([...lateSteps, ...pausesOf(timeline, member)], repeatMs).map((chain) => ({
         ...hullOf(chain),
         members: [member],
         activeMs: sumOf(chain.map(({ activeMs }) => activeMs)),
@@ -58,7 +70,9 @@ function pausesOf(timeline: Timeline, member: string): Episode[] {
     .filter(({ fromName, transition }) => fromName === member && transition === 'unresponsive')
     .map(({ atMs, leaderlessMs }) => ({ fromMs: atMs - Math.min(leaderlessMs, 10_000), toMs: atMs }))
     .filter((span) => lifetimes.some((one) => one.startMs < span.fromMs && one.lastSeenMs > span.toMs + stepMs))
-  return [...paused, ...deposed].map((span) => ({ ...hullOf([span]), members: [member], activeMs: lengthOf(span) }))
+  return chained([...paused, ...deposed], 0)
+    .map(hullOf)
+    .map((span) => ({ ...span, members: [member], activeMs: lengthOf(span) }))
 }
 
 function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
@@ -87,15 +101,27 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
     (pause) =>
       lengthOf(pause) >= 15_000 && receivingPeers(timeline, member, pause).length > 0 && cpu.during >= 0.7 * cpu.before,
   )
+  const isPressed = pressure.during >= 0.4 && !(pressure.during < 1.5 * pressure.before)
+  const isLogSilent = pauses.some((pause) => loggedNothing(timeline, member, pause))
+  // Only a later line proves that the log was still being read.
+  const hasLogResumed = timeline.logLines.some(
+    (line) => line.member === member && line.atMs >= hullOf(pauses).toMs - 2_000,
+  )
+  // The member times its heartbeats with its own clock, so the network cannot make them late. A slow disk can.
+  const wasLate = heartbeats.during > 0 && !(heartbeats.before > 0) && slowFsyncs.during < 0.3
+  const isConfirmed = !wasHeard && (isPressed || steal.during >= 0.1 || (isLogSilent && hasLogResumed) || wasLate)
   return {
     ...episode,
+    isConfirmed,
+    suspectedTitle: `Late responses from ${names}: possibly a lack of CPU or the network`,
     opens:
       episode.activeMs >= Math.max(sustainedMs, lengthOf(episode) / 3) ? 'warning' : longestMs >= 5_000 ? 'info' : null,
-    holdMs: 10_000,
+    // The next pause is recognized only after it has ended and the member has been scraped again.
+    holdMs: pauses.length > 0 ? 3 * repeatMs : 0,
     title: `${names} paused or short of CPU`,
-    summary: `The etcd process on ${names} was paused or got too little CPU time. ${
+    summary: `The etcd process on ${names} ${isConfirmed ? 'was' : 'may have been'} paused or short of CPU time. ${
       pauses.length > 0
-        ? `It did not respond for up to ${formatDuration(longestMs)}, and continued without a restart.`
+        ? `It did not respond ${durationsText(pauses)}, and continued without a restart.`
         : isSlow
           ? `A simple Status call takes ${status.text}.`
           : `Its peers wait ${formatMetric(inbound, 'seconds')} for it.`
@@ -103,10 +129,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
     nextStep: `Check ${names} for CPU limits and throttling, CPU steal, busy neighbours, swapping and virtual machine pauses.`,
     clues: [
       pauses.length > 0 &&
-        stateClue(
-          0.6,
-          `${member} did not respond for ${formatDuration(longestMs)}, and the same process responded again.`,
-        ),
+        stateClue(0.6, `${member} did not respond ${durationsText(pauses)}, and the same process responded again.`),
       isSlow && status.clue(pauses.length > 0 ? 0.05 : Math.min(0.55, 0.15 + (0.1 * episode.activeMs) / stepMs)),
       isSlowForPeers &&
         metricClue(
@@ -116,9 +139,12 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
         ),
       cpu.during <= 0.7 * cpu.before && cpu.clue(0.2, 'The process ran less than usual.'),
       isSlow && reads.during >= 0.1 && !(reads.during < 3 * reads.before) && reads.clue(0.1),
-      pressure.during >= 0.4 &&
-        !(pressure.during < 1.5 * pressure.before) &&
-        pressure.clue(0.15, 'Tasks were waiting for a CPU.'),
+      isLogSilent && {
+        weight: 0.1,
+        source: 'log',
+        text: `${member} logged nothing meanwhile. Without a network, it would have logged election attempts.`,
+      },
+      isPressed && pressure.clue(0.15, 'Tasks were waiting for a CPU.'),
       steal.during >= 0.1 && steal.clue(0.15, 'The hypervisor gave this time to other machines.'),
       heartbeats.during > 0 && heartbeats.clue(0.05),
       cpu.during >= 2.5 * cpu.before && cpu.during >= 0.1 && cpu.clue(-0.4, 'The process was busy, not starved.'),
@@ -127,6 +153,17 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
         !(cpu.during <= 0.7 * cpu.before) &&
         !(inbound >= 0.03 && inbound > 2 * outbound) &&
         metricClue(-0.5, 'statusLatency', 'The delay is constant, as on a slow network.'),
+      !isConfirmed &&
+        pauses.length === 0 &&
+        cpu.during > 0.7 * cpu.before &&
+        isSlowForPeers &&
+        outbound >= inbound / 2 &&
+        reads.during >= 1.5 * status.during &&
+        metricClue(
+          -0.45,
+          'roundTrip',
+          'Round trips are slow in both directions and each hop adds delay, as on a slow network.',
+        ),
       slowFsyncs.during >= 0.6 &&
         slowFsyncs.clue(
           isSlowForPeers ? -0.2 : -0.5,
@@ -134,5 +171,21 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
         ),
       wasHeard && metricClue(-0.5, 'peerBytes', `The other members kept receiving messages from ${member}.`),
     ],
+    ...(!isConfirmed && longestMs >= 3_000 && (isLogSilent ? unloggedPause(names) : networkOrPause(names, pauses))),
+    ...networkOutage(timeline, member, pauses),
   }
+}
+
+/** Whether a voter's log is empty for two election timeouts of a silence, although its level includes elections. */
+function loggedNothing(timeline: Timeline, member: string, silence: TimeSpan): boolean {
+  const own = timeline.logLines.filter((line) => line.member === member)
+  const timeout = own.findLast(({ kind }) => kind === 'starting')?.fields.details?.['election-timeout']
+  const inner = widened(silence, 0, -2_000)
+  return (
+    // Without the setting, assume the 5 s that some distributions use instead of the default.
+    lengthOf(inner) >= 2 * (goDurationMs(timeout) ?? 5_000) &&
+    votersAt(timeline, silence.fromMs).includes(member) &&
+    !own.some(({ atMs }) => contains(inner, atMs)) &&
+    own.some(({ level }) => level === 'info')
+  )
 }

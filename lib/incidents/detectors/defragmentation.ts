@@ -44,6 +44,7 @@ export const defragmentation: Detector = {
       return {
         ...episode,
         opens: blockedMs >= 2_000 ? 'info' : null,
+        isConfirmed: blockedMs >= 1_000,
         title: `Defragmentation of ${member}`,
         summary: `${member} was defragmented for ${duration}. A member serves no requests during that time.`,
         nextStep:

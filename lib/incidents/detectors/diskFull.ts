@@ -17,6 +17,7 @@ export const diskFull: Detector = {
           ...episode,
           ...hullOf([episode, ...outages]),
           opens: 'warning',
+          isConfirmed: true,
           title: `Disk full on ${names}`,
           summary: `The file system of ${names} has no space left, so etcd cannot write its data.`,
           nextStep: `Free space on ${names} or enlarge the volume, and then start etcd. Do not delete WAL files.`,

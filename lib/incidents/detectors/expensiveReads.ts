@@ -49,18 +49,24 @@ export const expensiveReads: Detector = {
 }
 
 /** Only reads with large results count. A slow read with a small result was usually delayed by something else. */
-function isHeavyRead({ fields: { operation, responseBytes = 0, responseCount = 0 } }: TimelineLogLine): boolean {
+export function isHeavyRead({ fields: { operation, responseBytes = 0, responseCount = 0 } }: TimelineLogLine): boolean {
   return (
     (operation === 'range' || operation === 'txn') && (responseBytes >= largeResponseBytes || responseCount >= manyKeys)
   )
 }
 
-function suspicionOf(timeline: Timeline, episode: Episode, lines: readonly TimelineLogLine[]): Suspicion {
+function suspicionOf(timeline: Timeline, episode: Episode, logged: readonly TimelineLogLine[]): Suspicion {
   const names = listText(episode.members)
   const sent = compareWithBaseline(timeline, 'bytesOut', episode)
   const ranges = compareWithBaseline(timeline, 'ranges', episode)
   const memory = compareWithBaseline(timeline, 'memory', episode)
   const cpu = compareWithBaseline(timeline, 'cpu', episode)
+  // etcd logs only slow reads. If they are a tiny part of the additional traffic, they do not identify its source.
+  const excessBytes = ((sent.during - (sent.before || 0)) * episode.activeMs) / 1000
+  const lines =
+    sumOf(logged.map(({ fields }) => fields.responseBytes ?? 0)) < excessBytes / 50 && sent.during >= manyBytesPerS
+      ? []
+      : logged
   const prefix = heaviest(
     lines,
     ({ fields }) => fields.prefix,
@@ -77,6 +83,7 @@ function suspicionOf(timeline: Timeline, episode: Episode, lines: readonly Timel
     prefix,
     client,
     opens: severityOfLoad(episode, sent.during >= 5_000_000 || ranges.during >= 1_000 || largest !== undefined),
+    isConfirmed: largest !== undefined || isFrequent,
     title: `Expensive reads through ${names}`,
     summary: `${client ? `The client ${client} reads` : 'Clients read'} ${prefix ?? 'much more than usual'} through ${names}: ${isLarge || !isFrequent ? `responses amount to ${sent.text}` : `there are ${ranges.text}`}.`,
     nextStep: `${client ? 'Make that client' : "Find the client in etcd's log or the audit log. Make it"} read in pages, or watch for changes instead of listing repeatedly.`,

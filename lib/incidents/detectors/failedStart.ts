@@ -1,8 +1,8 @@
-import { lengthOf } from '../../core/time/timeSpan'
+import { lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
-import { type Detector, logClue, stateClue } from '../finding'
+import { type Detector, logClue, type Suspicion, stateClue } from '../finding'
 import { linesIn, textOf } from '../timeline/logLines'
-import { type MemberOutage, outagesOf } from '../timeline/outages'
+import { lacksQuorum, type MemberOutage, outagesOf, severityOfOutage } from '../timeline/outages'
 import type { Timeline } from '../timeline/timeline'
 
 /** Returns the errors with which a member exited while it tried to start. */
@@ -22,17 +22,18 @@ const lostData = /has already been bootstrapped|Was the raft log corrupted, trun
 
 export const failedStart: Detector = {
   kind: 'failed-start',
-  effectOf: ['disk-full'],
+  effectOf: ['disk-full', 'peer-tls'],
   detect: (timeline) =>
     outagesOf(timeline).flatMap((outage) => {
       const { member } = outage
       const last = failedStartsOf(timeline, outage).at(-1)
-      if (last === undefined) return []
+      if (last === undefined) return hangingStart(timeline, outage)
       return {
         ...outage,
         opens: 'warning' as const,
+        isConfirmed: true,
         title: `${member} fails to start`,
-        summary: `${member} exits with an error while it starts: ${textOf(last).slice(0, 200)}`,
+        summary: `${member} exits with an error while it starts: ${textOf(last).slice(0, 200).replace(/\.$/, '')}.`,
         nextStep: lostData.test(textOf(last))
           ? `This error means that ${member} has lost its data, so restarting it does not help. If its data volume is only unmounted, mount it. Otherwise run \`etcdctl member remove\` and \`etcdctl member add\`, and start ${member} with an empty data directory and \`--initial-cluster-state=existing\`.`
           : `Fix the logged error. If the data of ${member} is damaged, remove the member and add it again with an empty data directory.`,
@@ -42,4 +43,29 @@ export const failedStart: Detector = {
         ],
       }
     }),
+}
+
+const readyWithinMs = 20_000
+
+/** Finds a process that started but serves no clients. It waits until it has joined a quorum. */
+function hangingStart(timeline: Timeline, outage: MemberOutage): Suspicion[] {
+  const { member, members, toMs } = outage
+  const start = linesIn(timeline, { ...widened(outage, 2_000, -readyWithinMs), members }, 'starting').at(-1)
+  if (start === undefined) return []
+  const waiting = { fromMs: start.atMs, toMs: start.atMs + readyWithinMs, members }
+  if (linesIn(timeline, waiting, 'ready', 'signal').length > 0 || lacksQuorum(timeline, waiting.toMs)) return []
+  const error =
+    linesIn(timeline, waiting, 'cluster-mismatch')[0] ??
+    linesIn(timeline, waiting, 'peer-unhealthy', 'peer-inactive', 'other').at(-1)
+  const text = `${member} started, but did not become ready for ${formatDuration(toMs - start.atMs)}.`
+  return [
+    {
+      ...outage,
+      opens: error === undefined ? severityOfOutage(timeline, outage) : 'warning',
+      title: `${member} cannot join the cluster`,
+      summary: `${text} It may be unable to reach its peers.`,
+      nextStep: `Compare the peer URLs and the cluster of ${member} with \`etcdctl member list\`, and check DNS and the firewall.`,
+      clues: [{ weight: 0.8, source: 'log', text }, logClue(0.05, error)],
+    },
+  ]
 }

@@ -10,21 +10,25 @@ import { expensiveReads } from './expensiveReads'
 import { failedStart } from './failedStart'
 import { fdExhaustion } from './fdExhaustion'
 import { largeValues } from './largeValues'
+import { leaderPlacement } from './leaderPlacement'
 import { leaseExpiry } from './leaseExpiry'
 import { linkCut } from './linkCut'
 import { memberCrash } from './memberCrash'
 import { memberDown } from './memberDown'
 import { memberIsolated } from './memberIsolated'
 import { memberStopped } from './memberStopped'
+import { clusterMismatch, membershipChange } from './membership'
 import { memoryGrowth } from './memoryGrowth'
 import { peerLatency } from './peerLatency'
 import { quorumLost } from './quorumLost'
 import { quotaExceeded } from './quotaExceeded'
+import { rejectedRequests } from './rejectedRequests'
 import { restartLoop } from './restartLoop'
 import { slowDisk } from './slowDisk'
 import { slowWatchers } from './slowWatchers'
 import { snapshotTransfer } from './snapshotTransfer'
 import { clientTls, peerTls } from './tlsFailures'
+import { trafficDrop } from './trafficDrop'
 import { watcherLeak } from './watcherLeak'
 import { writeFlood } from './writeFlood'
 
@@ -58,4 +62,9 @@ export const detectors: readonly Detector[] = [
   clientTls,
   watcherLeak,
   writeFlood,
+  leaderPlacement,
+  membershipChange,
+  clusterMismatch,
+  rejectedRequests,
+  trafficDrop,
 ]

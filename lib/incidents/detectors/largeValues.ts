@@ -12,6 +12,7 @@ const largeValueBytes = 50_000
 export const largeValues: Detector = {
   kind: 'large-values',
   isClusterWide: true,
+  effectOf: ['rejected-requests'],
   detect(timeline) {
     const receivesMuch = surgeOf(timeline, 'bytesIn', { floor: 200_000, times: 5 })
     // Estimates the size of the additional writes. A plain mean would hide a few large writes among ordinary ones.
@@ -40,12 +41,19 @@ export const largeValues: Detector = {
         ({ fields }) => (fields.requestBytes ?? 0) >= largeValueBytes,
       )
       const [line] = lines
+      const excess = ((received.during - (received.before || 0)) * members.length * episode.activeMs) / 1000
+      const size = compareWithBaseline(timeline, 'dbInUse', episode)
+      const hasGrown = size.during - size.before >= excess / 4
       return {
         ...episode,
         members,
         prefix: heaviest(lines, ({ fields }) => fields.prefix),
         client: heaviest(lines, remoteHostOf),
         opens: severityOfLoad(episode, received.during >= 500_000),
+        isConfirmed:
+          (line !== undefined || hasGrown) &&
+          !members.some((member) => timeline.mean('errors', member, episode) >= 0.5),
+        excess,
         title: 'Large values',
         summary: `Clients write large values through ${listText(members)}: they send ${received.text}.`,
         nextStep:

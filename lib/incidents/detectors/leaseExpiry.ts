@@ -37,7 +37,7 @@ export const leaseExpiry: Detector = {
   kind: 'lease-expiry',
   isClusterWide: true,
   // These problems prevent clients from renewing their leases.
-  effectOf: ['quorum-lost', 'member-isolated', 'link-cut', 'member-down', 'member-crash'],
+  effectOf: ['quorum-lost', 'member-isolated', 'link-cut', 'member-down', 'member-crash', 'client-tls'],
   detect: (timeline) =>
     massExpiriesOf(timeline).map(({ count, revoked, ...episode }) => {
       const keys = highest(
@@ -46,7 +46,9 @@ export const leaseExpiry: Detector = {
       const pending = compareWithBaseline(timeline, 'pendingProposals', episode)
       return {
         ...episode,
+        excess: keys,
         opens: count >= 5 * minLeases ? 'warning' : 'info',
+        isConfirmed: true,
         title: 'Mass lease expiry',
         summary: `About ${formatCount(count)} leases expired within ${formatDuration(lengthOf(episode))}. etcd removed their keys, and no client deleted them.`,
         nextStep:

@@ -1,14 +1,18 @@
 import { formatDuration } from '../../format/units'
-import { type Detector, listText, metricClue, type Suspicion, stateClue } from '../finding'
+import { type Detector, listText, logClue, metricClue, type Suspicion, stateClue } from '../finding'
 import { episodesOf, sustainedMs } from '../timeline/episodes'
 import { raftTrafficBytes } from '../timeline/outages'
 import type { Timeline } from '../timeline/timeline'
-import { exclusionsOf } from './memberIsolated'
+import { exclusionsOf, networkErrorOf } from './memberIsolated'
 
 export const linkCut: Detector = {
   kind: 'link-cut',
   effectOf: ['peer-tls', 'cpu-starvation', 'member-isolated', 'quorum-lost', 'fd-exhaustion'],
-  detect: (timeline) => [...cutsFromLeader(timeline), ...oneWayCuts(timeline), ...cutsBetweenFollowers(timeline)],
+  detect: (timeline) =>
+    [...cutsFromLeader(timeline), ...oneWayCuts(timeline), ...cutsBetweenFollowers(timeline)].map((cut) => {
+      const line = networkErrorOf(timeline, cut, cut.members)
+      return { ...cut, isConfirmed: line !== undefined, clues: [...cut.clues, logClue(0.02, line)] }
+    }),
 }
 
 const textsOf = (a: string, b: string) => ({

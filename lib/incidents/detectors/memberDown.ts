@@ -1,9 +1,28 @@
 import { lengthOf } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { type Detector, listText, metricClue, stateClue } from '../finding'
+import { networkOutage } from '../silence'
 import { sustainedMs } from '../timeline/episodes'
 import { outagesOf, receivingPeers, severityOfOutage } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
+
+/** What the member's status said at the time. */
+const connectErrors: Readonly<Record<string, string>> = {
+  tls: 'The TLS handshake of etcdscope failed.',
+  dns: 'Its host name could not be resolved.',
+  refused: 'Connections to its client port were refused, so its host was probably up.',
+}
+
+const tlsFailure = (member: string) => ({
+  kind: 'client-tls' as const,
+  suspectedTitle: `TLS to ${member} fails, possibly because of its certificate`,
+  summary: `etcdscope cannot complete a TLS handshake with ${member}. Its server certificate may be invalid.`,
+  rivals: [
+    'an invalid client certificate of etcdscope',
+    "Run `etcdctl endpoint health` with another client's certificate.",
+  ] as const,
+  nextStep: 'Check the expiry date, the CA and the names of both certificates with `openssl x509 -text`.',
+})
 
 export const memberDown: Detector = {
   kind: 'member-down',
@@ -18,6 +37,9 @@ export const memberDown: Detector = {
     'fd-exhaustion',
     'client-tls',
     'corruption',
+    'membership-change',
+    'cluster-mismatch',
+    'peer-tls',
   ],
   detect: (timeline) =>
     outagesOf(timeline)
@@ -29,6 +51,11 @@ export const memberDown: Detector = {
         const isAlone = timeline
           .othersThan(member)
           .every((other) => timeline.stateAt(other, (outage.fromMs + outage.toMs) / 2) === 'down')
+        const reasons = timeline
+          .namesOf('connectError', 'peer')
+          .filter((one) => timeline.total('connectError', member, outage, one) * 2_000 >= Math.max(1, lengthOf(outage)))
+        const hasEnded = end === 'restarted' || reasons[0] === 'refused'
+        const error = connectErrors[reasons[0] ?? '']
         return {
           ...outage,
           opens:
@@ -36,12 +63,16 @@ export const memberDown: Detector = {
               ? 'critical'
               : severityOfOutage(timeline, outage),
           title: receivers.length > 0 ? `${member} is unreachable for clients` : `${member} down`,
+          suspectedTitle:
+            receivers.length > 0
+              ? `${member} is possibly unreachable for clients`
+              : `${member} down, possibly ${hasEnded ? 'crashed or stopped' : 'crashed, stopped, paused or cut off'}`,
           summary:
             end === 'restarted'
-              ? `${member} was down${lengthOf(outage) > 0 ? ` for ${duration}` : ''} and then restarted. Metrics do not show whether it crashed or was stopped.`
+              ? `${member} was down${lengthOf(outage) > 0 ? ` for ${duration}` : ''} and then restarted. It may have crashed.`
               : receivers.length > 0
                 ? `${member} did not respond to etcdscope for ${duration}, but it still works with its peers.`
-                : `${member} did not respond for ${duration}. Its process has ended or is paused, or its host is unreachable.`,
+                : `${member} did not respond for ${duration}. It may have crashed.`,
           nextStep:
             receivers.length > 0
               ? `Check the firewall, the server certificate and the open connections on the client port of ${member}.`
@@ -56,7 +87,19 @@ export const memberDown: Detector = {
               timeline.members.length > 1 &&
               end !== 'restarted' &&
               stateClue(-0.15, 'No other member responded either. etcdscope itself may have been cut off.'),
+            error !== undefined && metricClue(0.05, 'connectError', error),
           ],
+          ...(hasEnded && {
+            rivals: ['a deliberate stop or a start that fails', 'Its log tells them apart.'] as const,
+          }),
+          ...(receivers.length > 0 && {
+            rivals: [
+              'a fault that affects only etcdscope',
+              "Run `etcdctl endpoint health` on a client's host.",
+            ] as const,
+          }),
+          ...(reasons[0] === 'tls' && tlsFailure(member)),
+          ...networkOutage(timeline, member, [outage]),
         }
       }),
 }

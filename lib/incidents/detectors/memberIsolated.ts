@@ -1,8 +1,8 @@
-import { lengthOf, widened } from '../../core/time/timeSpan'
+import { lengthOf, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { compareWithBaseline, type Detector, listText, logClue, metricClue, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
-import { linesIn } from '../timeline/logLines'
+import { linesIn, textOf } from '../timeline/logLines'
 import { leaderlessSpans, raftTrafficBytes, receivingPeers } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import { middle, type Timeline } from '../timeline/timeline'
@@ -25,6 +25,17 @@ export function exclusionsOf(timeline: Timeline) {
   )
 }
 
+const networkError = /timeout|refused|reset by peer|no route|unreachable|no such host/
+
+/** Returns a line that blames the network for a failed connection. With two members, it must be about their link. */
+export function networkErrorOf(timeline: Timeline, span: TimeSpan, ends: readonly string[]) {
+  return linesIn(timeline, span, 'peer-unhealthy', 'peer-inactive').findLast(
+    (line) =>
+      networkError.test(textOf(line)) &&
+      ends.every((end) => line.member === end || line.fields.peer === timeline.historyOf(end)?.memberId),
+  )
+}
+
 export const memberIsolated: Detector = {
   kind: 'member-isolated',
   effectOf: ['peer-tls', 'cpu-starvation', 'defragmentation', 'failed-start', 'fd-exhaustion', 'restart-loop'],
@@ -36,8 +47,11 @@ export const memberIsolated: Detector = {
         const fsync = compareWithBaseline(timeline, 'fsync', where)
         const received = middle(timeline.within('peerBytes', member, widened(exclusion, -stepMs), leader))
         const mismatch = linesIn(timeline, exclusion, 'cluster-mismatch')[0]
+        const line = mismatch ?? networkErrorOf(timeline, exclusion, [member])
         return {
           ...where,
+          isConfirmed: line !== undefined && isMeasured,
+          suspectedTitle: `${member} has no leader, possibly because of its peer network`,
           title: `${member} is cut off from its peers`,
           summary: `${member} is running but ${receivers.length === 0 ? 'cannot reach' : 'receives nothing from'} the other members. It fails writes and linearizable reads, and serves stale watches. The others keep the quorum.`,
           nextStep: mismatch
@@ -56,7 +70,7 @@ export const memberIsolated: Detector = {
                   ? `No member received Raft messages from ${member}.`
                   : `${listText(receivers)} received Raft messages from ${member}, so only one direction is blocked.`,
               ),
-            logClue(0.05, mismatch ?? linesIn(timeline, where, 'peer-unhealthy')[0]),
+            logClue(0.05, line ?? linesIn(timeline, where, 'peer-unhealthy')[0]),
             received >= raftTrafficBytes &&
               metricClue(
                 -0.5,

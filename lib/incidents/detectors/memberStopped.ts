@@ -1,11 +1,13 @@
-import { lengthOf } from '../../core/time/timeSpan'
+import { lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { type Detector, logClue, stateClue } from '../finding'
+import { sustainedMs } from '../timeline/episodes'
+import { linesIn } from '../timeline/logLines'
 import { outagesOf, severityOfOutage } from '../timeline/outages'
 
 export const memberStopped: Detector = {
   kind: 'member-stopped',
-  effectOf: ['restart-loop', 'failed-start', 'corruption', 'disk-full'],
+  effectOf: ['restart-loop', 'failed-start', 'corruption', 'disk-full', 'peer-tls', 'cluster-mismatch'],
   detect: (timeline) =>
     outagesOf(timeline)
       .filter(({ isClean }) => isClean)
@@ -15,6 +17,12 @@ export const memberStopped: Detector = {
         return {
           ...outage,
           opens: severityOfOutage(timeline, outage),
+          // The stop explains the whole outage only if the member was not started long before it responded again.
+          isConfirmed:
+            lengthOf(outage) < sustainedMs ||
+            (stopLine !== undefined &&
+              linesIn(timeline, { ...outage, ...widened(outage, 2_000, -sustainedMs) }, 'starting').length === 0),
+          suspectedTitle: `${member} was stopped, and possibly fails to start`,
           title: `${member} was stopped`,
           summary: `${member} was stopped from outside and shut down cleanly. It did not respond for ${duration}.`,
           nextStep: `If this was not planned, find out what stopped ${member}: systemd, the kubelet after a failed liveness probe, or a drain.`,

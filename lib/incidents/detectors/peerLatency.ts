@@ -2,6 +2,7 @@ import { chained, hullOf, lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration, formatMetric } from '../../format/units'
 import { compareWithBaseline, type Detector, listText, metricClue, type Suspicion } from '../finding'
 import { type Episode, episodesOf, episodesWhere, joined, surgeOf, sustainedMs } from '../timeline/episodes'
+import { votersAt } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import { highest, lowest, sumOf, type Timeline } from '../timeline/timeline'
 
@@ -13,7 +14,15 @@ const harmfulRiseS = 0.15
 
 export const peerLatency: Detector = {
   kind: 'peer-latency',
-  effectOf: ['cpu-starvation', 'member-isolated', 'link-cut', 'defragmentation', 'peer-tls', 'fd-exhaustion'],
+  effectOf: [
+    'cpu-starvation',
+    'member-isolated',
+    'link-cut',
+    'defragmentation',
+    'peer-tls',
+    'fd-exhaustion',
+    'leader-placement',
+  ],
   detect(timeline) {
     const links = timeline.members.flatMap((from) =>
       timeline.othersThan(from).flatMap((to) => [...slowTrips(timeline, from, to), ...losses(timeline, from, to)]),
@@ -79,6 +88,7 @@ function losses(timeline: Timeline, from: string, to: string): Link[] {
 
 /** Whether slow linearizable reads point to the network, because the process and disk are too fast to cause them. */
 function waitsForPeers(timeline: Timeline, member: string, step: number): boolean {
+  if (hadOutage(timeline, [member], step, 0)) return false
   const readS = timeline.at('readLatency', member, step)
   const isFast = (one: string) =>
     timeline.at('statusLatency', one, step) < readS / 4 &&
@@ -87,7 +97,14 @@ function waitsForPeers(timeline: Timeline, member: string, step: number): boolea
     !(timeline.at('slowApplies', one, step) > 0 && timeline.at('cpu', one, step) >= 0.2)
   const atMs = timeline.timeOf(step)
   const involved = timeline.members.filter((one) => one === member || timeline.stateAt(one, atMs) === 'leader')
-  return timeline.members.length > 1 && timeline.stateAt(member, atMs) !== 'no-leader' && involved.every(isFast)
+  // A read also waits for the followers that complete the quorum.
+  const hasFastQuorum = timeline.members.filter(isFast).length * 2 > votersAt(timeline, atMs).length
+  return (
+    hasFastQuorum &&
+    timeline.members.length > 1 &&
+    timeline.stateAt(member, atMs) !== 'no-leader' &&
+    involved.every(isFast)
+  )
 }
 
 /** Returns the member that all affected links have in common, or else all of their ends. */
@@ -137,15 +154,18 @@ function suspicionOf(timeline: Timeline, links: readonly Link[], wait: Episode |
           : 'info'
         : null,
     holdMs: wait === undefined ? reportIntervalMs : 0,
+    isConfirmed:
+      reports >= 2 &&
+      members.every((member) => timeline.mean('statusLatency', member, span) < Math.min(0.03, slowestS / 4)),
     title: `Slow or lossy network ${where}`,
-    summary: `The peer network ${where} ${slowest === undefined && loss ? 'loses messages' : 'is slow'}: ${trip ?? loss ?? `reads take ${reads?.text}`}.`,
+    summary: `Peer messages ${where} are ${slowest === undefined && loss ? 'lost' : 'slow'}: ${trip ?? loss ?? `reads take ${reads?.text}`}.`,
     nextStep: `Measure latency and packet loss ${where} with \`ping\` or \`mtr\`, and check whether the link is saturated.`,
     clues: [
       trip !== undefined && metricClue(reports >= 2 ? 0.6 : 0.45, 'roundTrip', `As measured by etcd, ${trip}.`),
       loss !== undefined && metricClue(isLossy ? 0.55 : 0.2, 'sendFailures', `${loss}, although both were running.`),
       reads?.clue(
         isWaiting && trip === undefined ? (members.length < timeline.members.length ? 0.55 : 0.45) : 0.3,
-        'The process and the disk are fast, so the reads wait for a peer.',
+        'A majority has fast processes and disks, so the reads wait for the network.',
       ) ?? false,
       isHostSlow && status.clue(-0.35, 'All members also respond late to calls that involve no peer.'),
       cpu.during >= 3 * cpu.before &&

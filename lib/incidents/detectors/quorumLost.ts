@@ -1,7 +1,7 @@
 import { chained, hullOf, lengthOf, overlaps, type TimeSpan } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { compareWithBaseline, type Detector, listText, stateClue } from '../finding'
-import { lacksQuorum, votersAt } from '../timeline/outages'
+import { lacksQuorum, unstartedAt, votersAt } from '../timeline/outages'
 import type { Timeline } from '../timeline/timeline'
 
 /** An ordinary election ends well within this time. */
@@ -10,7 +10,7 @@ const minLossMs = 10_000
 export const quorumLost: Detector = {
   kind: 'quorum-lost',
   isClusterWide: true,
-  effectOf: ['peer-tls', 'client-tls'],
+  effectOf: ['peer-tls', 'client-tls', 'membership-change'],
   detect: (timeline) =>
     quorumLossesOf(timeline).flatMap((span) => {
       const middleMs = (span.fromMs + span.toMs) / 2
@@ -19,8 +19,9 @@ export const quorumLost: Detector = {
       if (voters.length < 2) return []
       const down = voters.filter((member) => timeline.stateAt(member, middleMs) === 'down')
       const leaderless = voters.filter((member) => timeline.stateAt(member, middleMs) === 'no-leader')
-      const needed = Math.floor(voters.length / 2) + 1
-      const isMajorityDown = voters.length - down.length < needed
+      const size = voters.length + unstartedAt(timeline, middleMs).length
+      const needed = Math.floor(size / 2) + 1
+      const isMajorityDown = down.length > 0 && voters.length - down.length < needed
       const hasRestarted = down.some((member) =>
         timeline.historyOf(member)?.outages.some((one) => one.end === 'restarted' && overlaps(one, span)),
       )
@@ -30,8 +31,9 @@ export const quorumLost: Detector = {
         ...span,
         members,
         opens: 'critical' as const,
+        isConfirmed: leaderless.length > 0 || hasRestarted,
         title: 'Quorum lost',
-        summary: `${isMajorityDown ? `${listText(down)} did not respond` : `${listText(leaderless)} ${leaderless.length === 1 ? 'is' : 'are'} running but cannot elect a leader`}. A quorum needs ${needed} of ${voters.length} voting members.`,
+        summary: `${isMajorityDown ? `${listText(down)} did not respond` : `${listText(leaderless)} ${leaderless.length === 1 ? 'is' : 'are'} running but cannot elect a leader`}. A quorum needs ${needed} of ${size} voting members.`,
         nextStep: isMajorityDown
           ? `Start ${listText(down)} again. Restore from a snapshot only if the data of a majority is lost.`
           : 'Check the peer network and the peer certificates between all members. Do not remove members.',

@@ -24,6 +24,9 @@ export const quotaExceeded: Detector = {
       return {
         ...episode,
         opens: 'critical',
+        isConfirmed: hasAlarm,
+        // Only the last minutes are sampled, so a prefix need not account for the whole database.
+        excess: size / 5,
         title: 'Database quota exceeded',
         summary: `The database of ${listText(episode.members)} reached its quota, so the cluster rejects writes.${sizes ? ` ${sizes}` : ''}`,
         nextStep: `${isFragmented ? 'Run' : 'Delete unneeded keys and compact the history. Then run'} \`etcdctl defrag\` on one member at a time, and finally \`etcdctl alarm disarm\`.`,

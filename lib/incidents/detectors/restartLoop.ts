@@ -1,6 +1,7 @@
 import { chained, hullOf, lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { type Detector, logClue, metricClue } from '../finding'
+import { withLastSeconds } from '../lastSeconds'
 import { linesIn } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'
 
@@ -26,12 +27,14 @@ export const restartLoop: Detector = {
         const fatalLine = linesIn(timeline, widened(span, 10_000), 'panic', 'fatal', 'process-exited').findLast(
           (line) => line.member === member,
         )
-        return {
+        return withLastSeconds(timeline, outages, {
           ...span,
           opens: 'warning' as const,
           holdMs: intervalMs,
           title: `${member} keeps restarting`,
-          summary: `${member} went down ${outages.length} times, about every ${formatDuration(Math.round(intervalMs / 1000) * 1000)}.${isStopped ? ' It shut down cleanly, so something outside etcd stops it.' : ''}`,
+          isConfirmed: isStopped || fatalLine !== undefined,
+          suspectedTitle: `${member} keeps restarting, possibly because it is killed`,
+          summary: `${member} went down ${outages.length} times, about every ${formatDuration(Math.round(intervalMs / 1000) * 1000)}.${isStopped ? ' It shut down cleanly, so something outside etcd stops it.' : fatalLine ? '' : ' It may have been killed.'}`,
           nextStep: isStopped
             ? `Find what stops ${member}: a failing liveness probe, a watchdog, a timer or a changing static Pod manifest.`
             : `Read the last lines that ${member} logged before each restart, and look for out-of-memory kills and failing liveness probes.`,
@@ -43,7 +46,7 @@ export const restartLoop: Detector = {
             ),
             logClue(0.05, isStopped ? clean.findLast(({ stopLine }) => stopLine)?.stopLine : fatalLine),
           ],
-        }
+        })
       })
     }),
 }

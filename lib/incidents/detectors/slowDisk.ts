@@ -62,6 +62,10 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
       isHarmful && episode.activeMs >= sustainedMs
         ? 'warning'
         : severityOfLoad(episode, fsync.during >= harmfulFsyncS / 2),
+    isConfirmed:
+      !isHanging &&
+      !isCommitOnly &&
+      (status.during < 0.05 || (isHarmful && share.during >= 0.7) || disk.during >= saturatedShare),
     title: `Slow disk on ${names}`,
     summary: `The disk of ${names} is slow: ${isHanging ? 'no fsync completes' : fact}.`,
     nextStep:

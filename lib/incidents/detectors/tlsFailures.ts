@@ -1,11 +1,12 @@
-import { lengthOf, overlaps } from '../../core/time/timeSpan'
+import { hullOf, lengthOf, overlaps } from '../../core/time/timeSpan'
 import { plural } from '../../format/units'
-import { type Detector, listText, logClue, stateClue } from '../finding'
+import { type Detector, listText, logClue, metricClue, stateClue } from '../finding'
 import { episodesOfLines, sustainedMs } from '../timeline/episodes'
 import { heaviest, linesIn, remoteHostOf, textOf } from '../timeline/logLines'
 import { leaderlessSpans } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import type { Timeline } from '../timeline/timeline'
+import { trafficDropsOf } from './trafficDrop'
 
 /** Matches only certificate errors. Other errors, such as EOF, also come from port scans and TCP health checks. */
 const certificateError = /x509|certificate|tls: .{0,100}does not match/i
@@ -49,9 +50,10 @@ export const peerTls: Detector = {
         return {
           ...episode,
           members,
+          isConfirmed: true,
           title: `Peer TLS fails for ${listText(members)}`,
-          summary: `Peer connections of ${listText(members)} fail in the TLS handshake: ${error}`,
-          nextStep: `Check the expiry date, the CA and the names of the peer certificate of ${listText(members)} with \`openssl x509 -text\`.`,
+          summary: `Peer connections of ${listText(members)} fail in the TLS handshake: ${error}.`,
+          nextStep: `Check the expiry date, the CA and the names of every member's peer certificate with \`openssl x509 -text\`, starting with ${listText(members)}. Do not restart another member before that. Open connections outlive an invalid certificate, so a restart can cost the quorum.`,
           clues: [logClue(0.85, line), excluded.length > 0 && stateClue(0.11, `${listText(excluded)} had no leader.`)],
         }
       }),
@@ -66,15 +68,20 @@ export const clientTls: Detector = {
       .filter(({ isPeer }) => !isPeer)
       .map(({ lines, excluded, line, error, isPeer, ...episode }) => {
         const client = heaviest(lines, remoteHostOf)
+        const drop = trafficDropsOf(timeline).find(
+          (one) => overlaps(one, episode) && Math.abs(one.fromMs - episode.fromMs) <= 60_000,
+        )
         return {
           ...episode,
+          ...(drop && { ...hullOf([episode, drop]), opens: 'critical' as const }),
           client,
           holdMs: 30_000,
+          isConfirmed: true,
           title: `Client TLS fails on ${listText(episode.members)}`,
-          summary: `At least ${plural(lines.length, 'client connection')} to ${listText(episode.members)} failed in the TLS handshake${client ? `, mostly from ${client}` : ''}: ${error}`,
+          summary: `At least ${plural(lines.length, 'client connection')} to ${listText(episode.members)} failed in the TLS handshake${client ? `, mostly from ${client}` : ''}: ${error}.`,
           nextStep:
             "Check the expiry date and the CA of the client's certificate and of etcd's server certificate with `openssl x509 -text`.",
-          clues: [logClue(0.75, line)],
+          clues: [logClue(0.75, line), drop !== undefined && metricClue(0.15, drop.signal, drop.text)],
         }
       }),
 }

@@ -35,8 +35,9 @@ export const watcherLeak: Detector = {
           ...episode,
           opens: last - first >= 4 * minGrowth ? 'warning' : 'info',
           holdMs: 10_000,
+          isConfirmed: hasFewStreams,
           title: `Watchers accumulate on ${member}`,
-          summary: `A client of ${member} opens watches and does not cancel them. Their number rose ${growth}.`,
+          summary: `Clients of ${member} open more watches than they cancel. Their number rose ${growth}.`,
           nextStep: `Find the client among the connections of ${member}, for example with \`ss -tnp\`. Restarting it releases the watchers until its code is fixed.`,
           clues: [
             metricClue(0.7, 'watchers', `Watchers on ${member} rose steadily ${growth}.`),

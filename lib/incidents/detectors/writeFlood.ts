@@ -36,6 +36,8 @@ export const writeFlood: Detector = {
         ...episode,
         members,
         opens: severityOfLoad(episode, rate.during >= 20 * rate.before),
+        isConfirmed: rate !== proposals,
+        excess: ((rate.during - (rate.before || 0)) * episode.activeMs) / 1000,
         title: 'Write flood',
         summary: `Clients write much more than usual through ${listText(members)}: ${rate.text}.`,
         nextStep: 'Find the writer of the busiest prefix in History, and stop it or limit its rate.',

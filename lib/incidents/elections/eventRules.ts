@@ -12,6 +12,8 @@ interface EventRule {
   readonly kind: string
   /** If true, the rule applies only to planned leader changes. If false, it applies only to the others. */
   readonly planned: boolean
+  /** Returns what would tell this cause from its alternatives, or null if the events already do. */
+  readonly check?: (election: Election) => string | null
   readonly find: (election: Election) => { readonly score: number; readonly evidence: string } | null
 }
 
@@ -21,6 +23,9 @@ const togetherMs = 5_000
 const pollSlackMs = 2_500
 /** The tolerance for process start times, which come from the member's clock instead of etcdscope's. */
 const clockSlackMs = 2_000
+
+const readLog = (election: Election) =>
+  `The log of ${nameOf(election)} shows whether it was stopped, crashed, paused, waited for its disk or lost its network.`
 
 export const eventRules: readonly EventRule[] = [
   {
@@ -58,6 +63,10 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'quorum-lost',
+    check: ({ findings }) =>
+      findings.some(({ kind, isConfirmed }) => kind === 'quorum-lost' && isConfirmed)
+        ? null
+        : "The members' logs show whether they were down, or only unreachable for etcdscope.",
     planned: false,
     find: ({ members, lastLedMs, change }) => {
       const times = [lastLedMs, ...members.flatMap(({ down }) => down.map(({ fromMs }) => fromMs))]
@@ -77,6 +86,7 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'member-removed',
+    check: (election) => (isConfirmed(election, 'membership-change') ? null : readLog(election)),
     planned: false,
     find: (election) => {
       if (!leaderOf(election)?.wasRemoved || election.change.transition === 'unobserved') return null
@@ -87,9 +97,11 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'crash',
+    check: (election) =>
+      restartOf(election) !== null || isConfirmed(election, 'member-crash') ? null : readLog(election),
     planned: false,
     find: (election) => {
-      if (!hasCrashed(election)) return null
+      if (!hasCrashed(election) || isConfirmed(election, 'membership-change')) return null
       const evidence = `${nameOf(election)} dropped its connections without transferring leadership${restartText(election)}`
       return { score: 0.97, evidence }
     },
@@ -105,6 +117,7 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'member-restart',
+    check: readLog,
     planned: false,
     find: (election) => {
       const { transition } = election.change
@@ -114,15 +127,23 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'freeze',
+    check: (election) => (isConfirmed(election, 'cpu-starvation') ? null : readLog(election)),
     planned: false,
     find: (election) => {
-      if (!wasUnresponsive(election) || !hasSameProcess(election) || isFound(election, 'defragmentation')) return null
-      const evidence = `${nameOf(election)} stopped responding and returned without a restart. Its process or host was paused, overloaded or disconnected`
+      if (
+        !wasUnresponsive(election) ||
+        !hasSameProcess(election) ||
+        isFound(election, 'defragmentation') ||
+        isConfirmed(election, 'member-isolated')
+      )
+        return null
+      const evidence = `${nameOf(election)} stopped responding and returned without a restart. ${isConfirmed(election, 'cpu-starvation') ? 'Its process was paused or short of CPU' : 'Its process or host was paused, overloaded or disconnected'}`
       return { score: 0.95, evidence }
     },
   },
   {
     kind: 'member-down',
+    check: readLog,
     planned: false,
     find: (election) => {
       if (
@@ -139,9 +160,13 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'partition',
+    check: (election) =>
+      isConfirmed(election, 'member-isolated') || isConfirmed(election, 'link-cut') ? null : readLog(election),
     planned: false,
     find: (election) => {
       const { change } = election
+      if (wasUnresponsive(election) && isConfirmed(election, 'member-isolated'))
+        return { score: 0.98, evidence: `${nameOf(election)} kept running but could not reach its peers` }
       if (wasUnresponsive(election) || restartOf(election) !== null) return null
       const isCut = isFound(election, 'member-isolated') || isFound(election, 'link-cut')
       const wasAlone = leaderOf(election)?.leaderless.some(
@@ -157,6 +182,7 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'member-rejoin',
+    check: () => "The old leader's log names the member that sent it a higher term.",
     planned: false,
     find: (election) => {
       const { members, change, lastLedMs } = election
@@ -223,10 +249,12 @@ function restartsNear({ members, change }: Election): { name: string; atMs: numb
 /** Whether a detector found this cause on the old leader. */
 function isFound({ change, findings }: Election, kind: CauseKind): boolean {
   return findings.some(
-    ({ detector, members, score }) =>
-      detector.kind === kind && score >= convincingScore && members.includes(change.fromName ?? ''),
+    (one) => one.kind === kind && one.score >= convincingScore && one.members.includes(change.fromName ?? ''),
   )
 }
+
+const isConfirmed = (election: Election, kind: CauseKind) =>
+  isFound({ ...election, findings: election.findings.filter((one) => one.isConfirmed) }, kind)
 
 const nameOf = ({ change }: Election) => change.fromName ?? `Member ${change.fromMemberId ?? 'unknown'}`
 

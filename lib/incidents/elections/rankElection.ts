@@ -1,4 +1,5 @@
 import type { CauseKind, LeaderChange } from '../../contract'
+import { rivalsByKind } from '../rivals'
 import type { Election } from './election'
 import { eventRules } from './eventRules'
 
@@ -25,7 +26,6 @@ const namesOf: Partial<Record<CauseKind, string>> = {
 
 /** Causes with a lower score are dropped as noise. */
 const minScore = 0.2
-const possible = { confidence: 'possible', check: null } as const
 const maxCauses = 8
 /** A cause with this score explains the change. Weak findings are then dropped as likely effects or coincidence. */
 const conclusiveScore = 0.9
@@ -38,15 +38,20 @@ const findingFactor = 0.9
 /** Returns the likely causes, most likely first. Without evidence, the only cause is `unknown` with score 0. */
 export function rankElection(election: Election): ElectionCause[] {
   const { change, findings } = election
-  const observed = eventRules.flatMap(({ kind, planned, find }) => {
+  const observed = eventRules.flatMap(({ kind, planned, find, check }) => {
     const found = planned === change.planned ? find(election) : null
-    return found === null ? [] : [{ kind, ...found }]
+    return found === null ? [] : [{ kind, ...found, check: check?.(election) ?? null }]
   })
-  const detected = (change.planned ? [] : findings).flatMap(({ detector, members, score, summary }) => {
-    const kind = namesOf[detector.kind]
+  const detected = (change.planned ? [] : findings).flatMap((finding) => {
+    const { detector, members, score, summary } = finding
+    const kind = namesOf[finding.kind]
     const isOnLeader = detector.isClusterWide || members.includes(change.fromName ?? '')
     const factor = findingFactor * (isOnLeader ? 1 : followerFactor)
-    return kind === undefined ? [] : [{ kind, score: score * factor, evidence: summary.replace(/\.$/, '') }]
+    // Even a confirmed condition may only have coincided with the election.
+    const check =
+      (!finding.isConfirmed && (finding.rivals ?? rivalsByKind[finding.kind])?.[1]) ||
+      'Check whether the elections stop when this condition has ended.'
+    return kind === undefined ? [] : [{ kind, score: score * factor, evidence: summary.replace(/\.$/, ''), check }]
   })
   const isExplained = observed.some(({ score }) => score >= conclusiveScore)
   const causes = [...observed, ...detected]
@@ -54,8 +59,14 @@ export function rankElection(election: Election): ElectionCause[] {
     .sort((a, b) => b.score - a.score)
     .filter(({ kind }, index, all) => all.findIndex((one) => one.kind === kind) === index)
     .slice(0, maxCauses)
-    .map((cause) => ({ ...cause, ...possible, score: Math.round(cause.score * 100) / 100 }))
-  return causes.length > 0 ? causes : [{ kind: 'unknown', score: 0, ...possible, evidence: noEvidenceText(election) }]
+    .map((cause) => ({
+      ...cause,
+      confidence: cause.check === null ? ('confirmed' as const) : ('possible' as const),
+      score: Math.round(cause.score * 100) / 100,
+    }))
+  return causes.length > 0
+    ? causes
+    : [{ kind: 'unknown', score: 0, confidence: 'possible', check: null, evidence: noEvidenceText(election) }]
 }
 
 function noEvidenceText({ hasMetrics, change }: Election): string {

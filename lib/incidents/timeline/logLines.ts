@@ -6,13 +6,22 @@ import type { ClusterRef, StoreReader } from '../../store/store'
 
 /** The log lines that detectors read. Each of the `groups` has its own limit, so that one cannot crowd out another. */
 
-export type TimelineLogLine = Pick<LogEntry, 'atMs' | 'member' | 'kind' | 'message' | 'fields'>
+export type TimelineLogLine = Pick<LogEntry, 'atMs' | 'member' | 'level' | 'kind' | 'message' | 'fields'>
 
-const lifecycle: readonly LogKind[] = ['starting', 'ready', 'signal', 'stopped', 'panic', 'fatal', 'process-exited']
+export const lifecycle: readonly LogKind[] = [
+  'starting',
+  'ready',
+  'signal',
+  'stopped',
+  'panic',
+  'fatal',
+  'process-exited',
+]
 const groups: readonly (readonly LogKind[])[] = [
   [...lifecycle, 'member-removed', 'corruption', 'defrag-started', 'defrag-finished', 'compaction', 'snapshot-failed'],
   ['slow-fsync', 'clock-drift', 'disk-full', 'too-many-files', 'cluster-mismatch', 'auth-failed', 'tick-missed'],
-  ['connection-rejected', 'peer-unhealthy'],
+  ['connection-rejected', 'peer-unhealthy', 'peer-inactive'],
+  ['election-started', 'quorum-inactive', 'late-heartbeat', 'peer-active', 'leader-elected'],
   ['slow-apply', 'slow-call'],
 ]
 const linesPerGroup = 3_000
@@ -22,6 +31,7 @@ export async function readLogLines(
   reader: StoreReader,
   cluster: ClusterRef,
   span: TimeSpan,
+  hasOutage: boolean,
 ): Promise<TimelineLogLine[]> {
   const read = (kinds: readonly LogKind[], range: TimeSpan, limit: number) =>
     reader.logEntries(cluster, { ...range, kinds, limit, order: 'desc' })
@@ -31,8 +41,18 @@ export async function readLogLines(
     some.length < linesPerGroup ? some : (await Promise.all(groups.map((one) => read(one, span, linesPerGroup)))).flat()
   // Also read earlier lines. A missing shutdown message proves a crash only if the previous process's log is known.
   const hasStart = lines.some(({ kind }) => kind === 'starting')
-  const earlier = hasStart ? await read(lifecycle, { fromMs: 0, toMs: span.fromMs - 1 }, earlierLines) : []
-  return [...earlier, ...lines].sort((a, b) => a.atMs - b.atMs)
+  const earlier = hasStart || hasOutage ? await read(lifecycle, { fromMs: 0, toMs: span.fromMs - 1 }, earlierLines) : []
+  const errors =
+    !hasStart && !hasOutage
+      ? []
+      : await reader.logEntries(cluster, {
+          ...span,
+          kinds: ['other'],
+          minLevel: 'error',
+          limit: earlierLines,
+          order: 'desc',
+        })
+  return [...earlier, ...errors, ...lines].sort((a, b) => a.atMs - b.atMs)
 }
 
 /** Selects the lines of some kinds in a period. If the period has members, only their lines are selected. */

@@ -18,7 +18,7 @@ export interface MemberOutage extends Outage {
 
 export function outagesOf(timeline: Timeline): MemberOutage[] {
   return timeline.histories.flatMap(({ name: member, outages }) =>
-    outages.map((outage, index) => {
+    onePerRestart(timeline, member, outages).map((outage, index, outages) => {
       const fromMs = Math.max(outage.fromMs - lagMs, outages[index - 1]?.toMs ?? 0)
       const onset = { members: [member] as const, fromMs, toMs: Math.min(outage.toMs + 1_000, outage.fromMs + lagMs) }
       const { transition } =
@@ -29,6 +29,37 @@ export function outagesOf(timeline: Timeline): MemberOutage[] {
     }),
   )
 }
+
+/** A member that stops or starts can respond briefly in between, which splits the outage of one restart. */
+function onePerRestart(timeline: Timeline, member: string, outages: readonly Outage[]): Outage[] {
+  return chained(outages, 3_000).flatMap((chain) => {
+    if (chain.length === 1 || !chain.some(({ end }) => end === 'restarted')) return chain
+    const around = { ...widened(hullOf(chain), 2_000), members: [member] }
+    const scraped = timeline.historyOf(member)?.lifetimes.filter(({ startMs }) => contains(around, startMs)) ?? []
+    const starts = Math.max(scraped.length, linesIn(timeline, around, 'starting').length)
+    return starts > 1 || chain.length > 2 ? chain : { ...hullOf(chain), end: 'restarted' as const }
+  })
+}
+
+/**
+ * Returns a member's logged attempts to find a leader, if they prove that it kept running while it did not respond.
+ * A process that resumes after a pause makes at most one attempt.
+ */
+export function campaignsDuring(timeline: Timeline, member: string, silence: TimeSpan): TimelineLogLine[] {
+  const where = { ...widened(silence, 1_000), members: [member] }
+  const lines = linesIn(timeline, where, 'election-started', 'quorum-inactive')
+  const isRepeated = lines.some(({ atMs }, index) => {
+    const gapMs = atMs - (lines[index - 1]?.atMs ?? atMs)
+    return gapMs >= 500 && gapMs <= lengthOf(silence) / 2
+  })
+  return isRepeated && linesIn(timeline, where, 'starting', 'signal').length === 0 ? lines : []
+}
+
+/** Returns the IDs of the voting members that had been added but had never started. */
+export const unstartedAt = (timeline: Timeline, atMs: number) =>
+  timeline
+    .namesOf('unstarted', 'member')
+    .filter((id) => timeline.peak('unstarted', id, { fromMs: atMs - timeline.scrapeMs, toMs: atMs + 1 }) > 0)
 
 /** Outages are listed only from this length on, because a quick restart is routine. */
 const listedAfterMs = 20_000
@@ -68,7 +99,7 @@ export function leaderlessSpans(timeline: Timeline, member: string): TimeSpan[] 
 export function lacksQuorum(timeline: Timeline, atMs: number): boolean {
   const states = votersAt(timeline, atMs).map((member) => timeline.stateAt(member, atMs))
   const lost = states.filter((state) => state === 'down' || state === 'no-leader').length
-  return lost > 0 && lost * 2 >= states.length
+  return lost > 0 && lost * 2 + unstartedAt(timeline, atMs).length >= states.length
 }
 
 export function votersAt(timeline: Timeline, atMs: number): string[] {

@@ -70,6 +70,10 @@ export class SampleGrid {
     return values
   }
 
+  namesOf(signal: Signal, label: 'member' | 'peer'): string[] {
+    return [...new Set([...(this.#tracks.get(signal)?.values() ?? [])].flatMap((track) => track[label] ?? []))].sort()
+  }
+
   /** The usual time between two samples, as a whole number of steps. It is at most `maxScrapeMs`. */
   scrapeMs(): number {
     const usualMs = median([...this.#scrapeIntervalsMs.values()]) ?? stepMs
@@ -113,11 +117,11 @@ export class SampleGrid {
   #trackOf(signal: Signal, { id, labels }: StoredSeries): Track {
     const tracks = this.#tracks.get(signal) ?? new Map<number, Track>()
     this.#tracks.set(signal, tracks)
-    const { peer } = signals[signal]
+    const { peer, partOf } = signals[signal]
     const length = (this.span.toMs - this.span.fromMs) / stepMs
     const track = tracks.get(id) ?? {
       member: labels.member ?? '',
-      peer: peer && labels[peer],
+      peer: peer ? labels[peer] : partOf?.(labels),
       amounts: new Float64Array(length),
       weights: new Float32Array(length),
     }

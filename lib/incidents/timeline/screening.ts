@@ -36,6 +36,11 @@ const noSurgeAbove =
   (floor: number): IsQuiet =>
   ({ min, max }) =>
     max < Math.max(floor, 3 * min)
+/** Traffic above `dropFloor` must also not fall to a tenth. */
+const steadyWithin =
+  (dropFloor: number, surgeFloor: number): IsQuiet =>
+  (rate, minOf) =>
+    rate.max < Math.max(dropFloor, 10 * rate.min) && noSurgeAbove(surgeFloor)(rate, minOf)
 const neverPauses = ({ min, max }: Extremes) => min > 0 || max === 0
 const keepsItsRole: IsQuiet = (rate) =>
   neverPauses(rate) && (rate.min >= raftTrafficBytes || rate.max < raftTrafficBytes)
@@ -66,8 +71,9 @@ const quietWhen: Partial<Record<Signal, IsQuiet>> = {
   peerBytesOut: keepsItsRole,
   bytesOut: noSurgeAbove(2_000_000),
   bytesIn: noSurgeAbove(200_000),
-  ranges: noSurgeAbove(500),
-  puts: noSurgeAbove(150),
+  errors: noSurgeAbove(0.5),
+  ranges: steadyWithin(20, 500),
+  puts: steadyWithin(1, 150),
   deletes: noSurgeAbove(1_000),
   proposals: (rate, minOf) => neverPauses(rate) && noSurgeAbove(150)(rate, minOf),
   watchers: variesLessThan(500),

@@ -21,6 +21,8 @@ export interface SignalSource {
   readonly where?: (labels: Labels) => boolean
   /** The label that names the other end of a link. */
   readonly peer?: 'to' | 'from'
+  /** Splits the signal into named parts. Detectors read a part as they read a peer. */
+  readonly partOf?: (labels: Labels) => string | undefined
   /**
    * How to read a histogram: `count` is observations per second, `sum` is their sum per second, and `slowShare` is the
    * share above 16 ms. `last` takes a gauge's last value instead of its mean, as for a process start time.
@@ -41,6 +43,12 @@ const method = (name: string) => ({ where: (labels: Labels) => labels.grpc_metho
 /** Other codes, such as NotFound and Canceled, are normal results. */
 const serverErrors = new Set(['Unavailable', 'DeadlineExceeded', 'ResourceExhausted', 'Internal', 'DataLoss'])
 
+/** Every stream ends with one of these codes when its client disconnects. */
+const streamEnds = new Set(['Canceled', 'Unavailable', 'Unknown'])
+/** Maintenance calls are left out, because most of them come from etcdscope. */
+const isClientError = ({ grpc_code: code = 'OK', grpc_type: type, grpc_service: service }: Labels) =>
+  code !== 'OK' && service !== 'etcdserverpb.Maintenance' && (type === 'unary' || !streamEnds.has(code))
+
 export const signals = {
   readLatency: signal(readLatencyMetric, 'Read latency', 'seconds'),
   readProbes: signal(readProbesMetric, 'Read probes', '1/s'),
@@ -51,6 +59,16 @@ export const signals = {
   ownLag: signal('etcdscope_recording_lag_seconds', 'Recording lag of etcdscope', 'seconds'),
   failedCalls: signal(calls, 'Failed client requests', '1/s', {
     where: (labels) => labels.grpc_type === 'unary' && serverErrors.has(labels.grpc_code ?? ''),
+  }),
+  errors: signal(calls, 'Client errors', '1/s', {
+    where: isClientError,
+    partOf: (labels) => `${labels.grpc_method} ${labels.grpc_code}`,
+  }),
+  connectError: signal('etcdscope_member_connect_error', 'Connection error', 'count', {
+    partOf: ({ reason }) => reason,
+  }),
+  foreignEndpoint: signal('etcdscope_foreign_endpoint', 'Endpoint of another cluster', 'count', {
+    partOf: ({ endpoint }) => endpoint,
   }),
   slowReadIndexes: signal('etcd_server_slow_read_indexes_total', 'Slow read index requests', '1/s'),
   failedProposals: signal('etcd_server_proposals_failed_total', 'Failed proposals', '1/s'),
@@ -120,6 +138,12 @@ export const signals = {
 
   processStart: signal('process_start_time_seconds', 'Process start time', 'seconds', { as: 'last' }),
   voting: signal('etcdscope_member_voting', 'Voting member', 'count'),
+  /** A member has no name until it has started for the first time. */
+  unstarted: signal('etcdscope_member_voting', 'Unstarted member', 'count', {
+    where: (labels) => labels.member === labels.member_id,
+  }),
+  version: signal('etcd_server_version', 'Version', 'count', { partOf: (labels) => labels.server_version }),
+  authRevision: signal('etcd_debugging_auth_revision', 'Revision of users and roles', 'count', { as: 'last' }),
 } as const
 
 export type Signal = keyof typeof signals

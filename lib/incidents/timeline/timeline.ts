@@ -27,12 +27,13 @@ export interface Recorded {
 export async function readTimeline(reader: StoreReader, cluster: ClusterRef, grid: SampleGrid, nowMs: number) {
   const { fromMs } = grid.span
   const toMs = Math.min(nowMs, grid.span.toMs)
-  const [states, leaderChanges, logLines] = await Promise.all([
+  const [states, leaderChanges] = await Promise.all([
     reader.memberStates(cluster, fromMs, toMs),
     reader.leaderChanges(cluster, fromMs, toMs),
-    readLogLines(reader, cluster, { fromMs, toMs }),
     grid.read(reader, cluster, toMs),
   ])
+  const hasOutage = states.some(({ state }) => state === 'down')
+  const logLines = await readLogLines(reader, cluster, { fromMs, toMs }, hasOutage)
   return new Timeline(grid, toMs, { states, leaderChanges, logLines })
 }
 
@@ -81,6 +82,11 @@ export class Timeline {
 
   at(signal: Signal, member: string, step: number, peer?: string): number {
     return this.values(signal, member, peer)[step] ?? Number.NaN
+  }
+
+  /** Lists the members that have a signal, or its peers or parts. */
+  namesOf(signal: Signal, label: 'member' | 'peer'): string[] {
+    return this.#grid.namesOf(signal, label)
   }
 
   /** Whether a signal is ever this high on any member. It lets a detector skip a costly condition. */

@@ -41,6 +41,17 @@ function cacheFor<T>(ttlMs: number) {
 const cachedForecast = cacheFor<Forecast>(30_000)
 const cachedPrefix = cacheFor<string | null>(5 * 60_000)
 
+const cachedLiveBytes = cacheFor<number>(15_000)
+
+/** Returns the size of the live values, which no compaction frees. It reads every key. */
+export function liveBytesOf(reader: StoreReader, row: ClusterRow, nowMs: number): Promise<number> {
+  const { epoch = 1, storedRevision: to = 0n } = row.epochs.at(-1) ?? {}
+  return cachedLiveBytes(reader, row, String(epoch), nowMs, async () => {
+    const sizes = await reader.growth(row, { by: 'resource', epoch, from: to, to })
+    return sizes.reduce((sum, { bytes }) => sum + bytes, 0)
+  })
+}
+
 export function quotaForecast(
   reader: StoreReader,
   row: ClusterRow,

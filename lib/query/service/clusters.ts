@@ -15,7 +15,7 @@ import { type RecordedSnapshot, snapshotOf, stalenessMessage } from '../common/r
 import { clusterOf, type Scope } from '../common/scope'
 import { backupOf } from '../members/backup'
 import { membersOf } from '../members/members'
-import { quotaForecast } from '../members/quota'
+import { liveBytesOf, quotaForecast } from '../members/quota'
 
 export async function listClusters(scope: Scope): Promise<ResponseOf<'clusters'>> {
   const rows = (await scope.reader.clusters()).filter(({ demo }) => !(demo && scope.isDemoStarting))
@@ -45,6 +45,8 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   // If the cluster's history cannot be read, the list must still show the other clusters.
   const isReadable = row.storageError === undefined
   const forecast = isReadable ? await ifAllowed(quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs)) : null
+  const isFull = isReadable && lastSnapshot?.alarms.some(({ type }) => type === 'NOSPACE')
+  const liveBytes = isFull ? await ifAllowed(liveBytesOf(scope.reader, row, scope.nowMs)) : null
   return {
     name: row.name,
     clusterId: lastSnapshot?.clusterId ?? epoch?.etcdClusterId ?? null,
@@ -81,6 +83,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     })),
     ...sizes,
     quota: {
+      ...(liveBytes !== null && { liveBytes }),
       growthBytesPerDay: null,
       fullAt: null,
       mainPrefix: null,

@@ -9,13 +9,14 @@ import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { seededRandom } from '../../support/generators/seededRandom'
 import { captureStored, type FaultRecording, type Truth } from '../../support/history/faultRecording'
 import { until } from '../../support/until'
+import { ambiguousFaults } from './ambiguousFaults'
 import { clientFaults } from './clientFaults'
 import { FaultCluster, type Node } from './faultCluster'
 import { harmless } from './harmless'
 import { memberFaults } from './memberFaults'
 import type { Run, Scenario } from './scenario'
 
-export const scenarios: readonly Scenario[] = [...memberFaults, ...clientFaults, ...harmless]
+export const scenarios: readonly Scenario[] = [...memberFaults, ...clientFaults, ...ambiguousFaults, ...harmless]
 
 const baselineMs = 35_000
 const recoveryMs = 16_000
@@ -52,10 +53,14 @@ export async function recordScenario(scenario: Scenario, options: Options): Prom
       repeat: (intervalMs, step) => repeat(intervalMs, () => endMs, step),
     }
     await scenario.prepare?.(run)
-    const endpoints = cluster.nodes.map(({ etcd }) => etcd.endpoint).join(',')
+    const endpoints = cluster.nodes.map(({ url }) => url).join(',')
     const hashInterval = scenario.hashIntervalMs === undefined ? [] : [String(scenario.hashIntervalMs)]
     const collector = cluster.spawn(process.execPath, [collectorFile, databaseUrl, journal, endpoints, ...hashInterval])
-    const requests = runLoad(cluster.nodes, pick('requestIntervalMs', 400, 900), stopLoad.signal)
+    const requests = runLoad(
+      cluster.nodes,
+      scenario.requestIntervalMs ?? pick('requestIntervalMs', 400, 900),
+      stopLoad.signal,
+    )
     await until('the collector to store its first results', () => existsSync(journal))
     const fromMs = Date.now()
     await sleep(baselineMs)

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { Etcd3 } from 'etcd3'
 import type { EtcdBinaries } from '../../support/etcd/etcdBinaries'
 import { EtcdMember } from '../../support/etcd/etcdMember'
+import { type Certificates, makeCertificates } from '../../support/network/certificates'
 import { freePorts } from '../../support/network/freePorts'
 import { until } from '../../support/until'
 import { Pki } from '../operations/pki'
@@ -12,22 +13,29 @@ export interface ClusterOptions {
   readonly flags?: readonly string[]
   /** Sends peer traffic through `network`. */
   readonly isProxied?: boolean
+  /** Sends the traffic of clients and of etcdscope through `network`. Their index there is -1. */
+  readonly areClientsProxied?: boolean
   readonly hasPeerTls?: boolean
+  readonly hasClientTls?: boolean
+  readonly size?: 3 | 5
 }
 
 export interface Node {
   readonly index: number
   readonly name: string
   readonly etcd: EtcdMember
+  /** The advertised client URL. */
+  readonly url: string
   /** A client that uses only this member. It shares no connection with the product. */
-  readonly client: Etcd3
+  client: Etcd3
 }
 
-/** Three real etcd members, and the programs that a fault runs against them. */
+/** Real etcd members, and the programs that a fault runs against them. */
 export class FaultCluster {
   readonly nodes: Node[] = []
   readonly network = new PeerNetwork(() => this.nodes.map(({ etcd }) => etcd.pid))
   readonly pki: Pki
+  certificates: Certificates | null = null
   readonly #folder: string
   readonly #binaries: EtcdBinaries
   readonly #programs = new Set<ChildProcess>()
@@ -38,31 +46,38 @@ export class FaultCluster {
     this.pki = new Pki(folder)
   }
 
-  async start({ flags = [], isProxied = false, hasPeerTls = false }: ClusterOptions): Promise<void> {
+  async start(wanted: ClusterOptions): Promise<void> {
+    const { flags = [], isProxied, areClientsProxied, hasPeerTls, hasClientTls, size = 3 } = wanted
+    const certificates = hasClientTls ? await makeCertificates(this.#folder) : null
+    this.certificates = certificates
+    const clientUrl = (port: number) => `${hasClientTls ? 'https' : 'http'}://127.0.0.1:${port}`
     const peerUrl = (port: number) => `${hasPeerTls ? 'https' : 'http'}://127.0.0.1:${port}`
     const members = []
-    for (const index of [0, 1, 2]) {
+    for (let index = 0; index < size; index++) {
       const [clientPort = 0, peerPort = 0] = await freePorts(2)
       members.push({
         index,
         name: `m${index}`,
-        endpoint: `http://127.0.0.1:${clientPort}`,
+        endpoint: clientUrl(clientPort),
+        url: clientUrl(areClientsProxied ? await this.network.listen(index, clientPort) : clientPort),
         peerUrl: peerUrl(peerPort),
         peerUrlForOthers: peerUrl(isProxied ? await this.network.listen(index, peerPort) : peerPort),
       })
     }
     for (const member of members) {
-      const { index, name, endpoint } = member
+      const { index, name, url } = member
       const args = [
         `--initial-cluster=${members.map((one) => `${one.name}=${one.peerUrlForOthers}`).join(',')}`,
         // This is the default log format of etcd 3.4.
         ...(this.#binaries.version.startsWith('3.4') ? ['--logger=capnslog'] : []),
         ...(hasPeerTls ? await this.#peerTlsFlags(name) : []),
+        ...(certificates ? clientTlsFlags(certificates) : []),
+        `--advertise-client-urls=${url}`,
         ...flags,
       ]
-      const options = { folder: this.#folder, binary: this.#binaries.etcd, certificates: null, args }
+      const options = { folder: this.#folder, binary: this.#binaries.etcd, certificates, args }
       const etcd = new EtcdMember({ ...member, ...options })
-      this.nodes.push({ index, name, etcd, client: connectClient(endpoint) })
+      this.nodes.push({ index, name, etcd, url, client: connectClient(url, certificates) })
     }
     for (const { etcd } of this.nodes) etcd.spawn()
     for (const { etcd } of this.nodes) await etcd.waitHealthy()
@@ -119,11 +134,19 @@ export class FaultCluster {
   }
 }
 
+const clientTlsFlags = ({ serverCertFile, serverKeyFile, caFile }: Certificates) => [
+  `--cert-file=${serverCertFile}`,
+  `--key-file=${serverKeyFile}`,
+  `--trusted-ca-file=${caFile}`,
+  '--client-cert-auth',
+]
+
 /** The client does not retry, so that every failure is counted. */
-function connectClient(endpoint: string): Etcd3 {
+export function connectClient(endpoint: string, tls: Certificates | null): Etcd3 {
   const direct = { execute: (call: (context: object) => unknown) => call({}) }
   return new Etcd3({
     hosts: endpoint,
+    ...(tls && { credentials: { rootCertificate: tls.ca, certChain: tls.clientCert, privateKey: tls.clientKey } }),
     defaultCallOptions: () => ({ deadline: Date.now() + 5_000 }),
     grpcOptions: { 'grpc.max_reconnect_backoff_ms': 1_000 },
     faultHandling: { host: () => direct, global: direct } as never,

@@ -1,4 +1,5 @@
-import { appendFileSync } from 'node:fs'
+import { appendFileSync, readFileSync } from 'node:fs'
+import path from 'node:path'
 import { startCollector } from '../../../lib/collector'
 import { clusterDefaults } from '../../../lib/config/clusters/clusterDefaults'
 import { systemClock } from '../../../lib/core/clock'
@@ -25,8 +26,12 @@ const writer = new Proxy(stores.writer, {
   },
 })
 const intervals = { statusIntervalMs, metricsIntervalMs, commitIntervalMs, hashIntervalMs }
+const pem = (name: string) => readFileSync(path.join(path.dirname(journal), name))
+const tls = endpoints.startsWith('https:')
+  ? { ca: pem('ca.crt'), cert: pem('client.crt'), key: pem('client.key'), serverName: null }
+  : null
 startCollector({
-  clusters: [clusterSettings(endpoints.split(','), intervals)],
+  clusters: [clusterSettings(endpoints.split(','), { ...intervals, tls })],
   writer,
   fingerprintKey: Buffer.alloc(32, 7),
   clock: systemClock,

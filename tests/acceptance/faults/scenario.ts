@@ -26,6 +26,8 @@ export interface Scenario {
   /** The members that the reported cause must name, by default the target. An empty list accepts any members. */
   readonly members?: (run: Run) => readonly Node[]
   readonly cluster?: ClusterOptions
+  /** The time between two requests of the ordinary load to one member. Without it, the seed decides. */
+  readonly requestIntervalMs?: number
   readonly hashIntervalMs?: number
   /** Runs before the collector starts. */
   prepare?(run: Run): Promise<unknown>

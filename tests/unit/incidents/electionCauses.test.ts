@@ -33,6 +33,7 @@ function member(name: string, overrides: Partial<Voter> = {}): Voter {
 
 function finding(kind: CauseKind, name: string, score = 0.9) {
   return {
+    kind,
     detector: detectors.find((one) => one.kind === kind),
     members: [name],
     score,

@@ -14,9 +14,11 @@ const titles: Readonly<Record<string, string>> = {
 }
 
 /** Formats the kind of a cause as a title, such as "Rolling restart". */
-export function causeTitle(kind: string): string {
+export function causeTitle(cause: LeaderChange['causes'][number] | undefined): string {
+  const { kind = 'unknown', confidence } = cause ?? {}
   const words = kind.replaceAll('-', ' ')
-  return titles[kind] ?? words.charAt(0).toUpperCase() + words.slice(1)
+  const title = titles[kind] ?? words.charAt(0).toUpperCase() + words.slice(1)
+  return confidence === 'possible' && kind !== 'unknown' ? `${title} (possible)` : title
 }
 
 /** Lists the likely causes, strongest first, each with its evidence and a bar for its score. */
@@ -47,8 +49,8 @@ function CauseList({ causes }: { causes: LeaderChange['causes'] }) {
           <span className="bar" role="img" aria-label={`Evidence strength: ${formatShare(cause.score)}`}>
             <i style={{ width: `${Math.min(1, Math.max(0, cause.score)) * 100}%` }} />
           </span>
-          <b>{causeTitle(cause.kind)}</b>
-          <p>{cause.evidence}</p>
+          <b>{causeTitle(cause)}</b>
+          <p>{cause.check ? `${cause.evidence}. ${cause.check}` : cause.evidence}</p>
         </li>
       ))}
     </ol>

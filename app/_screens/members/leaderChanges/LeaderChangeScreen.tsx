@@ -74,9 +74,7 @@ function LeaderChangeDetails({ cluster, change }: { cluster: string; change: Lea
       <Headline
         tone={tone}
         sentence={`${title} ${formatTimestamp(atMs, nowMs)}, ${leaderlessText(change)}`}
-        reasons={
-          cause === undefined ? 'The recorded data shows no cause.' : `${causeTitle(cause.kind)}: ${cause.evidence}`
-        }
+        reasons={cause === undefined ? 'The recorded data shows no cause.' : `${causeTitle(cause)}: ${cause.evidence}`}
         actions={
           <>
             <LinkButton href={leaderChangeHref(cluster, leaderChangeId(change))} icon="clock">

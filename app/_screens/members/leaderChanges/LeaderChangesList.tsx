@@ -123,7 +123,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
 /** For a change imported from Prometheus, the election count is a lower bound, because samples can miss elections. */
 export const electionsText = ({ elections, imported }: LeaderChange) => `${imported ? '≥ ' : ''}${elections}`
 
-const firstCause = ({ causes }: LeaderChange) => causeTitle(causes[0]?.kind ?? 'unknown')
+const firstCause = ({ causes }: LeaderChange) => causeTitle(causes[0])
 
 export function LeaderlessTime({ change }: { change: LeaderChange }) {
   if (change.classification !== 'unplanned') return change.planned ? 'None seen' : 'Unknown'

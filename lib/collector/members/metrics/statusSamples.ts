@@ -5,11 +5,17 @@ import type { KnownMember } from '../polling/knownMembers'
 import { sortedLabels } from './scrape'
 
 const promptStatusMs = 30
+/** The status document has only the current error, so its class is stored for the diagnosis of past incidents. */
+const connectErrors = [
+  ['refused', /Connection refused|ECONNREFUSED/],
+  ['dns', /cannot be resolved/],
+  ['tls', / certificate | TLS/],
+] as const
 
 /**
  * Returns the samples that come from Status and not from `/metrics`. `up` follows the Prometheus convention. The others
- * have the etcdscope prefix, because the collector measures them. A member that is down has only `up` = 0. A member
- * that this poll did not observe has no samples.
+ * have the etcdscope prefix, because the collector measures them. A member that is down has only `up` = 0 and the
+ * reason. A member that this poll did not observe has no samples.
  */
 export function statusSamples(members: readonly KnownMember[], isOverloaded = false): SampleInput[] {
   const indexes = members.flatMap((m) =>
@@ -20,7 +26,11 @@ export function statusSamples(members: readonly KnownMember[], isOverloaded = fa
     const labels = sortedLabels({ member: member.name, member_id: member.id })
     const gauge = (metric: string, value: number): SampleInput => ({ metric, labels, kind: 'gauge', value, spanMs: 0 })
     const { liveness, status, latencyMs } = member
-    if (liveness === 'silent') return member.name === '' ? [] : [gauge('up', 0)]
+    if (liveness === 'silent') {
+      const [reason] = connectErrors.find(([, pattern]) => pattern.test(member.error ?? '')) ?? []
+      const error = reason ? [{ ...gauge('etcdscope_member_connect_error', 1), labels: { ...labels, reason } }] : []
+      return member.name === '' ? [] : [gauge('up', 0), ...error]
+    }
     if (liveness === 'busy') return [gauge('up', 1)]
     if (liveness !== 'answered' || status === null) return []
     const samples = [

@@ -23,6 +23,7 @@ const streamCounter: WantedMetric = { ...sparseCounter, streamsOnly: true }
 const sparseHistogram: WantedMetric = { kind: 'histogram', sparse: true }
 
 const table: Readonly<Record<string, WantedMetric>> = {
+  etcd_server_version: gauge,
   etcd_server_has_leader: gauge,
   etcd_server_is_leader: gauge,
   etcd_server_is_learner: gauge,

@@ -8,6 +8,8 @@ import type { ProbedRead } from './readProbes'
 const failedReadsLimit = 2
 const badReadsLimit = 4
 const restartsLimit = 3
+const outagesLimit = 3
+export const outageWindowMs = 2 * 60_000
 export const restartWindowMs = 15 * 60_000
 
 export function degradationOf(
@@ -29,6 +31,10 @@ export function degradationOf(
     const bad = reads.filter(({ result }) => result !== 'fast').length
     if (failed >= failedReadsLimit) return `${failed} of the last ${reads.length} reads failed`
     if (bad >= badReadsLimit && readLatencyMs !== null) return `Reads take ${(readLatencyMs / 1000).toFixed(1)} s`
-    return restarts >= restartsLimit ? `Restarted ${restarts} times in ${restartWindowMs / 60_000} minutes` : null
+    if (restarts >= restartsLimit) return `Restarted ${restarts} times in ${restartWindowMs / 60_000} minutes`
+    const { recentOutages = 0 } = member
+    return recentOutages >= outagesLimit
+      ? `Stopped responding ${recentOutages} times in ${outageWindowMs / 60_000} minutes`
+      : null
   }
 }

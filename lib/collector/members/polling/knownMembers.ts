@@ -6,6 +6,8 @@ import type { RouteResult } from './statusRound'
 /** A member after one poll: its member list entry, with its status or the reason why there is none. */
 export interface KnownMember extends ListedMember {
   readonly liveness: Liveness
+  /** How often the member went down within `outageWindowMs`. */
+  readonly recentOutages?: number
   /** The latest status. Null if the member is down or has never responded. */
   readonly status: MemberStatus | null
   readonly latencyMs: number | null

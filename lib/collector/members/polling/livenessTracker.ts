@@ -1,4 +1,5 @@
 import type { MemberStatus } from '../memberTransport'
+import { outageWindowMs } from './degradation'
 import type { KnownMember, Liveness, MatchedMember, MatchedMembers } from './knownMembers'
 import { hasNotStarted } from './knownMembers'
 import type { Timing } from './statusRound'
@@ -46,6 +47,7 @@ export class LivenessTracker {
   readonly #silences = new Map<string, Silence>()
   /** When each member last sent watch events or served a read. */
   readonly #lastEventMs = new Map<string, number>()
+  #outages: { readonly id: string; readonly atMs: number }[] = []
   #anyRespondedAwakeMs = Number.NEGATIVE_INFINITY
   #stallCount: number
 
@@ -87,12 +89,17 @@ export class LivenessTracker {
     this.#stallCount = stallCount
     if (matches.members.some(({ result }) => result !== null)) this.#anyRespondedAwakeMs = this.#timing.awakeMs()
     const hasQuorum = this.#anyRespondedRecently() ? readOk : null
+    this.#outages = this.#outages.filter(({ atMs }) => startedMs - atMs < outageWindowMs)
     const newlyDown: AssessedMembers['newlyDown'][number][] = []
     const members = matches.members.map((matched) => {
       const wasDown = this.#silences.get(matched.listed.id)?.isDown ?? false
-      const member = this.#assessMember(matched, startedMs, hasQuorum)
+      const recentOutages = this.#outages.filter(({ id }) => id === matched.listed.id).length
+      const member = { ...this.#assessMember(matched, startedMs, hasQuorum), recentOutages }
       const silence = this.#silences.get(member.id)
-      if (!wasDown && silence?.isDown) newlyDown.push({ member, sinceMs: silence.sinceMs })
+      if (!wasDown && silence?.isDown) {
+        newlyDown.push({ member, sinceMs: silence.sinceMs })
+        this.#outages.push({ id: member.id, atMs: startedMs })
+      }
       return member
     })
     const present = new Set(members.map(({ id }) => id))

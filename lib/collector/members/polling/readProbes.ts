@@ -94,6 +94,11 @@ export class ReadProbes {
     return read.header ?? null
   }
 
+  /** True if a member's latest read succeeded slowly. That proves a quorum, even if reads with a shorter deadline fail. */
+  get hasSlowSuccess(): boolean {
+    return [...this.#probes.values()].some(({ recent }) => recent.at(-1)?.result === 'slow')
+  }
+
   /** The member's latest reads, newest last. */
   recent(memberId: string): readonly ProbedRead[] {
     return this.#probes.get(memberId)?.recent ?? []

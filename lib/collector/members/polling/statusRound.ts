@@ -224,7 +224,7 @@ function resultOf(route: MemberRoute, timeoutMs: number, timing: Timing): RouteR
     return { ...common, status: outcome.status, latencyMs: outcome.latencyMs, error: null, silence: null }
   }
   const waitedMs = request === null ? 0 : timing.awakeMs() - request.awakeMs
-  const timeoutMessage = `${endpoint} did not respond within ${Math.max(waitedMs, minPollWaitMs) / 1000} s`
+  const timeoutMessage = `${endpoint} did not respond within ${Math.round(Math.max(waitedMs, minPollWaitMs) / 100) / 10} s`
   const spansStall = request !== null && timing.stallCount() !== request.stallCount
   return {
     ...common,
@@ -245,7 +245,7 @@ export async function probeQuorum(route: MemberRoute, deadlineMs: number, timing
   const read = readWithRetry(route, deadlineMs, timing, done.signal).finally(() => done.abort(null))
   const late = timing.sleep(deadlineMs, done.signal).then(async () => {
     if (!done.signal.aborted)
-      throw new AppError('UNREACHABLE', `A linearizable read timed out after ${deadlineMs / 1000} s`)
+      throw new AppError('UNREACHABLE', `A linearizable read timed out after ${Math.round(deadlineMs / 100) / 10} s`)
   })
   try {
     await Promise.race([read, late.then(() => read)])

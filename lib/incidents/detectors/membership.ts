@@ -1,0 +1,74 @@
+import { overlaps, widened } from '../../core/time/timeSpan'
+import { type Detector, logClue, metricClue, type Suspicion, stateClue } from '../finding'
+import { membershipOf } from '../timeline/clusterChanges'
+import { episodesOf, sustainedMs } from '../timeline/episodes'
+import { linesIn } from '../timeline/logLines'
+import type { Timeline } from '../timeline/timeline'
+import { quorumLossesOf } from './quorumLost'
+
+/** An operator normally starts a new member within this time. */
+const startWithinMs = 2 * 60_000
+
+export const membershipChange: Detector = {
+  kind: 'membership-change',
+  detect: (timeline) => [...unstartedVoters(timeline), ...removals(timeline)],
+}
+
+function unstartedVoters(timeline: Timeline): Suspicion[] {
+  return timeline.namesOf('unstarted', 'member').flatMap((id) =>
+    episodesOf(timeline, id, (step) => timeline.at('unstarted', id, step) > 0).map((episode) => {
+      const isLost = quorumLossesOf(timeline).some((loss) => overlaps(loss, episode))
+      return {
+        ...episode,
+        opens: episode.activeMs >= startWithinMs ? 'warning' : episode.activeMs >= sustainedMs ? 'info' : null,
+        isConfirmed: true,
+        title: isLost ? 'Quorum lost: an added member has not started' : 'An added member has not started',
+        summary: `Member ${id} was added as a voter but has not joined. It counts towards the quorum like a failed member.`,
+        nextStep: `Start it with the peer URL under which it was added, and start any member that is down. While the cluster has a quorum, \`etcdctl member remove ${id}\` undoes the change.`,
+        clues: [
+          metricClue(0.5, 'unstarted', `The member list has the voter ${id}, which has no name yet.`),
+          isLost && stateClue(0.49, 'The cluster had no quorum.'),
+        ],
+      }
+    }),
+  )
+}
+
+/** A removal is routine, so it opens no incident. It explains the exit of the member and the election that follows. */
+function removals(timeline: Timeline): Suspicion[] {
+  return membershipOf(timeline)
+    .filter(({ verb }) => verb === 'was removed')
+    .map(({ member, atMs }) => {
+      const where = { ...widened({ fromMs: atMs, toMs: atMs }, sustainedMs, 0), members: [member] }
+      const [line] = linesIn(timeline, { ...where, toMs: atMs + sustainedMs }, 'member-removed')
+      return {
+        ...where,
+        opens: null,
+        isConfirmed: line !== undefined,
+        title: `${member} was removed from the cluster`,
+        summary: `${member} was removed from the member list. A removed member exits without transferring leadership.`,
+        nextStep: `Take ${member} out of the clients' endpoints. To bring it back, add it again with an empty data directory.`,
+        clues: [metricClue(0.65, 'voting', `${member} left the member list.`), logClue(0.25, line)],
+      }
+    })
+}
+
+export const clusterMismatch: Detector = {
+  kind: 'cluster-mismatch',
+  isChronic: true,
+  isClusterWide: true,
+  detect: (timeline) =>
+    timeline.namesOf('foreignEndpoint', 'peer').flatMap((endpoint) =>
+      episodesOf(timeline, '', (step) => timeline.at('foreignEndpoint', '', step, endpoint) > 0).map((episode) => ({
+        ...episode,
+        members: [],
+        opens: episode.activeMs >= sustainedMs ? 'critical' : null,
+        isConfirmed: true,
+        title: 'An endpoint belongs to another cluster',
+        summary: `${endpoint} responds with another cluster ID. Its clients read and write different data.`,
+        nextStep:
+          'Keep clients away from this endpoint. If a member was restored alone or started as a new cluster, remove it and add it again with an empty data directory.',
+        clues: [metricClue(0.97, 'foreignEndpoint', `${endpoint} reported another cluster ID.`)],
+      })),
+    ),
+}

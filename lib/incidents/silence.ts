@@ -1,0 +1,45 @@
+import type { TimeSpan } from '../core/time/timeSpan'
+import { plural } from '../format/units'
+import { type Clue, durationsText, stateClue } from './finding'
+import { campaignsDuring, lacksQuorum } from './timeline/outages'
+import type { Timeline } from './timeline/timeline'
+
+/** Describes a member's silences as a network outage, if its log proves that it kept running. Otherwise returns null. */
+export function networkOutage(timeline: Timeline, member: string, silences: readonly TimeSpan[]) {
+  const campaigns = silences.map((one) =>
+    lacksQuorum(timeline, one.toMs - 1) ? [] : campaignsDuring(timeline, member, one),
+  )
+  const attempts = new Set(campaigns.flat().filter(({ kind }) => kind === 'election-started')).size
+  if (attempts === 0) return null
+  const text = `${member} logged ${plural(attempts, 'election attempt')} meanwhile, so it was running and could not reach its peers.`
+  const silent = `${member} did not respond ${durationsText(silences)}.`
+  return {
+    kind: 'member-isolated' as const,
+    isConfirmed: true,
+    title: `${member} ${silences.length > 1 ? 'keeps losing' : 'lost'} its network`,
+    summary: `${silent} ${text}`,
+    nextStep: `Check the network interface, the switch port, the routes and the firewall of the host of ${member}.`,
+    clues: [stateClue(0.6, silent), { weight: 0.3, source: 'log', text } satisfies Clue],
+  }
+}
+
+/** Describes a member that did not respond and returned without a restart. Metrics cannot show why. */
+export const networkOrPause = (member: string, silences: readonly TimeSpan[]) => ({
+  kind: 'member-down' as const,
+  suspectedTitle: `${member} was unreachable: possibly its network or a paused process`,
+  summary: `${member} did not respond ${durationsText(silences)}, and continued without a restart. Its network may have been down.`,
+  rivals: [
+    'a paused process',
+    `The log of ${member} would tell: a member without a network keeps logging election attempts, and a paused one logs nothing.`,
+  ] as const,
+  nextStep: `Check the host of ${member} for network outages, CPU throttling, swapping and virtual machine pauses.`,
+})
+
+/** Describes a silence after which the member logged nothing more. */
+export const unloggedPause = (member: string) => ({
+  suspectedTitle: `${member} was unreachable, possibly because its process was paused`,
+  rivals: [
+    'a network outage during which its log was not collected',
+    `Look for election attempts in the log on the host of ${member}. A paused member logs none.`,
+  ] as const,
+})
