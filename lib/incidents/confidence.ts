@@ -56,6 +56,9 @@ function coincidence(cause: DetectorFinding, { causes, symptoms }: IncidentGroup
   const explainedMs = (span: TimeSpan) => Math.max(0, lengthOf(intersect(span, widened(cause, lagMs))))
   if (2 * sumOf(spans.map(explainedMs)) < sumOf(spans.map(lengthOf)))
     return 'Clients were also affected for a long time without it.'
+  const [first = cause] = causes
+  if (2 * lengthOf(widened(cause, 0, lagMs)) < lengthOf(first))
+    return 'It lasted for only a small part of the incident.'
   const rival = causes.find(
     (one) => one.kind !== cause.kind && slowing.includes(one.kind) && one.score >= Math.max(0.5, cause.score - 0.2),
   )

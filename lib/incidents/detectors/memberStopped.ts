@@ -11,6 +11,15 @@ export const memberStopped: Detector = {
   detect: (timeline) =>
     outagesOf(timeline)
       .filter(({ isClean }) => isClean)
+      // If the member is ready again but still does not respond, the rest of the outage has another cause.
+      .map((outage) => ({
+        ...outage,
+        toMs: Math.max(
+          outage.fromMs,
+          linesIn(timeline, { ...outage, fromMs: outage.stopLine?.atMs ?? outage.fromMs }, 'ready')[0]?.atMs ??
+            outage.toMs,
+        ),
+      }))
       .map((outage) => {
         const { member, stopLine, transition } = outage
         const duration = formatDuration(lengthOf(outage))

@@ -123,6 +123,21 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
 })
 
 describeNewestEtcd('maintenance on etcd %s', (version) => {
+  it('blames live keys, and advises deleting them first, if they fill the quota', async () => {
+    const { etcd, when, status } = await startMonitoredCluster({ version, args: ['--quota-backend-bytes=1000000'] })
+    let count = 0
+    await until('a rejected write', () =>
+      etcd.etcdctl('put', `/blobs/${count++}`, 'x'.repeat(100_000)).then(
+        () => false,
+        () => true,
+      ),
+    )
+    await when('the alarm', (now) => now.alarms.length > 0 && now.storedRevision === now.revision)
+    await expect
+      .poll(async () => (await status()).out)
+      .toMatch(/live keys fill most of the database.*Delete unneeded keys.*compaction --physical/s)
+  })
+
   it('clears NOSPACE and detects the snapshot', async () => {
     const { etcd, when, status, advice, shell } = await startMonitoredCluster({
       version,

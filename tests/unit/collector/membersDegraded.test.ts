@@ -101,6 +101,31 @@ it('marks a member as degraded from its third restart', async () => {
   expect(members()[1]?.degraded).toBeNull()
 })
 
+it('marks a member as degraded between its outages while it flaps', async () => {
+  const { world, members } = await watching()
+  const status = world.statuses.get(urlOf('c'))
+  world.metrics.delete(urlOf('c'))
+  for (let outage = 0; outage < 3; outage++) {
+    world.statuses.delete(urlOf('c'))
+    await world.clock.advance(5_000)
+    world.statuses.set(urlOf('c'), status)
+    await world.clock.advance(7_000)
+  }
+  expect(members()[2]?.degraded).toBe('Stopped responding 3 times in 2 minutes')
+  await world.clock.advance(120_000)
+  expect(members()[2]?.degraded).toBeNull()
+})
+
+it('confirms the quorum while reads are slow, but not once they fail', async () => {
+  const { world, watch } = await watching()
+  for (const id of 'abc') world.readLatenciesMs.set(urlOf(id), 1_600)
+  await world.clock.advance(15_000)
+  expect(watch.view()).toMatchObject({ healthy: true, error: null })
+  for (const id of 'abc') world.readLatenciesMs.set(urlOf(id), 60_000)
+  await world.clock.advance(8_000)
+  expect(watch.view()).toMatchObject({ healthy: false, error: expect.stringMatching(/^Linearizable reads fail/) })
+})
+
 it('reports no latency for a member that is blocked by defragmentation', async () => {
   const { world, members } = await watching()
   world.metrics.set(urlOf('b'), metricsOf('b', { etcd_server_has_leader: 1, etcd_disk_defrag_inflight: 1 }))

@@ -282,3 +282,24 @@ it.each<[LeaderTransition, string]>([
       .kind,
   ).toBe(kind)
 })
+
+describe('confidence', () => {
+  const silent = { transition: 'unresponsive', m1: { down: [span(-2, 5)] } } as const
+  const confirmed = (kind: CauseKind) => [{ ...finding(kind, 'm1'), isConfirmed: true }]
+
+  it.each<[string, Incident, string]>([
+    ['a handover', { transition: 'transfer' }, 'planned-move confirmed'],
+    ['a silent leader', silent, 'freeze possible'],
+    ['a silent leader that was paused', { ...silent, findings: confirmed('cpu-starvation') }, 'freeze confirmed'],
+    ['a silent leader that kept running', { ...silent, findings: confirmed('member-isolated') }, 'partition confirmed'],
+    [
+      'a write flood at the same time',
+      { transition: 'timeout', findings: confirmed('write-flood') },
+      'write-burst possible',
+    ],
+  ])('for %s', (_, incident, expected) => {
+    const [{ kind, confidence, check }] = rankElection(electionOf(incident))
+    expect(`${kind} ${confidence}`).toBe(expected)
+    expect(check === null).toBe(confidence === 'confirmed')
+  })
+})

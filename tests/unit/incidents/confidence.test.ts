@@ -1,0 +1,170 @@
+import { afterAll, describe, expect, it } from 'vitest'
+import { analyze } from '@/lib/incidents/analyze'
+import { diagnose } from '@/lib/incidents/diagnose'
+import { groupIncidents } from '@/lib/incidents/groupIncidents'
+import { SampleGrid } from '@/lib/incidents/timeline/sampleGrid'
+import { readTimeline } from '@/lib/incidents/timeline/timeline'
+import { createLogParser } from '@/lib/logs/parse/logParser'
+import { type ClusterRef, openAuditStore } from '@/lib/store'
+import { faultRecordings, replayFault } from '../../support/history/recordedFaults'
+import { at, type Model, openIncidentDatabase } from './modelCluster'
+
+const db = await openIncidentDatabase()
+const logStore = await openAuditStore(db.options)
+afterAll(async () => {
+  await logStore.close()
+  await db.close()
+})
+
+async function analyzed(cluster: ClusterRef, span = { fromMs: at(0), toMs: at(150) }, reader = db.reader) {
+  const analysis = analyze(await readTimeline(reader, cluster, new SampleGrid(span), span.toMs))
+  const groups = groupIncidents(analysis)
+  const incidents = await Promise.all(groups.map((group) => diagnose(reader, cluster, group, analysis)))
+  return { ...analysis, groups, incidents }
+}
+
+async function replay(name: string) {
+  const [recording] = faultRecordings(`${name}-1`)
+  const { truth, logs } = recording
+  const cluster = await replayFault(db.writer, { ...recording, changes: [] })
+  const [withoutLogs] = (await analyzed(cluster, truth)).incidents
+  for (const [member, text] of Object.entries(logs)) {
+    await logStore.appendLog(
+      cluster,
+      createLogParser({ member, timeZone: 'UTC' }).parse(text.split('\n'), truth.toMs).entries,
+    )
+  }
+  const [withLogs] = (await analyzed(cluster, truth)).incidents
+  return { cluster, truth, withoutLogs, withLogs }
+}
+
+describe('on recordings of real etcd', () => {
+  it('only the log tells a flapping network from a pause, and the incident stays open between the outages', async () => {
+    const { cluster, truth, withoutLogs, withLogs } = await replay('flapping-network')
+    expect(withoutLogs.title).toBe('m4 was unreachable: possibly its network or a paused process')
+    expect(withoutLogs.causes[0]).toMatchObject({ confidence: 'possible', check: expect.stringContaining('log of m4') })
+    expect(withLogs.causes[0]).toMatchObject({ kind: 'member-isolated', confidence: 'confirmed', check: null })
+    expect(withLogs.impact.summary).toContain('m4 did not respond 4 times')
+    for (let toMs = truth.faultFromMs + 10_000; toMs < truth.faultToMs; toMs += 4_000) {
+      const { groups } = await analyzed(cluster, { ...truth, toMs })
+      expect(groups.map(({ quietAtMs }) => quietAtMs > toMs)).toEqual([true])
+    }
+  })
+
+  it('a restart loop is traced to the reads in its last seconds', async () => {
+    const { withLogs } = await replay('lists-exhaust-memory')
+    expect(withLogs.title).toContain('possibly because large reads exhaust its memory')
+    expect(withLogs.causes[0]).toMatchObject({ prefix: '/app/pods/', client: '127.0.0.1', confidence: 'possible' })
+  })
+
+  it('stopped traffic is a warning, and is critical if the log shows rejected certificates', async () => {
+    const { withoutLogs, withLogs } = await replay('expired-client-certificate')
+    expect(withoutLogs).toMatchObject({
+      severity: 'warning',
+      causes: [{ kind: 'traffic-drop', confidence: 'possible' }],
+    })
+    expect(withLogs).toMatchObject({ severity: 'critical', impact: { level: 'unavailable' } })
+  })
+
+  it('several crashes are one cause', async () => {
+    expect((await replay('killed-leaders')).withLogs.causes).toMatchObject([
+      { title: '3 crashes: m0 twice and m1 once' },
+    ])
+  })
+
+  it('reads that wait for the slow disk of the last follower are not blamed on the network', async () => {
+    expect((await replay('slow-disk-in-bare-quorum')).withLogs.causes.map(({ kind }) => kind)).toEqual([
+      'slow-disk',
+      'member-stopped',
+    ])
+  })
+
+  it('errors are listed by method and code', async () => {
+    expect((await replay('oversized-requests')).withoutLogs.impact.summary).toContain('Put with InvalidArgument')
+  })
+
+  it.each([
+    ['distant-leader', /m0 transferred leadership to m4/],
+    ['unstarted-member', /was added as a voter/],
+    ['lowered-quota', /Quota on m1 changed from 2 GiB to 16 KiB.*election-timeout on m1 changed from 1s to 2s/],
+  ])('%s is preceded by its change', async (name, text) => {
+    expect((await replay(name)).withLogs.precededBy.map(({ summary }) => summary).join(' ')).toMatch(text)
+  })
+})
+
+/** Sets these values on all members in a period. */
+const during =
+  (from: number, to: number, values: Record<string, number>): Model =>
+  (signal, _, seconds) =>
+    seconds > from && seconds <= to ? values[signal] : undefined
+const slowReads = during(40, 150, { readLatency: 0.5 })
+
+it.each<[string, Model, string]>([
+  ['lasts as long as the harm', during(40, 150, { fsync: 0.2 }), 'confirmed'],
+  ['is much shorter than the harm', during(40, 60, { fsync: 0.2 }), 'possible'],
+  ['has a rival', during(40, 150, { fsync: 0.2, logins: 15, cpu: 1 }), 'possible'],
+  [
+    'cannot delay reads',
+    (signal, member, s) => (signal === 'clockOffset' && member === 'm1' && s > 40 ? 4 : undefined),
+    'possible',
+  ],
+])('the confidence of a measured condition that %s', async (_, model, confidence) => {
+  const [{ title, causes }] = (await analyzed(await db.addModel((...query) => model(...query) ?? slowReads(...query))))
+    .incidents
+  expect(causes[0].confidence).toBe(confidence)
+  expect(title.startsWith('Suspected: ')).toBe(confidence === 'possible')
+})
+
+it('the end of a batch job is no incident', async () => {
+  expect((await analyzed(await db.addModel(during(20, 100, { puts: 100 })))).incidents).toEqual([])
+})
+
+it('an unknown cause names a preceding upgrade, and does not repeat the observations', async () => {
+  const cluster = await db.addModel(slowReads)
+  const scrape = (seconds: number, server_version: string) => ({
+    atMs: at(seconds),
+    samples: [
+      { metric: 'etcd_server_version', labels: { member: 'm1', server_version }, kind: 'gauge', value: 1, spanMs: 0 },
+    ],
+  })
+  await db.writer.importSamples(cluster, [scrape(20, '3.5.30'), scrape(30, '3.6.6')])
+  const [{ causes }] = (await analyzed(cluster)).incidents
+  expect(causes[0]).toMatchObject({
+    kind: 'unknown',
+    evidence: [],
+    summary: expect.stringContaining('m1 changed from etcd 3.5.30 to 3.6.6'),
+  })
+})
+
+it.each([
+  [2, null],
+  [500, '/app/jobs/'],
+])('in a flood of 500 writes per second, %i recorded per second name the prefix %s', async (perSecond, prefix) => {
+  const rows = Array.from({ length: Math.min(500, 55 * perSecond) }, (_, i) => ({
+    key: Buffer.from('/app/jobs/1'),
+    atMs: at(115 - i / perSecond),
+  }))
+  const { incidents } = await analyzed(await db.addModel(during(60, 120, { puts: 500 })), undefined, {
+    ...db.reader,
+    changes: async () => rows,
+  })
+  expect(incidents[0].causes[0]).toMatchObject({ kind: 'write-flood', prefix })
+})
+
+it('a restart is marked once, at its end, even if the member responded in between', async () => {
+  const cluster = await db.addModel((signal, member, seconds) =>
+    signal === 'processStart' && member === 'm2' && seconds > 60 ? at(63) / 1000 : undefined,
+  )
+  const edges = [0, 60, 61, 62, 64, 150]
+  const states = edges
+    .slice(1)
+    .map((to, i) => ({
+      memberId: 'm2',
+      name: 'm2',
+      state: i % 2 ? 'down' : 'follower',
+      fromMs: at(edges[i]),
+      toMs: at(to),
+    }))
+  const { operations } = await analyzed(cluster, undefined, { ...db.reader, memberStates: async () => states })
+  expect(operations).toMatchObject([{ fromMs: at(64), summary: 'm2 restarted. It was down for 4 s.' }])
+})
