@@ -82,6 +82,7 @@ const may = {
   api: ['contract', 'access', 'query', 'alerts'],
   simulation: ['core', 'etcd'],
   demo: [
+    'incidents',
     'core',
     'config',
     'contract',

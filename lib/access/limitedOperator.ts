@@ -1,6 +1,6 @@
 import { type Grant, needsAllClustersMessage } from '../contract'
 import { AppError } from '../core/errors'
-import type { OperatorWriter, SilenceRow, StoreReader } from '../store'
+import type { ClusterRef, OperatorWriter, SilenceRow, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
 
 /**
@@ -10,6 +10,7 @@ import { canAccessCluster, isLimited } from './caller'
 export function limitedOperator(operator: OperatorWriter, reader: StoreReader, grant: Grant): OperatorWriter {
   if (!isLimited(grant)) return operator
   const deny = () => Promise.reject(permissionDenied(needsAllClustersMessage))
+  const ownsCluster = ({ name }: ClusterRef) => grant.namespaces === null && canAccessCluster(grant, name)
 
   async function checkRule(id: string, document: unknown): Promise<void> {
     const before = (await reader.alertRules()).find((row) => row.id === id)
@@ -65,11 +66,9 @@ export function limitedOperator(operator: OperatorWriter, reader: StoreReader, g
         (grant.namespaces?.includes(alert.labels.namespace ?? '') ?? true)
       return isAllowed && operator.acknowledgeAlert(alertId, acknowledged)
     },
-    async setRetentionPolicy(cluster, policy, nowMs) {
-      if (grant.namespaces !== null || !canAccessCluster(grant, cluster.name))
-        throw permissionDenied(needsAllClustersMessage)
-      await operator.setRetentionPolicy(cluster, policy, nowMs)
-    },
+    setRetentionPolicy: (cluster, ...rest) =>
+      ownsCluster(cluster) ? operator.setRetentionPolicy(cluster, ...rest) : deny(),
+    addIncidentNote: (cluster, ...rest) => (ownsCluster(cluster) ? operator.addIncidentNote(cluster, ...rest) : deny()),
     saveChannel: deny,
     resealChannel: deny,
     deleteChannel: deny,

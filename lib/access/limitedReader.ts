@@ -216,10 +216,11 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
         return document === null ? [] : [{ ...row, document }]
       }),
     alertEngine: reader.alertEngine,
-    async incidentFreeAt() {
-      const allowed = await allowedClusterIds()
-      return new Map([...(await reader.incidentFreeAt())].filter(([id]) => allowed.has(id)))
-    },
+    incidents: requireAllNamespaces(reader.incidents),
+    incident: requireAllNamespaces(reader.incident),
+    incidentNotes: requireAllNamespaces(reader.incidentNotes),
+    analysisResults: requireAllNamespaces(reader.analysisResults),
+    analysisProgress: requireAllNamespaces(reader.analysisProgress),
     operatorLog: () => Promise.reject(new AppError('PERMISSION_DENIED', needsAllClustersMessage)),
     verifyOperatorLog: () => Promise.reject(new AppError('PERMISSION_DENIED', needsAllClustersMessage)),
 

@@ -29,6 +29,7 @@ export const handlers = {
   memberStates: async () => (await import('../query/members/memberStates')).memberStates,
   leaderChanges: async () => (await import('../query/members/leaderChanges')).leaderChanges,
   incidents: async () => (await import('../query/incidents/incidents')).incidents,
+  addIncidentNote: async () => (await import('../query/incidents/incidents')).addIncidentNote,
   incident: async () => (await import('../query/incidents/incidents')).incident,
   operations: async () => (await import('../query/incidents/operations')).operations,
   leases: async () => (await import('../query/members/liveEtcd')).leases,

@@ -1,4 +1,4 @@
-import type { Incident, IncidentDetail } from '../contract'
+import type { Incident, IncidentCause, IncidentDetail, IncidentNote } from '../contract'
 import { formatSpan } from './units'
 
 export const impactLabels: Readonly<Record<Incident['impact']['level'], string>> = {
@@ -8,6 +8,23 @@ export const impactLabels: Readonly<Record<Incident['impact']['level'], string>>
   unknown: 'Impact unknown',
 }
 
+export const analyzingText = 'Part of this period is still being analyzed, so incidents may be missing.'
+
+export const basisLabels: Readonly<Record<IncidentDetail['assessments'][number]['basis'], string>> = {
+  live: 'While it was open',
+  'recorded-data': 'From recorded data',
+  'later-evidence': 'With later evidence',
+}
+
+export function causeLabel({ kind, confidence }: IncidentCause): string {
+  return kind === 'unknown' ? 'Unknown cause' : confidence === 'confirmed' ? 'Confirmed cause' : 'Possible cause'
+}
+
+/** Returns a heading such as "ada corrected the cause: A failing switch". */
+export function noteHeading({ by, verdict, cause }: IncidentNote): string {
+  return `${by ?? 'An editor'} ${verdict === null ? 'added a note' : `${verdict} the cause: ${cause}`}`
+}
+
 /** Returns how long an incident lasted, such as "45 s" or "open for 3 min". */
 export function incidentDuration({ from, to }: Pick<Incident, 'from' | 'to'>, nowMs: number): string {
   const length = formatSpan(Math.max(0, (to === null ? nowMs : Date.parse(to)) - Date.parse(from)))
@@ -15,7 +32,11 @@ export function incidentDuration({ from, to }: Pick<Incident, 'from' | 'to'>, no
 }
 
 /** Returns the period to chart. It starts before the incident, to show normal values, and never ends in the future. */
-export function incidentChartSpan({ from, to }: Pick<Incident, 'from' | 'to'>, nowMs: number) {
+export function incidentChartSpan(
+  { from, to, charts }: Pick<Incident, 'from' | 'to'> & Partial<Pick<IncidentDetail, 'charts'>>,
+  nowMs: number,
+) {
+  if (charts) return { fromMs: Date.parse(charts.from), toMs: Date.parse(charts.to) }
   const [fromMs, toMs] = [Date.parse(from), to === null ? nowMs : Date.parse(to)]
   const marginMs = Math.max(60_000, (toMs - fromMs) / 2)
   return { fromMs: fromMs - marginMs, toMs: Math.min(nowMs, toMs + marginMs) }

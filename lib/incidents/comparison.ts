@@ -1,11 +1,12 @@
-import type { IncidentDetail } from '../contract'
+import type { SeriesResponse } from '../contract'
 import { timeOf } from '../core/time/instant'
-import { hullOf, type TimeSpan } from '../core/time/timeSpan'
-import type { ClusterRef } from '../store/store'
-import type { AnalysisScope } from './analysisCache'
+import { hullOf, intersect, type TimeSpan } from '../core/time/timeSpan'
+import { incidentChartSpan } from '../format/incident'
+import type { ClusterRef, IncidentMetrics } from '../store'
+import type { AnalysisScope } from './analyzer'
 import { SampleGrid, stepMs } from './timeline/sampleGrid'
 import { type Signal, signals } from './timeline/signals'
-import { baselineMs, meanOf, readTimeline } from './timeline/timeline'
+import { baselineMs, highest, meanOf, readTimeline, type Timeline } from './timeline/timeline'
 
 /**
  * Compares each member before and during an incident. The baseline is whatever was recorded before it, however short.
@@ -28,6 +29,8 @@ const rows: readonly (readonly [Signal, 'avg' | 'rate'])[] = [
 ]
 /** Only the beginning of a long incident is compared. */
 const maxComparedMs = 3_600_000
+/** The charts of a longer incident are kept at full resolution only for this time. */
+export const maxChartedMs = 3 * 3_600_000
 /** etcd reports round trips only this often. */
 const roundTripLagMs = 30_000
 
@@ -37,11 +40,13 @@ export async function comparisonOf(
   { reader, nowMs }: AnalysisScope,
   cluster: ClusterRef,
   { fromMs, toMs }: TimeSpan,
-): Promise<Pick<IncidentDetail, 'baseline' | 'comparison'>> {
+): Promise<IncidentMetrics> {
   const during = { fromMs, toMs: Math.min(Math.max(toMs, fromMs + stepMs), fromMs + maxComparedMs) }
   const reported = { fromMs, toMs: Math.max(during.toMs, fromMs + roundTripLagMs) }
+  const whole = incidentChartSpan({ from: timeOf(fromMs), to: timeOf(toMs) }, nowMs)
+  const charted = intersect(whole, { fromMs: fromMs - baselineMs, toMs: fromMs + maxChartedMs })
   const grid = new SampleGrid(
-    { fromMs: fromMs - baselineMs, toMs: reported.toMs + 60_000 },
+    { fromMs: fromMs - baselineMs, toMs: Math.max(reported.toMs, charted.toMs) + 60_000 },
     rows.map(([signal]) => signal),
   )
   const timeline = await readTimeline(reader, cluster, grid, nowMs)
@@ -57,6 +62,11 @@ export async function comparisonOf(
   const observedMs = Math.max(fromMs - baselineMs, hullOf(timeline.histories.flatMap(({ states }) => states)).fromMs)
   return {
     baseline: observedMs < fromMs - stepMs ? { from: timeOf(observedMs), to: timeOf(fromMs - stepMs) } : null,
+    charts: {
+      from: timeOf(charted.fromMs),
+      to: timeOf(charted.toMs),
+      items: rows.map(([signal]) => chartOf(timeline, signal, charted)),
+    },
     comparison: rows.map(([signal, agg]) => {
       const { metric, label, unit } = signals[signal]
       const members = timeline.members.map((member) => {
@@ -68,4 +78,22 @@ export async function comparisonOf(
         : { label, unit, metric, agg, by: 'member', members }
     }),
   }
+}
+
+function chartOf(timeline: Timeline, signal: Signal, { fromMs, toMs }: TimeSpan): SeriesResponse {
+  const steps = Array.from({ length: timeline.length }, (_, step) => step).filter(
+    (step) => timeline.timeOf(step + 1) > fromMs && timeline.timeOf(step) < toMs,
+  )
+  const valueAt = (member: string, step: number) =>
+    signal === 'roundTrip'
+      ? highest(timeline.othersThan(member).map((peer) => timeline.at(signal, peer, step, member)))
+      : timeline.at(signal, member, step)
+  const series = timeline.histories.map(({ name, memberId }) => ({
+    labels: { member: name, member_id: memberId },
+    points: steps.map((step): [number, number | null] => [
+      timeline.timeOf(step),
+      orNull(Number(valueAt(name, step).toPrecision(5))),
+    ]),
+  }))
+  return { metric: signals[signal].metric, unit: signals[signal].unit, stepMs, series }
 }

@@ -1,54 +1,37 @@
 import type { Incident } from '../contract'
 import { timeOf } from '../core/time/instant'
-import { hullOf, overlaps, type TimeSpan, widened } from '../core/time/timeSpan'
-import type { ClusterRef } from '../store/store'
-import { type AnalysisScope, analysisOf, cacheOf, chunkMs, maxRangeMs } from './analysisCache'
-import { diagnose } from './diagnose'
-import { groupIncidents, type IncidentGroup, recurrenceMs } from './groupIncidents'
-import { withIds } from './incidentIds'
+import type { TimeSpan } from '../core/time/timeSpan'
+import { severitiesDescending } from '../format/severity'
+import type { ClusterRef, IncidentRecord } from '../store'
+import { chunkMs } from '../store/interfaces/incidents'
+import { type AnalysisScope, presentStartOf } from './analyzer'
 
-/** The entry point of the incident engine, for the API, the overview and the alert rule. */
+/** Reads stored incidents for the API, the overview and the alert rule. */
 
-/** An incident stays open for this long if observation stops, because nothing shows that it has ended. */
-const unobservedMs = 10 * 60_000
+export function incidentOf({ id, fromMs, toMs, isOpen, diagnosis }: IncidentRecord): Incident {
+  return { id, from: timeOf(fromMs), to: isOpen ? null : timeOf(toMs), ...diagnosis }
+}
 
 /** Returns up to `limit` incidents that overlap a range or are open at its start, newest first. */
 export async function findIncidents(
-  scope: AnalysisScope,
+  { reader }: AnalysisScope,
   cluster: ClusterRef,
   range: TimeSpan,
   limit: number,
 ): Promise<Incident[]> {
-  const { nowMs } = scope
-  let read = widened(range, recurrenceMs)
-  // The range grows until it contains both ends of every incident.
-  for (let marginMs = chunkMs; ; marginMs *= 2) {
-    const analysis = await analysisOf(scope, cluster, read)
-    const observedMs = hullOf(analysis.observed).toMs
-    const isOpen = ({ quietAtMs }: IncidentGroup) => quietAtMs > observedMs && nowMs - observedMs < unobservedMs
-    const all = groupIncidents(analysis)
-    const isWanted = (one: IncidentGroup) => overlaps(isOpen(one) ? { ...one, toMs: nowMs } : one, range)
-    const needed = widened(hullOf(all.filter(isWanted)), recurrenceMs)
-    const [isCutBefore, isCutAfter] = [needed.fromMs < read.fromMs, needed.toMs > read.toMs && read.toMs < nowMs]
-    if ((isCutBefore || isCutAfter) && marginMs < maxRangeMs / 2) {
-      read = widened(read, isCutBefore ? marginMs : 0, isCutAfter ? marginMs : 0)
-      continue
-    }
-    const found = withIds(all.filter(isWanted), cacheOf(scope.reader, cluster).issuedIds).reverse().slice(0, limit)
-    const items: Incident[] = []
-    for (const incident of found) {
-      const to = read.toMs >= nowMs && isOpen(incident) ? null : timeOf(incident.toMs)
-      const diagnosis = await diagnose(scope.reader, cluster, incident, analysis)
-      items.push({ id: incident.id, from: timeOf(incident.fromMs), to, ...diagnosis })
-    }
-    return items
-  }
+  return (await reader.incidents(cluster, range, limit)).map(incidentOf)
 }
 
 /** Returns the incidents that are open now, most severe first. */
 export async function openIncidents(scope: AnalysisScope, cluster: ClusterRef): Promise<Incident[]> {
   const recent = await findIncidents(scope, cluster, { fromMs: scope.nowMs, toMs: scope.nowMs }, 20)
-  return (['critical', 'warning', 'info'] as const).flatMap((level) =>
-    recent.filter(({ to, severity }) => to === null && severity === level),
-  )
+  return severitiesDescending.flatMap((level) => recent.filter(({ to, severity }) => to === null && severity === level))
+}
+
+/** Whether the range has data that the engine has not analyzed yet. */
+export async function isAnalyzing({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, range: TimeSpan) {
+  const { throughMs, queued } = await reader.analysisProgress(cluster, range)
+  if (queued.length > 0) return true
+  const isBehind = throughMs < Math.min(range.toMs, presentStartOf(nowMs) - chunkMs)
+  return isBehind && (await reader.memberStates(cluster, Math.max(range.fromMs, throughMs), range.toMs)).length > 0
 }

@@ -8,6 +8,7 @@ import { logFormat } from '../config/server/logFormat'
 import type { Settings } from '../config/settings'
 import { logLine as log, openLog } from '../core/log'
 import { steadyClock } from '../core/time/steadyClock'
+import { runRecorders } from '../incidents/record/runRecorders'
 import { maskedReader } from '../query/redaction/maskedReader'
 import { openAlertStores } from '../store'
 import { runChild } from './childEntry'
@@ -44,6 +45,8 @@ runChild(async (child) => {
     settings: () => configured,
     openView: (cluster) => openClusterView(liveReader, cluster),
     runAsCoordinator: notifier.run,
+    runWithLeases: (share) =>
+      runRecorders({ ...share, reader, store: stores.incidents, clock: steadyClock, signal: child.signal, log }),
     log,
   })
   const reloads = received.follow((next) => {

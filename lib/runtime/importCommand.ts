@@ -14,6 +14,7 @@ import { AppError } from '../core/errors'
 import { logLine as log } from '../core/log'
 import { reduceV8BackgroundWork } from '../core/system/v8Flags'
 import { parseInstant } from '../core/time/instant'
+import { analyzeStored } from '../incidents/record/analyzeStored'
 import { clusterOf } from '../query/common/scope'
 import { logTargetOf } from '../query/logs/logTarget'
 import { type AuditStore, openAuditStore, openReader, openWriter, type StoreReader, type StoreWriter } from '../store'
@@ -166,8 +167,12 @@ async function runImport(cluster: string, work: (context: ImportContext) => Prom
   const writer = await openWriter({ databaseUrl, clock: systemClock })
   const reader = await openReader({ databaseUrl })
   const store = withAddressMasking(settings.clusters, await openAuditStore({ databaseUrl, clock: systemClock }))
+  const analyze = () => analyzeStored({ databaseUrl, clock: systemClock, reader, signal: abort.signal }, cluster)
   try {
+    // Existing data is analyzed first, so that the import counts as later evidence.
+    await analyze()
     await work({ settings, env, store, writer, reader, clock: systemClock, signal: abort.signal })
+    await analyze()
   } catch (error) {
     if (!abort.signal.aborted) throw error
     log('The import was interrupted. Imported data is kept. Run the same command to resume.')

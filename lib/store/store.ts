@@ -8,6 +8,7 @@ import type { AuditReader } from './interfaces/audit'
 import type { ChangeInput, GapInput } from './interfaces/change'
 import type { ClusterLifecycleWriter } from './interfaces/clusterLifecycle'
 import type { ClusterRef, Ownership } from './interfaces/identity'
+import type { IncidentReader } from './interfaces/incidents'
 import type { LogReader } from './interfaces/logs'
 import type { MemberStateInput, MetricImporter } from './interfaces/metricImport'
 import type { NotifyReader } from './interfaces/notify'
@@ -261,6 +262,7 @@ export interface StoreReader
   extends AlertReader,
     ApiResourceReader,
     AuditReader,
+    IncidentReader,
     LogReader,
     NotifyReader,
     OperatorLogReader,

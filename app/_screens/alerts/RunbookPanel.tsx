@@ -1,4 +1,5 @@
 import { Panel } from '@/app/_ui/Panel'
+import { WithCode } from '@/app/_ui/WithCode'
 import type { Runbook } from '@/lib/contract'
 
 /** Scrolls to the runbook if the URL ends in `#runbook`. The panel renders too late for the browser to do that. */
@@ -11,9 +12,13 @@ export function RunbookPanel({ runbook }: { runbook: Runbook }) {
     <Panel title="Runbook">
       <div id="runbook" className="runbook" ref={scrollIfLinked}>
         <h3>Meaning</h3>
-        <p>{withCode(runbook.meaning)}</p>
+        <p>
+          <WithCode text={runbook.meaning} />
+        </p>
         <h3>Impact</h3>
-        <p>{withCode(runbook.impact)}</p>
+        <p>
+          <WithCode text={runbook.impact} />
+        </p>
         <h3>Diagnosis</h3>
         <Steps steps={runbook.diagnosis} />
         <h3>Mitigation</h3>
@@ -27,11 +32,10 @@ function Steps({ steps }: { steps: readonly string[] }) {
   return (
     <ol>
       {steps.map((step) => (
-        <li key={step}>{withCode(step)}</li>
+        <li key={step}>
+          <WithCode text={step} />
+        </li>
       ))}
     </ol>
   )
 }
-
-const withCode = (text: string) =>
-  text.split('`').map((part, index) => (index % 2 === 0 ? part : <code key={index}>{part}</code>))

@@ -1,13 +1,15 @@
 import { plural } from '@/app/_client/format'
 import { Panel } from '@/app/_ui/Panel'
+import { WithCode } from '@/app/_ui/WithCode'
 import type { Incident, IncidentCause } from '@/lib/contract'
+import { causeLabel } from '@/lib/format/incident'
 
 /** Shows the most likely cause, its evidence and the next step. Observations start expanded if the cause is unknown. */
 export function IncidentCauses({ incident: { causes, observations } }: { incident: Incident }) {
   const [first, ...others] = causes
   const isUnknown = first?.kind === 'unknown'
   return (
-    <Panel title={isUnknown ? 'Cause' : 'Most likely cause'} className="incident-cause">
+    <Panel title={first === undefined ? 'Cause' : causeLabel(first)} className="incident-cause">
       {first !== undefined && <Cause cause={first} />}
       {observations.length > 0 && (
         <details open={isUnknown}>
@@ -21,7 +23,9 @@ export function IncidentCauses({ incident: { causes, observations } }: { inciden
       )}
       {others.map((cause) => (
         <details key={`${cause.kind} ${cause.members}`}>
-          <summary className="link">Less likely: {cause.title}</summary>
+          <summary className="link">
+            {causeLabel(cause)}: {cause.title}
+          </summary>
           <Cause cause={cause} />
         </details>
       ))}
@@ -29,7 +33,7 @@ export function IncidentCauses({ incident: { causes, observations } }: { inciden
   )
 }
 
-function Cause({ cause: { summary, evidence, nextStep } }: { cause: IncidentCause }) {
+export function Cause({ cause: { summary, evidence, check, nextStep } }: { cause: IncidentCause }) {
   return (
     <>
       <p>
@@ -45,9 +49,15 @@ function Cause({ cause: { summary, evidence, nextStep } }: { cause: IncidentCaus
           ))}
         </ul>
       )}
+      {check !== null && (
+        <p className="text-sm">
+          <b>To confirm: </b>
+          <WithCode text={check} />
+        </p>
+      )}
       <p className="incident-next">
         <b>Next step: </b>
-        {nextStep}
+        <WithCode text={nextStep} />
       </p>
     </>
   )

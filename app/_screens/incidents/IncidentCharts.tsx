@@ -12,8 +12,9 @@ import { useMemberStates, useMembers, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
-import type { IncidentDetail } from '@/lib/contract'
-import { chartedRows } from '@/lib/format/incident'
+import type { IncidentDetail, SeriesResponse } from '@/lib/contract'
+import { contains, widened } from '@/lib/core/time/timeSpan'
+import { chartedRows, incidentChartSpan } from '@/lib/format/incident'
 import { ROUND_TRIP_MAX_GAP_MS } from '../members/memberMetrics'
 import { type NamedMember, sortMembers } from '../members/memberNames'
 import { isUnmeasured, memberSeries } from '../members/prepareMemberSeries'
@@ -34,6 +35,9 @@ export function IncidentCharts({ cluster, incident }: { cluster: string; inciden
   const order = useMemo(() => members.map(({ id }) => id), [members])
   const toMs = incident.to === null ? Number.MAX_SAFE_INTEGER : Date.parse(incident.to)
   const bands = useStableValue([{ fromMs: Date.parse(incident.from), toMs, tone: 'selected' as const }])
+  // The incident's own copy keeps its resolution. A range that goes beyond it is read from the cluster's metrics.
+  const copied = widened(incidentChartSpan(incident, span.toMs), 1_000)
+  const stored = contains(copied, span.fromMs) && contains(copied, span.toMs) ? incident.charts : null
   return (
     <Panel title="Timeline" note="the incident is shaded">
       <Tracks>
@@ -42,7 +46,11 @@ export function IncidentCharts({ cluster, incident }: { cluster: string; inciden
             <Lanes label="Role of each member over time" states={states.data ?? []} order={order} />
           )}
           {chartedRows(incident).map((row) => (
-            <Track key={row.metric} {...{ cluster, row, members, bands }} />
+            <Track
+              key={row.metric}
+              {...{ cluster, row, members, bands }}
+              stored={stored?.items[incident.comparison.indexOf(row)]}
+            />
           ))}
         </ChartScope>
       </Tracks>
@@ -54,14 +62,18 @@ interface TrackProps {
   readonly cluster: string
   readonly row: IncidentDetail['comparison'][number]
   readonly members: readonly NamedMember[]
+  readonly stored: SeriesResponse | undefined
   readonly bands: readonly Band[]
 }
 
-function Track({ cluster, row: { label, unit, metric, agg, by }, members, bands }: TrackProps) {
+function Track({ cluster, row: { label, unit, metric, agg, by }, members, stored, bands }: TrackProps) {
   const { params, span } = useRange()
   const query = useSeries(cluster, { metric, agg, by, ...params, stepMs: stepForSpan(span.toMs - span.fromMs) })
   const maxGapMs = by === 'destination' ? ROUND_TRIP_MAX_GAP_MS : undefined
-  const series = useMemo(() => memberSeries(query.data, members, maxGapMs), [query.data, members, maxGapMs])
+  const series = useMemo(
+    () => memberSeries(stored ?? query.data, members, maxGapMs),
+    [stored, query.data, members, maxGapMs],
+  )
   return (
     <Chart
       label={`${label} by member`}

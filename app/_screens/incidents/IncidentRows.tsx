@@ -3,14 +3,21 @@
 import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { StatusMark } from '@/app/_ui/StatusMark'
-import type { Incident } from '@/lib/contract'
+import { WithCode } from '@/app/_ui/WithCode'
+import type { Incident, IncidentNote } from '@/lib/contract'
 import { incidentHref } from '@/lib/contract/plain'
-import { impactLabels, incidentDuration } from '@/lib/format/incident'
+import { impactLabels, incidentDuration, noteHeading } from '@/lib/format/incident'
 import { severityTone } from '@/lib/format/severity'
 import './incidents.css'
 
 /** Lists incidents with their most likely cause. An open incident also shows the next step. */
-export function IncidentRows({ cluster, incidents }: { cluster: string; incidents: readonly Incident[] }) {
+export function IncidentRows({
+  cluster,
+  incidents,
+}: {
+  cluster: string
+  incidents: readonly (Incident & { review?: IncidentNote | null })[]
+}) {
   const { nowMs } = useRange()
   return (
     <ul className="incident-rows">
@@ -23,8 +30,12 @@ export function IncidentRows({ cluster, incidents }: { cluster: string; incident
               <a className="link" href={incidentHref(cluster, incident.id)}>
                 {incident.title}
               </a>
-              <p>{cause?.summary}</p>
-              {incident.to === null && cause !== undefined && <p>Next step: {cause.nextStep}</p>}
+              <p>{incident.review ? noteHeading(incident.review) : cause?.summary}</p>
+              {incident.to === null && cause !== undefined && (
+                <p>
+                  Next step: <WithCode text={cause.nextStep} />
+                </p>
+              )}
             </div>
             <small>
               <time dateTime={incident.from}>{formatTimestamp(Date.parse(incident.from), nowMs)}</time>

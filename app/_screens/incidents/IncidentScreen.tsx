@@ -11,8 +11,8 @@ import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { IncidentCause, IncidentDetail } from '@/lib/contract'
-import { leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/plain'
-import { incidentChartSpan, incidentDuration } from '@/lib/format/incident'
+import { incidentHref, leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/plain'
+import { incidentChartSpan, incidentDuration, noteHeading } from '@/lib/format/incident'
 import { severityTone } from '@/lib/format/severity'
 import { ExpensiveRequestsPanel } from '../members/log/ExpensiveRequestsPanel'
 import { LogLinesPanel } from '../members/log/LogLinesPanel'
@@ -20,6 +20,8 @@ import { StopsPanel } from '../members/log/StopsPanel'
 import { IncidentCauses } from './IncidentCauses'
 import { IncidentCharts } from './IncidentCharts'
 import { IncidentComparison } from './IncidentComparison'
+import { IncidentHistory } from './IncidentHistory'
+import { IncidentNotes } from './IncidentNotes'
 import { ReportMenu } from './ReportMenu'
 import './incidents.css'
 
@@ -47,9 +49,21 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
           </>
         }
       />
+      {incident.review !== null && <p className="incident-next">{noteHeading(incident.review)}</p>}
+      {incident.mergedInto !== null && (
+        <p className="incident-next">
+          This turned out to be a part of{' '}
+          <a className="link underline" href={incidentHref(cluster, incident.mergedInto)}>
+            another incident
+          </a>
+          .
+        </p>
+      )}
       <IncidentCauses incident={incident} />
+      <IncidentHistory incident={incident} />
       <IncidentCharts cluster={cluster} incident={incident} />
       <IncidentComparison incident={incident} />
+      <IncidentNotes cluster={cluster} incident={incident} />
       {incident.leaderChanges.length > 0 && (
         <Panel title="Leader changes">
           <ul className="text-sm">

@@ -8,6 +8,7 @@ import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState, UnknownState } from '@/app/_ui/States'
+import { analyzingText } from '@/lib/format/incident'
 import { severityTone } from '@/lib/format/severity'
 import { IncidentRows } from './IncidentRows'
 import { ReportMenu } from './ReportMenu'
@@ -25,13 +26,13 @@ export function IncidentsScreen({ cluster }: ScreenProps) {
       </div>
     )
   }
-  const { items = [], truncatedBefore = null } = query.data ?? {}
+  const { items = [], truncatedBefore = null, analyzing = false } = query.data ?? {}
   const open = items.find(({ to }) => to === null)
   const fallback = queryState(query, {
     failed: 'The incidents could not be loaded',
     isEmpty: items.length === 0,
     empty: {
-      title: 'No incident was found in this range',
+      title: analyzing ? 'Analyzing…' : 'No incident was found in this range',
       children:
         'An incident is a period in which a member was slow, failing or down. Only recorded times are analyzed.',
     },
@@ -40,8 +41,10 @@ export function IncidentsScreen({ cluster }: ScreenProps) {
     <div className="stack">
       <Headline
         tone={open && severityTone[open.severity]}
-        sentence={open?.title ?? (query.data ? `${plural(items.length, 'incident')} in this range` : 'Incidents')}
-        reasons={open?.impact.summary}
+        sentence={
+          open?.title ?? (query.data && !analyzing ? `${plural(items.length, 'incident')} in this range` : 'Incidents')
+        }
+        reasons={open?.impact.summary ?? (analyzing ? analyzingText : undefined)}
         actions={<ReportMenu of={{ cluster, ...params }} />}
       />
       <Panel
@@ -51,7 +54,7 @@ export function IncidentsScreen({ cluster }: ScreenProps) {
         foot={
           truncatedBefore === null
             ? undefined
-            : `Times before ${formatTimestamp(Date.parse(truncatedBefore), nowMs)} were not analyzed. Choose a shorter range.`
+            : `Incidents before ${formatTimestamp(Date.parse(truncatedBefore), nowMs)} are not listed. Choose a shorter range.`
         }
       >
         {fallback ?? <IncidentRows cluster={cluster} incidents={items} />}

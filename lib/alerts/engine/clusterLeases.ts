@@ -1,5 +1,4 @@
 import type { AlertLease, AlertShare, ClusterRef, EvaluationReport } from '../../store'
-import { incidentFreeAtMs } from '../evaluation/states/incidentState'
 import type { EngineOptions } from './options'
 import { RuleErrorList } from './ruleErrorList'
 
@@ -39,7 +38,7 @@ export class ClusterLeases {
       owner,
       this.#known.map(({ id }) => id),
       ttlMs,
-      { ...report, incidentFreeAt: new Map(this.leased.map(({ cluster }) => [cluster.id, incidentFreeAtMs(cluster)])) },
+      report,
     )
     this.latest = share
     this.leased = this.#known.flatMap((cluster) => {

@@ -55,6 +55,10 @@ export async function runAlertEngine(options: EngineOptions): Promise<void> {
   const coordinating = runCoordinator({ ...options, failureLog, share, report, onRules })
   await Promise.race([rulesStored, coordinating])
   await renew()
-  await Promise.all([coordinating, renewLeases(), loop('events'), loop('measures')])
+  const recording = options.runWithLeases?.({
+    leased: () => share.leased.map(({ cluster }) => cluster),
+    configured: () => share.latest?.configured ?? [],
+  })
+  await Promise.all([coordinating, recording, renewLeases(), loop('events'), loop('measures')])
   await failureLog.run(evaluationFailure, () => share.release())
 }

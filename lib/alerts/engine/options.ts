@@ -22,5 +22,10 @@ export interface EngineOptions {
   readonly openView: (cluster: ClusterRef) => ClusterView
   /** Runs while this process is the coordinator. It sends the notifications. */
   readonly runAsCoordinator?: (ownership: () => Ownership, signal: AbortSignal) => Promise<void>
+  /** Runs beside the rules. It records the incidents of the same clusters. */
+  readonly runWithLeases?: (share: {
+    leased: () => readonly ClusterRef[]
+    configured: () => readonly number[]
+  }) => Promise<void>
   readonly log: Log
 }

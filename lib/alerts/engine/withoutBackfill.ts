@@ -15,7 +15,9 @@ export function withoutBackfill(reader: StoreReader, usesPrometheus: (cluster: s
     }
     return known.get(id) ?? Number.NEGATIVE_INFINITY
   }
-  const limited: Pick<StoreReader, 'samples' | 'memberStates' | 'leaderChanges'> = {
+  const limited: Pick<StoreReader, 'samples' | 'memberStates' | 'leaderChanges' | 'incidents'> = {
+    incidents: async (cluster, { fromMs, toMs }, limit) =>
+      reader.incidents(cluster, { fromMs: Math.max(fromMs, await firstMsOf(cluster)), toMs }, limit),
     async samples(cluster, query, signal) {
       const afterMs = Math.max(query.afterMs, (await firstMsOf(cluster)) - 1)
       return reader.samples(cluster, { ...query, afterMs }, signal)

@@ -1,5 +1,12 @@
-import type { Incident } from '../../contract'
-import { impactLabels, incidentDuration } from '../../format/incident'
+import type { Incident, IncidentDetail } from '../../contract'
+import {
+  analyzingText,
+  basisLabels,
+  causeLabel,
+  impactLabels,
+  incidentDuration,
+  noteHeading,
+} from '../../format/incident'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
@@ -36,8 +43,9 @@ export const incidents = queryCommand(
     const { items, truncatedBefore } = response
     await terminal.write(new Table(columns, terminal).lines(items))
     for (const open of items.filter(({ to }) => to === null)) await terminal.write(visibleLines(`\n${describe(open)}`))
-    if (items.length === 0) terminal.note('No incident was found in the recorded metrics.')
-    if (truncatedBefore !== null) terminal.note(`Times before ${timeOf(truncatedBefore)} were not analyzed.`)
+    if (response.analyzing) terminal.note(analyzingText)
+    else if (items.length === 0) terminal.note('No incident was found in the recorded metrics.')
+    if (truncatedBefore !== null) terminal.note(`Incidents before ${timeOf(truncatedBefore)} are not listed.`)
   },
 )
 
@@ -52,16 +60,36 @@ const columns: readonly TerminalColumn<Incident>[] = [
   { head: 'CAUSE', text: ({ title }) => title, minWidth: 20 },
 ]
 
-function describe(incident: Incident): string {
-  const { title, from, impact, causes, observations } = incident
+function describe(incident: Incident & Partial<IncidentDetail>): string {
+  // An older server sends none of the fields that have a default here.
+  const { title, from, impact, causes, observations, precededBy = [], assessments = [], notes = [] } = incident
   const lines = [`${title}, from ${timeOf(from)}, ${incidentDuration(incident, Date.now())}`, impact.summary]
-  for (const [index, { summary, evidence, nextStep }] of causes.entries()) {
-    lines.push('', `${index + 1}. ${summary}`)
+  for (const [index, cause] of causes.entries()) {
+    const { summary, evidence, check, nextStep } = cause
+    lines.push('', `${index + 1}. ${causeLabel(cause)}: ${summary}`)
     lines.push(
       ...evidence.map(({ text, supports }) => `   ${supports ? '+' : '-'} ${text}`),
+      ...(check ? [`   To confirm: ${check}`] : []),
       `   Next step: ${nextStep}`,
     )
   }
-  if (observations.length > 0) lines.push('', 'Observations:', ...observations.map((text) => `   ${text}`))
+  const sections = {
+    Observations: observations,
+    'What changed just before': precededBy.map(({ at, summary }) => `${timeOf(at)} ${summary}`),
+    Assessments:
+      assessments.length < 2
+        ? []
+        : assessments.map((one) => `${timeOf(one.at)} ${basisLabels[one.basis]}: ${one.title}`),
+    Notes: notes.flatMap((note) => [
+      `${timeOf(note.at)} ${noteHeading(note)}`,
+      ...note.text
+        .split('\n')
+        .filter(Boolean)
+        .map((line) => `  ${line}`),
+    ]),
+  }
+  for (const [name, texts] of Object.entries(sections)) {
+    if (texts.length > 0) lines.push('', `${name}:`, ...texts.map((text) => `   ${text}`))
+  }
   return `${lines.join('\n')}\n`
 }

@@ -84,7 +84,7 @@ export const tools: Readonly<Record<string, Tool>> = {
     { cluster, id: text('The ID of an incident.'), from: time('Start (default -24h)'), to: time('End') },
     async ({ id, from, to, ...input }, source) => {
       const name = await nameOf(source, input.cluster)
-      if (id !== undefined) return source.request('incident', { cluster: name, id })
+      if (id !== undefined) return { ...(await source.request('incident', { cluster: name, id })), charts: undefined }
       const response = await source.request('incidents', { cluster: name, from, to })
       const items = response.items.map(({ id, title, severity, from, to, impact }) => ({
         id,

@@ -16,6 +16,9 @@ const queries: Handlers<QueryEndpoint, Scope> = handlers
 
 /** Short enough for `--follow` to appear immediate. */
 const pollIntervalMs = 100
+const incidentReads = ['incidents', 'incident', 'report']
+/** A running server reports its evaluations more often than this. */
+const engineSilenceMs = 30_000
 
 /** A source that reads the database directly, with or without a running server. */
 export async function openDatabaseSource(options: {
@@ -31,12 +34,22 @@ export async function openDatabaseSource(options: {
   const hub = new LiveHub(reader, { pollMs: pollIntervalMs })
   const masked = maskedReader(reader, settings.clusters, existingFingerprintKey(settings, { isRequired: false }))
   const scope = (): Scope => ({ reader: masked, version, signal, nowMs: systemClock.nowMs() })
+  /** Without a running server, nothing else analyzes the data of an earlier version or ends an open incident. */
+  async function analyzeFor(name: string, parameters: object) {
+    if (!incidentReads.includes(name) || !('cluster' in parameters)) return
+    const { evaluatedMs } = await reader.alertEngine()
+    if (systemClock.nowMs() - (evaluatedMs ?? 0) < engineSilenceMs || (await reader.writeError()) !== null) return
+    const { analyzeStored } = await import('../../incidents/record/analyzeStored')
+    await analyzeStored({ databaseUrl, clock: systemClock, reader: masked, signal }, String(parameters.cluster))
+  }
   return {
     async request(name, parameters) {
       signal.throwIfAborted()
+      await analyzeFor(name, parameters)
       return (await queries[name]())(scope(), checkedInput(name, parameters))
     },
     async *download(name, parameters) {
+      await analyzeFor(name, parameters)
       yield* (await downloads[name](scope(), checkedInput(name, parameters))).pieces
     },
     notifications: (cluster, until) => notificationsOf(hub, cluster, until),

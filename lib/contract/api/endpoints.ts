@@ -48,7 +48,7 @@ import {
   sendLogsQuery,
   sendLogsResponse,
 } from '../clusters/etcdLog'
-import { incidentDetail, incidentsResponse, operationsResponse } from '../clusters/incidentRecord'
+import { incidentDetail, incidentNoteInput, incidentsResponse, operationsResponse } from '../clusters/incidentRecord'
 import { clusterChanged, configurationStatus, deleteClusterQuery, renameClusterInput } from '../clusters/lifecycle'
 import { connectionInput, connectionResponse, etcdLeasesResponse, etcdUsersResponse } from '../clusters/liveEtcd'
 import { leaderChange, member, memberState } from '../clusters/member'
@@ -303,6 +303,13 @@ export const endpoints = {
     routes.incident,
     "Get an incident, with each member's metrics before and during it",
     clusterParams.extend({ id: z.string().min(1).max(100) }),
+    incidentDetail,
+  ),
+  addIncidentNote: bodyEndpoint(
+    routes.addIncidentNote,
+    'Add a note to an incident, or confirm or correct its cause',
+    clusterParams.extend({ id: z.string().min(1).max(100) }),
+    incidentNoteInput,
     incidentDetail,
   ),
   report: {

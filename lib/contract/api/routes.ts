@@ -44,6 +44,7 @@ export const routes = {
   leaderChanges: { path: '/api/v1/clusters/{cluster}/leader-changes', ...viewerOfAll },
   incidents: { path: '/api/v1/clusters/{cluster}/incidents', ...viewerOfAll },
   incident: { path: '/api/v1/clusters/{cluster}/incidents/{id}', ...viewerOfAll },
+  addIncidentNote: { method: 'POST', path: '/api/v1/clusters/{cluster}/incidents/{id}/notes', ...editorOfAll },
   report: { path: '/api/v1/clusters/{cluster}/report', ...viewerOfAll },
   operations: { path: '/api/v1/clusters/{cluster}/operations', ...viewerOfAll },
   leases: { path: '/api/v1/clusters/{cluster}/leases', ...viewerOfAll },

@@ -1,12 +1,40 @@
 import { z } from 'zod'
 import { pageOf, time } from '../api/common'
 import { incident, operation } from './incident'
+import { seriesResponse } from './series'
 
 const analyzed = {
-  truncatedBefore: time.nullable().describe('Set if the range was too long. Earlier times were not analyzed.'),
+  truncatedBefore: time.nullable().describe('Set if there are too many items. Earlier ones are left out.'),
+  analyzing: z.boolean().describe('True if part of the range is not analyzed yet, so items may be missing.'),
 }
 
-export const incidentsResponse = pageOf(incident).extend(analyzed)
+const verdict = z.enum(['confirmed', 'corrected'])
+
+const incidentNote = z.object({
+  at: time,
+  by: z.string().nullable().describe('Null if sign-in was off.'),
+  text: z.string(),
+  verdict: verdict.nullable(),
+  cause: z.string().nullable().describe('With a verdict, the cause according to the author.'),
+})
+export type IncidentNote = z.infer<typeof incidentNote>
+
+export const incidentNoteInput = z.strictObject({
+  text: z.string().trim().max(10_000).default(''),
+  verdict: verdict.optional(),
+  cause: z
+    .string()
+    .trim()
+    .max(300)
+    .optional()
+    .describe('Required for a correction. A confirmation defaults to the title.'),
+})
+
+const reviewedIncident = incident.extend({
+  review: incidentNote.nullable().describe('The latest note that confirms or corrects the cause.'),
+})
+
+export const incidentsResponse = pageOf(reviewedIncident).extend(analyzed)
 
 const comparisonRow = z.object({
   label: z.string(),
@@ -23,7 +51,24 @@ const comparisonRow = z.object({
   ),
 })
 
-export const incidentDetail = incident.extend({
+const assessment = incident.pick({ title: true, causes: true }).extend({
+  at: time.describe('When etcdscope reached this conclusion.'),
+  basis: z.enum(['live', 'recorded-data', 'later-evidence']),
+})
+
+const charts = z.object({
+  from: time,
+  to: time,
+  items: z.array(seriesResponse).describe('One for each row of `comparison`.'),
+})
+
+export const incidentDetail = reviewedIncident.extend({
+  assessments: z
+    .array(assessment)
+    .describe('What was believed when, oldest first. The first and the last 19 are kept.'),
+  notes: z.array(incidentNote).describe('Oldest first.'),
+  mergedInto: z.string().nullable().describe('The ID of the incident that this one turned out to be a part of.'),
+  charts: charts.nullable().describe('The samples that were copied when the incident ended. Null while it is open.'),
   baseline: z.object({ from: time, to: time }).nullable().describe('The recorded period that `before` refers to.'),
   comparison: z.array(comparisonRow).describe('Key metrics of each member, before and during the incident.'),
 })

@@ -7,6 +7,7 @@ import { type DemoMessage, demoCluster, demoHistoryMs } from '../../config/clust
 import { type Clock, systemClock } from '../../core/clock'
 import { hexOfId } from '../../core/int64'
 import { ownerName } from '../../core/system/ownerName'
+import { analyzeStored } from '../../incidents/record/analyzeStored'
 import { createLogIngest } from '../../logs/logIngest'
 import {
   type ClusterRef,
@@ -91,6 +92,7 @@ export async function recordHistory(
       await log.add(memberLog(past, index), { nowMs: past.toMs })
       await log.report(null)
     }
+    await analyzeStored({ databaseUrl, reader, signal, clock: { ...clock, nowMs: () => past.toMs } }, name)
     await recordAlerts(past, reader, alerts, signal)
     // Add member polls for the time that the steps above took. Otherwise, that time would appear as not observed.
     await recordPolls({ ...past, fromMs: past.toMs, toMs: clock.nowMs() })

@@ -1,6 +1,6 @@
 import { overlaps, widened } from '../../core/time/timeSpan'
 import type { ClusterRef, LeaderChangeInput } from '../../store/store'
-import { type AnalysisScope, analysisOf } from '../analysisCache'
+import type { AnalysisScope, Analyzer } from '../analyzer'
 import type { DetectorFinding } from '../finding'
 import { isEffect, rankCauses } from '../rankCauses'
 import type { MemberHistory } from '../timeline/memberHistory'
@@ -39,6 +39,7 @@ export async function readElection(
   scope: AnalysisScope,
   cluster: ClusterRef,
   change: LeaderChangeInput,
+  analyzer: Analyzer,
 ): Promise<Election> {
   const lastLedMs = change.atMs - change.leaderlessMs
   const leaderless = { fromMs: Math.max(lastLedMs, change.atMs - rollingRestartWindowMs), toMs: change.atMs }
@@ -46,7 +47,7 @@ export async function readElection(
   const grid = new SampleGrid(around, ['processStart', 'voting', 'cpu'])
   const timeline = await readTimeline(scope.reader, cluster, grid, scope.nowMs)
   const onset = widened(leaderless, scrapeLagMs, stepMs)
-  const { findings } = await analysisOf(scope, cluster, onset)
+  const { findings } = await analyzer.analysisOf(onset, scope.nowMs)
   return {
     change,
     lastLedMs,

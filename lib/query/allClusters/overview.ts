@@ -11,13 +11,11 @@ import { ifAllowed, selectClusters } from './selectClusters'
 const dayMs = 86_400_000
 /** Clusters are read in batches, because concurrent reads of one kind reach the database thread in one message. */
 const clustersPerBatch = 25
-/** How long to trust the alert engine's report that a cluster has no incident. The engine reports every few seconds. */
-const summaryValidMs = 60_000
 const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])
 
 /** Returns the open incidents, leader changes, workload counts and write rate of each cluster for the overview page. */
 export async function overview(scope: Scope, input: InputOf<'overview'>): Promise<ResponseOf<'overview'>> {
-  const [selected, incidentFreeAt] = await Promise.all([selectClusters(scope, input), scope.reader.incidentFreeAt()])
+  const selected = await selectClusters(scope, input)
   const clusters = selected.filter(({ storageError }) => storageError === undefined)
   const items: OverviewItem[] = selected.flatMap(({ name, storageError }) =>
     storageError === undefined ? [] : [{ cluster: name, leaderChanges: null, workloads: null, workloadHealth: null }],
@@ -25,17 +23,16 @@ export async function overview(scope: Scope, input: InputOf<'overview'>): Promis
   for (let from = 0; from < clusters.length; from += clustersPerBatch) {
     scope.signal?.throwIfAborted()
     const batch = clusters.slice(from, from + clustersPerBatch)
-    const [written, leaderChanges, workloads] = await Promise.all([
+    const [incidents, written, leaderChanges, workloads] = await Promise.all([
+      Promise.all(batch.map((cluster) => ifAllowed(openIncidents(scope, cluster)))),
       Promise.all(batch.map((cluster) => ifKnown(ifAllowed(writeActivityOf(scope, cluster, input))))),
       Promise.all(batch.map((cluster) => ifAllowed(leaderChangesOf(scope, cluster)))),
       Promise.all(batch.map((cluster) => ifKnown(ifAllowed(workloadCounts(scope, cluster))))),
     ])
     for (const [at, cluster] of batch.entries()) {
-      const isIncidentFree = Math.abs(scope.nowMs - (incidentFreeAt.get(cluster.id) ?? 0)) <= summaryValidMs
       items.push({
         cluster: cluster.name,
-        // `written` is null without access to all namespaces. Incidents need that access too, as they name key prefixes.
-        incidents: written[at] === null ? null : isIncidentFree ? [] : await openIncidents(scope, cluster),
+        incidents: incidents[at],
         leaderChanges: leaderChanges[at] ?? null,
         ...workloadFields(workloads[at]),
         written: written[at],

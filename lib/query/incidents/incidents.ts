@@ -1,24 +1,32 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import { AppError } from '../../core/errors'
-import { parseRange, timeOrNull } from '../../core/time/instant'
-import { clampAnalysisRange } from '../../incidents/analysisCache'
-import { comparisonOf } from '../../incidents/comparison'
-import { findIncidents } from '../../incidents/findIncidents'
+import { AppError, badRequest } from '../../core/errors'
+import { parseRange } from '../../core/time/instant'
+import { widened } from '../../core/time/timeSpan'
+import { findIncidents, incidentOf, isAnalyzing } from '../../incidents/findIncidents'
 import { timeOfId } from '../../incidents/incidentIds'
-import { clusterOf, type Scope } from '../common/scope'
+import type { ClusterRef } from '../../store'
+import { clusterOf, type Scope, type WriteScope } from '../common/scope'
 
 const maxIncidents = 500
-/** An old incident is derived from aggregated samples, which can move its start time by this much. */
+/** Earlier versions derived an ID from the start time on each read, so the ID in an old link can differ by this much. */
 const toleranceMs = 2 * 60_000
 
 /** Lists the incidents that overlap a time range, newest first. */
 export async function incidents(scope: Scope, input: InputOf<'incidents'>): Promise<ResponseOf<'incidents'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const { range, truncatedBeforeMs } = await clampAnalysisRange(scope, cluster, parseRange(input, scope.nowMs))
+  const range = parseRange(input, scope.nowMs)
+  const analyzing = await isAnalyzing(scope, cluster, range)
   const found = await findIncidents(scope, cluster, range, maxIncidents + 1)
-  const items = found.slice(0, maxIncidents)
-  const truncatedBefore = found.length > maxIncidents ? (items.at(-1)?.from ?? null) : timeOrNull(truncatedBeforeMs)
-  return { items, nextCursor: null, truncatedBefore }
+  const notes = await scope.reader.incidentNotes(
+    cluster,
+    found.map(({ id }) => id),
+  )
+  const items = found.slice(0, maxIncidents).map((one) => ({
+    ...one,
+    review: notes.findLast(({ incidentId, note }) => incidentId === one.id && note.verdict !== null)?.note ?? null,
+  }))
+  const truncatedBefore = found.length > maxIncidents ? (items.at(-1)?.from ?? null) : null
+  return { items, nextCursor: null, truncatedBefore, analyzing }
 }
 
 export async function incident(
@@ -26,21 +34,39 @@ export async function incident(
   input: { readonly cluster: string; readonly id: string },
 ): Promise<ResponseOf<'incident'>> {
   const cluster = await clusterOf(scope, input.cluster)
-  const atMs = timeOfId(input.id)
-  const range = { fromMs: atMs - toleranceMs, toMs: Math.min(scope.nowMs, atMs + toleranceMs) }
-  const near = atMs > 0 && atMs <= scope.nowMs ? await findIncidents(scope, cluster, range, maxIncidents) : []
-  const spanOf = ({ from, to }: (typeof near)[number]) => ({
-    fromMs: Date.parse(from),
-    toMs: to === null ? scope.nowMs : Date.parse(to),
-  })
-  const distanceOf = (one: (typeof near)[number]) => (one.id === input.id ? -1 : Math.abs(spanOf(one).fromMs - atMs))
-  const [found] = near.sort((a, b) => distanceOf(a) - distanceOf(b))
-  if (found === undefined) {
-    throw new AppError(
-      'NOT_FOUND',
-      `Incident ${JSON.stringify(input.id)} was not found. Its metrics may have expired.`,
-      { subject: 'id' },
-    )
-  }
-  return { ...found, ...(await comparisonOf(scope, cluster, spanOf(found))) }
+  const { record, metrics } = await storedIncident(scope, cluster, input.id)
+  const { id, assessments, mergedInto, isOpen } = record
+  const notes = (await scope.reader.incidentNotes(cluster, [id])).map(({ note }) => note)
+  const review = notes.findLast(({ verdict }) => verdict !== null) ?? null
+  return { ...incidentOf(record), review, notes, assessments, mergedInto, ...metrics, ...(isOpen && { charts: null }) }
+}
+
+export async function addIncidentNote(
+  scope: WriteScope,
+  input: InputOf<'addIncidentNote'>,
+): Promise<ResponseOf<'addIncidentNote'>> {
+  const cluster = await clusterOf(scope, input.cluster)
+  const { id, diagnosis } = (await storedIncident(scope, cluster, input.id)).record
+  const { text, cause: given, verdict = given ? 'corrected' : null } = input.body
+  const cause = given || (verdict === 'confirmed' && diagnosis.causes[0]?.kind !== 'unknown' ? diagnosis.title : null)
+  if (verdict !== null && cause === null) throw badRequest('cause', 'cause is missing. Say what caused the incident.')
+  if (verdict === null && text === '') throw badRequest('text', 'text is missing. Write a note, or give a verdict.')
+  await scope.operator.addIncidentNote(cluster, id, { by: scope.caller.name, text, verdict, cause })
+  return incident(scope, { cluster: cluster.name, id })
+}
+
+async function storedIncident(scope: Scope, cluster: ClusterRef, id: string) {
+  const { reader } = scope
+  const notFound = (hint: string) =>
+    new AppError('NOT_FOUND', `Incident ${JSON.stringify(id)} was not found.${hint}`, { subject: 'id' })
+  const atMs = timeOfId(id)
+  if (Number.isNaN(atMs)) throw notFound(' An ID has the form 20270105T140210Z.')
+  const exact = await reader.incident(cluster, id)
+  if (exact !== null) return exact
+  const range = widened({ fromMs: atMs, toMs: atMs }, toleranceMs)
+  const near = atMs > scope.nowMs ? [] : await reader.incidents(cluster, range, maxIncidents)
+  const [nearest] = near.sort((a, b) => Math.abs(a.fromMs - atMs) - Math.abs(b.fromMs - atMs))
+  const found = nearest && (await reader.incident(cluster, nearest.id))
+  if (found) return found
+  throw notFound((await isAnalyzing(scope, cluster, range)) ? ' Its time is still being analyzed.' : '')
 }

@@ -1,5 +1,6 @@
 import type { InputOf, LeaderChange, ResponseOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
+import { Analyzer } from '../../incidents/analyzer'
 import { causesOf } from '../../incidents/elections/causesOf'
 import { leaderChangeItem } from '../../incidents/elections/leaderChangeItem'
 import { clusterOf, type Scope } from '../common/scope'
@@ -13,9 +14,10 @@ export async function leaderChanges(
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
   const rows = await scope.reader.leaderChanges(cluster, fromMs, toMs)
   const items: LeaderChange[] = []
+  const analyzer = new Analyzer(scope.reader, cluster)
   for (const row of rows) {
     scope.signal?.throwIfAborted()
-    const causes = await causesOf(scope.reader, cluster, row, scope.nowMs)
+    const causes = await causesOf(scope.reader, cluster, row, scope.nowMs, analyzer)
     items.push({ ...leaderChangeItem(row), causes: [...causes] })
   }
   return { items: items.sort((a, b) => (a.at < b.at ? 1 : -1)), nextCursor: null }

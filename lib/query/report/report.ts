@@ -15,7 +15,7 @@ import { createMask } from './maskNames'
 import { reportPage } from './reportPage'
 import { svgChart } from './svgChart'
 
-/** Incidents beyond this number are listed without a description, because each description reads metrics. */
+/** Incidents beyond this number are listed without a description. */
 const maxDescribed = 10
 
 /** Builds a self-contained HTML report of an incident or a time range. It reads no stored value and no setting. */
@@ -25,7 +25,8 @@ export async function report(scope: Scope, input: InputOf<'report'>): Promise<Ex
   const chosen = input.incident === undefined ? null : await incident(scope, { cluster, id: input.incident })
   const span = chosen === null ? parseRange(input, scope.nowMs) : incidentChartSpan(chosen, scope.nowMs)
   const range = { cluster, from: String(Math.floor(span.fromMs)), to: String(Math.ceil(span.toMs)) }
-  const listed = chosen === null ? await incidents(scope, range) : { items: [chosen], truncatedBefore: null }
+  const listed =
+    chosen === null ? await incidents(scope, range) : { items: [chosen], truncatedBefore: null, analyzing: false }
   const described: IncidentDetail[] = []
   const bySeverity = listed.items.toSorted(
     (a, b) => severitiesDescending.indexOf(a.severity) - severitiesDescending.indexOf(b.severity),
@@ -36,7 +37,7 @@ export async function report(scope: Scope, input: InputOf<'report'>): Promise<Ex
   const current = membersOf(snapshotOf(row, scope.nowMs), null)
   const states = await scope.reader.memberStates(row, span.fromMs, span.toMs)
   const names = [...new Set([...current, ...states].map(({ name }) => name))].sort()
-  const causes = listed.items.flatMap((one) => one.causes)
+  const causes = [...listed.items, ...described.flatMap(({ assessments }) => assessments)].flatMap((one) => one.causes)
   const isMasked = input.mask === 'true'
   const mask = isMasked
     ? createMask({
@@ -44,6 +45,7 @@ export async function report(scope: Scope, input: InputOf<'report'>): Promise<Ex
         member: names,
         address: current.flatMap((one) => [...one.clientUrls, ...one.peerUrls]).flatMap(hostOf),
         client: causes.flatMap(({ client }) => client ?? []),
+        user: described.flatMap(({ notes }) => notes.flatMap(({ by }) => by ?? [])),
         prefix: causes.flatMap(({ prefix }) => prefix ?? []),
       })
     : (text: string) => text
@@ -55,8 +57,8 @@ export async function report(scope: Scope, input: InputOf<'report'>): Promise<Ex
   const frame = { span, incidents: shaded, members: names, mask }
   const { comparison } = described[0] ?? (await comparisonOf(scope, row, span))
   const charts = await Promise.all(
-    comparison.map(async ({ label, metric, agg, by }) =>
-      svgChart(label, await series(scope, { ...range, metric, agg, by }), frame),
+    comparison.map(async ({ label, metric, agg, by }, index) =>
+      svgChart(label, chosen?.charts?.items[index] ?? (await series(scope, { ...range, metric, agg, by })), frame),
     ),
   )
   const page = reportPage({

@@ -1,6 +1,13 @@
 import type { IncidentCause, IncidentDetail, LeaderChange, Member, ResponseOf } from '../../contract'
 import type { TimeSpan } from '../../core/time/timeSpan'
-import { impactLabels, incidentDuration } from '../../format/incident'
+import {
+  analyzingText,
+  basisLabels,
+  causeLabel,
+  impactLabels,
+  incidentDuration,
+  noteHeading,
+} from '../../format/incident'
 import { formatBytes, formatMetric, plural } from '../../format/units'
 import { Html, html, table } from './html'
 import type { Mask } from './maskNames'
@@ -9,7 +16,7 @@ import { utcTime } from './svgChart'
 export interface ReportData {
   readonly cluster: string
   readonly span: TimeSpan
-  readonly listed: Pick<ResponseOf<'incidents'>, 'items' | 'truncatedBefore'>
+  readonly listed: Pick<ResponseOf<'incidents'>, 'items' | 'truncatedBefore' | 'analyzing'>
   readonly described: readonly IncidentDetail[]
   readonly charts: readonly (Html | null)[]
   readonly members: readonly Member[]
@@ -25,7 +32,7 @@ export interface ReportData {
 const style = new Html(`
 body { font: 14px/1.5 system-ui, sans-serif; color: #16191d; background: #fff; max-width: 880px; margin: 32px auto; padding: 0 16px; overflow-wrap: break-word }
 h1 { font-size: 22px; margin: 0 } h2 { font-size: 17px; margin: 32px 0 8px } h3 { font-size: 14px; margin: 16px 0 4px }
-p, ul { margin: 4px 0 } small, th, text { color: #5d6673; fill: #5d6673; font-size: 12px; font-weight: 400 }
+li { white-space: pre-wrap } p, ul { margin: 4px 0 } small, th, text { color: #5d6673; fill: #5d6673; font-size: 12px; font-weight: 400 }
 table { border-collapse: collapse; width: 100%; margin: 8px 0 } th, td { text-align: left; vertical-align: top; padding: 4px 12px 4px 0; border-bottom: 1px solid #e1e5ea }
 figure { margin: 16px 0; break-inside: avoid } figcaption span { margin-left: 12px; font-size: 12px } figcaption i { display: inline-block; width: 10px; height: 3px; margin: 0 4px 3px 0 }
 rect { fill: #fdf0d9 } line { stroke: #e1e5ea } path { fill: none; stroke-width: 1.5; stroke-linecap: round }
@@ -50,6 +57,7 @@ export function reportPage(data: ReportData): string {
     data.isMasked ? 'Names, addresses and keys are masked.' : 'It contains names, addresses and key prefixes.'
   }</small></p>
 <h2>Incidents</h2>
+${listed.analyzing ? html`<p>${analyzingText}</p>` : null}
 ${
   listed.items.length === 0
     ? html`<p>${charts.length === 0 ? 'No metrics were recorded in this period, so incidents are unknown.' : 'No incident was found in the recorded metrics.'}</p>`
@@ -64,7 +72,7 @@ ${
         ]),
       )
 }
-${notAnalyzed(listed.truncatedBefore)}
+${notListed(listed.truncatedBefore)}
 ${described.length < listed.items.length ? html`<p>The ${plural(described.length, 'most severe incident')} are described below.</p>` : null}
 ${described.map((one) => incidentSection(one, mask))}
 <h2>Charts</h2>
@@ -85,17 +93,34 @@ ${table(
 `.text
 }
 
-const notAnalyzed = (before: string | null) =>
-  before === null ? null : html`<p>The period is too long. Times before ${time(before)} were not analyzed.</p>`
+const notListed = (before: string | null) =>
+  before === null ? null : html`<p>The period is too long. Entries before ${time(before)} are not listed.</p>`
 
 function incidentSection(incident: IncidentDetail, mask: Mask): Html {
-  const { from, title, impact, causes, observations, comparison } = incident
+  const { from, title, impact, causes, observations, comparison, precededBy, assessments, notes, review } = incident
   const rows = comparison.filter(({ members }) => members.some(({ during }) => during !== null))
   const value = (one: number | null, unit: string) => (one === null ? 'no data' : formatMetric(one, unit))
   return html`<h2>${time(from)}: ${mask(title)}</h2>
 <p>${mask(impact.summary)}</p>
-${causes.map((cause, index) => causeSection(cause, index, mask))}
-${observations.length === 0 ? null : html`<h3>Observations</h3><ul>${observations.map((text) => html`<li>${mask(text)}</li>`)}</ul>`}
+${review && html`<p><b>${mask(noteHeading(review))}</b></p>`}
+${causes.map((cause) => causeSection(cause, mask))}
+${list('Observations', observations.map(mask))}
+${list(
+  'What changed just before',
+  precededBy.map(({ at, summary }) => `${time(at)} ${mask(summary)}`),
+)}
+${
+  assessments.length < 2
+    ? null
+    : list(
+        'Assessments',
+        assessments.map((one) => `${time(one.at)} ${basisLabels[one.basis]}: ${mask(one.title)}`),
+      )
+}
+${list(
+  'Notes',
+  notes.map((note) => `${time(note.at)} ${mask(noteHeading(note))}\n${mask(note.text)}`),
+)}
 ${table(
   ['Before → during', ...(rows[0]?.members ?? []).map(({ member }) => mask(member))],
   rows.map(({ label, unit, members }) => [
@@ -105,12 +130,18 @@ ${table(
 )}`
 }
 
-function causeSection({ kind, title, summary, evidence, nextStep }: IncidentCause, index: number, mask: Mask): Html {
-  const rank = kind === 'unknown' ? '' : index === 0 ? 'Most likely cause: ' : 'Less likely: '
-  return html`<h3>${rank}${mask(title)}</h3>
+const list = (heading: string, texts: readonly string[]) =>
+  texts.length === 0 ? null : html`<h3>${heading}</h3><ul>${texts.map((text) => html`<li>${text}</li>`)}</ul>`
+
+const withCode = (text: string) => text.split('`').map((part, at) => (at % 2 === 0 ? part : html`<code>${part}</code>`))
+
+function causeSection(cause: IncidentCause, mask: Mask): Html {
+  const { kind, title, summary, evidence, check, nextStep } = cause
+  return html`<h3>${kind === 'unknown' ? '' : `${causeLabel(cause)}: `}${mask(title)}</h3>
 <p>${mask(summary)}</p>
 <ul>${evidence.map(({ text, supports }) => html`<li>${supports ? '' : 'Against: '}${mask(text)}</li>`)}</ul>
-<p><b>Next step:</b> ${mask(nextStep)}</p>`
+${check && html`<p><b>To confirm:</b> ${withCode(mask(check))}</p>`}
+<p><b>Next step:</b> ${withCode(mask(nextStep))}</p>`
 }
 
 function events({ leaderChanges, operations, mask }: ReportData): Html | null {
@@ -127,5 +158,5 @@ ${table(
   ['Time', 'Event'],
   rows.map(({ at, text }) => [time(at), mask(text)]),
 )}
-${notAnalyzed(operations.truncatedBefore)}`
+${notListed(operations.truncatedBefore)}`
 }

@@ -132,7 +132,6 @@ export interface AlertReader {
   alertTransitionsAfter(seq: number, limit: number): Promise<AlertTransitionRow[]>
   alertRules(): Promise<AlertRuleRow[]>
   alertEngine(): Promise<AlertEngineRow>
-  incidentFreeAt(): Promise<IncidentFreeAt>
   ruleErrors(): Promise<RuleError[]>
 }
 
@@ -140,9 +139,6 @@ export interface AlertReader {
 export interface AlertLease extends Ownership {
   readonly clusterId: number
 }
-
-/** When the alert engine last found no open incident, by cluster ID. 0 if an incident is open or that is unknown. */
-export type IncidentFreeAt = ReadonlyMap<number, number>
 
 export interface EvaluationReport {
   /** When all rules were last evaluated. */
@@ -171,7 +167,7 @@ export interface AlertWriter {
     owner: string,
     clusterIds: readonly number[],
     ttlMs: number,
-    report: EvaluationReport & { readonly incidentFreeAt?: IncidentFreeAt },
+    report: EvaluationReport,
   ): Promise<AlertShare>
   /** The alerts that were pending or firing after the last evaluation. */
   openAlerts(clusterId?: number): Promise<AlertInput[]>

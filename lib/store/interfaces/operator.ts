@@ -1,6 +1,7 @@
 import type { AccessOperator } from './access'
 import type { AlertOperator } from './alerts'
 import type { ClusterOperator } from './clusterLifecycle'
+import type { IncidentOperator } from './incidents'
 import type { NotifyOperator } from './notify'
 import type { RetentionOperator } from './retention'
 
@@ -13,6 +14,7 @@ export interface OperatorWriter
   extends AccessOperator,
     AlertOperator,
     ClusterOperator,
+    IncidentOperator,
     NotifyOperator,
     RetentionOperator {
   /** Returns a writer that logs its changes under this user name. The name is null if sign-in is off. */

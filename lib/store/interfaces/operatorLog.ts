@@ -10,6 +10,7 @@ export const operatorKinds = [
   'token',
   'purge',
   'cluster',
+  'incident note',
 ] as const
 export type OperatorKind = (typeof operatorKinds)[number]
 

@@ -5,6 +5,7 @@ import { createAccessOperator } from './accessOperator'
 import { createAlertOperator } from './alertOperator'
 import { createMetadataClient, type Models } from './client'
 import { createClusterOperator } from './clusterOperator'
+import { createIncidentOperator } from './incidentOperator'
 import { type LoggedChanges, loggedChanges } from './loggedChanges'
 import { createNotifyOperator } from './notifyOperator'
 
@@ -16,6 +17,7 @@ export async function openOperatorWriter(options: { databaseUrl: string; clock: 
       ...createAccessOperator(changes),
       ...createAlertOperator(changes),
       ...createClusterOperator(changes),
+      ...createIncidentOperator(changes),
       ...createNotifyOperator(changes),
       ...createRetentionOperator(changes),
       as,

@@ -1,6 +1,7 @@
 import type { Clock } from '@/lib/core/clock'
 import type { AlertStore } from '../interfaces/alerts'
 import type { AuditStore } from '../interfaces/audit'
+import type { IncidentStore } from '../interfaces/incidents'
 import type { NotifyWriter } from '../interfaces/notify'
 import { type OperatorParts, operatorParts } from './access/operatorParts'
 import { createAlertWriter } from './alerts/alertWriter'
@@ -9,6 +10,7 @@ import { createAuditWriter } from './audit/auditWriter'
 import { perCluster } from './citus/perCluster'
 import type { Database } from './engine/database'
 import { databasePath, openForWriting, storeError } from './engine/openDatabase'
+import { createIncidentWriter } from './incidents/incidentWriter'
 import { createLogWriter } from './logs/logWriter'
 
 /** These stores open an existing, migrated database. Their transactions are short, so they do not delay the collector. */
@@ -35,3 +37,4 @@ export const openAlertStore = (options: Options): Promise<AlertStore> => open(op
 export const openNotifyStore = (options: Options): Promise<NotifyWriter> => open(options, createNotifyWriter)
 export const openAuditStore = (options: Options): Promise<AuditStore> =>
   open(options, (parts) => ({ ...createAuditWriter(parts), ...createLogWriter(parts) }), true)
+export const openIncidentStore = (options: Options): Promise<IncidentStore> => open(options, createIncidentWriter, true)

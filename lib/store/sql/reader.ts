@@ -41,6 +41,7 @@ import {
   withStoreErrors,
 } from './engine/openDatabase'
 import { createStatements } from './engine/statements'
+import { createIncidentReader } from './incidents/incidentReader'
 import { createLogReader } from './logs/logReader'
 import { createPrunedState } from './retention/prunedState'
 import { createRetentionReader } from './retention/retentionReader'
@@ -157,6 +158,7 @@ function createQueries(db: Database): Queries {
     ...createSeriesReader(statements),
     ...createAlertReader(statements),
     ...createAuditReader(statements),
+    ...createIncidentReader(statements),
     ...createLogReader(statements),
     ...createNotifyReader(statements),
     ...createWorkloadReader(parts),

@@ -312,7 +312,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     newestLeader: async (cluster) => members.newestLeader(cluster.id),
     writeSamples: (cluster, atMs, scraped, shouldNotify) =>
       writeStatus(() => samples.write(cluster.id, atMs, scraped, shouldNotify), cluster),
-    ...createMetricImporter({ statements, samples, upkeep: maintenance, counters, write }),
+    ...createMetricImporter({ statements, clock, samples, upkeep: maintenance, counters, write }),
     ruleDocuments: async () => statements.select(json('document')).from('alert_rule ORDER BY id').all(),
     snapshotDocument: async (cluster) =>
       statements.select(json('document')).from('snapshot WHERE cluster_id = ?').get(cluster.id) ?? null,

@@ -1,7 +1,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { Clock } from '../../core/clock'
 import { metadataReads } from '../metadata/metadataReader'
-import { openAlertStore, openNotifyStore } from '../sql/openStores'
+import { openAlertStore, openIncidentStore, openNotifyStore } from '../sql/openStores'
 import { openReader } from '../sql/reader'
 import type { StoreReader } from '../store'
 import { StoreThread } from './storeThread'
@@ -19,5 +19,6 @@ export async function openAlertStores(options: { databaseUrl: string; clock: Clo
   ])
   const reader: StoreReader = Object.assign(local, Object.fromEntries(remote))
   const [alerts, outbox] = [await openAlertStore(options), await openNotifyStore(options)]
-  return { reader, alerts, outbox, close: () => Promise.all([reader.close(), alerts.close(), outbox.close()]) }
+  const stores = { reader, alerts, outbox, incidents: await openIncidentStore(options) }
+  return { ...stores, close: () => Promise.all(Object.values(stores).map((store) => store.close())) }
 }

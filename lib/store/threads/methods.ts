@@ -63,7 +63,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'uiPolicy', 'retentionState', 'metricNames', 'series', 'samples', 'alerts', 'alert', 'alertCounts', 'alertHistory',
     'alertTransitionsAfter', 'alertEngine', 'auditSpan', 'authorsOf', 'notableRequests', 'clientLoads', 'verifyAudit',
     'logEntries', 'logCounts', 'logSources', 'outboxCounts', 'notifiedOf', 'notifyState', 'derivedThrough',
-    'notifyGroups', 'incidentFreeAt', 'memberStates',
+    'notifyGroups', 'memberStates', 'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
     'trackedPage', 'workloadDeltas', 'terminatingPods',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'changeCounters', 'writeError', 'verify',
@@ -108,6 +108,7 @@ export const operatorMethods = methodTable<Omit<OperatorWriter, 'as'>>('operator
     'saveUser', 'deleteUser', 'endSessions', 'addLink', 'useLink', 'createToken', 'deleteToken', 'saveAlertRule',
     'deleteAlertRule', 'acknowledgeAlert', 'renameCluster', 'archiveCluster', 'deleteCluster', 'saveSilence',
     'deleteSilence', 'saveChannel', 'resealChannel', 'deleteChannel', 'recordChannelTest', 'setRetentionPolicy',
+    'addIncidentNote',
   ],
 })
 

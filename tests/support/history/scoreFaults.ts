@@ -4,8 +4,8 @@ import path from 'node:path'
 import type { Incident } from '../../../lib/contract'
 import { systemClock } from '../../../lib/core/clock'
 import { createLogParser } from '../../../lib/logs/parse/logParser'
-import { incidents } from '../../../lib/query/incidents/incidents'
 import { type ClusterRef, openAuditStore, openReader, openWriter } from '../../../lib/store'
+import { analyzedQueries } from './analyzedQueries'
 import type { FaultRecording, Truth } from './faultRecording'
 import { replayFault } from './recordedFaults'
 
@@ -24,6 +24,7 @@ interface Verdict {
 export async function scoreFaults(recordings: readonly FaultRecording[]) {
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-replay-'))
   const options = { databaseUrl: `file:${path.join(folder, 'etcdscope.db')}`, clock: systemClock }
+  const { incidents } = analyzedQueries(options)
   const writer = await openWriter(options)
   const logStore = await openAuditStore(options)
   try {

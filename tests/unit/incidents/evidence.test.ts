@@ -1,11 +1,10 @@
 import { afterAll, expect, it } from 'vitest'
-import { incidents } from '@/lib/query/incidents/incidents'
-import { operations } from '@/lib/query/incidents/operations'
 import { type ClusterRef, openAuditStore } from '@/lib/store'
 import type { LogEntry } from '@/lib/store/interfaces/logs'
 import { at, type Model, openIncidentDatabase } from './modelCluster'
 
 const db = await openIncidentDatabase()
+const { incidents, operations } = db
 const logStore = await openAuditStore(db.options)
 afterAll(async () => {
   await logStore.close()

@@ -7,19 +7,16 @@ import { incidentText } from '@/lib/alerts/notify/message/incidentText'
 import { incidentDetail } from '@/lib/contract'
 import { causesOf } from '@/lib/incidents/elections/causesOf'
 import { overview } from '@/lib/query/allClusters/overview'
-import { incident, incidents } from '@/lib/query/incidents/incidents'
-import { operations } from '@/lib/query/incidents/operations'
 import { series } from '@/lib/query/members/series'
-import { type ClusterRef, openAlertStore } from '@/lib/store'
+import type { ClusterRef } from '@/lib/store'
 import { faultRecordings, replayFault } from '../../support/history/recordedFaults'
 import { at, type Model, openIncidentDatabase } from './modelCluster'
 
 const db = await openIncidentDatabase()
+const { incident, incidents, operations } = db
 afterAll(() => db.close())
 
 const scopeAt = (nowMs: number, reader = db.reader) => ({ reader, nowMs, version: '' })
-/** Copies the reader to simulate another process. Results are cached per reader object, so the copy has none. */
-const otherReader = () => ({ ...db.reader })
 const listAt = async ({ name }: ClusterRef, nowMs: number, reader = db.reader, from = '-1h') =>
   (await incidents(scopeAt(nowMs, reader), { cluster: name, from, to: 'now' })).items
 
@@ -137,11 +134,16 @@ it('a long incident keeps its ID, comes first in the overview and fires one aler
   const cluster = await db.addModel(model, { from: 540, to: 1_620, interval: 10 })
   const id = '20270105T120930Z'
   const rule = prepareRule(builtInRules.find(({ name }) => name === 'etcdIncident'))
-  const view = openClusterView(otherReader(), cluster)
+  const view = openClusterView(db.reader, cluster)
   view.setDependencies([rule.dependencies])
   const transitions: string[] = []
   let state = null
   for (let seconds = 560; seconds <= 1_620; seconds += 20) {
+    await db.analyze(scopeAt(at(seconds)), cluster.name)
+    if (seconds === 1_480) {
+      const { items } = await overview(scopeAt(at(seconds)), { cluster: [cluster.name], from: '-1h', to: 'now' })
+      expect(items[0].incidents).toMatchObject([{ id, to: null }])
+    }
     const result = evaluateRule(rule, await view.at(at(seconds), AbortSignal.any([])), state, { maxStepMs: 30_000 })
     transitions.push(
       ...result.steps.map(({ kind, alert }) => `${seconds} ${kind} ${alert.labels.incident} ${alert.details.title}`),
@@ -151,34 +153,16 @@ it('a long incident keeps its ID, comes first in the overview and fires one aler
   expect(transitions).toEqual(
     ['600 pending', '620 firing', '1560 resolved'].map((step) => `${step} ${id} Slow disk on m2`),
   )
-  const [open] = await recentIncidents(otherReader(), cluster, at(620))
+  const [open] = await recentIncidents(db.reader, cluster, at(620))
   expect(incidentText(open)).toMatch(
     /^(Cause|Possible cause): The disk of m2 is slow: .*\nImpact: Clients of m2 were affected\. .*\nNext step: Run iostat/s,
   )
 
-  const { items } = await overview(scopeAt(at(1_490), otherReader()), {
-    cluster: [cluster.name],
-    from: '-1h',
-    to: 'now',
-  })
-  expect(items[0].incidents).toMatchObject([{ id, to: null }])
-  // The overview trusts the alert engine's stored summary for a minute.
-  const alertStore = await openAlertStore(db.options)
-  for (const [freeAt, count] of [
-    [1_480, 0],
-    [1_400, 1],
-  ]) {
-    const incidentFreeAt = new Map([[cluster.id, at(freeAt)]])
-    await alertStore.shareAlerts('engine', [], 0, { evaluatedMs: null, error: null, incidentFreeAt })
-    const summarized = await overview(scopeAt(at(1_490)), { cluster: [cluster.name], from: '-1h', to: 'now' })
-    expect(summarized.items[0].incidents).toHaveLength(count)
-  }
-  await alertStore.close()
   const finished = { id, from: '2027-01-05T12:09:30.000Z', to: '2027-01-05T12:25:00.000Z' }
   // The range covers only the middle of the incident.
   const middle = { cluster: cluster.name, from: String(at(900)), to: String(at(910)) }
-  expect((await incidents(scopeAt(at(7_200), otherReader()), middle)).items).toMatchObject([finished])
-  const byId = (wanted: string) => incident(scopeAt(at(7_200), otherReader()), { cluster: cluster.name, id: wanted })
+  expect((await incidents(scopeAt(at(7_200)), middle)).items).toMatchObject([finished])
+  const byId = (wanted: string) => incident(scopeAt(at(7_200)), { cluster: cluster.name, id: wanted })
   expect(await byId('20270105T120900Z')).toMatchObject(finished)
   for (const missing of ['20270105T100000Z', '20271399T000000Z', '7']) {
     await expect(byId(missing)).rejects.toMatchObject({ code: 'NOT_FOUND' })
@@ -208,7 +192,12 @@ describe('on recordings of real etcd', () => {
     const lines = (await series(scope, { ...range, metric, agg: 'avg', by: 'destination' })).series
     const peakOf = ({ points }: (typeof lines)[number]) => Math.max(...points.map(([, value]) => value ?? 0))
     expect(lines.toSorted((a, b) => peakOf(b) - peakOf(a))[0].labels.member).toBe(starved)
-    const election = { ...leaderChanges[0], planned: false, transition: 'timeout' as const }
+    const election = {
+      ...leaderChanges[0],
+      atMs: leaderChanges[0].atMs + 1,
+      planned: false,
+      transition: 'timeout' as const,
+    }
     expect((await causesOf(db.reader, ref, election, scope.nowMs))[0].kind).toBe('freeze')
   })
 

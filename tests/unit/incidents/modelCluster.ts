@@ -4,6 +4,7 @@ import path from 'node:path'
 import { systemClock } from '@/lib/core/clock'
 import { type Signal, signals } from '@/lib/incidents/timeline/signals'
 import { openReader, openWriter, type SampleInput, type StoreReader } from '@/lib/store'
+import { analyzedQueries } from '../../support/history/analyzedQueries'
 import { emptyDatabase } from '../../support/history/emptyDatabase'
 
 /** Builds the metrics of a three-member cluster for faults that have no recording. m0 leads. Times are in seconds. */
@@ -87,6 +88,7 @@ export async function openIncidentDatabase() {
     writer,
     reader,
     options,
+    ...analyzedQueries(options),
     async addModel(model: Model, { from = 0, to = 150, interval = 5 } = {}) {
       const cluster = await writer.ensureCluster(`model-${count++}`, 'etcd', false)
       const times = Array.from({ length: (to - from) / interval }, (_, index) => from + (index + 1) * interval)

@@ -40,6 +40,7 @@ async function webhooksFor(model: Model, to: number) {
   const received = []
   for (let seconds = 60; seconds <= to; seconds += 20) {
     const nowMs = at(seconds)
+    await db.analyze({ reader: db.reader, nowMs }, cluster.name)
     const cycle = await rules.evaluateCycle({ nowMs, maxStepMs: 30_000, signal: AbortSignal.any([]) }, 0)
     await store.writeEvaluation(ownership, { alerts: cycle.alerts, steps: cycle.steps, faults: null })
     cycle.commit()
@@ -82,6 +83,7 @@ it('the summary and the text of a notification name the same cause', async () =>
   const { name } = await db.addModel((signal, member, seconds) =>
     signal === 'fsync' && member === 'm2' && seconds > 60 ? 0.3 : undefined,
   )
+  await db.analyze({ reader: db.reader, nowMs: at(150) }, name)
   const outdated = `${name}: Problem with an unknown cause`
   const alert = {
     rule: 'etcdIncident',

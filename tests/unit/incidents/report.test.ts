@@ -1,14 +1,15 @@
 import { describe, expect, it } from 'vitest'
-import { incidents } from '@/lib/query/incidents/incidents'
 import { html } from '@/lib/query/report/html'
 import { createMask } from '@/lib/query/report/maskNames'
 import { report } from '@/lib/query/report/report'
+import { analyzedQueries } from '../../support/history/analyzedQueries'
 import { faultRecordings, replayFault } from '../../support/history/recordedFaults'
 import { testDatabase } from '../store/testDatabase'
 
 async function slowDisk() {
   const [recording] = faultRecordings('slow-follower-disk-1')
-  const { writer, reader } = await testDatabase()
+  const { writer, reader, databaseUrl } = await testDatabase()
+  const { incidents } = analyzedQueries({ databaseUrl })
   await replayFault(writer, recording)
   const { truth } = recording
   const scope = { reader, nowMs: truth.toMs, version: '1.2.3' }
@@ -25,7 +26,7 @@ describe('a report of a recorded slow disk', () => {
   it('has the cause, charts and versions, and loads nothing from elsewhere', async () => {
     const { truth, read, incident } = await slowDisk()
     const text = await read({ incident: incident.id })
-    expect(text).toContain(`Most likely cause: Slow disk on ${truth.members[0]}`)
+    expect(text).toContain(`cause: Slow disk on ${truth.members[0]}`)
     expect(text).toMatch(/<b>WAL fsync[^<]*<\/b>.*?<path d="M\d+ [\d.]+h0L/s)
     expect(text).toContain(`<td>${truth.version}`)
     expect(text).toContain('etcdscope 1.2.3')

@@ -1,7 +1,9 @@
 import { afterAll, expect, it } from 'vitest'
+import { overlaps } from '@/lib/core/time/timeSpan'
+import { Analyzer } from '@/lib/incidents/analyzer'
+import { incidentOf } from '@/lib/incidents/findIncidents'
+import { reconcile } from '@/lib/incidents/record/reconcile'
 import { signalsOf } from '@/lib/incidents/timeline/signals'
-import { incidents } from '@/lib/query/incidents/incidents'
-import { operations } from '@/lib/query/incidents/operations'
 import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { FaultRecording } from '../../support/history/faultRecording'
 import { faultRecordings, replayFault } from '../../support/history/recordedFaults'
@@ -13,7 +15,7 @@ afterAll(() => db.close())
 
 const hourMs = 3_600_000
 
-/** Creates a reader that counts the samples it reads. Results are cached per reader, so it starts with no cache. */
+/** Creates a reader that counts the samples it reads. */
 function countingReader({ hasRollups = true } = {}) {
   const read = { samples: 0, rollups: 0 }
   const samples: StoreReader['samples'] = async (cluster, query) => {
@@ -29,13 +31,17 @@ async function rollUp(cluster: ClusterRef, fromMs: number, toMs: number) {
   await db.writer.finishMetricImport(cluster, { fromMs, toMs })
 }
 
-/** Sends the requests of a page at the same time. */
-async function openPage({ name }: ClusterRef, fromMs: number, toMs: number, options = {}) {
+/** Analyzes a period without storing the result, so that it can be analyzed again in another way. */
+async function analyzed(cluster: ClusterRef, fromMs: number, toMs: number, options = {}) {
   const { read, reader } = countingReader(options)
-  const scope = { reader, nowMs: toMs + hourMs, version: '' }
-  const range = { cluster: name, from: String(fromMs), to: String(toMs) }
-  const [listed, marked] = await Promise.all([incidents(scope, range), operations(scope, range)])
-  return { read, results: { incidents: listed.items, operations: marked.items } }
+  const [analyzer, nowMs] = [new Analyzer(reader, cluster), toMs + hourMs]
+  // The recorder works through its queue in slices of two hours.
+  for (let ms = fromMs; ms < toMs; ms += 2 * hourMs)
+    await analyzer.analysisOf({ fromMs: ms, toMs: Math.min(toMs, ms + 2 * hourMs) }, nowMs)
+  const range = { fromMs, toMs }
+  const { incidents, analysis } = await reconcile({ reader, cluster, analyzer, range, nowMs, isLive: false })
+  const operations = analysis.operations.filter((one) => overlaps(one, range))
+  return { read, results: { incidents: incidents.map(({ record }) => incidentOf(record)), operations } }
 }
 
 it('reads raw samples only around an incident, and for compactions', async () => {
@@ -46,21 +52,20 @@ it('reads raw samples only around an incident, and for compactions', async () =>
   }
   const cluster = await db.addModel(model, { from: -1_200, to: 15_600 })
   await rollUp(cluster, at(-1_200), at(15_600))
-  const screened = await openPage(cluster, at(60), at(14_300))
-  const full = await openPage(cluster, at(60), at(14_300), { hasRollups: false })
+  const screened = await analyzed(cluster, at(60), at(14_300))
+  const full = await analyzed(cluster, at(60), at(14_300), { hasRollups: false })
   expect(screened.results).toEqual(full.results)
   expect(screened.results.incidents).toMatchObject([{ causes: [{ kind: 'slow-disk', members: ['m1'] }] }])
   expect(screened.results.operations).toHaveLength(48)
   expect(screened.read.samples + screened.read.rollups).toBeLessThan(full.read.samples / 5)
 }, 60_000)
 
-it('reads each sample only once across repeated queries that end at the current time', async () => {
-  const { name } = await db.addModel(() => undefined, { to: 400 })
+it('reads each sample only once across repeated analyses of the present', async () => {
+  const cluster = await db.addModel(() => undefined, { to: 400 })
   const readAt = async (...times: number[]) => {
     const { read, reader } = countingReader()
-    for (const seconds of times) {
-      await incidents({ reader, nowMs: at(seconds), version: '' }, { cluster: name, from: '-1m', to: 'now' })
-    }
+    const analyzer = new Analyzer(reader, cluster)
+    for (const seconds of times) await analyzer.analysisOf({ fromMs: at(0), toMs: at(seconds) }, at(seconds))
     return read.samples
   }
   const once = await readAt(400)
@@ -93,9 +98,9 @@ it.each(recordings.map((one) => [`${one.truth.scenario}-${one.truth.seed}`, one]
     const { fromMs, toMs } = recording.truth
     const cluster = await replayFault(db.writer, withPrelude(recording))
     await rollUp(cluster, fromMs - hourMs, toMs)
-    const screened = await openPage(cluster, fromMs, toMs)
+    const screened = await analyzed(cluster, fromMs, toMs)
     expect(screened.read.rollups).toBeGreaterThan(0)
-    expect(screened.results).toEqual((await openPage(cluster, fromMs, toMs, { hasRollups: false })).results)
+    expect(screened.results).toEqual((await analyzed(cluster, fromMs, toMs, { hasRollups: false })).results)
   },
   60_000,
 )

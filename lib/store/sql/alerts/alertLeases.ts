@@ -3,15 +3,10 @@ import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { AlertWriter } from '../../interfaces/alerts'
 import type { OperatorParts } from '../access/operatorParts'
 import { int, text } from '../engine/columns'
-import type { Insert } from '../engine/statements'
 
 /** Rendezvous hashing. Every process computes the same winner, and few clusters move when a process joins or leaves. */
 const scoreOf = (clusterId: number, owner: string) =>
   createHash('sha256').update(`${clusterId} ${owner}`).digest().readUIntBE(0, 6)
-
-/** The name prefix of the `upkeep` rows that contain `IncidentFreeAt`. The cluster ID follows it. */
-export const incidentFreePrefix = 'incident-free:'
-const upkeepRows: Insert = { table: 'upkeep', columns: ['name', 'value'], update: 'value = excluded.value' }
 
 export function createShareAlerts(
   { statements, leaseMs }: OperatorParts,
@@ -21,8 +16,6 @@ export function createShareAlerts(
   const offers = statements
     .select({ clusterId: int, owner: text, token: int.orNull, evaluatedMs: int.orNull, error: text.orNull })
     .from('alert_lease')
-
-  const saveUpkeep = statements.inserter(upkeepRows)
 
   return (owner, clusterIds, ttlMs, report) =>
     write(() => {
@@ -56,7 +49,6 @@ export function createShareAlerts(
       const { evaluatedMs, error } = report
       const renew = 'UPDATE alert_lease SET expires_ms = ?, evaluated_ms = ?, error = ? WHERE owner = ?'
       run(renew, nowMs + ttlMs, evaluatedMs, error, owner)
-      for (const [clusterId, atMs] of report.incidentFreeAt ?? []) saveUpkeep([incidentFreePrefix + clusterId, atMs])
       const configured = [...new Set([...clusterIds, ...others.map((offer) => offer.clusterId)])]
       return { leases, configured, others: others.filter((offer) => offer.token !== null) }
     })

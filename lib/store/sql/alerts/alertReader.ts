@@ -2,7 +2,6 @@ import type { AlertFilter, AlertReader } from '../../interfaces/alerts'
 import type { MetadataReader } from '../../metadata/metadataReader'
 import { int, mapped, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { incidentFreePrefix } from './alertLeases'
 import { alertColumns, alertTables, transitionColumns, transitionTables } from './alertRows'
 
 export function createAlertReader(statements: Statements): Omit<AlertReader, keyof MetadataReader> {
@@ -48,13 +47,6 @@ export function createAlertReader(statements: Statements): Omit<AlertReader, key
         .select(transitionColumns)
         .from(`${transitionTables} WHERE step.seq > ? ORDER BY step.seq LIMIT ?`)
         .all(seq, limit),
-    async incidentFreeAt() {
-      const rows = statements
-        .select({ name: text, value: int })
-        .from(`upkeep WHERE substr(name, 1, ${incidentFreePrefix.length}) = '${incidentFreePrefix}'`)
-        .all()
-      return new Map(rows.map(({ name, value }) => [Number(name.slice(incidentFreePrefix.length)), value]))
-    },
     alertEngine: async () =>
       statements
         .select({

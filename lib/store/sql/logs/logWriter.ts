@@ -4,6 +4,7 @@ import type { LogEntry, LogWriter } from '../../interfaces/logs'
 import type { OperatorParts } from '../access/operatorParts'
 import { int, text } from '../engine/columns'
 import { statusScope } from '../engine/database'
+import { createAnalysisQueue } from '../incidents/analysisQueue'
 import { limitOf, tierOf, windowOf } from './floodLimits'
 import { trimLog } from './trimLog'
 
@@ -19,6 +20,7 @@ export function createLogWriter(parts: OperatorParts): LogWriter {
   const { statements, clock } = parts
   const { inIntegers } = statements.dialect
   const write = <T>(cluster: ClusterRef, work: () => T) => parts.write(work, statusScope(cluster.id))
+  const enqueue = createAnalysisQueue(statements)
   const insertLine = statements.inserter({
     table: 'log_line',
     columns: ['cluster_id', 'at_ms', 'member', 'level', 'kind', 'message', 'fields', 'digest', 'stored_ms'],
@@ -40,6 +42,7 @@ export function createLogWriter(parts: OperatorParts): LogWriter {
     const before = new Map(rows.map((row) => [keyOf(row), row]))
     const changed = new Map<string, Count>()
     const result = { stored: 0, dropped: 0 }
+    const added: LogEntry[] = []
     const nowMs = Math.floor(clock.nowMs())
     for (const entry of entries) {
       const { atMs, member, kind, digest } = entry
@@ -54,6 +57,7 @@ export function createLogWriter(parts: OperatorParts): LogWriter {
         insertLine([id, atMs, member, level, kind, entry.message, JSON.stringify(entry.fields), digest, nowMs])
         count.stored++
         result.stored++
+        added.push(entry)
       } else {
         result.dropped++
         if (atMs <= old.droppedMs) continue
@@ -65,6 +69,7 @@ export function createLogWriter(parts: OperatorParts): LogWriter {
     for (const { fromMs, member, kind, tier, stored, dropped, droppedMs } of changed.values()) {
       saveCount([id, fromMs, member, kind, tier, stored, dropped, droppedMs, nowMs])
     }
+    enqueue(id, added, nowMs)
     return result
   }
 

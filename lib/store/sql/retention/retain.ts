@@ -10,6 +10,7 @@ import { createEpochReader, type EpochBounds } from '../clusters/epochReader'
 import type { OwnershipTable } from '../clusters/ownership'
 import { unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { dropIncidents } from '../incidents/incidentWriter'
 import { choosePrunable, type PrunableChange } from './choosePrunable'
 import { type Horizon, horizonBody, readHorizons, writeHorizon } from './horizons'
 import { createLinkRuns } from './linkRuns'
@@ -41,6 +42,8 @@ export async function retain(
   const total: Total = { changes: 0, keys: 0 }
   const result = (problem: string | null) => ({ removedChanges: total.changes, removedKeys: total.keys, problem })
   const epochs = createEpochReader(parts.statements)
+  const { configuration } = options.cutoffs
+  if (configuration !== null) parts.write(() => dropIncidents(parts.statements, cluster, Math.floor(configuration)))
   try {
     for (const epoch of epochs.all(cluster.id)) {
       if (options.signal.aborted) return result('The run was stopped.')

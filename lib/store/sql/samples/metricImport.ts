@@ -1,7 +1,9 @@
+import type { Clock } from '../../../core/clock'
 import type { MetricImporter } from '../../interfaces/metricImport'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
 import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { createAnalysisQueue } from '../incidents/analysisQueue'
 import { type SampleMaintenance, sampleLevels } from './rollups'
 import { createSamplePages } from './samplePages'
 import type { SampleWriter } from './sampleWriter'
@@ -11,12 +13,14 @@ const rollupBatchMs = 6 * 3_600_000
 
 export function createMetricImporter(parts: {
   statements: Statements
+  clock: Clock
   samples: SampleWriter
   upkeep: SampleMaintenance
   counters: ChangeCounterWriter
   write: <T>(work: () => T) => T
 }): MetricImporter {
-  const { statements, samples, upkeep, counters, write } = parts
+  const { statements, clock, samples, upkeep, counters, write } = parts
+  const enqueue = createAnalysisQueue(statements)
   const pages = createSamplePages(statements)
   const insertState = statements.insert('member_state', 'cluster_id, member_id, name, state, term, from_ms, to_ms')
   const extendState = statements.run(
@@ -29,6 +33,7 @@ export function createMetricImporter(parts: {
     importSamples: async (cluster, scrapes) =>
       write(() => {
         samples.writeAll(cluster.id, scrapes)
+        enqueue(cluster.id, scrapes, clock.nowMs())
       }),
     importMemberStates: async (cluster, range, intervals) =>
       write(() => {
@@ -39,6 +44,7 @@ export function createMetricImporter(parts: {
             extendState.run(fromMs, fromMs, toMs, cluster.id, memberId, state, fromMs, toMs).changes > 0
           if (!isMerged) insertState.run(cluster.id, memberId, name, state, term, fromMs, toMs)
         }
+        enqueue(cluster.id, intervals, clock.nowMs())
         counters.bump(cluster.id, 'members')
       }),
     async finishMetricImport(cluster, { fromMs, toMs }) {

@@ -1,0 +1,125 @@
+import { isDeepStrictEqual } from 'node:util'
+import { lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import type { ClusterRef, IncidentRecord, IncidentUpdate } from '../../store'
+import { chunkMs, settleMs } from '../../store/interfaces/incidents'
+import type { AnalysisScope, Analyzer } from '../analyzer'
+import { comparisonOf, maxChartedMs } from '../comparison'
+import { diagnose } from '../diagnose'
+import { recurrenceMs } from '../groupIncidents'
+import { idAt } from '../incidentIds'
+import { signals } from '../timeline/signals'
+import { keptLogLines } from './keptLogLines'
+import { developed, isWorse, logEvidenceOf, newRecord, reassessed } from './revisions'
+import { hasSameCause, isUnexplained, matchRecords, type Sighting, sightingsIn, withObservedEnds } from './sightings'
+
+export interface Pass extends AnalysisScope {
+  readonly cluster: ClusterRef
+  readonly analyzer: Analyzer
+  readonly range: TimeSpan
+  /** False if the range comes from the queue, which means that it has new data. */
+  readonly isLive: boolean
+  /** True if an import queued the range, which was probably analyzed before. */
+  readonly isImport?: boolean
+}
+
+const maxRecords = 5_000
+/** A late sample can move an end by this much, which does not mean that the incident has returned. */
+const jitterMs = 10_000
+
+/** Raw samples expire after a day. A stored result is never replaced by one that comes from rollups. */
+export const hasRawSamples = (atMs: number, nowMs: number) => nowMs - atMs < 23 * 3_600_000
+
+/** Analyzes a range, and returns the changes to its stored incidents. */
+export async function reconcile(pass: Pass) {
+  const { reader, cluster, range, nowMs, isLive } = pass
+  const { analysis, read, all, wanted, observedMs } = await sightingsIn(pass.analyzer, range, nowMs)
+  const records = await reader.incidents(cluster, read, maxRecords)
+  const isRecent = ({ toMs }: TimeSpan) => read.toMs >= nowMs && observedMs - toMs < recurrenceMs + settleMs
+  // A problem that outlasts a finished incident is a new incident, so that it notifies.
+  const fits = (sighting: Sighting, record: IncidentRecord) =>
+    record.isOpen ||
+    !record.hasEnd ||
+    isRecent(record) ||
+    sighting.toMs <= record.toMs + (hasRawSamples(record.toMs, nowMs) ? recurrenceMs : chunkMs)
+  const matches = matchRecords(all, records, fits)
+  const incidents: IncidentUpdate[] = []
+
+  async function unusedId(atMs: number): Promise<string> {
+    const id = idAt(atMs)
+    const isUsed = incidents.some(({ record }) => record.id === id) || (await reader.incident(cluster, id)) !== null
+    return isUsed ? unusedId(atMs + 1_000) : id
+  }
+
+  async function revise(seen: Sighting, record: IncidentRecord | undefined): Promise<IncidentRecord | undefined> {
+    const repeats = (other: IncidentRecord) =>
+      overlaps(seen, other) &&
+      fits(seen, other) &&
+      (hasSameCause(seen, other) || (!other.isOpen && isUnexplained(seen)))
+    if (record === undefined ? records.some(repeats) : isLive && !record.isOpen && !isRecent(record) && record.hasEnd)
+      return record
+    const around = widened(seen, chunkMs)
+    const sighting = withObservedEnds(seen, await reader.memberStates(cluster, around.fromMs, around.toMs))
+    const found = await diagnose(reader, cluster, sighting, analysis)
+    const isRaw = hasRawSamples(sighting.fromMs, nowMs) || (await hasImportedSamples(pass, sighting.fromMs))
+    if (record === undefined) {
+      // Rollups blur a problem into the minutes around it, so they must not add to what raw samples showed.
+      const wasAnalyzed =
+        pass.isImport || records.some((one) => one.assessments[0]?.basis === 'live' && overlaps(one, around))
+      if (!isRaw && wasAnalyzed && logEvidenceOf(found.causes.slice(0, 1)).length === 0) return undefined
+      return newRecord(await unusedId(sighting.fromMs), sighting, found, nowMs)
+    }
+    const marginMs = isRaw ? jitterMs : chunkMs
+    const isDeveloping =
+      (record.isOpen && isRaw) ||
+      (isRecent(record) && isWorse(found, record.diagnosis)) ||
+      ((isRecent(record) || !record.hasEnd) && sighting.toMs > record.toMs + marginMs) ||
+      (!record.hasStart && sighting.fromMs < record.fromMs - marginMs)
+    if (isDeveloping) return developed(record, sighting, found, nowMs)
+    const next = seen.hasStart ? reassessed(record, found, isRaw, nowMs) : record
+    return { ...next, isOpen: false }
+  }
+
+  for (const sighting of all) {
+    const record = matches.get(sighting)
+    if (!wanted.includes(sighting) && !(isLive && record?.isOpen)) continue
+    const next = await revise(sighting, record)
+    if (next === undefined) continue
+    matches.set(sighting, next)
+    if (!isDeepStrictEqual(next, record)) incidents.push(await withEvidence(pass, next, record))
+  }
+  const matched = new Set([...matches.values()].map(({ id }) => id))
+  for (const record of records) {
+    if (incidents.some((one) => one.record.id === record.id)) continue
+    if (isLive && record.isOpen && !matched.has(record.id)) {
+      const mergedInto = [...matches].find(([one]) => hasAbsorbed(one, record))?.[1].id ?? null
+      incidents.push(await withEvidence(pass, { ...record, isOpen: false, mergedInto }, record))
+    } else if (!isLive && overlaps(record, range)) {
+      incidents.push({ record, logLineIds: await keptLogLines(reader, cluster, record) })
+    }
+  }
+  return { incidents, analysis, read }
+}
+
+/** Imported samples do not expire. */
+async function hasImportedSamples({ reader, cluster }: Pass, atMs: number): Promise<boolean> {
+  const metrics = Object.values(signals).map(({ metric }) => metric)
+  const found = await reader.samples(cluster, { metrics, afterMs: atMs - chunkMs / 2, toMs: atMs + chunkMs / 2 })
+  return found.some(({ samples }) => samples[0]?.bucket === undefined)
+}
+
+const hasAbsorbed = (sighting: Sighting, record: IncidentRecord) =>
+  overlaps(sighting, record) && !sighting.causes[0]?.detector.isChronic && !isWorse(record.diagnosis, sighting)
+
+/** Copies the metrics when an incident ends. An open one is copied now and then, in case the process stops. */
+async function withEvidence(pass: Pass, record: IncidentRecord, before?: IncidentRecord): Promise<IncidentUpdate> {
+  const { reader, cluster, nowMs } = pass
+  const isComplete = record.capturedMs > record.fromMs + maxChartedMs
+  const isEarlier = before === undefined || record.fromMs < before.fromMs
+  const isDue = record.isOpen
+    ? !isComplete && nowMs - record.capturedMs >= Math.max(30_000, lengthOf(record) / 10)
+    : before?.isOpen || before?.toMs !== record.toMs
+  if (record.isOpen && !isDue && !isEarlier) return { record }
+  const logLineIds = await keptLogLines(reader, cluster, record)
+  if (!isEarlier && !(isDue && hasRawSamples(record.fromMs, nowMs))) return { record, logLineIds }
+  return { record: { ...record, capturedMs: nowMs }, logLineIds, metrics: await comparisonOf(pass, cluster, record) }
+}

@@ -1,0 +1,57 @@
+import type { Clock } from '../../core/clock'
+import { FailureLog } from '../../core/failureLog'
+import type { Log } from '../../core/log'
+import { nextTick } from '../../core/time/scheduler'
+import type { ClusterRef, IncidentStore, StoreReader } from '../../store'
+import { IncidentRecorder } from './recorder'
+
+interface Options {
+  readonly reader: StoreReader
+  readonly store: IncidentStore
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  readonly log: Log
+  /** The clusters that this process is responsible for. */
+  readonly leased: () => readonly ClusterRef[]
+  /** The IDs of the clusters that any process is configured for. */
+  readonly configured: () => readonly number[]
+}
+
+const intervalMs = 10_000
+/** Queued work may take this much of each interval, because it shares its thread with the alert rules. */
+const queueBudgetMs = 3_000
+/** Archived clusters receive no live data. They are checked for the data of an earlier version or an interrupted import. */
+const archivedEveryMs = 600_000
+
+/** Records incidents until the signal aborts. */
+export async function runRecorders({ reader, store, clock, signal, log, leased, configured }: Options): Promise<void> {
+  const failures = new FailureLog(log)
+  const recorders = new Map<ClusterRef, IncidentRecorder>()
+  async function attempt({ name }: ClusterRef, work: (nowMs: number) => Promise<void>) {
+    if (!signal.aborted) await failures.run(`${name}: cannot record incidents`, () => work(clock.nowMs()))
+    await new Promise(setImmediate)
+  }
+  for (let listedMs = 0; !signal.aborted; await nextTick(clock, intervalMs, signal)) {
+    const due = new Set(leased())
+    for (const [cluster, { hasQueue }] of recorders) if (!due.has(cluster) && !hasQueue) recorders.delete(cluster)
+    if (Math.abs(clock.nowMs() - listedMs) >= archivedEveryMs) {
+      await failures.run('cannot list archived clusters', async () => {
+        for (const { id, name } of await reader.clusters()) if (!configured().includes(id)) due.add({ id, name })
+        listedMs = clock.nowMs()
+      })
+    }
+    for (const cluster of due) {
+      const recorder = recorders.get(cluster) ?? new IncidentRecorder(reader, store, cluster)
+      recorders.set(cluster, recorder)
+      await attempt(cluster, (nowMs) => recorder.recordPresent(nowMs))
+    }
+    const untilMs = performance.now() + queueBudgetMs
+    for (const [cluster, recorder] of recorders) {
+      while (recorder.hasQueue && performance.now() < untilMs) {
+        // After a failure, the cluster waits for the next interval.
+        recorder.hasQueue = false
+        await attempt(cluster, (nowMs) => recorder.recordQueued(nowMs, intervalMs))
+      }
+    }
+  }
+}

@@ -1,0 +1,86 @@
+import { contains, hullOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import type { IncidentRecord } from '../../store'
+import { chunkMs } from '../../store/interfaces/incidents'
+import type { Analyzer } from '../analyzer'
+import { convincingScore } from '../finding'
+import { groupIncidents, type IncidentGroup, recurrenceMs } from '../groupIncidents'
+
+/** A sighting is an incident as one run of the detectors sees it. It may be only a part of a long incident. */
+export type Sighting = IncidentGroup & Pick<IncidentRecord, 'isOpen' | 'hasStart' | 'hasEnd'>
+
+/** An incident stays open for this long if observation stops, because nothing shows that it has ended. */
+const unobservedMs = 10 * 60_000
+/** How far beyond a range its incidents are followed. This bounds the cost of an incident that lasts for days. */
+const maxReachMs = 2 * 3_600_000
+/** More evidence can move the start or the end of an incident by this much. */
+const shiftMs = 60_000
+/** An incident that starts this soon after observation began may have started earlier. */
+const edgeMs = 10_000
+
+/** Analyzes a range, and as much around it as its incidents need. */
+export async function sightingsIn(analyzer: Analyzer, range: TimeSpan, nowMs: number) {
+  for (let read = widened(range, chunkMs, recurrenceMs); ; ) {
+    const analysis = await analyzer.analysisOf(read, nowMs)
+    const observedMs = hullOf(analysis.observed).toMs
+    const isPresent = read.toMs >= nowMs
+    const all = groupIncidents(analysis).map(
+      (group): Sighting => ({
+        ...group,
+        fromMs: Math.round(group.fromMs),
+        toMs: Math.round(group.toMs),
+        isOpen: isPresent && group.quietAtMs > observedMs && nowMs - observedMs < unobservedMs,
+        hasStart: group.fromMs - recurrenceMs >= read.fromMs,
+        hasEnd: isPresent || group.toMs + recurrenceMs <= read.toMs,
+      }),
+    )
+    const wanted = all.filter((one) => one.isOpen || overlaps(one, range))
+    const growsBefore = wanted.some(({ hasStart }) => !hasStart) && range.fromMs - read.fromMs < maxReachMs
+    const growsAfter = wanted.some(({ hasEnd }) => !hasEnd) && read.toMs - range.toMs < maxReachMs
+    if (!growsBefore && !growsAfter) return { analysis, read, all, wanted, observedMs }
+    read = widened(read, growsBefore ? 3 * chunkMs : 0, growsAfter ? 3 * chunkMs : 0)
+  }
+}
+
+/** A sighting's ends are known only if members were observed beyond them. An import can still supply those times. */
+export function withObservedEnds(sighting: Sighting, observed: readonly TimeSpan[]): Sighting {
+  return {
+    ...sighting,
+    hasStart: sighting.hasStart && observed.some(({ fromMs }) => fromMs < sighting.fromMs - edgeMs),
+    hasEnd: sighting.hasEnd && observed.some(({ toMs }) => toMs > sighting.toMs + edgeMs),
+  }
+}
+
+export const isUnexplained = ({ causes: [first] }: Sighting) => (first?.score ?? 0) < convincingScore
+
+export const hasSameCause = ({ causes: [first] }: Sighting, { assessments }: IncidentRecord) =>
+  assessments.some(({ causes }) =>
+    causes.some(({ kind, members }) => kind === first?.kind && `${members}` === `${first.members}`),
+  )
+
+/** Pairs each sighting with at most one of the records that `mayMatch` allows, closest first. */
+export function matchRecords(
+  sightings: readonly Sighting[],
+  records: readonly IncidentRecord[],
+  mayMatch: (sighting: Sighting, record: IncidentRecord) => boolean,
+): Map<Sighting, IncidentRecord> {
+  const pairs = sightings.flatMap((sighting) =>
+    records.flatMap((record) => {
+      if (!overlaps(sighting, record, edgeMs) || !mayMatch(sighting, record)) return []
+      const isSameCause = hasSameCause(sighting, record)
+      // A different problem that begins during a long incident is not that incident.
+      if (!isSameCause && sighting.hasStart && !contains(widened(sighting, shiftMs), record.fromMs)) return []
+      const distanceMs =
+        (sighting.hasStart ? Math.abs(sighting.fromMs - record.fromMs) : 0) + Math.abs(sighting.toMs - record.toMs)
+      // If two incidents turn out to be one, continue the one that has notified.
+      const hasNotified = sighting.severity !== 'info' && record.diagnosis.severity !== 'info'
+      return { sighting, record, cost: distanceMs - shiftMs * (Number(isSameCause) + Number(hasNotified)) }
+    }),
+  )
+  const [matches, taken] = [new Map<Sighting, IncidentRecord>(), new Set<IncidentRecord>()]
+  for (const { sighting, record } of pairs.sort((a, b) => a.cost - b.cost)) {
+    if (matches.has(sighting) || taken.has(record)) continue
+    matches.set(sighting, record)
+    taken.add(record)
+  }
+  return matches
+}
