@@ -70,7 +70,7 @@ function pausesOf(timeline: Timeline, member: string): Episode[] {
     .filter(({ fromName, transition }) => fromName === member && transition === 'unresponsive')
     .map(({ atMs, leaderlessMs }) => ({ fromMs: atMs - Math.min(leaderlessMs, 10_000), toMs: atMs }))
     .filter((span) => lifetimes.some((one) => one.startMs < span.fromMs && one.lastSeenMs > span.toMs + stepMs))
-  return chained([...paused, ...deposed], 0)
+  return chained([...paused, ...deposed], minPauseMs)
     .map(hullOf)
     .map((span) => ({ ...span, members: [member], activeMs: lengthOf(span) }))
 }
@@ -115,7 +115,11 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
     isConfirmed,
     suspectedTitle: `Late responses from ${names}: possibly a lack of CPU or the network`,
     opens:
-      episode.activeMs >= Math.max(sustainedMs, lengthOf(episode) / 3) ? 'warning' : longestMs >= 5_000 ? 'info' : null,
+      episode.activeMs >= Math.max(sustainedMs, lengthOf(episode) / 3) || pauses.length >= 3
+        ? 'warning'
+        : longestMs >= 5_000 || pauses.length > 1
+          ? 'info'
+          : null,
     // The next pause is recognized only after it has ended and the member has been scraped again.
     holdMs: pauses.length > 0 ? 3 * repeatMs : 0,
     title: `${names} paused or short of CPU`,

@@ -186,6 +186,7 @@ export const ambiguousFaults: readonly Scenario[] = [
   {
     name: 'slow-disk-in-bare-quorum',
     kinds: ['slow-disk'],
+    vagueKinds: ['member-stopped'],
     role: 'follower',
     async inject({ cluster, target, others, hold }) {
       await others[1].etcd.stop()
@@ -204,6 +205,7 @@ export const ambiguousFaults: readonly Scenario[] = [
   {
     name: 'unstarted-member',
     kinds: ['membership-change'],
+    vagueKinds: ['member-stopped'],
     members: anyMember,
     role: 'follower',
     async inject({ target, hold }) {
