@@ -1,5 +1,5 @@
 import { groupBy } from '../core/groupBy'
-import { hullOf, lengthOf, type TimeSpan, widened } from '../core/time/timeSpan'
+import { chained, hullOf, lengthOf, type TimeSpan, widened } from '../core/time/timeSpan'
 import { convincingScore, type DetectorFinding } from './finding'
 
 /** An effect can outlast its cause by this time. An effect can also appear to precede its cause by half this time. */
@@ -42,9 +42,12 @@ export function rankCauses(findings: readonly DetectorFinding[], incident: TimeS
   }
   const sorted = findings.toSorted((a, b) => b.score - a.score || lengthOf(b) - lengthOf(a))
   return [...groupBy(sorted, keyOf).values()]
-    .flatMap(([best, ...rest]) => {
-      if (best === undefined) return []
-      const all = [best, ...rest.filter(({ score }) => score >= convincingScore)]
+    .flatMap(([longest, ...rest]) => {
+      if (longest === undefined) return []
+      const all = [longest, ...rest.filter(({ score }) => score >= convincingScore)]
+      // A long condition is found once per analyzed period. Only the first finding has a healthy baseline.
+      const chain = chained(all, 0).find((one) => one.includes(longest))
+      const best = chain?.find(({ score }) => score === longest.score) ?? longest
       return { finding: { ...best, ...hullOf(all), ...best.detector.combine?.(all) }, rank: rankOf(best) }
     })
     .sort((a, b) => b.rank - a.rank)

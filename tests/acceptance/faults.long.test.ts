@@ -35,6 +35,7 @@ it(`names the causes of faults on real etcd, and pages nobody in ordinary operat
   )
   const { withLogs, withoutLogs } = await scoreFaults(faultRecordings('', folder))
   process.stdout.write(`${withoutLogs.report}\n\n${withLogs.report}\n`)
+  expect([...withoutLogs.wronglyConfirmed, ...withLogs.wronglyConfirmed]).toEqual([])
   expect(withLogs.rightShare).toBeGreaterThanOrEqual(0.9)
   expect(withLogs.wrongShare).toBeLessThanOrEqual(0.02)
   expect(withLogs.paged + withoutLogs.paged).toBe(0)

@@ -84,7 +84,7 @@ export const signals = {
   cpu: signal('process_cpu_seconds_total', 'CPU use', 'ratio'),
   memory: signal('process_resident_memory_bytes', 'Resident memory', 'bytes'),
   openFiles: signal('process_open_fds', 'Open file descriptors', 'count'),
-  maxFiles: signal('process_max_fds', 'File descriptor limit', 'count'),
+  maxFiles: signal('process_max_fds', 'File descriptor limit', 'count', { as: 'last' }),
   clockOffset: signal(clockOffsetMetric, 'Clock offset', 'seconds'),
 
   hostDiskBusy: signal(hostMetrics.diskBusy, "Utilization of the host's busiest disk", 'ratio'),
@@ -123,7 +123,7 @@ export const signals = {
 
   dbSize: signal('etcd_mvcc_db_total_size_in_bytes', 'Database size', 'bytes'),
   dbInUse: signal('etcd_mvcc_db_total_size_in_use_in_bytes', 'Database size in use', 'bytes'),
-  quota: signal('etcd_server_quota_backend_bytes', 'Quota', 'bytes'),
+  quota: signal('etcd_server_quota_backend_bytes', 'Quota', 'bytes', { as: 'last' }),
   noSpaceAlarm: signal('etcdscope_alarm', 'NOSPACE alarm', 'count', { where: ({ type }) => type === 'NOSPACE' }),
   corruptAlarm: signal('etcdscope_alarm', 'CORRUPT alarm', 'count', { where: ({ type }) => type === 'CORRUPT' }),
   hashAgrees: signal('etcdscope_hash_agrees', 'Data agrees with the majority', 'count'),

@@ -33,6 +33,7 @@ export async function scoreFaults(recordings: readonly FaultRecording[]) {
     const score = async (title: string) => {
       const reader = await openReader(options)
       const verdicts: Verdict[] = []
+      const wronglyConfirmed: string[] = []
       for (const { cluster, truth } of replayed) {
         const range = { from: new Date(truth.fromMs).toISOString(), to: new Date(truth.toMs).toISOString() }
         const { items } = await incidents(
@@ -40,9 +41,10 @@ export async function scoreFaults(recordings: readonly FaultRecording[]) {
           { cluster: cluster.name, ...range },
         )
         verdicts.push(judge(truth, items))
+        wronglyConfirmed.push(...falseClaims(truth, items))
       }
       await reader.close()
-      return summarize(title, verdicts)
+      return { ...summarize(title, verdicts), wronglyConfirmed }
     }
     const withoutLogs = await score('Without logs')
     for (const { cluster, truth, logs } of replayed) {
@@ -57,6 +59,16 @@ export async function scoreFaults(recordings: readonly FaultRecording[]) {
     await writer.close()
     await rm(folder, { recursive: true, force: true })
   }
+}
+
+/** Lists the confirmed causes, at any rank and in any incident, that name something other than what was injected. */
+function falseClaims(truth: Truth, found: readonly Incident[]): string[] {
+  const isTarget = (member: string) => truth.members.length === 0 || truth.members.includes(member)
+  return found
+    .flatMap(({ causes }) => causes)
+    .filter(({ confidence, kind }) => confidence === 'confirmed' && !truth.vagueKinds.includes(kind))
+    .filter(({ kind, members }) => !truth.kinds.includes(kind) || !members.every(isTarget))
+    .map(({ title }) => `${truth.scenario}-${truth.seed}: ${title}`)
 }
 
 /** Grades the incident that overlaps the fault longest. A harmless scenario fails on any incident above `info`. */

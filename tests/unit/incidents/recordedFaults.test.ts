@@ -14,6 +14,7 @@ it('names the causes of the recorded faults, and pages nobody for the harmless s
   const { withLogs, withoutLogs } = await scoreFaults(recordings)
   const report = `${withoutLogs.report}\n\n${withLogs.report}\n`
   if (isLongRun) process.stdout.write(report)
+  expect([...withoutLogs.wronglyConfirmed, ...withLogs.wronglyConfirmed]).toEqual([])
   expect(withLogs.rightShare, report).toBeGreaterThanOrEqual(0.9)
   expect(withLogs.wrongShare, report).toBeLessThanOrEqual(0.02)
   expect(withoutLogs.wrongShare, report).toBeLessThanOrEqual(0.05)
@@ -26,9 +27,16 @@ it('names no wrong cause if members are scraped only every 15 seconds, as in a f
   const { withLogs, withoutLogs } = await scoreFaults(recordings.map((one) => scrapedEvery(15_000, one)))
   const report = `${withoutLogs.report}\n\n${withLogs.report}\n`
   if (isLongRun) process.stdout.write(report)
+  expect([...withoutLogs.wronglyConfirmed, ...withLogs.wronglyConfirmed]).toEqual([])
   expect(withLogs.rightShare, report).toBeGreaterThanOrEqual(0.9)
   expect(withLogs.wrongShare + withoutLogs.wrongShare, report).toBe(0)
   expect(withLogs.paged + withoutLogs.paged, report).toBe(0)
+})
+
+it('reports a confirmed cause that differs from the injected fault', async () => {
+  const [recording] = faultRecordings('slow-follower-disk-1')
+  const { withoutLogs } = await scoreFaults([{ ...recording, truth: { ...recording.truth, kinds: ['peer-latency'] } }])
+  expect(withoutLogs.wronglyConfirmed).toEqual(['slow-follower-disk-1: Slow disk on m2'])
 })
 
 it.each([
