@@ -3,6 +3,7 @@ import { chunkMs, chunkStartOf, settleMs } from '../store/interfaces/incidents'
 import type { ClusterRef, StoreReader } from '../store/store'
 import { type Analysis, analyze } from './analyze'
 import { sustainedMs } from './timeline/episodes'
+import { calmMs, isCalm } from './timeline/isCalm'
 import { SampleGrid } from './timeline/sampleGrid'
 import { fillQuietSeries, readRollups } from './timeline/screening'
 import { baselineMs, readTimeline } from './timeline/timeline'
@@ -72,7 +73,15 @@ export class Analyzer {
     if (last?.atMs === nowMs) return last.analysis
     const chunk = { fromMs, toMs: fromMs + chunkMs + settleMs }
     const grid = last?.grid ?? new SampleGrid(widened(chunk, baselineMs, 0))
-    const analysis = partOf(analyze(await readTimeline(this.reader, this.cluster, grid, nowMs)), chunk)
+    const timeline = await readTimeline(this.reader, this.cluster, grid, nowMs)
+    const isOver = (one: TimeSpan & { holdMs?: number }) => one.toMs + (one.holdMs ?? 0) < nowMs - calmMs
+    const isSkipped =
+      last !== null &&
+      nowMs < Math.min(last.atMs + calmMs, chunk.toMs) &&
+      [...last.analysis.findings, ...last.analysis.symptoms].every(isOver) &&
+      isCalm(timeline, grid)
+    if (isSkipped) return last.analysis
+    const analysis = partOf(analyze(timeline), chunk)
     this.#present = { fromMs, grid, atMs: nowMs, analysis }
     return analysis
   }

@@ -24,6 +24,7 @@ const slowObservationS = 0.016
 interface Track {
   readonly member: string
   readonly peer: string | undefined
+  readonly isGauge: boolean
   readonly amounts: Float64Array
   readonly weights: Float32Array
 }
@@ -74,6 +75,10 @@ export class SampleGrid {
     return [...new Set([...(this.#tracks.get(signal)?.values() ?? [])].flatMap((track) => track[label] ?? []))].sort()
   }
 
+  everyTrack(holds: (signal: Signal, track: Track) => boolean): boolean {
+    return [...this.#tracks].every(([signal, tracks]) => [...tracks.values()].every((track) => holds(signal, track)))
+  }
+
   /** The usual time between two samples, as a whole number of steps. It is at most `maxScrapeMs`. */
   scrapeMs(): number {
     const usualMs = median([...this.#scrapeIntervalsMs.values()]) ?? stepMs
@@ -114,7 +119,7 @@ export class SampleGrid {
     }
   }
 
-  #trackOf(signal: Signal, { id, labels }: StoredSeries): Track {
+  #trackOf(signal: Signal, { id, labels, kind }: StoredSeries): Track {
     const tracks = this.#tracks.get(signal) ?? new Map<number, Track>()
     this.#tracks.set(signal, tracks)
     const { peer, partOf } = signals[signal]
@@ -122,6 +127,7 @@ export class SampleGrid {
     const track = tracks.get(id) ?? {
       member: labels.member ?? '',
       peer: peer ? labels[peer] : partOf?.(labels),
+      isGauge: kind === 'gauge',
       amounts: new Float64Array(length),
       weights: new Float32Array(length),
     }

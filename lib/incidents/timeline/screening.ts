@@ -48,9 +48,10 @@ const keepsItsRole: IsQuiet = (rate) =>
 const always: IsQuiet = () => true
 
 /** A signal that is not listed here is quiet only if it is a constant gauge, or a counter or histogram with rate 0. */
-const quietWhen: Partial<Record<Signal, IsQuiet>> = {
+export const quietWhen: Partial<Record<Signal, IsQuiet>> = {
   readLatency: below(0.05),
   readProbes: always,
+  ownLag: below(1),
   statusLatency: below(0.03),
   pendingProposals: always,
   lateHeartbeats: always,

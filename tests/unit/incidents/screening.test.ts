@@ -2,6 +2,7 @@ import { afterAll, expect, it } from 'vitest'
 import { overlaps } from '@/lib/core/time/timeSpan'
 import { Analyzer } from '@/lib/incidents/analyzer'
 import { incidentOf } from '@/lib/incidents/findIncidents'
+import { groupIncidents } from '@/lib/incidents/groupIncidents'
 import { reconcile } from '@/lib/incidents/record/reconcile'
 import { signalsOf } from '@/lib/incidents/timeline/signals'
 import type { ClusterRef, StoreReader } from '@/lib/store'
@@ -104,3 +105,26 @@ it.each(recordings.map((one) => [`${one.truth.scenario}-${one.truth.seed}`, one]
   },
   60_000,
 )
+
+it.each([
+  ['fsync', 0.3],
+  ['readLatency', 1],
+  ['clockOffset', 4],
+  ['puts', 900],
+  ['slowWatchers', 50],
+  ['openFiles', 1_000],
+])('skips the detectors while a cluster is calm, and notices a high %s just as soon', async (name, value) => {
+  const cluster = await db.addModel(
+    (signal, member, seconds) =>
+      signal === name && seconds > 200 && (name === 'puts' || member === 'm2') ? value : undefined,
+    { to: 230 },
+  )
+  const live = new Analyzer(db.reader, cluster)
+  const analysisAt = (seconds: number, analyzer = live) =>
+    analyzer.analysisOf({ fromMs: at(0), toMs: at(seconds) }, at(seconds))
+  await analysisAt(190)
+  expect((await analysisAt(200)).observed).toMatchObject([{ toMs: at(190) }])
+  for (const seconds of [205, 220])
+    expect(await analysisAt(seconds)).toEqual(await analysisAt(seconds, new Analyzer(db.reader, cluster)))
+  expect(groupIncidents(await analysisAt(230))).toHaveLength(1)
+})

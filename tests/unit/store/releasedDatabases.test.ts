@@ -3,7 +3,9 @@ import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { loadChannels } from '@/lib/alerts/notify/channels/loadChannels'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
+import { incidentDetail } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
+import { incident } from '@/lib/query/incidents/incidents'
 import { clusterItem } from '@/lib/query/service/clusters'
 import { secretMetadataOf } from '@/lib/query/values/value'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
@@ -72,6 +74,7 @@ const known = {
   6: sixth,
   7: sixth,
   8: sixth,
+  9: sixth,
 }
 
 describe('databases written by released versions', () => {
@@ -197,6 +200,22 @@ describe('databases written by released versions', () => {
     const store = await openAuditStore({ databaseUrl, clock: systemClock })
     onTestFinished(() => store.close())
     expect(await store.appendLog(cluster, parseLog(recordedLog('3.5-m0')).entries)).toMatchObject({ stored: 0 })
+  })
+
+  it('keeps the incident of format 9 with its assessments, charts and note', async () => {
+    const { databaseUrl } = unpackDatabase('9', temporaryFolder())
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const found = await incident(
+      { reader, nowMs: 4e12, version: '' },
+      { cluster: 'with-incident-1', id: '20261226T170036Z' },
+    )
+    expect(incidentDetail.parse(found)).toMatchObject({
+      assessments: [{ basis: 'recorded-data' }, { basis: 'later-evidence' }],
+      review: { by: 'ada', verdict: 'confirmed' },
+    })
+    expect([found.causes[0].kind, found.charts.items.length]).toEqual(['disk-full', 12])
   })
 
   it('purges a database of format 5', async () => {
