@@ -14,6 +14,7 @@ import type { IncidentCause, IncidentDetail } from '@/lib/contract'
 import { incidentHref, leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/plain'
 import { incidentChartSpan, incidentDuration, noteHeading } from '@/lib/format/incident'
 import { severityTone } from '@/lib/format/severity'
+import { SilenceIncident } from '../alerts/silences/SilenceIncident'
 import { ExpensiveRequestsPanel } from '../members/log/ExpensiveRequestsPanel'
 import { LogLinesPanel } from '../members/log/LogLinesPanel'
 import { StopsPanel } from '../members/log/StopsPanel'
@@ -44,6 +45,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         reasons={`Started ${start}, ${incident.to === null ? '' : 'lasted '}${incidentDuration(incident, nowMs)}. ${incident.impact.summary}`}
         actions={
           <>
+            <SilenceIncident cluster={cluster} incident={incident} />
             <ReportMenu of={{ cluster, incident: incident.id }} />
             <LinkButton href={screenHref(cluster, 'incidents')}>All incidents</LinkButton>
           </>
