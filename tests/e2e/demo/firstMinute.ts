@@ -125,6 +125,18 @@ it('has data in every panel of every screen', async () => {
   expect(errors).toEqual([])
 })
 
+it('saves a corrected cause, and shows it in the list of incidents', async () => {
+  const [{ id }] = (await getFromDemo('/incidents?from=-1h&to=-5m')).items
+  const { page, errors } = await openPage(`/c/demo/incidents/${id}`)
+  await page.getByRole('button', { name: 'Correct the cause' }).click()
+  await page.getByRole('textbox', { name: 'Cause' }).fill('A <b>RAID</b> rebuild')
+  await page.getByRole('button', { name: 'Save' }).click()
+  await page.getByRole('button', { name: 'Add a note' }).waitFor()
+  await page.getByRole('link', { name: 'All incidents' }).click()
+  await page.locator('.incident-rows').getByText('corrected the cause: A <b>RAID</b> rebuild').waitFor()
+  expect(errors).toEqual([])
+})
+
 it('shows a rollout converging live', async () => {
   // The test writes a rollout itself, because a slow machine could miss the rollouts that the demo generates.
   const { items: members } = await getFromDemo('/members')
