@@ -82,7 +82,7 @@ export async function comparisonOf(
 
 function chartOf(timeline: Timeline, signal: Signal, { fromMs, toMs }: TimeSpan): SeriesResponse {
   const steps = Array.from({ length: timeline.length }, (_, step) => step).filter(
-    (step) => timeline.timeOf(step + 1) > fromMs && timeline.timeOf(step) < toMs,
+    (step) => timeline.timeOf(step + 1) > fromMs && timeline.timeOf(step + 1) <= toMs,
   )
   const valueAt = (member: string, step: number) =>
     signal === 'roundTrip'
@@ -91,7 +91,7 @@ function chartOf(timeline: Timeline, signal: Signal, { fromMs, toMs }: TimeSpan)
   const series = timeline.histories.map(({ name, memberId }) => ({
     labels: { member: name, member_id: memberId },
     points: steps.map((step): [number, number | null] => [
-      timeline.timeOf(step),
+      timeline.timeOf(step + 1),
       orNull(Number(valueAt(name, step).toPrecision(5))),
     ]),
   }))

@@ -24,7 +24,7 @@ export async function runAlertEngine(options: EngineOptions): Promise<void> {
   const share = new ClusterLeases(options)
   const ruleCache = new RuleCache(options.reader, options.builtins)
   const evaluatedMs = new Map<RuleGroup, number>()
-  const errors = new Map<RuleGroup, string>()
+  const errors = new Map<RuleGroup | 'incidents', string>()
   const report = (): EvaluationReport => ({
     evaluatedMs: evaluatedMs.size < 2 ? null : Math.min(...evaluatedMs.values()),
     error: [...errors.values()][0] ?? null,
@@ -58,6 +58,7 @@ export async function runAlertEngine(options: EngineOptions): Promise<void> {
   const recording = options.runWithLeases?.({
     leased: () => share.leased.map(({ cluster }) => cluster),
     configured: () => share.latest?.configured ?? [],
+    onCycle: (error) => (error === null ? errors.delete('incidents') : errors.set('incidents', error)),
   })
   await Promise.all([coordinating, recording, renewLeases(), loop('events'), loop('measures')])
   await failureLog.run(evaluationFailure, () => share.release())

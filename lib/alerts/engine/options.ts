@@ -26,6 +26,7 @@ export interface EngineOptions {
   readonly runWithLeases?: (share: {
     leased: () => readonly ClusterRef[]
     configured: () => readonly number[]
+    onCycle: (error: string | null) => void
   }) => Promise<void>
   readonly log: Log
 }

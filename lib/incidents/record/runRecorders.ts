@@ -1,4 +1,5 @@
 import type { Clock } from '../../core/clock'
+import { errorMessage } from '../../core/errors'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { nextTick } from '../../core/time/scheduler'
@@ -15,6 +16,8 @@ interface Options {
   readonly leased: () => readonly ClusterRef[]
   /** The IDs of the clusters that any process is configured for. */
   readonly configured: () => readonly number[]
+  /** Receives the first error of each interval. Without a report, a failing recorder would look like a healthy cluster. */
+  readonly onCycle: (error: string | null) => void
 }
 
 const intervalMs = 10_000
@@ -24,11 +27,20 @@ const queueBudgetMs = 3_000
 const archivedEveryMs = 600_000
 
 /** Records incidents until the signal aborts. */
-export async function runRecorders({ reader, store, clock, signal, log, leased, configured }: Options): Promise<void> {
+export async function runRecorders(options: Options): Promise<void> {
+  const { reader, store, clock, signal, log, leased, configured } = options
+  const errors: string[] = []
   const failures = new FailureLog(log)
   const recorders = new Map<ClusterRef, IncidentRecorder>()
   async function attempt({ name }: ClusterRef, work: (nowMs: number) => Promise<void>) {
-    if (!signal.aborted) await failures.run(`${name}: cannot record incidents`, () => work(clock.nowMs()))
+    const failure = `${name}: cannot record incidents`
+    try {
+      if (!signal.aborted) await work(clock.nowMs())
+      failures.succeeded(failure)
+    } catch (error) {
+      failures.failed(failure, error)
+      errors.push(`Incidents cannot be recorded: ${errorMessage(error)}`)
+    }
     await new Promise(setImmediate)
   }
   for (let listedMs = 0; !signal.aborted; await nextTick(clock, intervalMs, signal)) {
@@ -53,5 +65,6 @@ export async function runRecorders({ reader, store, clock, signal, log, leased, 
         await attempt(cluster, (nowMs) => recorder.recordQueued(nowMs, intervalMs))
       }
     }
+    options.onCycle(errors.splice(0)[0] ?? null)
   }
 }

@@ -2,6 +2,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { incidentDetail } from '@/lib/contract'
 import { hullOf } from '@/lib/core/time/timeSpan'
 import { IncidentRecorder } from '@/lib/incidents/record/recorder'
+import { runRecorders } from '@/lib/incidents/record/runRecorders'
 import { createLogParser } from '@/lib/logs/parse/logParser'
 import { addIncidentNote, incident, incidents } from '@/lib/query/incidents/incidents'
 import { logLines } from '@/lib/query/logs/logLines'
@@ -23,7 +24,7 @@ async function open() {
   const scope = (nowMs = at(10 * 86_400)) => ({ reader: db.reader, nowMs, version: '' })
   const recorder = (cluster: ClusterRef) => new IncidentRecorder(db.reader, store, cluster)
   return {
-    ...{ db, logs, scope, recorder },
+    ...{ db, store, logs, scope, recorder },
     async expireSamples(cluster: ClusterRef, nowMs: number) {
       // Imported samples are rolled up separately, and expire only once the collector has written one.
       await db.writer.finishMetricImport(cluster, hullOf(await db.reader.memberStates(cluster, 0, nowMs)))
@@ -221,4 +222,27 @@ it('an incident and its log lines expire with the configuration history', async 
     [0, 1],
     [1, 0],
   ])
+})
+
+it('analyzes an archived cluster, and reports a failed write until one succeeds', async () => {
+  const { db, store, details } = await open()
+  const [archived, leased] = [await db.addModel(slowDisk(60, 120)), await db.addModel(() => undefined)]
+  const [stop, errors] = [new AbortController(), []]
+  await runRecorders({
+    reader: db.reader,
+    store: {
+      saveAnalysis: (cluster, update) =>
+        cluster === leased && errors.length === 0
+          ? Promise.reject(new Error('disk full'))
+          : store.saveAnalysis(cluster, update),
+    },
+    clock: { nowMs: () => at(3_600 + 10 * errors.length), sleep: async () => {} },
+    signal: stop.signal,
+    log: () => {},
+    leased: () => [leased],
+    configured: () => [leased.id],
+    onCycle: (error) => errors.push(error) === 3 && stop.abort(),
+  })
+  expect(errors).toEqual(['Incidents cannot be recorded: disk full', null, null])
+  expect(await details(archived)).toHaveLength(1)
 })

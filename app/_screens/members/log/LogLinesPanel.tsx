@@ -30,7 +30,7 @@ export interface LogLinesPanelProps {
   readonly defaultLevel?: (typeof levels)[number]['value']
 }
 
-/** The lines of etcd's log in a time range. It renders nothing for a cluster that has no log source. */
+/** The lines of etcd's log in a time range. It renders nothing if there is no log source and no line. */
 export function LogLinesPanel({ cluster, range, defaultLevel = 'debug' }: LogLinesPanelProps) {
   const [member, setMember] = useUrlParam('log-member')
   const [chosenLevel, setLevel] = useUrlParam('log-level')
@@ -48,8 +48,8 @@ export function LogLinesPanel({ cluster, range, defaultLevel = 'debug' }: LogLin
   const lines = useMemo(() => query.data?.pages.flatMap((page) => page.items) ?? [], [query.data])
   const [selectedId, select] = useUrlParam('log-line')
   const selected = lines.find(({ id }) => id === selectedId) ?? null
-  if (sources.length === 0) return null
-  const names = new Set([...sources.map((source) => source.member), member].flatMap((name) => name || []))
+  if (sources.length === 0 && lines.length === 0) return null
+  const names = new Set([...[...sources, ...lines].map((one) => one.member), member].flatMap((name) => name || []))
   const members = [
     { value: allMembers, label: 'All members' },
     ...[...names].map((name) => ({ value: name, label: name })),
