@@ -6,6 +6,8 @@ import type { ObjectChange, ObjectVersion } from './version'
 
 /** Helpers with which one rule calls another. The calls go through `history.rules` to avoid circular imports. */
 
+const maxFollowed = 200
+
 /** Returns the causes that lead to a change. A controller's change is traced back to the change that triggered it. */
 export const originOf = async (history: ObjectHistory, change: ObjectChange | null | undefined): Promise<Chain> =>
   change == null ? noCause : history.rules.traceChange(history, change)
@@ -20,6 +22,10 @@ export const podsProblemOf = (
 export async function backendProblemOf(history: ObjectHistory, namespace: string, name: string, at: bigint) {
   const id = `${namespace}/${name} ${at}`
   if (history.followed.has(id)) return null
+  if (history.followed.size >= maxFollowed) {
+    history.isIncomplete = true
+    return null
+  }
   history.followed.add(id)
   return history.rules.backendFinding(history, namespace, name, at)
 }

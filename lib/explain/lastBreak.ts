@@ -156,7 +156,6 @@ export async function firstSeen(
 
 /** The changes to one object in (after, through], oldest first, without status writes. */
 export async function editsOf(history: ObjectHistory, key: string, after: bigint, through: bigint) {
-  history.examined.add(key)
   const filter = { key: bytesOfText(key), significances: specWrites, fromRevision: after + 1n, toRevision: through }
   const rows = await history.changes(filter, 100)
   return Promise.all(rows.toReversed().map((row) => readObjectChange(history, row)))

@@ -52,8 +52,6 @@ export class ObjectHistory {
   isIncomplete = false
   /** The keys that rules have examined. Their recent changes are listed if no cause is found. */
   readonly examined = new Set<string>()
-  /** One of these changes is probably the cause. They are listed if no cause is found. */
-  readonly suspects: ChangeRow[] = []
   /** The Services that `backendProblemOf` has already checked. */
   readonly followed = new Set<string>()
   readonly #cache = new Map<string, Promise<unknown>>()
@@ -107,6 +105,12 @@ export class ObjectHistory {
       const row = await this.rowAt(key, revision)
       return row === null || row.op === 'delete' ? null : versionOf(row)
     })
+  }
+
+  /** Like `at`, but returns the last version of a deleted object. */
+  async lastAt(key: string, revision: bigint): Promise<ObjectVersion | null> {
+    const row = await this.rowAt(key, revision)
+    return row && this.at(key, row.op === 'delete' ? row.revision - 1n : revision)
   }
 
   get(resource: string, namespace: string | null, name: string, revision: bigint): Promise<ObjectVersion | null> {

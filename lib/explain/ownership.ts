@@ -38,9 +38,7 @@ export async function ownerOf(
 ): Promise<ObjectVersion | null> {
   const reference = controllerOf(owned.object)
   if (reference === null) return null
-  const key = await keyOfKind(history, reference, owned.namespace)
-  const row = await history.rowAt(key, revision)
-  return row && history.at(key, row.op === 'delete' ? row.revision - 1n : revision)
+  return history.lastAt(await keyOfKind(history, reference, owned.namespace), revision)
 }
 
 export async function createdAt(history: ObjectHistory, { key, revision }: ObjectVersion): Promise<bigint> {

@@ -1,16 +1,14 @@
 import type { JsonObject } from '../kubernetes/decode/decodeObject'
-import { isGone, isSame, labelsOf } from '../kubernetes/dependencies/paths'
+import { isGone, isSame, labelsOf, objectIn } from '../kubernetes/dependencies/paths'
 import { type Difference, differences } from '../kubernetes/describe/differences'
-import { type CausalStep, type Chain, noCause } from './chain'
+import { type CausalStep, type Chain, noCause, type Reason, rootOf, type Suspicion, unproven, weightOf } from './chain'
 import { originOf } from './follow'
 import { editsOf, readObjectChange } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
+import { changeAt, operationOf } from './operation'
 import type { ObjectChange, ObjectVersion } from './version'
 
-/**
- * Finds a cause when the logic involved cannot be evaluated, such as CEL, a webhook or an application. Every relevant
- * change since the last known success is a suspect. A suspect is reported as the cause only if it is the only one.
- */
+/** Collects and ranks the changes that can matter where a dependency cannot be evaluated. */
 
 export interface Suspect {
   readonly change: ObjectChange
@@ -21,6 +19,7 @@ export interface Suspect {
 export type Projection = (object: JsonObject | null) => unknown
 
 const maxDifferences = 200
+const maxSuspects = 8
 
 /** Drops the differences that were later reverted, and the reverts themselves. The input is oldest first. */
 export function unreverted(suspects: readonly Suspect[]): Suspect[] {
@@ -58,6 +57,25 @@ export async function suspectsIn(
   return lastingChanges(await editsOf(history, key, after, through), project)
 }
 
+/** Like {@link suspectsIn}, with the differences. Deleting an object and creating it again counts as one edit. */
+export async function netEdits(
+  history: ObjectHistory,
+  key: string,
+  after: bigint,
+  through: bigint,
+  project: Projection,
+): Promise<Suspect[]> {
+  const edits: ObjectChange[] = []
+  for (const change of await editsOf(history, key, after, through)) {
+    const deletion = edits.at(-1)?.after === null ? edits.pop() : undefined
+    edits.push(deletion === undefined ? change : { ...change, before: deletion.before })
+  }
+  const of = (version: ObjectVersion | null) => (version === null ? undefined : project(version.object))
+  return unreverted(
+    edits.map((change) => ({ change, found: differences(of(change.before), of(change.after), [], maxDifferences) })),
+  )
+}
+
 /** Returns the unreverted changes in (after, at] to the selected fields of any LimitRange in the namespace. */
 export async function limitRangeEdits(
   history: ObjectHistory,
@@ -70,12 +88,44 @@ export async function limitRangeEdits(
   return lastingChanges(await Promise.all(rows.map((row) => readObjectChange(history, row))), project)
 }
 
-/** Blames the suspect if there is exactly one. If there are several, the response lists them as recent changes. */
-export async function soleCause(history: ObjectHistory, suspects: readonly (ObjectChange | null)[]): Promise<Chain> {
-  const distinct = [...new Map(suspects.filter((one) => one !== null).map((one) => [one.revision, one])).values()]
-  if (distinct.length === 1) return originOf(history, distinct[0])
-  history.suspects.push(...distinct.map(({ row }) => row))
-  return noCause
+/** Sorts suspects, the most likely first. An operation is listed once, as its most suspect write. */
+export async function ranked(history: ObjectHistory, suspects: readonly Suspicion[]): Promise<Suspicion[]> {
+  const sorted = suspects.toSorted(
+    (a, b) =>
+      weightOf(b.reasons) - weightOf(a.reasons) ||
+      (a.distanceMs ?? 0) - (b.distanceMs ?? 0) ||
+      Number(b.step.revision - a.step.revision),
+  )
+  const seen = new Set<bigint>()
+  const distinct: Suspicion[] = []
+  for (const suspect of sorted) {
+    if (distinct.length === maxSuspects) break
+    const change = await changeAt(history, suspect.step)
+    const step = change === null ? suspect.step : rootOf(await originOf(history, change))
+    if (step === undefined || seen.has(step.revision)) continue
+    const origin = await changeAt(history, step)
+    for (const { revision } of origin === null ? [step] : await operationOf(history, origin)) seen.add(revision)
+    distinct.push({ ...suspect, step })
+  }
+  return distinct
+}
+
+export const suspecting = (changes: readonly (ObjectChange | null)[], ...reasons: Reason[]): Suspicion[] =>
+  changes.filter((one) => one !== null).map((step) => ({ step, reasons }))
+
+/**
+ * Blames the changes if they are one operation, and otherwise suspects them. Use it only if every input of the failing
+ * decision is recorded, so that nothing outside the cluster can be the cause.
+ */
+export async function soleCause(history: ObjectHistory, changes: readonly (ObjectChange | null)[]): Promise<Chain> {
+  const [first, ...others] = changes.filter((one) => one !== null)
+  if (first === undefined) return noCause
+  const operation = others.length === 0 ? [] : await operationOf(history, first)
+  if (others.every((one) => operation.some(({ revision }) => revision === one.revision)))
+    return originOf(history, first)
+  return unproven(
+    suspecting(changes, [4, 'It changed an input of the check that fails.'], [-1, 'Other changes did so too.']),
+  )
 }
 
 const isIndex = (part: string) => /^\[\d+\]$/.test(part)
@@ -87,17 +137,30 @@ const overlap = (a: Difference, b: Difference) =>
     return part === other || isIndex(part) !== isIndex(other)
   })
 
-/** Whether every field that a change altered has its earlier value again at `history.now`. */
-export async function isReverted(history: ObjectHistory, { key, revision, state }: CausalStep): Promise<boolean> {
-  if (state !== undefined) return false
-  const versions = await Promise.all([revision - 1n, revision, history.now.revision].map((at) => history.at(key, at)))
+/** Whether every field that a change altered has its earlier value again at revision `by`. */
+export async function isReverted(
+  history: ObjectHistory,
+  { key, revision, state }: CausalStep,
+  by = history.now.revision,
+): Promise<boolean> {
+  if (state !== undefined || by <= revision) return false
+  const versions = await Promise.all([revision - 1n, revision, by].map((at) => history.at(key, at)))
   // A Pod that is created again under the same name does not undo the loss of the first.
   if (versions[0]?.resource === 'pods' && isGone(versions[1]?.object ?? null)) return false
+  // Tools keep rewriting annotations, so they count only for a change that altered nothing but metadata.
+  const isMetadata = (await history.rowAt(key, revision))?.significance === 'metadata'
+  const annotationsOf = ({ object }: ObjectVersion) =>
+    isMetadata && {
+      ...objectIn(object, 'metadata.annotations'),
+      'kubectl.kubernetes.io/last-applied-configuration': '',
+    }
   const [before, after, present] = versions.map((version) =>
     version === null || isGone(version.object)
       ? null
-      : { ...version.object, metadata: labelsOf(version.object), status: null },
+      : { ...version.object, metadata: labelsOf(version.object), annotations: annotationsOf(version), status: null },
   )
+  // A restored object gets new generated fields, such as the IP address of a Service.
+  if (before !== null && after === null) return present !== null
   const changed = differences(before, after, [], maxDifferences)
   const remaining = differences(before, present, [], maxDifferences)
   return changed.length > 0 && !changed.some((one) => remaining.some((other) => overlap(one, other)))

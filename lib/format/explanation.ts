@@ -13,10 +13,12 @@ export function stepAuthor({ user, change, release }: ExplanationStep): string |
   return author !== null && helm !== null ? `${author} (${helm})` : (author ?? helm)
 }
 
+export const revertedText = 'reverted, waiting for a retry'
+
 export function stepText(step: ExplanationStep): string {
   if (step.change === null) return `${objectName(step)} ${step.summary}`
   const author = stepAuthor(step)
-  return `${objectName(step)}: ${step.summary}${author === null ? '' : `, by ${author}`}`
+  return `${objectName(step)}: ${step.summary}${author === null ? '' : `, by ${author}`}${step.reverted ? ` (${revertedText})` : ''}`
 }
 
 /** The steps as they are shown: the symptom first and the root cause last. */
@@ -24,22 +26,33 @@ export const shownSteps = ({ causes, evidence }: Pick<Explanation, 'causes' | 'e
   [...causes, ...evidence].reverse()
 
 /** Formats the steps from symptom to root cause on one line, joined by arrows. Null if there are no steps. */
-export function chainText(explanation: Pick<Explanation, 'causes' | 'evidence'>): string | null {
+export function chainText(explanation: Pick<Explanation, 'causes' | 'evidence' | 'suspects'>): string | null {
   const text = shownSteps(explanation).map(stepText).join(' → ').replace(/\.$/, '')
   if (text === '') return null
-  return explanation.causes.length > 0 ? `${text}.` : `${text}. No cause was found.`
+  return explanation.causes.length > 0 ? `${text}.` : `${text}. ${suspectsText(explanation.suspects)}`
+}
+
+const suspectsText = (suspects: readonly ExplanationStep[]): string =>
+  suspects.length === 0
+    ? 'No cause was found.'
+    : `No cause is proven. Possibly related: ${suspects.slice(0, 2).map(stepText).join('; ')}.`
+
+/** The recent changes that are not already listed as suspects. */
+export function otherChanges({ recentChanges, suspects }: Explanation): Explanation['recentChanges'] {
+  const listed = new Set(suspects.flatMap((one) => [one, ...one.operation]).map(({ revision }) => revision))
+  return recentChanges.filter(({ revision }) => !listed.has(revision))
 }
 
 const maxNamedObjects = 10
 
 /** The cause of a problem and everything that it affects. */
 export function problemText(problem: KubernetesProblem): string {
-  const chain = chainText({ causes: problem.causes, evidence: [] })
+  const chain = chainText({ ...problem, evidence: [] })
   // A client's denied request is a symptom that `problem.causes` does not contain, so it is prepended here.
   const [first] = problem.symptoms
   const symptom = first?.type === 'client' ? `${first.summary} → ` : ''
   const names = problem.symptoms.slice(0, maxNamedObjects).map(objectName)
   const omitted = problem.symptoms.length - names.length
   const affected = names.length > 1 ? ` Affected: ${names.join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}.` : ''
-  return `${chain === null ? 'No cause was found.' : `Cause: ${symptom}${chain}`}${affected}`
+  return `${chain === null ? suspectsText(problem.suspects) : `Cause: ${symptom}${chain}`}${affected}`
 }

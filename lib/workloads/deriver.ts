@@ -74,7 +74,7 @@ const pollIntervalMs = 10_000
 const retryMs = 5_000
 
 /** Raise this when the built-in rules or conventions change. Every stored history is then derived again. */
-const healthVersion = 3
+const healthVersion = 4
 
 interface Position {
   readonly epoch: number

@@ -23,8 +23,16 @@ export function healthOf(entry: Entry, counts: PodCounts | null, insights: reado
   const { health: own, integers, cron, job } = entry.facts
   if (own.health === 'Suspended' || own.health === 'Degraded' || own.reason === 'Terminating') return own
   if (own.isScripted && own.health === 'Unknown') return own
-  if (cron !== null)
-    return insights.some(({ kind }) => kind === 'CronJobFailing') ? assessment('Degraded', ['CronJobFailing']) : own
+  const has = (kind: StoredInsight['kind']) => insights.some((one) => one.kind === kind)
+  // A Job has no progress deadline, so a container that cannot be created blocks it forever.
+  const isBlocked = insights.some(
+    ({ kind, detail }) => kind === 'PodsNotReady' && /^(CreateContainer|ContainerCreating)/.test(detail),
+  )
+  if (isBlocked && (cron !== null || job?.outcome === 'running')) return assessment('Degraded', ['PodsNotReady'])
+  if (cron !== null) {
+    const stall = (['CronJobFailing', ...degradingInsights, 'CronJobMissed'] as const).find(has)
+    return stall === undefined ? own : assessment('Degraded', [stall])
+  }
 
   const isCustom = integers !== null
   const replicaHealth =
@@ -35,9 +43,10 @@ export function healthOf(entry: Entry, counts: PodCounts | null, insights: reado
   // A running Job or a custom resource without replica counts can look healthy while its Pods fail.
   const trustsStatus =
     stated.health === 'Healthy' &&
+    !has('PodsCrashing') &&
     job?.outcome !== 'running' &&
     (!isCustom || (counts?.available ?? counts?.ready) != null)
-  const failure = trustsStatus ? undefined : degradingInsights.find((kind) => insights.some((one) => one.kind === kind))
+  const failure = trustsStatus ? undefined : degradingInsights.find(has)
   if (failure !== undefined) return assessment('Degraded', [failure])
 
   if (stated.health !== 'Unknown' || stated.reason !== noStatus) return stated

@@ -89,7 +89,9 @@ function podInsights(workload: Entry, atMs: number): InsightResult {
   let nextMs: number | null = null
   const due: [Entry, PodProblem][] = []
   for (const [pod, problem] of workload.podProblems ?? []) {
-    const { fromMs } = problem
+    const { fromMs, untilMs } = problem
+    if (untilMs !== undefined && untilMs <= atMs) continue
+    if (untilMs !== undefined) nextMs = Math.min(nextMs ?? untilMs, untilMs)
     // A Job that completed has retried its failed Pods successfully.
     if (problem.kind === 'PodsFailed' && pod.parent?.facts.job?.outcome === 'complete') continue
     if (fromMs === null || fromMs <= atMs) due.push([pod, problem])
@@ -183,7 +185,16 @@ function cronInsights({ facts, children }: Entry): StoredInsight[] {
   }
   if (last?.facts.job?.outcome === 'failed') {
     found.push(insight('CronJobFailing', last.facts.status.message ?? '', [last]))
+    return found
   }
+  // A Job whose Pods are rejected never fails. It stays active without a Pod.
+  const [empty] = sorted(children ?? []).filter(
+    ({ facts: { job, replicaCounts: counts }, children: pods }) =>
+      job?.outcome === 'running' && !pods?.size && counts?.current === 0 && counts.available === 0,
+  )
+  const startedMs = empty?.facts.job?.startedMs ?? empty?.facts.createdMs
+  if (empty && startedMs)
+    found.push(insight('CronJobFailing', 'The Job has no Pods', [empty], startedMs + missedAfterMs))
   return found
 }
 

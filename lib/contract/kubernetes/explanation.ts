@@ -35,6 +35,13 @@ export const explanationStep = z.object({
     .object({ namespace: z.string(), name: z.string(), version: z.number().int() })
     .nullable()
     .describe('The Helm operation that made the change.'),
+  operation: z
+    .array(change)
+    .describe('For a root cause or a suspect, the other writes of its Helm revision, GitOps sync or command.'),
+  reverted: z
+    .boolean()
+    .describe('True if the change was recently undone, and the symptom remains until the next retry.'),
+  canRollBack: z.boolean().describe('True for a root cause or a suspect that has a rollback to apply.'),
 })
 export type ExplanationStep = z.infer<typeof explanationStep>
 
@@ -63,13 +70,15 @@ export const explainResponse = z.object({
   causes: z
     .array(explanationStep)
     .describe('The chain from the root cause to the symptom, root cause first. Empty unless the cause is proven.'),
-  suspects: z.array(suspect).describe('Changes that are possibly related, the most likely first.'),
+  suspects: z.array(suspect).describe('The eight most likely of the possibly related changes, in that order.'),
   evidence: z
     .array(explanationStep)
     .describe('If no cause was found, the part of the chain that is known, in the same order.'),
   recentChanges: z
     .array(change)
-    .describe('If no cause was found, recent changes to the examined objects, newest first. No rule blames them.'),
+    .describe(
+      'If no cause was found, the changes in the namespace and to the examined objects before the symptom, newest first. No rule blames them.',
+    ),
   incomplete: z
     .boolean()
     .describe('True if the search reached a limit, or needed history that is not recorded or not accessible.'),

@@ -87,7 +87,7 @@ async function denyingWebhook(
   [name]: readonly string[],
 ): Promise<Chain> {
   const { found, admitted } = await findWebhook(history, rejection, name)
-  if (found === undefined) return policyOrTemplate(history, rejection, {})
+  if (found === undefined) return policyOrTemplate(history, rejection, { isExternal: true })
   const at = rejection.onset.revision
   // The CA bundle and the timeout are left out. They affect whether a call succeeds, but not the webhook's decision.
   const settings = (webhook: JsonObject) => [
@@ -95,6 +95,7 @@ async function denyingWebhook(
     { ...objectIn(webhook, 'clientConfig'), caBundle: '' },
   ]
   return policyOrTemplate(history, rejection, {
+    isExternal: true,
     start: await interceptionStart(history, found, admitted, [], at),
     edits: (after) => webhookEdits(history, found, after, at, settings),
   })

@@ -2,15 +2,16 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { apiGroupOf } from '../../kubernetes/decode/identity'
 import { conditionIn, isGone, numberIn, objectIn, objectsIn, textIn } from '../../kubernetes/dependencies/paths'
 import { demandOf, podSpecOf, replicasOf } from '../../kubernetes/dependencies/podSpec'
-import { type Chain, chainTo, noCause, type ObjectFinding, problem } from '../chain'
+import { type Chain, chainTo, firstRooted, leadingTo, noCause, type ObjectFinding, problem, stateOf } from '../chain'
 import { deletionOf, originOf } from '../follow'
 import { lastBreak, lastBreakOf, type Objects, onsetOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import { autoscalerOf, keyOfKind } from '../ownership'
+import { autoscalerOf, keyOfKind, podsOf } from '../ownership'
 import { soleCause, suspectsIn } from '../suspects'
 import type { ObjectVersion } from '../version'
 import { latentMs } from './demand'
 import { dependencyFinding } from './dependencies'
+import { injectionCause } from './mutation'
 
 /** Explains a HorizontalPodAutoscaler that cannot scale its target. */
 
@@ -30,7 +31,7 @@ const lacksRequest = (autoscaler: JsonObject | null, target: JsonObject | null) 
       ),
     )
 
-const failureIn = (object: JsonObject) =>
+export const failureIn = (object: JsonObject) =>
   conditionIn(object, 'AbleToScale', 'False') ??
   conditionIn(object, 'ScalingActive', 'False') ??
   objectsIn(object, 'status.conditions').find(({ status, reason }) => status === 'True' && reason === 'TooManyReplicas')
@@ -66,7 +67,11 @@ export async function autoscalerFinding(
     }
     if (reason === 'FailedGetScale') return when((_, object) => isGone(object))
     if (reason === 'ScalingDisabled') return when((_, object) => replicasOf(object) === 0)
-    if (/missing request/.test(message)) return when(lacksRequest)
+    if (/missing request/.test(message))
+      return firstRooted(
+        () => when(lacksRequest),
+        () => injectedCause(history, autoscaler, target, revision),
+      )
     if (reason !== 'TooManyReplicas') return metricsCause(history, autoscaler, revision)
     const maximumOf = (object: JsonObject | null) => numberIn(object, 'spec.maxReplicas') ?? 0
     // Only a recent edit of maxReplicas is blamed. If the maximum is older, growing load is the cause.
@@ -78,6 +83,36 @@ export async function autoscalerFinding(
     )
   }
   return problem(autoscaler, revision, reason, `cannot scale: ${message}`, cause)
+}
+
+/** Explains Pods that lack a request although their template has it, because admission added a container. */
+async function injectedCause(
+  history: ObjectHistory,
+  autoscaler: ObjectVersion,
+  key: string,
+  at: bigint,
+): Promise<Chain> {
+  const target = await history.at(key, at)
+  if (target === null || lacksRequest(autoscaler.object, target.object)) return noCause
+  const lives = (await podsOf(history, target, 0n, at)).slice(-50)
+  const pods = await Promise.all(lives.map((life) => history.at(life.key, life.created)))
+  const good = pods.findLast((one) => one !== null && !lacksRequest(autoscaler.object, one.object))
+  const bad = pods.at(-1)
+  if (!bad || bad === good) return noCause
+  const cause = await injectionCause(history, bad, good?.revision ?? 0n, good ?? undefined)
+  return leadingTo(cause, stateOf(bad, bad.revision, 'was admitted with a container that has no resource request'))
+}
+
+/** Reports a workload whose autoscaler does not work. */
+export async function brokenAutoscalerFinding(
+  history: ObjectHistory,
+  workload: ObjectVersion,
+  at: bigint,
+): Promise<ObjectFinding | null> {
+  const autoscaler = await autoscalerOf(history, workload, at)
+  const finding = autoscaler && (await autoscalerFinding(history, autoscaler))
+  if (!finding?.reason.startsWith('Failed')) return null
+  return problem(workload, finding.since, 'AutoscalerFailing', 'is not autoscaled', () => chainTo(finding))
 }
 
 async function metricsCause(history: ObjectHistory, autoscaler: ObjectVersion, at: bigint): Promise<Chain> {

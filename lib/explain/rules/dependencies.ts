@@ -44,6 +44,8 @@ const servicesAt =
     paths
       .flatMap((path) => objectsIn(object, path))
       .filter(({ kind }) => (kind ?? 'Service') === 'Service')
+      // The AWS load balancer controller uses this port name for an action, which has no Service.
+      .filter((one) => textIn(one, 'port.name') !== 'use-annotation')
       .map((one) => service(one, namespace))
 
 const webhook = { reason: 'WebhookUnavailable', of: servicesAt('webhooks.clientConfig.service') }
@@ -81,6 +83,9 @@ const dependencies: Readonly<
   },
 }
 
+export const dependenciesOf = ({ resource, object, namespace }: ObjectVersion): Named[] =>
+  dependencies[resource]?.of(object, namespace).slice(0, 20) ?? []
+
 export async function dependencyFinding(
   history: ObjectHistory,
   version: ObjectVersion,
@@ -88,7 +93,7 @@ export async function dependencyFinding(
 ): Promise<ObjectFinding | null> {
   const rule = dependencies[version.resource]
   if (rule === undefined) return null
-  for (const dependency of rule.of(version.object, version.namespace).slice(0, 20)) {
+  for (const dependency of dependenciesOf(version)) {
     const { resource, namespace, name, label, isUnusable = isGone } = dependency
     const target = await history.get(resource, namespace, name, at)
     const refers = (object: JsonObject | null) =>

@@ -1,8 +1,8 @@
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { isBlocked, type PolicyType, rulesFor } from '../../kubernetes/dependencies/networkPolicy'
-import { isSame, labelsOf, objectIn, textsIn } from '../../kubernetes/dependencies/paths'
+import { isSame, labelsOf, objectIn, objectsIn, textsIn } from '../../kubernetes/dependencies/paths'
 import { containersOf, entriesOf, podSpecOf, referencesOf, templateOf } from '../../kubernetes/dependencies/podSpec'
-import { hasLabels, matchesSelector } from '../../kubernetes/dependencies/selectors'
+import { hasLabels } from '../../kubernetes/dependencies/selectors'
 import { type Chain, chainTo, leadingTo, noCause, stateOf } from '../chain'
 import { backendProblemOf, originOf } from '../follow'
 import { lastBreak, readObjectChange, specOf, specsUnder } from '../lastBreak'
@@ -11,9 +11,10 @@ import { workloadResources } from '../ownership'
 import { lastingChanges } from '../suspects'
 import type { ObjectChange, ObjectVersion } from '../version'
 
-/** Explains a failed connection. Kubernetes does not record who calls whom, so these rules need the error's text. */
+/** Explains a failed connection. Kubernetes does not record who calls whom, so the rules look for names of Services. */
 
-const maxHosts = 5
+const maxServices = 30
+const maxSettingsLength = 100_000
 
 export const isConnectionFailure = (message: string): boolean =>
   /timeout|timed out|deadline exceeded|connection refused|no such host|unreachable|could not (connect|resolve)|ECONN|ENOTFOUND/i.test(
@@ -51,7 +52,7 @@ export async function tightenedPolicies(
 }
 
 /** Finds the change to a NetworkPolicy or a Namespace's labels that blocked the Pod's traffic to the Service. */
-async function blockingChange(
+export async function blockingChange(
   history: ObjectHistory,
   pod: ObjectVersion,
   service: ObjectVersion,
@@ -74,39 +75,72 @@ async function blockingChange(
   })
 }
 
-/**
- * Blames a Service that failed or was blocked after revision `after`. Only the Services named in the error message,
- * or in the Pod's environment, arguments or ConfigMaps, are checked.
- */
+export const wordsIn = (text: string): Set<string> => new Set(text.match(/[\w-]+/g))
+
+/** The Services that a message or a Pod's settings name, including those deleted after revision `after`. */
+export async function namedServices(
+  history: ObjectHistory,
+  pod: ObjectVersion,
+  message: string,
+  after: bigint,
+): Promise<ObjectVersion[]> {
+  const { namespace, revision } = pod
+  const spec = podSpecOf(pod.object)
+  const settings = ['env.value', 'args', 'command'].flatMap((path) =>
+    containersOf(spec).flatMap((one) => textsIn(one, path)),
+  )
+  for (const { resource, name, entry } of referencesOf(spec)) {
+    const entries = entriesOf(
+      (resource === 'configmaps' && (await history.get(resource, namespace, name, revision))?.object) || null,
+    )
+    settings.push(String(entry === null ? Object.values(entries) : entries[entry]))
+  }
+  const text = [message, ...settings].join(' ').slice(0, maxSettingsLength)
+  const hosts = [...new Set(text.match(/[\w.-]+/g))].map((host) => host.split('.'))
+  const deletions = {
+    resources: ['services'],
+    namespaces: [namespace ?? ''],
+    ops: ['delete'] as const,
+    fromRevision: after,
+  }
+  const local = [
+    ...(await history.all('services', namespace, revision)),
+    ...(await history.changes(deletions, maxServices)),
+  ]
+  const names = new Set(local.map(({ name }) => name))
+  // The forms are SERVICE, SERVICE.NAMESPACE, POD.SERVICE and [POD.]SERVICE.NAMESPACE.svc, the last being certain.
+  const keys = [
+    ...hosts.filter((parts) => parts.indexOf('svc') >= 2).map((parts) => parts.slice(parts.indexOf('svc') - 2)),
+    ...hosts.filter((parts) => parts.length <= 2 && names.has(parts.at(-1) ?? '')).map((parts) => parts.slice(-1)),
+    ...hosts.filter((parts) => parts.length === 2 && parts.every((part) => /^[a-z]/.test(part))),
+  ].map(([name, home = namespace]) => history.keyOf('services', home, name))
+  const services = await Promise.all(
+    [...new Set(keys)].slice(0, maxServices).map((key) => history.lastAt(key, revision)),
+  )
+  // The Pod's own Service is skipped. Its missing endpoints are an effect of the failure, not the cause.
+  const isOwn = (service: ObjectVersion) =>
+    service.namespace === namespace &&
+    objectsIn(service.object, 'spec.selector').some((selector) => hasLabels(selector, labelsOf(templateOf(pod.object))))
+  return services.filter((one) => one !== null).filter((one) => !isOwn(one))
+}
+
+/** Blames a Service that failed or was blocked after revision `after`, if the Pod reports that it cannot reach it. */
 export async function calledServiceCause(
   history: ObjectHistory,
   pod: ObjectVersion,
   message: string,
   after: bigint,
 ): Promise<Chain> {
-  const spec = podSpecOf(pod.object)
-  const configs = referencesOf(spec).filter(({ resource }) => resource === 'configmaps')
-  const versions = await Promise.all(
-    configs.map(({ name }) => history.get('configmaps', pod.namespace, name, pod.revision)),
-  )
-  const settings = [
-    ...['env.value', 'args'].flatMap((path) => textsIn({ containers: containersOf(spec) }, `containers.${path}`)),
-    ...versions.flatMap((one) => Object.values(entriesOf(one?.object ?? null))),
-  ]
-  const text = [message, ...settings].join(' ').slice(0, 20_000)
-  const hosts = [
-    ...text.matchAll(/\b([a-z][a-z\d-]{0,62})\.([a-z][a-z\d-]{0,62})\.svc\b/g),
-    ...text.matchAll(/(?<![\w.-])([a-z][a-z\d-]{0,62})(?:\.([a-z][a-z\d-]{0,62}))?:\d{2,5}\b/g),
-    ...text.matchAll(/(?::\/\/|lookup )([a-z][a-z\d-]{0,62})(?![\w.-])/g),
-  ]
-  for (const [, name = '', namespace = pod.namespace ?? ''] of hosts.slice(0, maxHosts)) {
-    // Skip the Pod's own Service. Its missing endpoints are an effect of the failure, not the cause.
-    const service = await history.get('services', namespace, name, pod.revision)
-    const selector = { matchLabels: objectIn(service?.object, 'spec.selector') }
-    if (service !== null && namespace === pod.namespace && matchesSelector(selector, labelsOf(pod.object))) continue
-    const outage = await backendProblemOf(history, namespace, name, pod.revision)
+  const addresses = wordsIn(message.match(/(:\/\/|lookup )[\w.-]+|(?<![\w.-])[\w.-]+(:\d|\.svc)/g)?.join(' ') ?? '')
+  const withoutSettings = { ...pod, object: { ...pod.object, spec: {} } }
+  for (const service of isConnectionFailure(message)
+    ? await namedServices(history, withoutSettings, message, after)
+    : []) {
+    const { namespace, name } = service
+    if (!addresses.has(name)) continue
+    const outage = await backendProblemOf(history, namespace ?? '', name, pod.revision)
     if (outage !== null && outage.since > after) return chainTo(outage)
-    const block = service && (await blockingChange(history, pod, service))
+    const block = await blockingChange(history, pod, service)
     if (block !== null && block.revision > after)
       return leadingTo(
         await originOf(history, block),

@@ -1,3 +1,4 @@
+import { maxBigInt, minBigInt } from '../../core/int64'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { conditionsOf } from '../../kubernetes/decode/fields'
 import {
@@ -5,33 +6,41 @@ import {
   isGone,
   isSame,
   isTerminating,
+  numberIn,
   objectsIn,
   textIn,
   textsIn,
 } from '../../kubernetes/dependencies/paths'
 import { podSpecOf } from '../../kubernetes/dependencies/podSpec'
 import { podStateOf } from '../../kubernetes/kinds/podState'
-import { type Chain, type ObjectFinding, problem } from '../chain'
+import { type Chain, firstRooted, noCause, type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
+import { failedAt } from '../inference/exposure'
 import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import { templateSourceOf } from '../ownership'
+import { podsOf, templateSourceOf, workloadOf } from '../ownership'
 import type { ObjectVersion } from '../version'
 import { isNodeDown, nodeFailureCause } from './nodeState'
 import { unmetReference } from './references'
 import { imageCause, programCause } from './runtime'
 import { schedulingCause } from './scheduling'
+import { sharedClaimCause, volumeSuspects } from './storage'
 
 /** Reads the symptom of a Pod from its status, and selects the rule that explains it. */
 
-/** The kubelet resets its restart back-off after a container has run this long. */
-const crashLoopMs = 600_000
+/** The kubelet retries a failed mount within this time. */
+const retryMs = 180_000
 
 const stateIn = (pod: JsonObject) => podStateOf(pod, conditionsOf(pod) ?? [])
 const statusesOf = (pod: JsonObject) => [
   ...objectsIn(pod, 'status.initContainerStatuses'),
   ...objectsIn(pod, 'status.containerStatuses'),
 ]
+const exitCodeOf = (pod: JsonObject) =>
+  statusesOf(pod)
+    .filter(({ ready, restartCount }) => !ready || restartCount)
+    .map((one) => numberIn(one, 'state.terminated.exitCode') ?? numberIn(one, 'lastState.terminated.exitCode'))
+    .find((code) => code !== null)
 const isFine = (pod: JsonObject) => ['ready', 'succeeded'].includes(stateIn(pod).phase)
 
 export async function podFinding(
@@ -42,7 +51,8 @@ export async function podFinding(
   const { object } = pod
   const { phase, reason, problem: found } = stateIn(object)
   if (phase === 'succeeded') return null
-  const own = isFine(object) || isTerminating(object) ? null : await ownFinding(history, pod, at)
+  const isBetweenCrashes = (found?.untilMs ?? 0) > history.now.atMs
+  const own = (isFine(object) && !isBetweenCrashes) || isTerminating(object) ? null : await ownFinding(history, pod, at)
   const nodeName = textIn(object, 'spec.nodeName')
   const node = nodeName === '' ? null : await history.get('nodes', null, nodeName, at)
   if (node !== null && reason === 'Evicted') {
@@ -71,12 +81,25 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
   if (found?.kind === 'PodsImage') {
     const since = await onset((one) => stateIn(one).problem?.kind === 'PodsImage')
     const failing = statusesOf(object).find((one) => textIn(one, 'state.waiting.reason') === reason)
-    const message = [since.object, object]
-      .flatMap(statusesOf)
-      .map((one) => textIn(one, 'state.waiting.message'))
-      .join(' ')
-    const cause = () => imageCause(history, since, textIn(failing, 'name'), message)
-    return problem(pod, since.revision, 'PodsImage', `cannot pull image ${detail} (${reason})`, cause)
+    const messages = [
+      ...[since.object, object].flatMap(statusesOf).map((one) => textIn(one, 'state.waiting.message')),
+      ...(await history.events(pod, at))
+        .map((event) => textIn(event.object, 'message'))
+        .filter((text) => text.startsWith('Failed to pull')),
+    ]
+    const cause = () => imageCause(history, since, textIn(failing, 'name'), [reason, ...messages].join(' '))
+    // The registry's answer is the last part of a long chain of wrapped errors.
+    const answer = messages
+      .find((text) => text.includes(': '))
+      ?.split(': ')
+      .at(-1)
+    return problem(
+      pod,
+      since.revision,
+      'PodsImage',
+      `cannot pull image ${detail} (${reason})${answer ? `: ${answer}` : ''}`,
+      cause,
+    )
   }
   if (found?.kind === 'PodsGated') {
     const since = await onset((one) => stateIn(one).problem?.kind === 'PodsGated')
@@ -84,9 +107,14 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
       templateField('schedulingGates'),
     )
   }
+  // A Pod is Pending while its init container runs between two crashes.
+  const hasRun = (one: JsonObject) =>
+    !['pending', 'unknown'].includes(stateIn(one).phase) || stateIn(one).restarts > 0 || Boolean(exitCodeOf(one))
+  const lastTry = maxBigInt(pod.revision, await history.revisionBefore(history.now, retryMs))
   const unmet =
-    phase === 'pending' || (phase === 'waiting' && found?.kind !== 'PodsCrashing')
-      ? await unmetReference(history, pod, at)
+    !hasRun(object) || (phase === 'waiting' && found?.kind !== 'PodsCrashing')
+      ? ((await unmetReference(history, pod, at)) ??
+        (lastTry < at ? await unmetReference(history, pod, lastTry) : null))
       : null
   const unscheduled = conditionIn(object, 'PodScheduled', 'False')
   if (unscheduled !== undefined) {
@@ -100,7 +128,11 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
       since.revision,
       'PodsUnschedulable',
       summary,
-      claim?.cause ?? (() => schedulingCause(history, since, message)),
+      claim?.cause ??
+        (() =>
+          /ReadWriteOncePod/.test(message)
+            ? sharedClaimCause(history, since)
+            : schedulingCause(history, since, message)),
     )
   }
 
@@ -116,13 +148,16 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
     )
   }
   const uid = textIn(object, 'metadata.uid')
-  const warnings = (await history.events(pod, at))
-    .filter((event) => event.object.type === 'Warning' && event.object.reason !== 'FailedScheduling')
-    .filter((event) => (textIn(event.object, 'involvedObject.uid') || uid) === uid && event.revision > since.revision)
-    .map((event) => textIn(event.object, 'message'))
+  const events = await history.events(pod, at)
+  const warningsAfter = (revision: bigint) =>
+    events
+      .filter((event) => event.object.type === 'Warning' && event.object.reason !== 'FailedScheduling')
+      .filter((event) => (textIn(event.object, 'involvedObject.uid') || uid) === uid && event.revision > revision)
+      .map((event) => textIn(event.object, 'message'))
+  const warnings = warningsAfter(since.revision)
   const isLate = found !== null && (found.fromMs ?? 0) <= history.now.atMs
-  const state = isLate || warnings.length > 0 ? 'problem' : 'progressing'
-  if (phase === 'pending' || phase === 'unknown') {
+  const state = isLate || warnings.length > 0 || exitCodeOf(object) ? 'problem' : 'progressing'
+  if (!hasRun(object)) {
     const scheduler = textIn(object, 'spec.schedulerName')
     if (textIn(object, 'spec.nodeName') === '' && scheduler !== '' && scheduler !== 'default-scheduler')
       return problem(pod, since.revision, 'PodsUnschedulable', `is not handled by scheduler ${scheduler}`, () =>
@@ -133,7 +168,16 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
       return originOf(history, await lastBreakOf(history, { key }, since.revision, isGone))
     }
     const summary = warnings[0] === undefined ? 'has not started' : `has not started: ${warnings[0]}`
-    return { ...problem(pod, since.revision, 'PodsNotStarted', summary, loss), state }
+    const isInitializing = statusesOf(object).some((one) => objectsIn(one, 'state.running').length > 0)
+    const cause = () =>
+      firstRooted(
+        loss,
+        async () => (/Multi-Attach/.test(warnings.join()) ? sharedClaimCause(history, since) : noCause),
+        async () => (/volume/i.test(warnings.join()) ? volumeSuspects(history, since) : noCause),
+        async () =>
+          isInitializing && state === 'problem' ? programCause(history, pod, warnings.join(' '), false) : noCause,
+      )
+    return { ...problem(pod, since.revision, 'PodsNotStarted', summary, cause), state }
   }
 
   const statuses = { statuses: statusesOf(object) }
@@ -141,13 +185,15 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
     ['reason', 'message'].flatMap((field) => textsIn(statuses, `statuses.${part}.${field}`)),
   )
   // A crashing container can be ready for a moment between its restarts, which does not end the failure.
-  const isFailing = (one: JsonObject) => {
-    const startedMs = Date.parse(textIn({ statuses: statusesOf(one) }, 'statuses.state.running.startedAt'))
-    const isBetweenCrashes = stateIn(one).restarts > 0 && pod.atMs - startedMs < crashLoopMs
-    return stateIn(one).phase !== 'pending' && (!isFine(one) || isBetweenCrashes)
-  }
-  const failed = await onset(isFailing)
-  const cause = () => programCause(history, failed, [...reports, ...warnings].join(' '))
+  const lives = await podsOf(history, await workloadOf(history, pod, at), at, at)
+  const life = lives.findLast(({ key }) => key === pod.key)
+  const latest = await onset((one) => hasRun(one) && !isFine(one))
+  const began = (life && failedAt(life, pod.atMs)?.revision) ?? latest.revision
+  const failed = began < latest.revision ? ((await history.at(pod.key, began)) ?? latest) : latest
+  const isAfterRestart = (exitCodeOf(failed.object) ?? exitCodeOf(object)) !== exitCodeOf(object)
+  const message = [...reports, ...warningsAfter(minBigInt(failed.revision, since.revision))].join('\n')
+  // These messages contain only the names of the Pod and its container, which would look like mentions of a setting.
+  const cause = () => programCause(history, failed, message.replace(/^back-off .*restarting.*/gim, ''), isAfterRestart)
   const summary =
     found?.kind === 'PodsCrashing'
       ? `is crashing: ${detail}`

@@ -1,17 +1,17 @@
 import { maxBigInt } from '../../core/int64'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { labelsOf } from '../../kubernetes/dependencies/paths'
-import { templateOf } from '../../kubernetes/dependencies/podSpec'
+import { podSpecOf, templateOf } from '../../kubernetes/dependencies/podSpec'
 import { type Difference, differences } from '../../kubernetes/describe/differences'
-import { type Chain, noCause } from '../chain'
+import { type Chain, noCause, reasonIf, unproven } from '../chain'
+import { mentions } from '../inference/fieldEvidence'
 import { editsOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt } from '../ownership'
-import { soleCause, unreverted } from '../suspects'
+import { soleCause, suspecting, unreverted } from '../suspects'
 import type { ObjectChange } from '../version'
 import { latentMs } from './demand'
 import type { PodRejection } from './rejection'
-import { mentions, templateDifferences } from './runtime'
 
 /**
  * Decides whether to blame a policy or the Pod template that it rejects, when etcdscope cannot evaluate the policy. The
@@ -25,6 +25,8 @@ export interface Policy {
   edits?(after: bigint): Promise<ObjectChange[]>
   /** Whether the policy can depend on a field of the template. By default, it can depend on any. */
   reads?(difference: Difference): boolean
+  /** Set for a webhook, whose decision can change without any recorded change. */
+  readonly isExternal?: boolean
 }
 
 export async function policyOrTemplate(
@@ -50,7 +52,9 @@ export async function policyOrTemplate(
     edits.map((change) => ({
       change,
       found: [
-        ...templateDifferences(change),
+        ...(change.before
+          ? differences(podSpecOf(change.before.object), podSpecOf(change.after?.object ?? null), [], 50)
+          : []),
         ...differences(labels(change.before?.object), labels(change.after?.object), ['labels'], 20),
       ].filter((one) => policy.reads?.(one) ?? true),
     })),
@@ -58,7 +62,17 @@ export async function policyOrTemplate(
   const named = changed.filter(({ found }) => found.some((one) => mentions(message, one)))
   // If the policy's history is not visible, it may have changed as well.
   if (imposed.length === 0 && named.length === 0 && history.isIncomplete) return noCause
-  return soleCause(history, [...imposed, ...(named.length > 0 ? named : changed).map(({ change }) => change)])
+  const inTemplate = (named.length > 0 ? named : changed).map(({ change }) => change)
+  const chain = await soleCause(history, [...imposed, ...inTemplate])
+  if (chain.isRooted && (!policy.isExternal || start.length > 0)) return chain
+  return unproven([
+    ...suspecting(imposed, [4, 'It changed the policy that rejects the Pods, or made it apply.']),
+    ...suspecting(
+      inTemplate,
+      [2, 'No Pod has been admitted since it changed the template.'],
+      ...reasonIf(named.length > 0, 3, 'The rejection names the changed field.'),
+    ),
+  ])
 }
 
 async function hadPods(

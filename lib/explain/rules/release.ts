@@ -1,10 +1,11 @@
-import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
+import { prefixRange } from '../../core/text/keyBytes'
 import { labelsOf, objectIn, textIn } from '../../kubernetes/dependencies/paths'
+import type { ChangeRow } from '../../store/store'
 import { type ObjectFinding, problem } from '../chain'
 import { originOf } from '../follow'
-import { lastBreakOf, readObjectChange } from '../lastBreak'
+import { lastBreakOf } from '../lastBreak'
 import { keyTextOf, type ObjectHistory } from '../objectHistory'
-import type { ObjectVersion } from '../version'
+import type { ObjectChange, ObjectVersion } from '../version'
 
 /** Explains a failed or stuck Helm operation from the `status` label of its Secret (one per release revision). */
 
@@ -42,11 +43,40 @@ export async function releaseFinding(
     : { ...problem(secret, secret.revision, 'ReleasePending', `is ${status}`, cause), state: 'progressing' }
 }
 
+/** The newest revision of a release before `version` that Helm completed. Null if none is left at `at`. */
+export async function lastDeployed(history: ObjectHistory, { namespace, name, version }: Release, at: bigint) {
+  const secrets = (await history.list(history.keyOf('secrets', namespace, `${releasePrefix}${name}.v`), at)) ?? []
+  const versions = secrets
+    .filter((one) => !/^(failed|pending|uninstall)/.test(statusOf(one)) && versionOf(one.name) < version)
+    .map((one) => versionOf(one.name))
+  if (versions.length > 0) return Math.max(...versions)
+  // If the previous revision was never recorded, nothing says that it failed.
+  const previous = await history.rowAt(
+    history.keyOf('secrets', namespace, `${releasePrefix}${name}.v${version - 1}`),
+    at,
+  )
+  return previous === null && version > 1 && Number.isFinite(version) ? version - 1 : null
+}
+
+export interface Release {
+  readonly namespace: string
+  readonly name: string
+  readonly version: number
+}
+
+/** The release revision that a Secret of Helm records. Null for other objects. */
+export function releaseIn({ resource, namespace, name: secret }: ChangeRow): Release | null {
+  const [, name, version] = /^sh\.helm\.release\.v1\.(.+)\.v(\d{1,9})$/.exec(secret ?? '') ?? []
+  return resource === 'secrets' && name && namespace ? { namespace, name, version: Number(version) } : null
+}
+
 /** The Helm operation that was running when a change was made to one of the release's objects. */
-export async function releaseOf(history: ObjectHistory, key: string, revision: bigint) {
-  const [row] = await history.changes({ key: bytesOfText(key), toRevision: revision }, 1)
-  if (row === undefined || (row.op !== 'delete' && row.manager !== null && !/helm/i.test(row.manager))) return null
-  const { before, after } = await readObjectChange(history, row)
+export async function releaseOf(
+  history: ObjectHistory,
+  { row, before, after, revision }: ObjectChange,
+): Promise<Release | null> {
+  const client = (row.op === 'delete' ? null : row.manager) ?? (await history.requestOf(revision))?.agent
+  if (client && !/helm/i.test(client)) return null
   const annotations = objectIn((after ?? before)?.object, 'metadata.annotations')
   const [name, namespace] = ['name', 'namespace'].map((part) => annotations[`meta.helm.sh/release-${part}`])
   if (typeof name !== 'string' || typeof namespace !== 'string') return null

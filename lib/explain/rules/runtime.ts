@@ -1,74 +1,42 @@
-import { groupBy } from '../../core/groupBy'
-import { minBigInt } from '../../core/int64'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { isSame, labelsOf, objectsIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
-import {
-  containersOf,
-  entriesOf,
-  podSpecOf,
-  referencesOf,
-  serviceAccountOf,
-} from '../../kubernetes/dependencies/podSpec'
+import { isSame, objectsIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
+import { containersOf, entriesOf, podSpecOf, serviceAccountOf } from '../../kubernetes/dependencies/podSpec'
 import { deniedRequestIn } from '../../kubernetes/dependencies/rbac'
-import { type Difference, differences } from '../../kubernetes/describe/differences'
-import { type Chain, chainTo, firstRooted, noCause } from '../chain'
+import {
+  type Chain,
+  firstRooted,
+  noCause,
+  type Reason,
+  rootedAt,
+  rootOf,
+  suspectsOf,
+  unproven,
+  weightOf,
+} from '../chain'
 import { originOf } from '../follow'
-import { editsOf, lastBreakOf, specOf } from '../lastBreak'
+import { DependencyWalk } from '../inference/dependencyWalk'
+import { failedAt, workedAt } from '../inference/exposure'
+import { lastBreakOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import { createdAt, type PodLifetime, podsOf, templateSourceOf, workloadOf, workloadResources } from '../ownership'
-import { soleCause, suspectsIn, unreverted } from '../suspects'
-import type { ObjectChange, ObjectVersion } from '../version'
+import { createdAt, healthStepsOf, type PodLifetime, podsOf, templateSourceOf, workloadOf } from '../ownership'
+import { isReverted, ranked, soleCause, suspecting, suspectsIn } from '../suspects'
+import type { ObjectVersion } from '../version'
 import { latentMs } from './demand'
 import { injectionCause } from './mutation'
-import { calledServiceCause, isConnectionFailure, tightenedPolicies } from './network'
+import { calledServiceCause } from './network'
 import { denialFinding, permissionCause } from './permissions'
-import { releaseOf } from './release'
 
 /**
- * Explains containers that cannot be pulled, crash or are not ready. Kubernetes cannot say why a program fails, so
- * these rules compare the Pod with the last one that worked, and blame a change only if it stands out.
+ * Explains containers that cannot be pulled, crash or are not ready. Such a failure can have a cause outside the
+ * cluster, so a change is only a suspect unless the error itself points to it.
  */
 
-/** A Pod counts as working if it stays ready this long. A Pod without a probe is briefly ready even before a crash. */
-const provenMs = 30_000
-const programFields =
-  /^(containers|initContainers|volumes|securityContext|serviceAccountName|hostNetwork|dnsPolicy|dnsConfig|hostAliases|automountServiceAccountToken|activeDeadlineSeconds)$/
-/** Pairs a pattern of failure messages with a pattern of the field paths that typically cause that failure. */
-const suspectFields: readonly (readonly [RegExp, RegExp])[] = [
-  [/OOMKilled/, /resources\.(limits|requests)(\.memory)?$|resources$/],
-  [/[Rr]eadiness probe/, /readinessProbe/],
-  [/[Ll]iveness probe/, /livenessProbe/],
-  [/[Ss]tartup probe/, /startupProbe/],
-  [/runAsNonRoot|permission denied|[Rr]ead-only file/, /securityContext/],
-  [/executable file not found|exec format|StartError/, /\.(command|image)/],
-]
-
-export const templateDifferences = ({ before, after }: ObjectChange): Difference[] =>
-  before === null ? [] : differences(podSpecOf(before.object), podSpecOf(after?.object ?? null), [], 50)
-
-/** Whether a message names the changed field or its new value. */
-export function mentions(message: string, { path, after }: Difference): boolean {
-  const added = typeof after === 'object' && after !== null ? Object.keys(after) : [after]
-  return [path.findLast((part) => part !== 'value')?.replace(/^\[|\]$/g, ''), ...added].some(
-    (word) =>
-      typeof word === 'string' && word.length >= 4 && word !== 'name' && word !== 'true' && message.includes(word),
-  )
-}
-
-const workedAt = ({ steps }: PodLifetime) => steps.find(({ phase }) => phase === 'ready' || phase === 'succeeded')
-const isFailure = ({ phase, reason }: PodLifetime['steps'][number]) =>
-  phase === 'waiting' || (phase === 'failed' && reason !== 'Evicted')
+/** A rival with at least this weight keeps a decisive change from being called the cause. */
+const rivalWeight = 5
 
 /** Returns the newest Pod that worked before `at`, in the version in which it started to work. */
-async function lastWorkingPod(history: ObjectHistory, pods: readonly PodLifetime[], at: bigint, proofMs: number) {
-  const life = pods.findLast((one) => {
-    const worked = workedAt(one)
-    if (worked === undefined || worked.revision >= at) return false
-    const later = one.steps.filter(({ revision }) => revision > worked.revision)
-    const end = later.findIndex(({ phase }) => phase === 'terminating')
-    const failed = (end < 0 ? later : later.slice(0, end)).find((step) => isFailure(step) || step.phase === 'notReady')
-    return failed === undefined || failed.atMs - worked.atMs >= proofMs
-  })
+async function lastWorkingPod(history: ObjectHistory, pods: readonly PodLifetime[], at: bigint) {
+  const life = pods.findLast((one) => (workedAt(one)?.revision ?? at) < at)
   return life === undefined ? null : history.at(life.key, workedAt(life)?.revision ?? at)
 }
 
@@ -76,125 +44,68 @@ async function siblingsOf(history: ObjectHistory, pod: ObjectVersion): Promise<P
   return podsOf(history, await workloadOf(history, pod, pod.revision), 0n, history.now.revision)
 }
 
-/** Returns the edits of the Pod's ConfigMaps and Secrets. `found` covers only the entries that the Pod reads. */
-async function configEdits(history: ObjectHistory, pod: ObjectVersion, after: bigint) {
-  const references = referencesOf(podSpecOf(pod.object)).filter(({ resource }) => resource !== 'persistentvolumeclaims')
-  const byKey = groupBy(references, ({ resource, name }) => history.keyOf(resource, pod.namespace, name))
-  const lists = await Promise.all(
-    [...byKey].map(async ([key, used]) =>
-      (await editsOf(history, key, after, pod.revision)).map((change) => ({
-        change,
-        found: differences(
-          entriesOf(change.before?.object ?? null),
-          entriesOf(change.after?.object ?? null),
-          [],
-          50,
-        ).filter(({ path }) => used.some(({ entry }) => entry === null || entry === path[0])),
-      })),
-    ),
-  )
-  return lists.flat()
-}
-
 /** `pod` is the version in which the failure began. `message` has all that is known about the failure. */
-export async function programCause(history: ObjectHistory, pod: ObjectVersion, message: string): Promise<Chain> {
+export async function programCause(
+  history: ObjectHistory,
+  pod: ObjectVersion,
+  message: string,
+  isAfterRestart: boolean,
+): Promise<Chain> {
   const pods = await siblingsOf(history, pod)
-  const template = await templateSourceOf(history, pod)
+  const workload = await workloadOf(history, pod, pod.revision)
+  const created = await createdAt(history, pod)
+  const failureOf = (life: PodLifetime) => failedAt(life, history.now.atMs)?.revision
+  const good = await lastWorkingPod(
+    history,
+    pods.filter((one) => one.created !== created && failureOf(one) === undefined),
+    pod.revision,
+  )
 
-  async function since(good: ObjectVersion | null): Promise<Chain> {
-    if (good === null) return noCause
-    // Look only up to the first Pod that failed. Later Pods and changes cannot be the cause.
-    const failures = pods.flatMap(({ key, steps }) =>
-      steps.filter(isFailure).map(({ revision }) => ({ key, revision })),
+  async function causeFrom(first: ObjectVersion): Promise<Chain> {
+    const [after, through] = [await history.revisionBefore(first, latentMs), first.revision]
+    const denied = deniedRequestIn(message)
+    const worked = (await lastWorkingPod(history, pods, through))?.revision ?? after
+    const evaluated = await firstRooted(
+      async () => (denied === null ? noCause : permissionCause(history, denied, through)),
+      () => calledServiceCause(history, first, message, worked),
     )
-    const created = await createdAt(history, good)
-    const firstFailure = failures
-      .filter(({ revision }) => revision > good.revision)
-      .reduce((a, b) => minBigInt(a, b.revision), pod.revision)
-    const edits = await editsOf(history, template.key, (await templateSourceOf(history, good)).until, template.until)
-    const suspects = unreverted(
-      [
-        ...edits.map((change) => ({
-          change,
-          found: templateDifferences(change).filter(({ path }) => programFields.test(path[0] ?? '')),
-        })),
-        ...(await configEdits(history, pod, created)),
-      ].filter(({ change }) => change.revision <= firstFailure),
-    )
-    const ranked = suspects.map(({ change, found }) => ({
-      change,
-      rank: Math.max(...found.map((one) => rankOf(one, message))),
-    }))
-    const top = ranked.filter(({ rank }) => ranked.every((other) => other.rank <= rank))
-    if (top.length === 0)
-      return isSame(programOf(good), programOf(pod)) ? noCause : injectionCause(history, pod, created, good)
-    if (top.length === 1) return originOf(history, top[0]?.change)
-    // Changes from one Helm operation count as one cause, so blame only the first. Template edits are listed first.
-    const releases = await Promise.all(top.map(({ change }) => releaseOf(history, change.key, change.revision)))
-    return releases.every((one) => one !== null && isSame(one, releases[0]))
-      ? originOf(history, top[0]?.change)
-      : soleCause(
-          history,
-          top.map(({ change }) => change),
-        )
+    if (evaluated.isRooted) return evaluated
+    const walk = new DependencyWalk(history, { onset: first, pod: first, after, through, message, isAfterRestart })
+    await walk.workload(workload)
+    await walk.clusterNetwork(pod.namespace)
+    const denial = await denialFinding(history, first, serviceAccountOf(podSpecOf(first.object)), through)
+    const isAltered = good !== null && !isSame(programOf(good), programOf(first))
+    const injection = isAltered ? await injectionCause(history, first, await createdAt(history, good), good) : noCause
+    const suspects = await ranked(history, [
+      ...suspectsOf(evaluated, 'The error names a Service that fails.'),
+      ...(denial && denial.since >= worked ? suspectsOf(await denial.cause(), `The Pod ${denial.summary}.`) : []),
+      ...suspectsOf(injection, 'It alters new Pods at admission, and this Pod differs from the last one that worked.'),
+      ...walk.suspects,
+    ])
+    const [top, rival] = suspects
+    return top?.isDecisive && weightOf(rival?.reasons ?? []) < rivalWeight
+      ? rootedAt(top.step)
+      : { ...evaluated, suspects }
   }
 
-  const denied = deniedRequestIn(message)
-  return firstRooted(
-    async () => (denied === null ? noCause : permissionCause(history, denied, pod.revision)),
-    async () => {
-      const denial = await denialFinding(history, pod, serviceAccountOf(podSpecOf(pod.object)), pod.revision)
-      const good = await lastWorkingPod(history, pods, pod.revision, 0)
-      return denial === null || denial.since < (good?.revision ?? 0n)
-        ? noCause
-        : chainTo({ ...denial, since: pod.revision })
-    },
-    async () => since(await lastWorkingPod(history, pods, pod.revision, 0)),
-    async () => {
-      const good = await lastWorkingPod(history, pods, pod.revision, 0)
-      if (good === null) return noCause
-      const blocked = async () =>
-        isConnectionFailure(message)
-          ? soleCause(
-              history,
-              await tightenedPolicies(
-                history,
-                pod.namespace ?? '',
-                labelsOf(pod.object),
-                'Egress',
-                good.revision,
-                pod.revision,
-              ),
-            )
-          : noCause
-      return firstRooted(() => calledServiceCause(history, pod, message, good.revision), blocked)
-    },
-    async () => since(await lastWorkingPod(history, pods, pod.revision, provenMs)),
-    async () => (pods.some(workedAt) ? noCause : creationCause(history, pod, message)),
-  )
-}
-
-/** Blames the recent creation of a long-running workload that never worked, unless its configuration just changed. */
-async function creationCause(history: ObjectHistory, pod: ObjectVersion, message: string): Promise<Chain> {
-  const workload = await workloadOf(history, pod, pod.revision)
-  if (!workloadResources.some((one) => one === workload.resource) || isConnectionFailure(message)) return noCause
-  const edits = await configEdits(history, pod, await history.revisionBefore(pod, latentMs))
-  if (edits.some(({ change, found }) => change.before !== null && found.length > 0)) return noCause
-  const creation = await lastBreakOf(history, specOf(workload), pod.revision, (object) => object !== null)
-  return creation !== null && pod.atMs - creation.atMs <= latentMs ? originOf(history, creation) : noCause
+  // This Pod may have replaced one that was already failing. What changed in between did not start the failure.
+  const settled = (await healthStepsOf(history, workload, created)).findLast(({ health }) => health === 'Healthy')
+  const [earliest] = pods
+    .filter(({ ended }) => ended === null || ended > (settled?.revision ?? 0n))
+    .map((life) => ({ key: life.key, revision: failureOf(life) ?? pod.revision }))
+    .filter(({ revision }) => revision > (good?.revision ?? 0n) && revision < created)
+    .sort((a, b) => Number(a.revision - b.revision))
+  const predecessor = earliest && (await history.at(earliest.key, earliest.revision))
+  if (!predecessor) return causeFrom(pod)
+  const chain = await causeFrom(predecessor)
+  const blamed = rootOf(chain) ?? chain.suspects?.[0]?.step
+  return blamed !== undefined && (await isReverted(history, blamed, created)) ? causeFrom(pod) : chain
 }
 
 const programOf = ({ object }: ObjectVersion) =>
   containersOf(podSpecOf(object)).map(({ name, image, resources, env }) => ({ name, image, resources, env }))
 
-/** Ranks a changed field: 2 if it typically causes this failure, 1 if the message mentions it, and otherwise 0. */
-function rankOf(difference: Difference, message: string): number {
-  const path = difference.path.join('.')
-  if (suspectFields.some(([symptom, field]) => symptom.test(message) && field.test(path))) return 2
-  return mentions(message, difference) ? 1 : 0
-}
-
-/** Explains a failed image pull. Blames the image if it never worked, and otherwise the pull credentials. */
+/** Explains a failed image pull. The registry's answer decides between the image, the credentials and the registry. */
 export async function imageCause(
   history: ObjectHistory,
   pod: ObjectVersion,
@@ -207,9 +118,11 @@ export async function imageCause(
   const image = containerIn(pod.object)?.image
   const template = await templateSourceOf(history, pod)
   const hasImage = (object: JsonObject | null) => containerIn(object)?.image === image
-  const good = await lastWorkingPod(history, await siblingsOf(history, pod), at, 0)
+  const good = await lastWorkingPod(history, await siblingsOf(history, pod), at)
   const after = good === null ? 0n : await createdAt(history, good)
-  const isDenied = /unauthorized|401|403|authoriz|credentials/i.test(message)
+  const isDenied = /\b40[13] |authoriz|credentials|access denied/i.test(message)
+  const isMissing =
+    !isDenied && /not ?found|manifest unknown|InvalidImageName|no match for platform|NeverPull/i.test(message)
   const credentials = async () => {
     if (good === null) return noCause
     const [had = [], has = []] = [good, pod].map(({ object }) => textsIn(object, 'spec.imagePullSecrets.name'))
@@ -232,18 +145,20 @@ export async function imageCause(
     ]
     const keys = [template.key, account, ...[...names].map((name) => history.keyOf('secrets', pod.namespace, name))]
     const edits = await Promise.all(keys.map((key) => suspectsIn(history, key, after, at, pullSettings)))
-    return soleCause(history, edits.flat())
+    const changes = edits.flat()
+    // A registry can also revoke credentials, so only their removal is proof.
+    if (isDenied && (lost.length > 0 || changes.every((one) => one.after === null))) return soleCause(history, changes)
+    const verdict: Reason = isDenied ? [4, 'The registry denies access.'] : [-1, 'The registry reports no denial.']
+    return unproven(suspecting(changes, [3, 'It changed how the image is pulled.'], verdict))
   }
   if (good !== null && hasImage(good.object)) return credentials()
   const isInjected = !hasImage((await history.at(template.key, template.until))?.object ?? null)
-  return firstRooted(
-    async () => (isDenied ? credentials() : noCause),
-    async () => {
-      const edit = await lastBreakOf(history, { key: pod.key }, at, hasImage)
-      if (edit?.before) return originOf(history, edit)
-      return isInjected
-        ? injectionCause(history, pod, after)
-        : originOf(history, await lastBreakOf(history, template, at, hasImage))
-    },
-  )
+  const edit = await lastBreakOf(history, { key: pod.key }, at, hasImage)
+  const named = edit?.before
+    ? await originOf(history, edit)
+    : isInjected
+      ? await injectionCause(history, pod, after)
+      : await originOf(history, await lastBreakOf(history, template, at, hasImage))
+  if (isMissing) return named
+  return firstRooted(credentials, async () => unproven(suspectsOf(named, 'It set the image that cannot be pulled.')))
 }

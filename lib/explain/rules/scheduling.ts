@@ -15,6 +15,7 @@ import { largestGrowth, latentMs } from './demand'
 import { injectionCause } from './mutation'
 import { affinityCause, antiAffinityCause, repels } from './podAffinity'
 import { lostPodCause } from './podRemoval'
+import { volumeSuspects } from './storage'
 
 /** Explains why the scheduler finds no Node for a Pod. */
 
@@ -58,6 +59,14 @@ export async function schedulingCause(history: ObjectHistory, pod: ObjectVersion
   const success = placed?.created ?? 0n
 
   if (candidates.length === 0) {
+    // If no Node ever suited the Pod's volumes, its other constraints and their authors are not to blame.
+    const isUnreachable = ({ under }: Pick<Objects, 'under'>) =>
+      !under(nodes.key).some((node) => volumes.every((terms) => matchesTerms(terms, node)))
+    if (volumes.length > 0 && isUnreachable(present))
+      return firstRooted(
+        async () => originOf(history, await lastBreak(history, [nodes], at, isUnreachable)),
+        () => volumeSuspects(history, pod),
+      )
     const original = await history.at(template.key, template.until)
     // If the template fits a Node but the Pod does not, admission or a controller added the constraint.
     const written = podSpecOf(original?.object ?? null)

@@ -6,7 +6,7 @@ import { podSpecOf, replicasOf, templateOf } from '../../kubernetes/dependencies
 import { hasLabels } from '../../kubernetes/dependencies/selectors'
 import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem, rootOf } from '../chain'
 import { deletionOf, originOf, podsProblemOf } from '../follow'
-import { editsOf, firstSeen, lastBreak, type Objects, readObjectChange, specOf } from '../lastBreak'
+import { editsOf, firstSeen, lastBreak, type Objects, readObjectChange, specOf, specsUnder } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { createdAt, templateSourceOf, workloadOf, workloadResources } from '../ownership'
 import type { ObjectVersion } from '../version'
@@ -61,9 +61,7 @@ export async function serviceFinding(
   const podsAt = async (revision: bigint) => {
     const endpoints = readyIn(((await history.list(prefix, revision)) ?? []).map(({ object }) => object))
     const names = endpoints.map((one) => textIn(one, 'targetRef.name')).slice(0, 10)
-    const pods = await Promise.all(
-      names.map((one) => lastVersion(history, history.keyOf('pods', namespace, one), revision)),
-    )
+    const pods = await Promise.all(names.map((one) => history.lastAt(history.keyOf('pods', namespace, one), revision)))
     return { count: endpoints.length, pods: pods.filter((one) => one !== null) }
   }
   const present = await podsAt(at)
@@ -99,13 +97,14 @@ export async function serviceFinding(
     const pods = await history.list(history.keyOf('pods', namespace), at)
     if (backend !== undefined || pods === null || pods.some(({ object }) => selects(service.object, labelsOf(object))))
       return noCause
+    // Whoever restores a deleted Service is not to blame if its workload is still missing.
+    const prefixes = workloadResources.map((one) => history.keyOf(one, namespace))
+    const lost = await lastBreak(history, prefixes.map(specsUnder), at, ({ under }) =>
+      prefixes.flatMap(under).every((one) => !selects(service.object, labelsOf(templateOf(one)))),
+    )
+    if (lost !== null && (await history.rowAt(service.key, created - 1n)) !== null) return originOf(history, lost)
     return originOf(history, (await editsOf(history, service.key, created - 1n, created))[0])
   })
-}
-
-async function lastVersion(history: ObjectHistory, key: string, revision: bigint): Promise<ObjectVersion | null> {
-  const row = await history.rowAt(key, revision)
-  return row && history.at(key, row.op === 'delete' ? row.revision - 1n : revision)
 }
 
 /** `pods` were the last ready endpoints before revision `since`. */

@@ -1,9 +1,14 @@
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { isGone, objectIn, textIn } from '../../kubernetes/dependencies/paths'
-import { type Chain, firstRooted, noCause, type ObjectFinding, problem } from '../chain'
-import { deletionOf, originOf } from '../follow'
-import { lastBreak, lastBreakOf, onsetOf, specsUnder } from '../lastBreak'
+import { isGone, labelsOf, objectIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
+import { amountOf, podSpecOf, replicasOf } from '../../kubernetes/dependencies/podSpec'
+import { matchesSelector } from '../../kubernetes/dependencies/selectors'
+import { type Chain, firstRooted, leadingTo, noCause, type ObjectFinding, problem, stateOf, unproven } from '../chain'
+import { deletionOf, isByPerson, originOf } from '../follow'
+import { workedAt } from '../inference/exposure'
+import { lastBreak, lastBreakOf, onsetOf, specOf, specsUnder } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
+import { podsOf, templateSourceOf, workloadOf, workloadResources } from '../ownership'
+import { soleCause, suspecting, suspectsIn } from '../suspects'
 import type { ObjectVersion } from '../version'
 
 /** Explains a claim that is not bound, and a volume that lost its claim. */
@@ -36,8 +41,95 @@ export async function claimFinding(
   if (phase === 'Lost') return problem(claim, since, 'ClaimLost', `has lost its volume ${volume}`, volumeLoss)
   const summary = `is not bound${warning === undefined ? '' : `: ${textIn(warning.object, 'message')}`}`
   return problem(claim, since, 'ClaimPending', summary, () =>
-    firstRooted(volumeLoss, () => classCause(history, claim, since)),
+    firstRooted(
+      volumeLoss,
+      () => matchCause(history, claim, storageClass, since),
+      () => classCause(history, claim, since),
+      async () => {
+        const creation = await lastBreakOf(history, specOf(claim), since, (object) => object !== null)
+        const isByUser = creation !== null && (await isByPerson(history, creation))
+        return isByUser
+          ? unproven(suspecting([creation], [3, 'It created the claim, which was never bound.']))
+          : noCause
+      },
+    ),
   )
+}
+
+/** Whether the volume controller can bind the claim to the volume. */
+function satisfies(volume: JsonObject, claim: JsonObject): boolean {
+  const isEqual = (path: string) => textIn(volume, path) === textIn(claim, path)
+  return (
+    !isGone(volume) &&
+    ['spec.storageClassName', 'spec.volumeMode'].every(isEqual) &&
+    ['', textIn(volume, 'metadata.name')].includes(textIn(claim, 'spec.volumeName')) &&
+    ['namespace', 'name', 'uid'].every((field) =>
+      ['', textIn(claim, `metadata.${field}`)].includes(textIn(volume, `spec.claimRef.${field}`)),
+    ) &&
+    textsIn(claim, 'spec.accessModes').every((mode) => textsIn(volume, 'spec.accessModes').includes(mode)) &&
+    amountOf(textIn(volume, 'spec.capacity.storage')) >= amountOf(textIn(claim, 'spec.resources.requests.storage')) &&
+    matchesSelector(objectIn(claim, 'spec.selector'), labelsOf(volume))
+  )
+}
+
+/** Explains a claim without a provisioner: the last matching volume was edited or deleted. */
+async function matchCause(
+  history: ObjectHistory,
+  claim: ObjectVersion,
+  storageClass: ObjectVersion | null,
+  at: bigint,
+): Promise<Chain> {
+  const isStatic =
+    storageClass === null
+      ? objectIn(claim.object, 'spec').storageClassName !== undefined
+      : storageClass.object.provisioner === 'kubernetes.io/no-provisioner'
+  if (!isStatic || !(await history.canSee('persistentvolumes', null))) return noCause
+  const prefix = history.keyOf('persistentvolumes', null)
+  const change = await lastBreak(
+    history,
+    [specsUnder(prefix)],
+    at,
+    ({ under }) => !under(prefix).some((one) => satisfies(one, claim.object)),
+  )
+  // A volume that was bound to another claim was used as intended.
+  if (change === null || textIn(change.after?.object, 'spec.claimRef.uid') !== '') return noCause
+  return leadingTo(
+    await originOf(history, change),
+    stateOf(claim, at, 'matches no volume in access mode, size, class and selector'),
+  )
+}
+
+const claimsOf = (object: JsonObject | null) => textsIn(podSpecOf(object), 'volumes.persistentVolumeClaim.claimName')
+
+/** Finds the change after which several Pods need a claim that only one Node or Pod can use. */
+export async function sharedClaimCause(history: ObjectHistory, pod: ObjectVersion): Promise<Chain> {
+  const prefixes = workloadResources.map((one) => history.keyOf(one, pod.namespace))
+  const changes = claimsOf(pod.object).map((name) => {
+    const key = history.keyOf('persistentvolumeclaims', pod.namespace, name)
+    return lastBreak(history, [specOf({ key }), ...prefixes.map(specsUnder)], pod.revision, ({ get, under }) => {
+      const users = prefixes.flatMap(under).filter((one) => claimsOf(one).includes(name))
+      const isExclusive =
+        get(key) !== null && !textsIn(get(key), 'spec.accessModes').some((mode) => mode.endsWith('Many'))
+      return isExclusive && users.reduce((sum, one) => sum + replicasOf(one), 0) > 1
+    })
+  })
+  return soleCause(history, await Promise.all(changes))
+}
+
+/** Suspects the changes to a Pod's volumes since a Pod of its workload last started. */
+export async function volumeSuspects(history: ObjectHistory, pod: ObjectVersion): Promise<Chain> {
+  const at = pod.revision
+  const template = await templateSourceOf(history, pod)
+  const after = (await podsOf(history, await workloadOf(history, pod, at), 0n, at)).findLast(workedAt)?.created ?? 0n
+  const changes = await suspectsIn(history, template.key, after, template.until, (one) => podSpecOf(one).volumes)
+  for (const name of claimsOf(pod.object)) {
+    const claim = await history.get('persistentvolumeclaims', pod.namespace, name, at)
+    const key = history.keyOf('persistentvolumes', null, textIn(claim?.object, 'spec.volumeName'))
+    changes.push(
+      ...(await suspectsIn(history, key, after, at, (one) => ({ ...objectIn(one, 'spec'), claimRef: null }))),
+    )
+  }
+  return unproven(suspecting(changes, [4, 'It changed a volume of the Pod, and no Pod has started since.']))
 }
 
 async function classCause(history: ObjectHistory, claim: ObjectVersion, at: bigint): Promise<Chain> {

@@ -1,5 +1,15 @@
 import { conditionIn, isTerminating, objectsIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
-import { type Chain, chainTo, firstRooted, leadingTo, noCause, type ObjectFinding, problem } from '../chain'
+import {
+  type Chain,
+  chainTo,
+  firstRooted,
+  leadingTo,
+  noCause,
+  type ObjectFinding,
+  problem,
+  suspectsOf,
+  unproven,
+} from '../chain'
 import { deletionOf, isByPerson, originOf } from '../follow'
 import { lastBreakOf, onsetOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -23,7 +33,17 @@ export async function terminatingFinding(
   return problem(version, revision, 'Terminating', summary, async () => {
     const blocker = await (version.resource === 'namespaces' ? contentCause : finalizerCause)(history, version, at)
     const isInOrder = blocker.isRooted && (blocker.steps[0]?.revision ?? 0n) <= revision
-    return isInOrder ? leadingTo(blocker, { key: version.key, revision }) : deletionOf(history, version.key, at)
+    if (isInOrder) return leadingTo(blocker, { key: version.key, revision })
+    // Whoever asked for the deletion did not make it hang.
+    if (blocker.isRooted) return unproven(suspectsOf(blocker, 'It broke something that the deletion needs.'))
+    if (blocker.steps.length > 0) return blocker
+    const request = await deletionOf(history, version.key, at)
+    const isBlocked =
+      finalizers.some((one) => !builtInFinalizer.test(one)) ||
+      ['NamespaceDeletionDiscoveryFailure', 'NamespaceFinalizersRemaining'].some((type) =>
+        conditionIn(version.object, type, 'True'),
+      )
+    return isBlocked ? unproven(suspectsOf(request, 'It requested the deletion.')) : request
   })
 }
 

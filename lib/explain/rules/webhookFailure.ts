@@ -3,11 +3,11 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { labelsOf, objectIn, objectsIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
 import { entriesOf, podSpecOf, referencesOf, templateOf } from '../../kubernetes/dependencies/podSpec'
 import { hasLabels } from '../../kubernetes/dependencies/selectors'
-import { type Chain, chainTo, noCause, type ObjectFinding, problem, rootOf } from '../chain'
+import { type Chain, chainTo, noCause, type ObjectFinding, problem, rootOf, suspectsOf, unproven } from '../chain'
 import { originOf } from '../follow'
 import { lastBreakOf, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
-import { soleCause, suspectsIn } from '../suspects'
+import { soleCause, suspecting, suspectsIn } from '../suspects'
 import type { ObjectVersion } from '../version'
 import { dependencyFinding } from './dependencies'
 import { isConnectionFailure, tightenedPolicies } from './network'
@@ -65,7 +65,7 @@ export async function webhookFailureCause(
       : (await history.all('deployments', namespace, at)).find(({ object }) =>
           hasLabels(selector, labelsOf(templateOf(object))),
         )
-  return soleCause(history, [
+  const chain = await soleCause(history, [
     start !== null && start.revision > after ? start : null,
     ...edits,
     ...(server && isCertificate ? await certificateEdits(history, server, since, at) : []),
@@ -73,6 +73,9 @@ export async function webhookFailureCause(
       ? await tightenedPolicies(history, namespace, labelsOf(templateOf(server.object)), 'Ingress', since, at)
       : []),
   ])
+  // A backend can become slow or unreachable, and a certificate can expire, without any change.
+  const isProven = rootOf(chain)?.revision === start?.revision || (isCertificate && !/expired/.test(error))
+  return isProven ? chain : unproven(suspectsOf(chain, 'It changed how the API server reaches the webhook.'))
 }
 
 /** Finds changes to the backend's certificate. A new certificate may not match the webhook's CA bundle. */
@@ -111,9 +114,12 @@ export async function webhookFinding(
       (await backendFinding(history, textIn(service, 'namespace'), textIn(service, 'name'), since)) !== null
     )
       continue
-    // The audit log does not keep the error, so an edit is blamed only if it came just before the first failure.
+    // The audit log does not keep the error, so an edit is suspected only if it came just before the first failure.
     // The creation of a webhook is not blamed, because a new webhook often fails until its backend has started.
-    const cause = async () => (edit?.before && first.atMs - edit.atMs <= failingMs ? originOf(history, edit) : noCause)
+    const cause = async () =>
+      edit?.before && first.atMs - edit.atMs <= failingMs
+        ? unproven(suspecting([edit], [4, 'It changed the webhook just before the first failed call.']))
+        : noCause
     return problem(
       configuration,
       since,

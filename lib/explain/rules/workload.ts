@@ -1,18 +1,20 @@
 import { needsAttention } from '../../core/cluster/healthRule'
 import { bytesOfText, prefixRange } from '../../core/text/keyBytes'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { conditionsOf } from '../../kubernetes/decode/fields'
 import { controllerOf } from '../../kubernetes/decode/identity'
 import { conditionIn, isTerminating, numberIn, objectIn, objectsIn, textIn } from '../../kubernetes/dependencies/paths'
 import { podSpecOf, serviceAccountOf } from '../../kubernetes/dependencies/podSpec'
-import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem } from '../chain'
+import { rejectionCondition, rejectionEvents } from '../../kubernetes/kinds/podRejection'
+import { type Chain, chainTo, firstRooted, noCause, type ObjectFinding, problem, unproven } from '../chain'
 import { originOf } from '../follow'
 import { lastBreakOf, onsetOf, readObjectChange, specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
 import { healthStepsOf, livePodsOf, type PodLifetime, podsOf, workloadOf } from '../ownership'
-import { soleCause, suspectsIn } from '../suspects'
+import { suspecting, suspectsIn } from '../suspects'
 import type { ObjectVersion } from '../version'
 import { admissionCause, obstacleIn } from './admission'
-import { belowMinimumFinding } from './autoscaler'
+import { belowMinimumFinding, brokenAutoscalerFinding } from './autoscaler'
 import { controllerOutageCause } from './controller'
 import { runawayFinding } from './mutation'
 import { isNodeDown } from './nodeState'
@@ -26,8 +28,6 @@ import { terminatingFinding } from './terminating'
 /** Finds a workload's symptom. If there are several, explains the earliest, as later ones cannot have caused it. */
 
 const maxExaminedPods = 12
-/** An Event older than this is stale, because controllers retry a rejected creation at least every 17 minutes. */
-const freshEventMs = 3_600_000
 
 export async function workloadFinding(
   history: ObjectHistory,
@@ -46,7 +46,8 @@ export async function workloadFinding(
     (await belowMinimumFinding(history, workload, at)) ??
     (await noNodesFinding(history, workload, at)) ??
     (account === 'default' ? null : await denialFinding(history, workload, account, at)) ??
-    own
+    own ??
+    (await brokenAutoscalerFinding(history, workload, at))
   )
 }
 
@@ -83,7 +84,10 @@ async function lastJobFinding(
     if (finding?.state === 'problem')
       return problem(cronJob, finding.since, finding.reason, 'has a Job that fails', () => chainTo(finding))
   }
-  return null
+  const step = (await healthStepsOf(history, cronJob, at)).at(-1)
+  if (step?.health !== 'Degraded') return null
+  const summary = step.healthReason === 'CronJobMissed' ? 'has missed a scheduled run' : 'has a Job that fails'
+  return problem(cronJob, step.revision, step.healthReason ?? step.health, summary)
 }
 
 /** The problem that keeps a workload from having all of its Pods ready. */
@@ -105,8 +109,11 @@ export async function podsFinding(
   if (workload.resource !== 'statefulsets') ignored.push('terminating')
   // Include Pods on failed Nodes in any phase. A failed Node reports nothing, so its Pods stay ready or terminating.
   const stranded = step?.healthReason === 'NodeNotReady' ? await podsOnFailedNodes(history, pods, at) : []
+  const mayCrashAgain = ({ steps }: PodLifetime) =>
+    step?.healthReason === 'PodsCrashing' && steps.at(-1)?.phase === 'ready' && (steps.at(-1)?.restarts ?? 0) > 1
   const unready = pods
-    .filter((one) => stranded.includes(one) || !ignored.includes(one.steps.at(-1)?.phase ?? ''))
+    .filter((one) => stranded.includes(one) || mayCrashAgain(one) || !ignored.includes(one.steps.at(-1)?.phase ?? ''))
+    .sort((a, b) => Number(mayCrashAgain(a)) - Number(mayCrashAgain(b)))
     .map(({ key }) => key)
   const versions = await Promise.all(unready.slice(0, maxExaminedPods).map((key) => history.at(key, at)))
   const found = await Promise.all(
@@ -193,18 +200,13 @@ async function customCause(history: ObjectHistory, resource: ObjectVersion, sinc
         1,
       )
       const after = previous?.revision ?? since
-      return soleCause(history, await suspectsIn(history, resource.key, after, since, (object) => object?.spec))
+      const edits = await suspectsIn(history, resource.key, after, since, (object) => object?.spec)
+      return unproven(suspecting(edits, [4, 'The next status that the controller wrote reports the failure.']))
     },
   )
 }
 
-const rejectionIn = (object: JsonObject): string => {
-  const stalled = conditionIn(object, 'Progressing', 'False')
-  return textIn(
-    conditionIn(object, 'ReplicaFailure', 'True') ?? (stalled?.reason === 'ReplicaSetCreateError' ? stalled : null),
-    'message',
-  )
-}
+const rejectionIn = (object: JsonObject): string => rejectionCondition(conditionsOf(object))?.message ?? ''
 
 /** Reports rejected creations. Deployments and ReplicaSets show them in a condition, other kinds only in an Event. */
 async function rejectionFinding(
@@ -223,10 +225,8 @@ async function rejectionFinding(
       (object) => rejectionIn(object) !== '' && obstacleIn(rejectionIn(object)) === obstacle,
     )
   } else if (workload.resource !== 'deployments') {
-    const events = (await history.events(workload, at)).filter(
-      ({ object, revision, atMs }) =>
-        object.reason === 'FailedCreate' && revision > (lastCreated ?? 0n) && atMs > history.now.atMs - freshEventMs,
-    )
+    const all = (await history.events(workload, at)).map((event) => ({ ...event, reason: event.object.reason }))
+    const events = rejectionEvents(all, history.now.atMs).filter(({ revision }) => revision > (lastCreated ?? 0n))
     message = textIn(events[0]?.object, 'message')
     const first = events.findLast(({ object }) => obstacleIn(textIn(object, 'message')) === obstacleIn(message))
     if (first !== undefined)

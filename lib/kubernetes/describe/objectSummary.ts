@@ -63,6 +63,8 @@ const weights: readonly RegExp[] = [
 
 function sortedByWeight(list: readonly Difference[]): Difference[] {
   const weight = (d: Difference) => {
+    // Charts update labels and checksums of the template with every release.
+    if (d.path.includes('metadata')) return weights.length + 1
     const last = d.path[d.path.length - 1] ?? ''
     const at = weights.findIndex((pattern) => pattern.test(last))
     return at < 0 ? weights.length : at

@@ -16,6 +16,7 @@ import { generationOf, hasPhase, statusConditions } from './health/conventions'
 import { customHealth, customReplicaCounts, rulesFor, withScriptResult } from './health/customHealth'
 import { type KindFacts, noKindFacts, type ObjectParts, type PodCounts } from './kind'
 import { hasRollouts, kindOfResource, listingOf } from './kinds'
+import { rejectionCondition } from './podRejection'
 import { type ObjectStatus, statusOf } from './statusOf'
 import { restHashOf, templateHashOf } from './template'
 
@@ -126,7 +127,7 @@ function desiredOf(
   const spec = objectAt(object, 'spec')
   const same = before !== null && generation !== null && before.generation === generation
   const podMetadata = resource === 'pods' ? metadataOf(object) : metadataOf(objectAt(spec, 'template'))
-  const replicaFailure = conditions.find((one) => one.type === 'ReplicaFailure' && one.status === 'True')
+  const replicaFailure = rejectionCondition(conditions)
   return {
     generation: generation ?? 0,
     template: same ? before.template : templateHashOf(object),

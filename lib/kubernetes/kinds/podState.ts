@@ -20,6 +20,8 @@ export interface PodProblem {
   readonly detail: string
   /** The time from which this counts as a problem. Null means immediately. */
   readonly fromMs: number | null
+  /** The time at which the problem ends if nothing changes. */
+  readonly untilMs?: number
 }
 
 /** An unschedulable Pod counts as a problem only after it reaches this age. kstatus uses the same window. */
@@ -28,6 +30,10 @@ const scheduleWindowMs = 15_000
 const readyWindowMs = 60_000
 /** A Pod may be pending for this long, because pulling a large image or attaching a volume can take minutes. */
 const startWindowMs = 300_000
+/** The kubelet resets its restart back-off after a container has run this long. */
+export const crashLoopMs = 600_000
+/** A crash loop has ended once a ready container has outlived its previous run by this time. */
+const recoveryMs = 30_000
 const maxDetailLength = 160
 
 const imageReasons = new Set([
@@ -53,6 +59,9 @@ interface ContainerState {
   readonly lastReason: string | null
   readonly lastExitCode: number | null
   readonly ready: boolean
+  /** These two are read only for a container that has restarted. */
+  readonly startedMs: number | null
+  readonly lastRunMs: number | null
 }
 
 export function podStateOf(pod: JsonObject, conditions: readonly Condition[]): PodState {
@@ -79,9 +88,25 @@ function stateOf(
   if (phase === 'Failed') return failedState(status, containers)
   const stuck = containers.find((one) => one.waiting !== null && !startupReasons.has(one.waiting))
   if (stuck !== undefined) return waitingState(stuck)
-  if (phase === 'Pending') return pendingState(pod, conditions, containers)
-  if (phase === 'Running') return runningState(pod, conditions, containers)
-  return { phase: 'unknown', reason: textAt(status, 'reason'), problem: null }
+  if (phase !== 'Pending' && phase !== 'Running')
+    return { phase: 'unknown', reason: textAt(status, 'reason'), problem: null }
+  const state = (phase === 'Pending' ? pendingState : runningState)(pod, conditions, containers)
+  const crash = crashLoopOf(pod, containers, state.phase === 'ready')
+  return crash === null ? state : { ...state, problem: crash }
+}
+
+/** Recognizes a crash loop in the moments between two back-offs, when the container runs or has just exited. */
+function crashLoopOf(pod: JsonObject, containers: readonly ContainerState[], isReady: boolean): PodProblem | null {
+  for (const one of containers) {
+    const { restarts, startedMs, lastRunMs } = one
+    if (restarts < 2 || startedMs === null || lastRunMs === null || lastRunMs >= crashLoopMs) continue
+    const untilMs = startedMs + lastRunMs + recoveryMs
+    const { problem: crash } = waitingState({ ...one, waiting: 'CrashLoopBackOff' })
+    if (crash === null || (one.terminated !== null && one.exitCode === 0)) continue
+    if (isReady) return { ...crash, untilMs }
+    if (!one.ready && (readySinceMs(pod) ?? 0) <= untilMs) return crash
+  }
+  return null
 }
 
 function failedState(status: JsonObject, containers: readonly ContainerState[]): Omit<PodState, 'restarts'> {
@@ -159,7 +184,10 @@ function containerOf(status: JsonObject): ContainerState {
   const waiting = objectAt(state, 'waiting')
   const ended = objectAt(state, 'terminated')
   const before = objectAt(last, 'terminated')
+  const [fromMs, toMs] = [timeAt(before, 'startedAt'), timeAt(before, 'finishedAt')]
   return {
+    startedMs: toMs === null ? null : (timeAt(objectAt(state, 'running'), 'startedAt') ?? timeAt(ended, 'startedAt')),
+    lastRunMs: fromMs === null || toMs === null ? null : toMs - fromMs,
     name: textAt(status, 'name') ?? '',
     image: textAt(status, 'image') ?? '',
     restarts: Math.max(0, integerAt(status, 'restartCount') ?? 0),

@@ -3,6 +3,15 @@ import { bytesOfText, textOfBytes } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/decode/fields'
+import {
+  commitUrl,
+  originOf,
+  type Sync,
+  type SyncSource,
+  syncAt,
+  syncSourceOf,
+  toolManagers,
+} from '../../kubernetes/dependencies/syncs'
 import { compareFingerprints } from '../../kubernetes/redact/fingerprint'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { clusterOf, type Scope } from '../common/scope'
@@ -10,7 +19,6 @@ import { recordedObject } from '../restore/recordedObject'
 import { structuralDiff } from '../values/structuralDiff'
 import { changedMetadata } from './changedMetadata'
 import { namedObjectAt } from './namedObject'
-import { commitUrl, originOf, type Sync, type SyncSource, syncAt, syncSourceOf, toolManagers } from './syncs'
 
 /** Links a change to the Argo CD or Flux sync that made it, or marks it as made by someone else. */
 

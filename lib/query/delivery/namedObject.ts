@@ -1,8 +1,8 @@
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import type { SyncSource } from '../../kubernetes/dependencies/syncs'
 import type { ClusterRef } from '../../store/store'
 import type { Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
-import type { SyncSource } from './syncs'
 
 /** Finds an object by name at a revision. Without a namespace, any namespace matches. Null if it does not exist. */
 export async function namedObjectAt(

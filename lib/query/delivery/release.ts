@@ -2,6 +2,7 @@ import type { InputOf, ReleaseRevision, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
 import { releasePrefix } from '../../explain/rules/release'
 import { objectAt, textAt } from '../../kubernetes/decode/fields'
+import { syncSourceOf } from '../../kubernetes/dependencies/syncs'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'
@@ -13,7 +14,6 @@ import { rolloutsAsOf } from '../workloads/rolloutSpans'
 import { changedMetadata } from './changedMetadata'
 import { namedObjectAt } from './namedObject'
 import { releaseRevisions } from './releases'
-import { syncSourceOf } from './syncs'
 
 /** Reports what one Helm operation changed in the cluster, and how its workloads rolled out. */
 

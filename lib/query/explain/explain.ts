@@ -1,17 +1,30 @@
 import type { Change, Explanation, ExplanationStep, InputOf } from '../../contract'
-import { AppError } from '../../core/errors'
-import { maxBigInt } from '../../core/int64'
+import { AppError, badRequest } from '../../core/errors'
+import { maxBigInt, minBigInt } from '../../core/int64'
+import { readRevision } from '../../core/parse/readTime'
 import { bytesOfText } from '../../core/text/keyBytes'
-import { timeOf } from '../../core/time/instant'
-import { type CausalStep, type Chain, chainTo, noCause, type ObjectFinding, rootOf } from '../../explain/chain'
+import { parseInstant, timeOf } from '../../core/time/instant'
+import {
+  type CausalStep,
+  type Chain,
+  chainTo,
+  noCause,
+  type ObjectFinding,
+  rootOf,
+  suspectsOf,
+} from '../../explain/chain'
 import { diagnose } from '../../explain/diagnose'
+import type { Moment } from '../../explain/inference/failure'
+import { reportedSuspects } from '../../explain/inference/reportedFailure'
+import { readObjectChange } from '../../explain/lastBreak'
 import { type ExplainPoint, ObjectHistory } from '../../explain/objectHistory'
+import { changeAt, derivedResources, operationOf } from '../../explain/operation'
 import { traceChange } from '../../explain/origin'
 import { deniedRequestCause } from '../../explain/rules/permissions'
 import { releaseOf } from '../../explain/rules/release'
 import { backendFinding } from '../../explain/rules/service'
 import { podsFinding } from '../../explain/rules/workload'
-import { isReverted } from '../../explain/suspects'
+import { isReverted, ranked } from '../../explain/suspects'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
 import { textIn } from '../../kubernetes/dependencies/paths'
 import type { AuditRequest } from '../../store'
@@ -20,11 +33,14 @@ import { authorsOf } from '../audit/auditItem'
 import { changeItem } from '../common/changeItem'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { clusterOf, type Scope } from '../common/scope'
+import { canRollBack } from '../restore/undoAdvice'
 import { resolveTimedPoint } from '../workloads/span'
 
-/** Explains an object's problem or deletion. README.md in this directory describes the method. */
+/** Explains an object's problem or deletion. lib/explain/README.md describes the method. */
 
 const recentMs = 3_600_000
+/** Controllers and kubelets retry within this time. */
+const retryMs = 1_200_000
 const maxRecentChanges = 10
 const maxRecentKeys = 20
 const maxSummaryLength = 600
@@ -32,7 +48,17 @@ const maxSummaryLength = 600
 export async function explain(scope: Scope, input: InputOf<'explain'>): Promise<Explanation> {
   const cluster = await clusterOf(scope, input.cluster)
   const point = await resolveTimedPoint(scope, cluster, input.at, { epoch: input.epoch })
-  return explainAt(scope, cluster, point, input.key)
+  if (input.since === undefined) return explainAt(scope, cluster, point, input.key)
+  const { reader, nowMs } = scope
+  const given = readRevision(input.since)
+  const atMs =
+    given === null
+      ? parseInstant(input.since, nowMs, 'since')
+      : await reader.timeOf(cluster, point.epoch, BigInt(given))
+  if (atMs === null || atMs > (input.at === 'now' ? nowMs : point.atMs) || BigInt(given ?? 0) > point.revision)
+    throw badRequest('since', 'since must be a time or a recorded revision before the time that is explained.')
+  const revision = BigInt(given ?? (await reader.revisionAt(cluster, point.epoch, atMs)) ?? 0)
+  return explainAt(scope, cluster, point, input.key, { atMs, revision: minBigInt(revision, point.revision) })
 }
 
 export function historyFor(scope: Scope, cluster: ClusterRow, point: ExplainPoint, key: string): ObjectHistory {
@@ -47,6 +73,7 @@ export async function explainAt(
   cluster: ClusterRow,
   point: ExplainPoint,
   key: string,
+  since?: Moment,
 ): Promise<Explanation> {
   const history = historyFor(scope, cluster, point, key)
   const row = await history.rowAt(key, point.revision)
@@ -55,6 +82,13 @@ export async function explainAt(
   const subject = await subjectOf(history, key, point.revision)
   const finding = await diagnose(history, key)
   const chain = finding === null ? noCause : await unrevertedChainTo(history, finding)
+  if (since?.revision === 0n) history.isIncomplete = true
+  const suspects = [
+    ...(chain.suspects ?? []),
+    ...(since === undefined ? [] : await reportedSuspects(history, key, since)),
+  ]
+  const steps = await stepsOf(history, { ...chain, suspects }, finding?.state === 'problem')
+  const onset = since?.revision ?? finding?.since
   const isReadable = (await history.at(key, point.revision))?.object.kind !== undefined
   return {
     ...subject,
@@ -62,26 +96,26 @@ export async function explainAt(
     revision: String(point.revision),
     state: finding?.state ?? (isReadable ? 'healthy' : 'unknown'),
     symptom: finding && (await symptomOf(history, finding)),
-    ...(await stepsOf(history, chain)),
-    recentChanges: finding === null || chain.isRooted ? [] : await recentChanges(history, finding),
+    ...steps,
+    recentChanges:
+      onset === undefined || chain.isRooted ? [] : await recentChanges(history, subject, onset, steps.suspects),
     incomplete: history.isIncomplete,
   }
 }
 
-/** Like `chainTo`, but drops a root cause that was since reverted, unless the finding is a deletion. */
+/** Like `chainTo`, but a cause becomes a suspect if the problem outlasts its rollback and the retries after it. */
 async function unrevertedChainTo(history: ObjectHistory, finding: ObjectFinding): Promise<Chain> {
   const chain = await chainTo(finding)
   const root = rootOf(chain)
-  if (root === undefined || finding.state === 'deleted' || !(await isReverted(history, root))) return chain
-  history.suspects.push(...(await history.changes({ key: bytesOfText(root.key), toRevision: root.revision }, 1)))
-  history.examined.add(root.key)
-  return { steps: chain.steps.slice(-1), isRooted: false }
+  const retried = await history.revisionBefore(history.now, retryMs)
+  if (root === undefined || finding.state === 'deleted' || !(await isReverted(history, root, retried))) return chain
+  return { steps: chain.steps.slice(-1), isRooted: false, suspects: suspectsOf(chain, 'It started the problem.') }
 }
 
 /** Explains a request that RBAC denied, for any user. */
 export async function explainDenial(scope: Scope, cluster: ClusterRow, point: ExplainPoint, request: AuditRequest) {
   const history = historyFor(scope, cluster, point, '')
-  return stepsOf(history, await deniedRequestCause(history, request))
+  return stepsOf(history, await deniedRequestCause(history, request), true)
 }
 
 export async function subjectOf(history: ObjectHistory, key: string, revision: bigint) {
@@ -114,6 +148,7 @@ export async function symptomOf(history: ObjectHistory, { subject, reason, summa
 async function stepsOf(
   history: ObjectHistory,
   chain: Chain,
+  isFailing: boolean,
 ): Promise<Pick<Explanation, 'causes' | 'evidence' | 'suspects'>> {
   const isDeletionOf = async (step: CausalStep, earlier: CausalStep | undefined) =>
     earlier?.key === step.key && earlier.state === undefined && (await history.at(step.key, step.revision)) === null
@@ -125,8 +160,40 @@ async function stepsOf(
     // "Deleted" followed by "does not exist" would say the same twice.
     if (!isRepeated && !(await isDeletionOf(step, distinct.at(-1)))) distinct.push(step)
   }
-  const steps = await Promise.all(distinct.map((step) => stepItem(history, step)))
-  return chain.isRooted ? { causes: steps, evidence: [], suspects: [] } : { causes: [], evidence: steps, suspects: [] }
+  const steps = await Promise.all(
+    distinct.map((step) => (step === rootOf(chain) ? blamedItem(history, step, isFailing) : stepItem(history, step))),
+  )
+  const proven = chain.isRooted
+    ? steps.flatMap((step) => [step, ...step.operation]).map(({ revision }) => revision)
+    : []
+  const others = (await ranked(history, chain.suspects ?? [])).filter(
+    ({ step }) => !proven.includes(String(step.revision)),
+  )
+  const suspects = await Promise.all(
+    others.map(async ({ step, reasons }) => {
+      const item = await blamedItem(history, step, isFailing)
+      const texts = (isFor: boolean) => [
+        ...new Set(reasons.filter(([weight]) => weight >= 0 === isFor).map(([, text]) => text)),
+      ]
+      const undone = !item.reverted && (await isReverted(history, step)) ? ['It has since been reverted.'] : []
+      return { ...item, reasonsFor: texts(true), reasonsAgainst: [...texts(false), ...undone] }
+    }),
+  )
+  return chain.isRooted ? { causes: steps, evidence: [], suspects } : { causes: [], evidence: steps, suspects }
+}
+
+/** Describes a root cause or a suspect, with its operation and the state of its rollback. */
+async function blamedItem(history: ObjectHistory, step: CausalStep, isFailing: boolean): Promise<ExplanationStep> {
+  const [item, change] = await Promise.all([stepItem(history, step), changeAt(history, step)])
+  if (change === null) return item
+  const writes = await operationOf(history, change)
+  const retried = await history.revisionBefore(history.now, retryMs)
+  return {
+    ...item,
+    operation: writes.filter(({ revision }) => revision !== change.revision).map(({ row }) => changeItem(row)),
+    reverted: isFailing && (await isReverted(history, step)) && !(await isReverted(history, step, retried)),
+    canRollBack: await canRollBack(history, change),
+  }
 }
 
 async function stepItem(history: ObjectHistory, { key, revision, state }: CausalStep): Promise<ExplanationStep> {
@@ -144,20 +211,40 @@ async function stepItem(history: ObjectHistory, { key, revision, state }: Causal
     user: by && by.certainty !== 'oneOf' ? by.user : null,
     summary: shortened(change?.summary ?? state ?? ''),
     change,
-    release: row && (await releaseOf(history, key, revision)),
+    release: row && (await releaseOf(history, await readObjectChange(history, row))),
+    operation: [],
+    reverted: false,
+    canRollBack: false,
   }
 }
 
-async function recentChanges(history: ObjectHistory, { subject, since }: ObjectFinding): Promise<Change[]> {
-  const fromMs = Date.parse(await timeAt(history, since)) - recentMs
+async function recentChanges(
+  history: ObjectHistory,
+  subject: Pick<Explanation, 'key' | 'namespace'>,
+  onset: bigint,
+  suspects: readonly ExplanationStep[],
+): Promise<Change[]> {
+  const fromMs = Date.parse(await timeAt(history, onset)) - recentMs
   const keys = [...new Set([subject.key, ...history.examined])].slice(0, maxRecentKeys)
-  const filter = { significances: ['spec', 'metadata'] as const, fromMs }
-  const lists = await Promise.all(
-    keys.map((key) => history.changes({ ...filter, key: bytesOfText(key) }, maxRecentChanges)),
-  )
+  const filter = {
+    significances: ['spec', 'metadata'] as const,
+    notResources: derivedResources,
+    fromMs,
+    toRevision: onset,
+  }
+  const scopes = [
+    ...keys.map((key) => ({ key: bytesOfText(key) })),
+    ...(subject.namespace === null ? [] : [{ namespaces: [subject.namespace] }]),
+  ]
+  const lists = await Promise.all(scopes.map((one) => history.changes({ ...filter, ...one }, maxRecentChanges)))
   const newestFirst = (a: ChangeRow, b: ChangeRow) => Number(b.revision - a.revision)
-  // Put the probable causes first, so that `maxRecentChanges` cuts off other changes instead, even newer ones.
-  const all = [...history.suspects, ...lists.flat().sort(newestFirst)].filter((row) => !history.isRelisted(row))
+  // Older clients look for the suspects here, so `maxRecentChanges` cuts off other changes first.
+  const suspected = await Promise.all(
+    suspects.map(({ key, revision, change }) => change && history.rowAt(key, BigInt(revision))),
+  )
+  const all = [...suspected.filter((row) => row !== null), ...lists.flat().sort(newestFirst)].filter(
+    (row) => !history.isRelisted(row),
+  )
   const rows = [...new Map(all.map((row) => [row.revision, row])).values()].slice(0, maxRecentChanges).sort(newestFirst)
   const byOf = await authorsOf(history.scope, history.cluster, rows)
   return rows.map((row) => changeItem(row, undefined, byOf(row)))

@@ -2,23 +2,34 @@ import type { InputOf, RollbackResponse } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { keyIfGiven, keyRange } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
+import { readObjectChange } from '../../explain/lastBreak'
+import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
+import { operationOf } from '../../explain/operation'
+import { workloadResources } from '../../explain/ownership'
+import { lastDeployed, releaseIn } from '../../explain/rules/release'
+import { isReverted } from '../../explain/suspects'
+import type { ObjectChange } from '../../explain/version'
 import { shellQuote } from '../../format/shellQuote'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
+import { objectIn } from '../../kubernetes/dependencies/paths'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
+import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { deletionRequestOf } from '../audit/deletionRequestOf'
 import { exportSourceOf, fileStem } from '../changes/export'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { clusterOf, type Scope } from '../common/scope'
+import { historyFor } from '../explain/explain'
 import { unifiedDiff } from '../values/unifiedDiff'
-import { deleteCommandOf, isShellSafe } from './deleteCommand'
+import { deleteCommandOf } from './deleteCommand'
 import { type ExportTarget, latestStateOf } from './exportTarget'
 import { overwriteWarnings } from './overwriteWarnings'
 import { prefixOfInstances } from './prerequisites'
 import { recordedObject } from './recordedObject'
 import { restorePieces, waitCommandOf } from './restoreFile'
+import { helmTargetOf, isAppliedByHelm, restartWarnings } from './undoAdvice'
 
 /** Prepares a rollback. The preview, the warnings and the commands are all derived from the documents of its file. */
 
@@ -40,14 +51,67 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
   const key = keyIfGiven(input)
   if (key === null) throw badRequest('key', 'key is required when undo is specified.')
   const epoch = input.epoch ?? cluster.epochs.at(-1)?.epoch ?? 1
+  const stored = cluster.epochs.find((one) => one.epoch === epoch)?.storedRevision ?? revision
+  const history = historyFor(scope, cluster, { epoch, revision: stored, atMs: scope.nowMs }, keyTextOf({ key }))
+  const [row] = await history.changes({ key, toRevision: revision }, 1)
+  if (row?.revision !== revision)
+    throw new AppError('NOT_FOUND', `Revision ${revision} did not change this key.`, { subject: 'undo' })
+  const change = await readObjectChange(history, row)
+  const writes = await operationOf(history, change)
+  let found = await helmRollback(scope, history, change, writes)
+  if (found === null) {
+    const rankOf = (one: ObjectChange) => restoreRank(one.row.key, kubernetesPrefixesOf(scope, cluster))
+    const parts: RollbackResponse[] = []
+    for (const write of firstWrites(writes).sort((a, b) => rankOf(a) - rankOf(b))) {
+      const selection = write.key === change.key ? input : { cluster: input.cluster, at: input.at, key: write.key }
+      parts.push(await undoWrite(scope, cluster, selection, write.row))
+    }
+    found = combined(parts, `rollback-r${revision}.yaml`)
+  }
+  if (found.commands.length === 0) return { ...found, file: null }
+  return { ...found, warnings: [...found.warnings, ...(await restartWarnings(history, writes))] }
+}
+
+const firstWrites = (writes: readonly ObjectChange[]) =>
+  writes.filter((one) => one === writes.find(({ key }) => key === one.key))
+
+/** Joins the rollbacks of an operation's writes into one file and one list of commands. */
+function combined(parts: readonly RollbackResponse[], name: string): RollbackResponse {
+  if (parts.length === 1 && parts[0] !== undefined) return parts[0]
+  const files = parts.flatMap(({ file, commands }) => (file === null || commands.length === 0 ? [] : [file]))
+  if (files.some(({ text }) => text === null))
+    throw badRequest(
+      'undo',
+      'This operation is too large for one file. Roll back each namespace or prefix to a time before it.',
+    )
+  const lists = parts.map(({ commands }) => commands.map((one) => one.replace(/ -f .*/, ` -f ${name}`)))
+  // The longest list has the commands that must be repeated, in their order.
+  const [longest = []] = lists.toSorted((a, b) => b.length - a.length)
+  const commands = [...new Set(lists.flat().filter((one) => !longest.includes(one))), ...longest]
+  const objects = parts.flatMap((one) => one.objects)
+  const isMixed = ['create', 'replace'].every((wanted) => objects.some(({ action }) => action === wanted))
+  return {
+    file: files[0] === undefined ? null : { ...files[0], name, text: files.map(({ text }) => text).join('---\n') },
+    commands,
+    objects: objects.slice(0, maxObjects),
+    unchanged: commands.length === 0 ? parts.reduce((sum, one) => sum + one.unchanged, 0) : 0,
+    truncated: objects.length > maxObjects || parts.some(({ truncated }) => truncated),
+    warnings: [
+      `One operation wrote ${parts.length} objects, so the rollback covers them all.`,
+      ...new Set([...parts.flatMap(({ warnings }) => warnings), ...(isMixed ? [mixedWarning] : [])]),
+    ],
+  }
+}
+
+async function undoWrite(
+  scope: Scope,
+  cluster: ClusterRow,
+  input: Input,
+  change: ChangeRow,
+): Promise<RollbackResponse> {
+  const { key, epoch } = change
   const latestUpTo = async (toRevision: bigint) =>
     (await scope.reader.changes(cluster, { key, epoch, toRevision }, { order: 'desc', limit: 1, after: null }))[0]
-  const change = await latestUpTo(revision)
-  if (change?.revision !== revision)
-    throw new AppError('NOT_FOUND', `Revision ${revision} did not change this key.`, { subject: 'undo' })
-  const helmRollback = helmRollbackOf(change)
-  if (helmRollback !== null) return helmRollback
-
   // Restore the object from before its deletion was requested, because later versions are already terminating.
   const first = (await deletionRequestOf(scope.reader, cluster, change)) ?? change
   const previous = await latestUpTo(first.revision - 1n)
@@ -97,19 +161,49 @@ async function contentsOf({ reader }: Scope, cluster: ClusterRow, { key, resourc
   return any === undefined ? null : { namespace: name }
 }
 
-/** Defers to Helm for a change to a release Secret, as etcdscope does not store its value. Null for other changes. */
-function helmRollbackOf({ resource, namespace, name }: ChangeRow): RollbackResponse | null {
-  const [, release, version] = /^sh\.helm\.release\.v1\.(.+)\.v(\d{1,9})$/.exec(name ?? '') ?? []
-  if (resource !== 'secrets' || release === undefined || namespace === null) return null
-  if (!isShellSafe(release) || !isShellSafe(namespace)) return null
-  const earlier = Number(version) - 1
-  const warning = `Helm stores the manifests of release ${release}, so there is no preview.`
-  return earlier === 0
-    ? {
-        ...nothingToApply,
-        warnings: [`This is the first revision of Helm release ${release}. Uninstall or upgrade it.`],
-      }
-    : { ...nothingToApply, commands: [`helm rollback ${release} ${earlier} -n ${namespace}`], warnings: [warning] }
+/** Defers to Helm for a change that Helm made. Null for other changes, and if only a manifest can undo it. */
+async function helmRollback(
+  scope: Scope,
+  history: ObjectHistory,
+  change: ObjectChange,
+  writes: readonly ObjectChange[],
+): Promise<RollbackResponse | null> {
+  const release = await helmTargetOf(history, change)
+  if (release === null) return null
+  const { name, namespace, version, target } = release
+  if (target === null) {
+    const warnings = [`Helm release ${name} has no deployed revision before ${version}. Uninstall or upgrade it.`]
+    return releaseIn(change.row) === null ? null : { ...nothingToApply, warnings }
+  }
+  const edits = firstWrites(writes)
+  if ((await Promise.all(edits.map((one) => isReverted(history, one)))).every(Boolean))
+    return { ...nothingToApply, unchanged: edits.length, warnings: [] }
+  const now = history.now.revision
+  const stored = edits.filter(({ row }) => row.resource !== 'secrets' && row.fingerprint === null)
+  const live = await Promise.all(stored.map(async ({ key }) => (await history.at(key, now))?.object ?? null))
+  const objects = stored.map(({ before }, index) =>
+    previewOf(live[index] ?? null, before && (restorableObject(before.object, live[index] ?? null)?.object ?? null)),
+  )
+  const workloads = await Promise.all(workloadResources.map((one) => history.all(one, namespace, now)))
+  const members = workloads
+    .flat()
+    .filter(({ object }) => objectIn(object, 'metadata.annotations')['meta.helm.sh/release-name'] === name)
+  const isForced = [...live, ...members.map(({ object }) => object)].some(isAppliedByHelm)
+  const newest = (await lastDeployed(history, { ...release, version: Number.POSITIVE_INFINITY }, now)) ?? version
+  return {
+    ...nothingToApply,
+    commands: [`helm rollback ${name} ${target} -n ${namespace}${isForced ? ' --force-conflicts' : ''}`],
+    objects: objects.filter(({ before, after }) => before !== after).slice(0, maxObjects),
+    warnings: [
+      `Helm restores all of revision ${target} of release ${name}, including fields that were since edited by hand. ${objects.length === 0 ? 'There is no preview.' : 'The preview is an estimate.'}`,
+      ...(newest > version ? [`The rollback also reverts the later revisions, up to ${newest}.`] : []),
+      ...(await overwriteWarnings(
+        scope,
+        history.cluster,
+        live.filter((one) => one !== null),
+      )),
+    ],
+  }
 }
 
 async function undoCreation(scope: Scope, cluster: ClusterRow, change: ChangeRow): Promise<RollbackResponse> {
@@ -151,10 +245,13 @@ async function restore(
     text === null || [...changed, ...toFillIn].some((one) => one.isExisting === isExisting)
   const create = `kubectl create -f ${shellQuote(name)}`
   const wait = waitCommandOf(definitions)
+  const hasOwners = changed.some(({ recorded }) => isAppliedByHelm(recorded))
   const commands = [
     ...(needs(true) ? [`kubectl replace -f ${shellQuote(name)}`] : []),
     ...(needs(false) ? [create] : []),
     ...(wait === null ? [] : [wait, create]),
+    // kubectl becomes the owner of the fields that it changes. A write that changes none keeps the owners in the file.
+    ...(hasOwners && text !== null ? [`kubectl replace -f ${shellQuote(name)}`] : []),
   ]
   const isMixed = needs(false) && (needs(true) || unchanged > 0)
   const {
@@ -182,11 +279,15 @@ async function restore(
       ...notes.slice(0, maxNotes),
       ...(notes.length > maxNotes ? [`The comments in the file have ${notes.length - maxNotes} more notes.`] : []),
       ...(wait === null ? [] : [definitionWarning]),
-      ...(isMixed ? ['Expect "not found" errors from replace and "already exists" errors from create.'] : []),
+      ...(isMixed ? [mixedWarning] : []),
+      ...(hasOwners ? [text === null ? 'Run the next Helm upgrade with --force-conflicts.' : ownershipWarning] : []),
     ],
   }
 }
 
+const mixedWarning = 'Expect "not found" errors from replace and "already exists" errors from create.'
+const ownershipWarning =
+  'The last replace returns the fields to Helm. Without it, the next upgrade fails with a conflict.'
 const definitionWarning =
   'The file re-creates a deleted CustomResourceDefinition. If the first create reports "no matches for kind", the ' +
   'second creates those objects. Expect "already exists" errors from the second.'
@@ -211,7 +312,7 @@ async function readFile(scope: Scope, target: ExportTarget) {
   }
   const isCurrentEpoch = target.cluster.epochs.at(-1)?.epoch === target.point.epoch
   for await (const piece of restorePieces(scope, target, { owned: false })) {
-    found.text += piece.text
+    found.text += withOwners(piece.text, piece.source?.document, piece.source && recordedObject(piece.source.row))
     if ((found.text?.length ?? 0) > maxFileChars) return { ...found, text: null }
     found.definitions.push(...(piece.definitions ?? []))
     found.notes.push(...(piece.warnings ?? []))
@@ -230,6 +331,13 @@ async function readFile(scope: Scope, target: ExportTarget) {
     found.notes.push(...remarks.map((remark) => `${title}: ${remark}`))
   }
   return found
+}
+
+/** Adds the recorded field managers to the document of an object that Helm applies. */
+function withOwners(text: string, document: JsonObject | undefined, recorded: JsonObject | null | undefined): string {
+  if (document === undefined || !isAppliedByHelm(recorded)) return text
+  const metadata = { ...metadataOf(document), managedFields: objectIn(recorded, 'metadata').managedFields }
+  return text.replace(printYaml(document), () => printYaml({ ...document, metadata }))
 }
 
 /** Prints a live object in the format of a rollback manifest, so that a diff shows only what the rollback changes. */

@@ -9,6 +9,7 @@ import { timeZoneWarning } from '../../kubernetes/kinds/cronJob'
 import { factsOf } from '../../kubernetes/kinds/facts'
 import { degradingInsights } from '../../kubernetes/kinds/health/assessment'
 import { statusConditions } from '../../kubernetes/kinds/health/conventions'
+import { rejectionCondition } from '../../kubernetes/kinds/podRejection'
 import { statusOf } from '../../kubernetes/kinds/statusOf'
 import { insightsAt, type StoredInsight, type TrackedRow, type WorkloadStepRow } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
@@ -135,7 +136,7 @@ function healthMessageOf(
 
 /** Returns why Pod creation is rejected, such as by a webhook or quota. Missing Pods are only the symptom. */
 function podRejectionOf(object: JsonObject, insights: readonly StoredInsight[]): string | null {
-  const failure = conditionsOf(object)?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
+  const failure = rejectionCondition(conditionsOf(object))
   return failure?.message || insights.find(({ kind }) => kind === 'PodsRefused')?.detail || null
 }
 

@@ -1,5 +1,6 @@
 import { prefixRange } from '../../core/text/keyBytes'
 import type { ExplainPoint } from '../../explain/objectHistory'
+import { rejectionEvents } from '../../kubernetes/kinds/podRejection'
 import type { StoredInsight, TrackedRow } from '../../store/interfaces/workloads'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
@@ -12,8 +13,6 @@ import { eventOf, prefixOf } from './events'
 const eventOnlyResources: ReadonlySet<string> = new Set(['daemonsets', 'jobs', 'statefulsets'])
 const eventOnlyKinds = ['DaemonSet', 'Job', 'StatefulSet']
 
-/** Older rejections are ignored. Controllers retry at least every 17 minutes, and Events expire after an hour. */
-const freshMs = 3_600_000
 /** Only this many workloads are examined. If more lack Pods, they usually share one reason, such as a quota. */
 const maxWorkloads = 50
 const maxEvents = 20
@@ -46,11 +45,12 @@ async function podRejections(
   await mapInBatches(rows.filter(lacksPods).slice(0, maxWorkloads), async (row) => {
     const keys = prefixRange(`${prefixOf(row) ?? ''}events/${row.namespace ?? ''}/${row.name ?? ''}.`)
     const versions = await reader.lastVersions(cluster, epoch, keys, { from: 0n, to: revision, limit: maxEvents })
-    const [newest] = versions
+    const events = versions
       .flatMap((version) => eventOf(version, new Set([row.name ?? ''])))
-      .filter(({ reason, regarding }) => regarding.kind === row.kind && /^(Failed|Successful)Create$/.test(reason))
-      .sort((a, b) => (a.at < b.at ? 1 : -1))
-    if (newest?.reason !== 'FailedCreate' || Date.parse(newest.at) < atMs - freshMs) return
+      .filter(({ regarding }) => regarding.kind === row.kind)
+      .map((event) => ({ ...event, atMs: Date.parse(event.at) }))
+    const [newest] = rejectionEvents(events, atMs)
+    if (newest === undefined) return
     const about = { fromMs: null, untilMs: null, count: 0, keyIds: [] }
     found.set(row.keyId, { kind: 'PodsRefused', detail: newest.message, ...about })
   })

@@ -7,13 +7,13 @@ import { isGone, type Ref, type Scene, type Situation, workloadSpec } from './sc
 
 /** Situations in which the user `ci` breaks something with Helm. */
 
-const manifest = (apiVersion: string, kind: string, name: string, body: object) =>
+export const manifest = (apiVersion: string, kind: string, name: string, body: object) =>
   JSON.stringify({ apiVersion, kind, metadata: { name }, ...body })
-const deployment = (spec: object) => manifest('apps/v1', 'Deployment', 'web', { spec })
+export const deployment = (spec: object) => manifest('apps/v1', 'Deployment', 'web', { spec })
 const releaseOf = (scene: Scene, revision: number) => scene.ref('secrets', `sh.helm.release.v1.shop.v${revision}`)
 
 /** Installs or upgrades the release `shop` from a chart with these files. */
-function helm(scene: Scene, files: Record<string, string>, ...flags: string[]) {
+export function helm(scene: Scene, files: Record<string, string>, ...flags: string[]) {
   const { file, plane } = scene.stage.cluster
   const chart = file(scene.namespace)
   rmSync(chart, { recursive: true, force: true })
@@ -30,7 +30,7 @@ function helm(scene: Scene, files: Record<string, string>, ...flags: string[]) {
 }
 
 /** Runs the upgrade. Its writes to `changed` and to Helm's release record both count as the expected root cause. */
-async function breakByUpgrade(scene: Scene, changed: Ref, upgrade: () => Promise<unknown>) {
+export async function breakByUpgrade(scene: Scene, changed: Ref, upgrade: () => Promise<unknown>) {
   const { metadata } = await scene.get(changed)
   await upgrade()
   const changes = []

@@ -68,7 +68,7 @@ export async function startKubelets(cluster: Cluster, nodes: readonly string[], 
     repeat(15_000, () => nodes.map(renew)),
     repeat(700, () => [...pods.values()].filter(({ spec }) => spec.nodeName).map(sync)),
   ])
-  return { pods, crash: runtime.crash, stopped: stoppedLoops }
+  return { pods, programs: runtime.programs, stopped: stoppedLoops }
 }
 
 const stopped: Outcome = { reason: 'Completed' }

@@ -1,3 +1,4 @@
+import { crashLoop } from './runtime'
 import { containerPatch, isGone, type Situation } from './scene'
 
 /** Situations in which Pods do not start, stop working or are deleted. Each name is also a namespace. */
@@ -94,7 +95,7 @@ export const podSituations: Record<string, Situation> = {
     await scene.needNewPod(web, ['scale'])
     await scene.ready(web)
     await scene.pause(20_000)
-    scene.stage.kubelets.crash(scene.namespace)
+    scene.program((_inputs, pod) => crashLoop(pod))
     await scene.podWith('CrashLoopBackOff')
     await scene.after(web)
   },

@@ -9,13 +9,15 @@ import { until } from '../../support/until'
 import { admissionSituations } from './admissionSituations'
 import { type Cluster, people, startCluster } from './cluster'
 import { helmSituations } from './helmSituations'
+import { inferenceSituations } from './inferenceSituations'
 import { startKubelets } from './kubelets'
 import { nodes, platformSituations } from './platformSituations'
 import { podSituations } from './podSituations'
 import { reportedSituations } from './reportedSituations'
 import { Scene, type Situation, type Stage } from './scene'
 
-const allSituations = {
+export const allSituations = {
+  ...inferenceSituations,
   ...helmSituations,
   ...admissionSituations,
   ...platformSituations,

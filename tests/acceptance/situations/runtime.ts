@@ -11,6 +11,15 @@ export interface Outcome {
   readonly warnings?: readonly (readonly [reason: string, message: string])[]
 }
 
+/** What a container read when it started. `files` has the entries of its ConfigMap and Secret volumes. */
+export interface Inputs {
+  readonly env: Record<string, string>
+  readonly files: Record<string, string>
+}
+
+/** Decides how a started container behaves. It is asked repeatedly, and returns nothing while the container works. */
+export type Program = (inputs: Inputs, pod) => Outcome | undefined
+
 const neededMemoryMiB = 64
 const listeningPort = 8080
 
@@ -21,7 +30,31 @@ export function createRuntime(cluster: Cluster) {
    * later Pod with other values crashes.
    */
   const databases = new Map<string, string>()
-  const crashing = new Set<string>()
+  const programs = new Map<string, Program>()
+  const inputsByPod = new Map<string, Inputs>()
+
+  function inputsOf({ metadata, spec }): Inputs {
+    const dataOf = (configMap?: string, secret?: string) => {
+      const { data = {} } =
+        stores[configMap ? 'configmap' : 'secret'].get(`${metadata.namespace}/${configMap ?? secret}`) ?? {}
+      return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, configMap ? value : atob(value)]))
+    }
+    const [{ env = [], envFrom = [] }] = spec.containers
+    const variables = env.map(({ name, value, valueFrom: { configMapKeyRef, secretKeyRef } = {} }) => ({
+      [name]: value ?? dataOf(configMapKeyRef?.name, secretKeyRef?.name)[(configMapKeyRef ?? secretKeyRef)?.key],
+    }))
+    return {
+      env: Object.assign(
+        {},
+        ...envFrom.map((one) => dataOf(one.configMapRef?.name, one.secretRef?.name)),
+        ...variables,
+      ),
+      files: Object.assign(
+        {},
+        ...(spec.volumes ?? []).map((one) => dataOf(one.configMap?.name, one.secret?.secretName)),
+      ),
+    }
+  }
 
   function start(pod): Outcome {
     const { namespace } = pod.metadata
@@ -74,16 +107,26 @@ export function createRuntime(cluster: Cluster) {
   return {
     /** A container that is ready keeps running when its configuration changes. */
     run(pod, before: Outcome | null): Outcome {
-      if (crashing.has(pod.metadata.namespace)) return crashLoop(pod, 1, 'Error')
+      const { uid, namespace } = pod.metadata
       if (before === null) return { reason: 'ContainerCreating' }
-      return before.reason === 'Ready' ? before : start(pod)
+      if (!inputsByPod.has(uid) || !['Ready', 'NotReady'].includes(before.reason)) {
+        const outcome = start(pod)
+        if (outcome.reason !== 'Ready') return outcome
+        inputsByPod.set(uid, inputsOf(pod))
+      }
+      return programs.get(namespace)?.(inputsByPod.get(uid), pod) ?? { reason: 'Ready' }
     },
-    /** Makes the containers of a namespace crash for a reason outside the cluster. */
-    crash: (namespace: string) => void crashing.add(namespace),
+    /** The program that the containers of a namespace run, by namespace. */
+    programs,
   }
 }
 
-function pullFailure(image: string, why: string, ...warnings: [string, string][]): Outcome {
+export const notReady: Outcome = {
+  reason: 'NotReady',
+  warnings: [['Unhealthy', 'Readiness probe failed: HTTP probe failed with statuscode: 503']],
+}
+
+export function pullFailure(image: string, why: string, ...warnings: [string, string][]): Outcome {
   const error = `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${why}`
   return {
     reason: 'ImagePullBackOff',
@@ -92,7 +135,7 @@ function pullFailure(image: string, why: string, ...warnings: [string, string][]
   }
 }
 
-function crashLoop({ metadata, spec }, exitCode: number, reason: string): Outcome {
+export function crashLoop({ metadata, spec }, exitCode = 1, reason = 'Error'): Outcome {
   const [container, pod] = [spec.containers[0].name, `${metadata.name}_${metadata.namespace}(${metadata.uid})`]
   return {
     reason: 'CrashLoopBackOff',

@@ -4,6 +4,7 @@ import type { ExplainCase } from '../../support/history/situationRecording'
 import { until } from '../../support/until'
 import { type Cluster, people } from './cluster'
 import type { Kubelets } from './kubelets'
+import type { Program } from './runtime'
 
 /**
  * A situation is a script that breaks something in Kubernetes. Its `Scene` provides a namespace and the steps of the
@@ -30,7 +31,10 @@ export interface Stage {
 }
 
 const groups = {
-  apps: ['deployments', 'statefulsets', 'replicasets'],
+  apps: ['deployments', 'statefulsets', 'replicasets', 'daemonsets'],
+  batch: ['jobs', 'cronjobs'],
+  autoscaling: ['horizontalpodautoscalers'],
+  'networking.k8s.io': ['ingresses', 'networkpolicies'],
   policy: ['poddisruptionbudgets'],
   'rbac.authorization.k8s.io': ['roles', 'rolebindings', 'clusterroles', 'clusterrolebindings'],
   'scheduling.k8s.io': ['priorityclasses'],
@@ -47,6 +51,7 @@ const groups = {
 const clusterScoped = /^(nodes|namespaces|persistentvolumes|.*classes|cluster.*|custom.*|validating.*|mutating.*)$/
 const keyPrefixes = {
   nodes: 'minions',
+  ingresses: 'ingress',
   services: 'services/specs',
   customresourcedefinitions: 'apiextensions.k8s.io/customresourcedefinitions',
   widgets: 'shop.example/widgets',
@@ -237,6 +242,23 @@ export class Scene {
 
   broken({ key }: Ref, atMs = Date.now()): void {
     this.stage.questions.push({ situation: this.namespace, key, atMs, isHealthy: false, cause: this.#cause })
+  }
+
+  /** Adds the expectation that a complaint about the subject leads to the change passed to `blame`. */
+  reported({ key }: Ref, sinceMs: number): void {
+    this.stage.questions.push({
+      situation: this.namespace,
+      key,
+      atMs: Date.now(),
+      sinceMs,
+      isHealthy: false,
+      cause: this.#cause,
+    })
+  }
+
+  /** Sets the program that the containers of this namespace run. */
+  program(program: Program): void {
+    this.stage.kubelets.programs.set(this.namespace, program)
   }
 
   healthy({ key }: Ref): void {

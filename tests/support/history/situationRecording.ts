@@ -10,6 +10,8 @@ export interface ExplainCase {
   readonly situation: string
   readonly key: string
   readonly atMs: number
+  /** Set if a user reports a failure that began at this time. */
+  readonly sinceMs?: number
   readonly isHealthy: boolean
   /** Null if no change is to blame. `changes` are the writes of the one action that broke the object. */
   readonly cause: { readonly user: string; readonly changes: { key: string; revision: string }[] } | null

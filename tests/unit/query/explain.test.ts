@@ -9,7 +9,7 @@ import { explain } from '@/lib/query/explain/explain'
 import { rollback } from '@/lib/query/restore/rollback'
 import { createDeriver } from '@/lib/workloads/deriver'
 import { testDatabase } from '../store/testDatabase'
-import { change, deployment, node, pod, replicaSet, running, timeOf, waiting } from '../workloads/testObjects'
+import { change, deployment, isoOf, node, pod, replicaSet, running, timeOf, waiting } from '../workloads/testObjects'
 
 /** Covers what the recordings of a real control plane do not: permissions, gaps, coincidences and rare rules. */
 
@@ -17,6 +17,7 @@ const web = '/registry/deployments/shop/web'
 const status = { significance: 'status' }
 const clusterScoped = [
   'Namespace',
+  'MutatingWebhookConfiguration',
   'PriorityClass',
   'RuntimeClass',
   'ValidatingAdmissionPolicy',
@@ -106,17 +107,22 @@ function healthyStart(options = {}, first = {}) {
 }
 
 const container = { image: 'app:2' }
-const badImage = (more = {}) => [
+function unpulled(answer: string) {
+  const podStatus = waiting('ImagePullBackOff')
+  podStatus.containerStatuses[0].state.waiting.message = `failed to resolve reference "app:2": ${answer}`
+  return podStatus
+}
+const badImage = (more = {}, answer = 'not found') => [
   [100, webWith(0, { container }), { manager: 'kubectl-set', summary: 'image app: 1 → 2', ...more }],
   [101, replicaSetOf('web-2', webWith(0, { container })), status],
-  [102, podOf('web-2-a', 'web-2', waiting('ImagePullBackOff'), container), status],
+  [102, podOf('web-2-a', 'web-2', unpulled(answer), container), status],
 ]
 
 describe('an explanation', () => {
   it('names the image change, and not a Node that failed later', async () => {
     const history = await recorded([...healthyStart(), ...badImage(), [400, node('node-1', false), status]])
     expect(chainText(await history.explain(web))).toBe(
-      'Deployment shop/web has a Pod that cannot pull image app:2 (ImagePullBackOff) → Deployment shop/web: image app: 1 → 2, by kubectl-set.',
+      'Deployment shop/web has a Pod that cannot pull image app:2 (ImagePullBackOff): not found → Deployment shop/web: image app: 1 → 2, by kubectl-set.',
     )
   })
 
@@ -174,11 +180,12 @@ describe('an explanation', () => {
       [30, podOf('web-1-b', 'web-1', running(true, 30), reads.container), status],
       [100, settings('b', '1')],
       [110, settings('b', '2')],
-      [200, podOf('web-1-b', 'web-1', crashing(), reads.container), status],
+      [200, podOf('web-1-c', 'web-1', crashing(), reads.container), status],
       [201, webWith(0, reads), status],
     ])
-    const { causes, recentChanges } = await history.explain(web)
+    const { causes, suspects, recentChanges } = await history.explain(web)
     expect(causes).toEqual([])
+    expect(suspects.slice(0, 2).map(({ revision }) => revision)).toEqual(['110', '100'])
     expect(recentChanges.map(({ revision }) => revision)).toEqual(expect.arrayContaining(['100', '110']))
   })
 
@@ -188,14 +195,16 @@ describe('an explanation', () => {
       'dial tcp db:5432: connection refused',
       object('Service', 'db'),
       { op: 'delete' },
+      'causes',
     ],
     [
       'a NetworkPolicy',
       'i/o timeout',
       object('NetworkPolicy', 'deny', { spec: { podSelector: {}, policyTypes: ['Egress'] } }),
       {},
+      'suspects',
     ],
-  ])('links a failed connection to %s', async (_title, message, changed, more) => {
+  ])('links a failed connection to %s', async (_title, message, changed, more, list) => {
     const history = await recorded([
       ...healthyStart(),
       [20, object('Service', 'db')],
@@ -203,7 +212,7 @@ describe('an explanation', () => {
       [200, podOf('web-1-a', 'web-1', crashing(message)), status],
       [201, webWith(0), status],
     ])
-    expect((await history.explain(web)).causes[0]).toMatchObject({ name: changed.metadata.name, revision: '100' })
+    expect((await history.explain(web))[list][0]).toMatchObject({ name: changed.metadata.name, revision: '100' })
   })
 
   it('blames the reference if it was added after its target was deleted', async () => {
@@ -227,12 +236,10 @@ describe('an explanation', () => {
 
 const namespaceWith = (labels) => object('Namespace', 'shop', { metadata: { name: 'shop', labels } })
 
-/** Returns the root cause's revision. Without a cause, it returns the revisions in `recentChanges` from 100 on. */
+/** Returns the root cause's revision. Without a cause, it returns the revisions of the suspects. */
 async function blamed(writes, key = web) {
-  const { causes, recentChanges } = await (await recorded(writes.toSorted((a, b) => a[0] - b[0]))).explain(key)
-  return causes.length > 0
-    ? Number(causes[0].revision)
-    : recentChanges.map(({ revision }) => Number(revision)).filter((one) => one >= 100)
+  const { causes, suspects } = await (await recorded(writes.toSorted((a, b) => a[0] - b[0]))).explain(key)
+  return causes.length > 0 ? Number(causes[0].revision) : suspects.map(({ revision }) => Number(revision))
 }
 
 describe('a rejected Pod', () => {
@@ -315,7 +322,7 @@ describe('a rejected Pod', () => {
 
   it.each([
     ['x509: certificate signed by unknown authority', 110],
-    ['context deadline exceeded', 100],
+    ['context deadline exceeded', [100]],
   ])('is explained by the webhook setting that can cause "%s"', async (error, expected) => {
     const url = 'https://guard.example.com/certificates'
     const rules = [{ operations: ['CREATE'], resources: ['pods'] }]
@@ -328,10 +335,12 @@ describe('a rejected Pod', () => {
       [100, hook(5, 'old')],
       [110, hook(5, 'new')],
     ]
-    expect(await rejected(`failed calling webhook "guard": Post "${url}?timeout=5s": ${error}`, writes)).toBe(expected)
+    expect(await rejected(`failed calling webhook "guard": Post "${url}?timeout=5s": ${error}`, writes)).toEqual(
+      expected,
+    )
   })
 
-  it('is no longer explained by a change after its rollback', async () => {
+  it('waits for a retry after a rollback, and loses its cause if the retry fails too', async () => {
     const failure = 'maximum cpu usage per Container is 500m, but limit is 1'
     const container = { resources: { limits: { cpu: '1' } } }
     const limits = [
@@ -339,7 +348,20 @@ describe('a rejected Pod', () => {
       [100, '500m'],
       [300, '2'],
     ].map(([revision, cpu]) => [revision, range({ max: { cpu } })])
-    expect(await rejected(failure, limits, { container })).toEqual([300, 100])
+    const writes = [
+      ...healthyStart({ container }),
+      ...limits,
+      [200, webWith(0, { container, failure }), status],
+      [2_000, object('ConfigMap', 'other')],
+    ]
+    const history = await recorded(writes.toSorted((a, b) => a[0] - b[0]))
+    const soon = await history.explain(web, null, '300')
+    expect(soon.causes[0]).toMatchObject({ revision: '100', canRollBack: false })
+    expect(chainText(soon)).toContain('reverted, waiting for a retry')
+    expect(await history.explain(web)).toMatchObject({
+      causes: [],
+      suspects: [{ revision: '100', reverted: false, reasonsAgainst: ['It has since been reverted.'] }],
+    })
   })
 })
 
@@ -496,8 +518,16 @@ describe('a failed connection', () => {
   it.each([
     ['allows all traffic', { policyTypes: ['Egress'], egress: [{}] }],
     ['restricts only incoming traffic', { policyTypes: ['Ingress'] }],
-  ])('is not explained by a NetworkPolicy that %s', async (_title, spec) => {
-    expect(await failing([[100, policy(spec)]])).toEqual([])
+  ])('suspects a NetworkPolicy that %s less than an older one that blocks a port', async (_title, spec) => {
+    const ports = object('NetworkPolicy', 'ports', {
+      spec: { podSelector: {}, policyTypes: ['Egress'], egress: [{ ports: [{ port: 53 }] }] },
+    })
+    expect(
+      await failing([
+        [90, ports],
+        [100, policy(spec)],
+      ]),
+    ).toEqual([90, 100])
   })
 })
 
@@ -567,4 +597,128 @@ describe('the effects of a change', () => {
     const history = await recorded([...healthyStart(), [99, object('ConfigMap', 'notes')], ...badImage(), ...fixed])
     expect(await history.effects(99)).toEqual({ items: [], truncated: false })
   })
+})
+
+it('only suspects a new image while the registry is down, and shows its answer', async () => {
+  const history = await recorded([...healthyStart(), ...badImage({}, '502 Bad Gateway')])
+  expect(chainText(await history.explain(web))).toMatch(
+    /502 Bad Gateway. No cause is proven. Possibly related: .*1 → 2/,
+  )
+})
+
+describe('a crash loop', () => {
+  it.each([
+    ['initContainerStatuses', 'Pending'],
+    ['containerStatuses', 'Running'],
+  ])('in %s has one answer at every moment', async (list, phase) => {
+    const container = { resources: { limits: { memory: '200Mi' } } }
+    const killed = (at) => ({
+      terminated: { exitCode: 137, reason: 'OOMKilled', startedAt: isoOf(at), finishedAt: isoOf(at + 2) },
+    })
+    const backOff = { waiting: { reason: 'CrashLoopBackOff' } }
+    const moments = [
+      [110, 1, backOff, killed(105)],
+      [120, 2, { running: { startedAt: isoOf(120) } }, killed(105)],
+      [122, 2, killed(120), killed(105)],
+      [130, 2, backOff, killed(120)],
+    ].map(([at, restartCount, state, lastState]) => {
+      const ready = phase === 'Running' && 'running' in state
+      const podStatus = {
+        phase,
+        conditions: running(ready, at).conditions,
+        [list]: [{ name: 'app', ready, restartCount, state, lastState }],
+      }
+      return [at, podOf('web-2-a', 'web-2', podStatus, container), status]
+    })
+    const limited = webWith(1, { container })
+    const history = await recorded([
+      ...healthyStart(),
+      [100, limited],
+      [101, replicaSetOf('web-2', limited), status],
+      ...moments,
+    ])
+    for (const [at] of moments) {
+      const { symptom, causes } = await history.explain(web, null, String(at))
+      expect([at, symptom?.reason, symptom?.revision, causes[0]?.revision]).toEqual([at, 'PodsCrashing', '110', '100'])
+    }
+  })
+
+  it.each([
+    ['suspects a mounted file, which the program may reload', {}, [100]],
+    ['does not suspect a subPath mount, which is never updated', { subPath: 'mode' }, []],
+  ])('%s', async (_title, mount, expected) => {
+    const container = { volumeMounts: [{ name: 'files', mountPath: '/etc/app', ...mount }] }
+    const spec = { volumes: [{ name: 'files', configMap: { name: 'files' } }] }
+    const crashed = podOf('web-1-a', 'web-1', crashing(), container)
+    Object.assign(crashed.spec, spec)
+    const files = (mode) => object('ConfigMap', 'files', { data: { mode } })
+    expect(
+      await blamed([...healthyStart({ container, spec }), [5, files('a')], [100, files('b')], [200, crashed, status]]),
+    ).toEqual(expected)
+  })
+})
+
+it('explains a stopped autoscaler and its workload by the label that injects a container', async () => {
+  const container = { resources: { requests: { cpu: '1' } } }
+  const injected = podOf('web-1-b', 'web-1', running(true, 150), container)
+  injected.spec.containers.push({ name: 'proxy', image: 'proxy:1' })
+  const webhook = {
+    name: 'mesh',
+    rules: [{ operations: ['CREATE'], resources: ['pods'] }],
+    namespaceSelector: { matchLabels: { mesh: 'on' } },
+  }
+  const spec = {
+    scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' },
+    metrics: [{ resource: { name: 'cpu', target: { type: 'Utilization' } } }],
+  }
+  const conditions = [
+    { type: 'ScalingActive', status: 'False', reason: 'FailedGetResourceMetric', message: 'missing request for cpu' },
+  ]
+  const writes = [
+    ...healthyStart({ container }),
+    [5, object('MutatingWebhookConfiguration', 'mesh', { webhooks: [webhook] })],
+    [20, object('HorizontalPodAutoscaler', 'web', { spec })],
+    [100, namespaceWith({ mesh: 'on' })],
+    [150, injected, status],
+    [200, object('HorizontalPodAutoscaler', 'web', { spec, status: { conditions } }), status],
+  ]
+  expect(await blamed(writes)).toBe(100)
+})
+
+it('explains a volume that cannot be attached by the workload that began to share its claim', async () => {
+  const spec = { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }
+  const stuck = podOf('web-1-b', 'web-1', { phase: 'Pending' })
+  Object.assign(stuck.spec, spec)
+  const event = {
+    type: 'Warning',
+    involvedObject: { kind: 'Pod', name: 'web-1-b' },
+    message: 'Multi-Attach error for volume "pv-1"',
+  }
+  const writes = [
+    ...healthyStart({ spec }),
+    [
+      5,
+      object('PersistentVolumeClaim', 'data', { spec: { accessModes: ['ReadWriteOnce'] }, status: { phase: 'Bound' } }),
+    ],
+    [100, neighbour('backup', 1, spec)],
+    [200, stuck, status],
+    [201, webWith(0, { spec }), status],
+    [202, object('Event', 'web-1-b.1', event), status],
+  ]
+  expect(await blamed(writes)).toBe(100)
+})
+
+it('rolls back the writes of a GitOps sync together, without those of other tools', async () => {
+  const labels = { 'kustomize.toolkit.fluxcd.io/name': 'apps' }
+  const config = (name, mode) => object('ConfigMap', name, { metadata: { name, labels }, data: { mode } })
+  const flux = { manager: 'kustomize-controller' }
+  const history = await recorded([
+    ...['a', 'b', 'c'].map((name, index) => [1 + index, config(name, 'old'), flux]),
+    [100, config('a', 'new'), flux],
+    [101, config('b', 'new'), { manager: 'kubectl-edit' }],
+    [105, config('c', 'new'), flux],
+  ])
+  const { objects, commands } = await history.undo('/registry/configmaps/shop/c', 105)
+  expect(objects.map(({ title }) => title)).toEqual(['ConfigMap a', 'ConfigMap c'])
+  expect(commands).toEqual(['kubectl replace -f rollback-r105.yaml'])
 })

@@ -1,6 +1,6 @@
-import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { conditionsOf, objectAt, objectsAt, textAt } from '../../kubernetes/decode/fields'
-import { type Labels, timeAt } from '../../kubernetes/decode/identity'
+import type { JsonObject } from '../decode/decodeObject'
+import { conditionsOf, objectAt, objectsAt, textAt } from '../decode/fields'
+import { type Labels, timeAt } from '../decode/identity'
 
 /** The Argo CD or Flux object that manages an object, according to the managed object's labels and annotations. */
 

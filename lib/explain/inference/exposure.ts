@@ -1,0 +1,177 @@
+import { groupBy } from '../../core/groupBy'
+import { minBigInt } from '../../core/int64'
+import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { labelsOf, objectIn, objectsIn } from '../../kubernetes/dependencies/paths'
+import {
+  containersOf,
+  entriesOf,
+  podSpecOf,
+  type Reference,
+  referencesOf,
+  templateOf,
+} from '../../kubernetes/dependencies/podSpec'
+import { crashLoopMs } from '../../kubernetes/kinds/podState'
+import { type Reason, reasonIf, type Suspicion } from '../chain'
+import type { ObjectHistory } from '../objectHistory'
+import { type PodLifetime, podsOf, templateSourceOf } from '../ownership'
+import { netEdits, type Suspect } from '../suspects'
+import type { ObjectVersion } from '../version'
+import { type Failure, type Moment, timed } from './failure'
+import { fieldReasons, isDecisive } from './fieldEvidence'
+
+/** Suspects the edits of a workload's template and configuration, but only those that reached a container. */
+
+/** A Pod counts as working if it stays ready this long. A Pod without a probe is briefly ready even before a crash. */
+const provenMs = 30_000
+const maxPods = 30
+
+type Step = PodLifetime['steps'][number]
+const works = ({ phase }: Step) => phase === 'ready' || phase === 'succeeded'
+export const workedAt = ({ steps }: PodLifetime) => steps.find(works)
+
+/** The step at which a Pod's program began to fail for good. Undefined if it works, or was still starting. */
+export function failedAt({ steps }: PodLifetime, nowMs: number): Step | undefined {
+  let first: Step | undefined
+  for (const [index, step] of steps.entries()) {
+    const { phase, reason, restarts, atMs } = step
+    if (phase === 'terminating' || reason === 'Evicted') break
+    const [previous, next] = [steps[index - 1], steps[index + 1]]
+    const lastedMs = (next?.atMs ?? nowMs) - atMs
+    const isRestart = restarts > (previous?.restarts ?? 0)
+    const isCrash = phase === 'failed' || isRestart || /Crash|Error$|OOM/.test(reason ?? '')
+    if (works(step) && (restarts === 0 || lastedMs >= (next === undefined ? provenMs : crashLoopMs))) first = undefined
+    else if (isCrash || (phase === 'notReady' && (previous?.phase === 'ready' || lastedMs >= 2 * provenMs)))
+      first ??= step
+  }
+  return first
+}
+
+/** The steps at which a Pod's containers started, and so read their variables. */
+function startsOf({ steps }: PodLifetime): Step[] {
+  const first = steps.find(({ phase }) => phase !== 'pending' && phase !== 'unknown')
+  return steps.filter((step, index) => step === first || step.restarts > (steps[index - 1]?.restarts ?? 0))
+}
+
+/** The references whose files the kubelet updates in a running container. It does not update a `subPath` mount. */
+function liveReferences(spec: JsonObject): Reference[] {
+  const mounts = containersOf(spec).flatMap((one) => objectsIn(one, 'volumeMounts'))
+  const isLive = ({ name }: JsonObject) => mounts.some((one) => one.name === name && !one.subPath && !one.subPathExpr)
+  return referencesOf({ volumes: objectsIn(spec, 'volumes').filter(isLive) })
+}
+
+/** The parts of a template that can affect a program. Annotations that only trigger a rollout cannot. */
+function programIn(workload: JsonObject | null) {
+  const [template, spec] = [templateOf(workload), podSpecOf(workload)]
+  const annotations = Object.entries(objectIn(template, 'metadata.annotations'))
+  // With an empty list in place of a missing one, the first variable is reported by its name.
+  const listed = (field: string) => objectsIn(spec, field).map((one) => ({ env: [], ...one }))
+  return {
+    ...{
+      ...spec,
+      containers: listed('containers'),
+      initContainers: listed('initContainers'),
+      labels: labelsOf(template),
+    },
+    annotations: Object.fromEntries(annotations.filter(([name]) => !/restartedAt|checksum|hash|reloaded/i.test(name))),
+  }
+}
+
+export async function exposedEdits(
+  history: ObjectHistory,
+  workload: ObjectVersion,
+  failure: Failure,
+): Promise<Suspicion[]> {
+  const { pod, onset, through, message } = failure
+  const all = (await podsOf(history, workload, 0n, history.now.revision)).filter(({ created }) => created <= through)
+  const own = all.findLast(({ key }) => key === pod?.key)
+  // Whatever the last Pod from before the range had read is known to work.
+  const baseline = all.findLast((one) => (workedAt(one)?.revision ?? through) <= failure.after)
+  const pods = await Promise.all(
+    all
+      .filter((one, index) => one === own || one === baseline || index >= all.length - maxPods)
+      .map(async (life) => {
+        const version = await history.at(life.key, life.created)
+        const template = version === null ? life.created : (await templateSourceOf(history, version)).until
+        const failed = life === own ? onset : failedAt(life, history.now.atMs)
+        // A restart after the failure began is its effect, so what the container read then did not cause it.
+        const isEffect = ({ revision }: Moment) =>
+          pod && failed && revision >= failed.revision && !failure.isAfterRestart
+        const starts: Moment[] = startsOf(life).filter((start, index) => index === 0 || !isEffect(start))
+        return { life, template, failed, starts: starts.length === 0 && life === own ? [onset] : starts }
+      }),
+  )
+  const after = minBigInt(failure.after, pods.find(({ life }) => life === baseline)?.template ?? 0n)
+  const statuses = ['initContainerStatuses', 'containerStatuses'].flatMap((list) =>
+    objectsIn(pod?.object, `status.${list}`),
+  )
+  const fine = statuses.filter(
+    (one) => !one.restartCount && (one.ready || objectIn(one, 'state.waiting').reason === 'PodInitializing'),
+  )
+
+  function judge({ change, found }: Suspect, isLive: boolean): Suspicion[] {
+    const isTemplate = change.key === workload.key
+    const readers = pods.flatMap((one) => {
+      const start = one.starts.find(({ revision }) => (isTemplate ? one.template : revision) >= change.revision)
+      return start === undefined ? [] : [{ ...one, start }]
+    })
+    const isRead = all.length === 0 || readers.some(({ life }) => own === undefined || life === own)
+    if (!isRead && !isLive) return []
+    const hasWorked = readers.some(
+      ({ life, start, failed }) =>
+        (workedAt(life)?.revision ?? through) < through &&
+        (failed === undefined || failed.atMs - start.atMs >= provenMs),
+    )
+    const [first = change] = readers.map(({ start }) => start).sort((a, b) => a.atMs - b.atMs)
+    const isReloaded = isLive && (!isRead || Math.abs(change.atMs - onset.atMs) < Math.abs(first.atMs - onset.atMs))
+    const effect = isReloaded ? change : first
+    const isUntested = pod !== undefined && isRead && !hasWorked
+    if (effect.revision <= failure.after && !isUntested) return []
+    // Creating what a workload needs is suspect only if the workload was already running, or has never worked.
+    const isSetup = change.before === null && all.every(({ created }) => created > change.revision)
+    if (isSetup && (!isTemplate || (pod !== undefined && all.some(workedAt)))) return []
+    const inFailing = found.filter(({ path }) => !fine.some(({ name }) => path[1] === `[${name}]`))
+    const reasons: Reason[] = [
+      isRead
+        ? [1, `Containers of ${workload.name} started with this change.`]
+        : [1, `Pods of ${workload.name} mount the changed file, and may have reloaded it.`],
+      ...reasonIf(isUntested, 3, 'No container has worked with it.'),
+      ...reasonIf(pod && hasWorked, -2, 'A container worked with it before the failure.'),
+      ...reasonIf(isSetup, -3, 'It created the workload, so there is no earlier version to compare.'),
+      ...reasonIf(inFailing.length === 0, -2, 'It changed only containers that do not fail.'),
+      ...fieldReasons(inFailing, message),
+    ]
+    const isProof = isTemplate && isUntested && inFailing.some((one) => isDecisive(message, one))
+    return [{ ...timed(failure, change, reasons, effect.atMs), isDecisive: isProof }]
+  }
+
+  // In a reported failure, a change that was reverted after the onset is still the answer.
+  const editsIn = async (key: string, project: Parameters<typeof netEdits>[4], until = through) =>
+    (
+      await Promise.all(
+        [...new Set([minBigInt(onset.revision, until), until])].map((end) =>
+          netEdits(history, key, after, end, project),
+        ),
+      )
+    ).flat()
+  const template = await editsIn(workload.key, programIn, pods.find(({ life }) => life === own)?.template)
+  const suspects = template.flatMap((edit) => judge(edit, false))
+  const spec = podSpecOf((pod ?? workload).object)
+  const keyOf = ({ resource, name }: Reference) => history.keyOf(resource, workload.namespace, name)
+  const configs = referencesOf(spec).filter(
+    ({ resource, name }) => resource !== 'persistentvolumeclaims' && name !== 'kube-root-ca.crt',
+  )
+  for (const [key, used] of groupBy(configs, keyOf)) {
+    const covers = (references: readonly Reference[], name: string | undefined) =>
+      references.some((one) => keyOf(one) === key && (one.entry === null || one.entry === name))
+    const read = (config: JsonObject | null) =>
+      Object.fromEntries(Object.entries(entriesOf(config)).filter(([name]) => covers(used, name)))
+    for (const edit of await editsIn(key, read))
+      suspects.push(
+        ...judge(
+          edit,
+          edit.found.some(({ path }) => covers(liveReferences(spec), path[0])),
+        ),
+      )
+  }
+  return suspects
+}
