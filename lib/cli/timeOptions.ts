@@ -5,7 +5,7 @@ import { readRevision, readTime } from '../core/parse/readTime'
  * Converts a time option to an API parameter. The CLI uses local time, but the API reads a time without a zone as UTC.
  * A time that depends on the zone is therefore sent as an ISO timestamp.
  */
-export function parseTimeOption(text: string | undefined, option: 'at' | 'from' | 'to'): string | undefined {
+export function parseTimeOption(text: string | undefined, option: 'at' | 'from' | 'to' | 'since'): string | undefined {
   if (text === undefined) return undefined
   const context = { nowMs: Date.now(), isEnd: option === 'to' }
   const local = readTime(text, { ...context, zone: 'local' })
@@ -14,6 +14,9 @@ export function parseTimeOption(text: string | undefined, option: 'at' | 'from' 
   return 'value' in utc && utc.value === local.value ? text : new Date(local.value).toISOString()
 }
 
-export function parseRevisionOrTime(text: string | undefined, option: 'at' | 'from' | 'to'): string | undefined {
+export function parseRevisionOrTime(
+  text: string | undefined,
+  option: 'at' | 'from' | 'to' | 'since',
+): string | undefined {
   return text === undefined ? undefined : (readRevision(text) ?? parseTimeOption(text, option))
 }

@@ -9,7 +9,11 @@ import './rollBack.css'
 const RollBackSteps = dynamic(async () => (await import('./RollBackSteps')).RollBackSteps, { ssr: false })
 
 /** A button that opens the rollback dialog. `when` is the point in time for the dialog's title, such as "14:02:11". */
-export function RollBack({ when, ...target }: RollBackTarget & { readonly when: string }) {
+export function RollBack({
+  when,
+  isPrimary = true,
+  ...target
+}: RollBackTarget & { readonly when: string; readonly isPrimary?: boolean }) {
   const dialog = useRef<HTMLDialogElement>(null)
   const [isOpen, setOpen] = useState(false)
   const open = () => {
@@ -18,7 +22,7 @@ export function RollBack({ when, ...target }: RollBackTarget & { readonly when: 
   }
   return (
     <>
-      <Button tone="ink" onClick={open}>
+      <Button {...(isPrimary && { tone: 'ink' })} onClick={open}>
         Roll back…
       </Button>
       <dialog ref={dialog} className="roll-back" aria-label="Roll back" onClose={() => setOpen(false)}>

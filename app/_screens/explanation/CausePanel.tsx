@@ -1,15 +1,16 @@
 'use client'
 
 import { isNotCovered } from '@/app/_client/apiProblem'
+import { plural } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { FailedState } from '@/app/_ui/States'
-import type { Change, Explanation, ExplanationStep } from '@/lib/contract'
+import type { Change, Explanation, ExplanationStep, Suspect } from '@/lib/contract'
 import { objectHref } from '@/lib/contract/plain'
 import { authorOrManager } from '@/lib/format/author'
-import { objectName, shownSteps, stepAuthor } from '@/lib/format/explanation'
+import { objectName, otherChanges, revertedText, shownSteps, stepAuthor } from '@/lib/format/explanation'
 import { RollBackChange } from '../compare/RollBackChange'
 import { GitopsRows } from '../history/change/GitopsRows'
 import { objectTitle } from '../history/objectNames'
@@ -17,7 +18,7 @@ import { EffectRows } from './EffectRows'
 import { type ExplainedPoint, useExplanation } from './useExplanation'
 import './explanation.css'
 
-interface CausePanelProps {
+export interface CausePanelProps {
   readonly cluster: string
   readonly objectKey: string
   readonly point?: ExplainedPoint | undefined
@@ -48,7 +49,7 @@ export function CausePanel({ cluster, objectKey, point }: CausePanelProps) {
           />
         ))}
       </ol>
-      <dl className="kv">
+      <dl className="kv cause-rows">
         {root === undefined ? (
           <NoCauseRows cluster={cluster} explanation={explanation} />
         ) : (
@@ -67,10 +68,18 @@ export function CausePanel({ cluster, objectKey, point }: CausePanelProps) {
   )
 }
 
-function StepRow({ cluster, step, isRoot }: { cluster: string; step: ExplanationStep; isRoot: boolean }) {
+function StepRow({
+  cluster,
+  step,
+  isRoot,
+}: {
+  cluster: string
+  step: ExplanationStep & Partial<Suspect>
+  isRoot: boolean
+}) {
   const shared = useSharedSearch()
   const { nowMs } = useRange()
-  const { change } = step
+  const { change, operation, reasonsFor = [], reasonsAgainst = [] } = step
   const author = stepAuthor(step)
   return (
     <li data-root={isRoot}>
@@ -90,20 +99,50 @@ function StepRow({ cluster, step, isRoot }: { cluster: string; step: Explanation
           {change === null && (step.atIsBound ? 'since at least ' : 'since ')}
           <Time value={step.at} nowMs={nowMs} />
         </span>
+        {step.reverted && <b> ({revertedText})</b>}
       </p>
-      {isRoot && change !== null && <RollBackChange cluster={cluster} change={{ ...step, epoch: change.epoch }} />}
+      {step.canRollBack && change !== null && (
+        <RollBackChange cluster={cluster} change={{ ...step, epoch: change.epoch }} isProven={isRoot} />
+      )}
+      {reasonsFor.length > 0 && <p className="cause-detail mid">For: {reasonsFor.join(' ')}</p>}
+      {reasonsAgainst.length > 0 && <p className="cause-detail mid">Against: {reasonsAgainst.join(' ')}</p>}
+      {operation.length > 0 && (
+        <details className="cause-detail">
+          <summary className="mid">{plural(operation.length, 'other change')} in the same operation</summary>
+          <ul className="effect-list">
+            {operation.map((one) => (
+              <RecentChange key={one.revision} cluster={cluster} change={one} />
+            ))}
+          </ul>
+        </details>
+      )}
     </li>
   )
 }
 
-function NoCauseRows({ cluster, explanation }: { cluster: string; explanation: Explanation }) {
-  const { state, incomplete, recentChanges } = explanation
+export function NoCauseRows({ cluster, explanation }: { cluster: string; explanation: Explanation }) {
+  const { state, incomplete, causes, suspects } = explanation
+  const recentChanges = otherChanges(explanation)
+  const verdict = state === 'progressing' ? 'No failure has been reported so far.' : 'No cause was found.'
   return (
     <>
-      <dt>Root cause</dt>
-      <dd className="mid">
-        {state === 'progressing' ? 'No failure has been reported so far.' : 'No cause was found.'}
-        {incomplete && ' Part of the history is not recorded, or you cannot access it.'}
+      <dt>{suspects.length > 0 ? 'Possibly related' : 'Result'}</dt>
+      <dd>
+        <p className="mid">
+          {causes.length > 0
+            ? 'The Cause panel shows a proven cause.'
+            : suspects.length > 0
+              ? 'No cause is proven, and it may be outside the cluster. The most likely change is first.'
+              : verdict}
+          {incomplete && ' Part of the history is not recorded, or you cannot access it.'}
+        </p>
+        {suspects.length > 0 && (
+          <ol className="suspect-list">
+            {suspects.map((step) => (
+              <StepRow key={step.revision} cluster={cluster} step={step} isRoot={false} />
+            ))}
+          </ol>
+        )}
       </dd>
       {recentChanges.length > 0 && (
         <>

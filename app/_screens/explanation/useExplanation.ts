@@ -1,5 +1,4 @@
-import { keepPreviousData, skipToken, useQuery } from '@tanstack/react-query'
-import { request } from '@/app/_client/api'
+import { useApi } from '@/app/_client/useApi'
 
 /** The point in history at which to explain an object. The default is the present. */
 export interface ExplainedPoint {
@@ -8,12 +7,11 @@ export interface ExplainedPoint {
 }
 
 export function useExplanation(cluster: string, key: string, point: ExplainedPoint | undefined) {
-  return useQuery({
-    queryKey: ['changes', cluster, 'explain', key, point],
-    queryFn: ({ signal }) => request('explain', { cluster, key, ...point }, signal),
-    placeholderData: (previous) => (previous?.key === key ? keepPreviousData(previous) : undefined),
-    meta: { everyMs: 5_000 },
-  })
+  return useApi(
+    'explain',
+    { cluster, key, ...point },
+    { placeholderData: (previous) => (previous?.key === key ? previous : undefined), refresh: { everyMs: 5_000 } },
+  )
 }
 
 /**
@@ -24,12 +22,7 @@ export function useChangeEffects(
   cluster: string,
   change: { readonly revision: string; readonly epoch: number } | null,
 ) {
-  return useQuery({
-    queryKey: ['changes', cluster, 'effects', change?.epoch, change?.revision],
-    queryFn:
-      change === null
-        ? skipToken
-        : ({ signal }) => request('effects', { cluster, revision: change.revision, epoch: change.epoch }, signal),
-    meta: { everyMs: 30_000 },
+  return useApi('effects', change && { cluster, revision: change.revision, epoch: change.epoch }, {
+    refresh: { everyMs: 30_000 },
   })
 }

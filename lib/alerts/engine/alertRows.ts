@@ -54,6 +54,8 @@ export function openAlert(
   // Alerts with the same `problem` share a notification. Custom rules omit it, to keep their author's grouping.
   const problem = subject.effective.source === 'builtin' ? state.details.problem : undefined
   if (problem !== undefined) annotations.problem = problem
+  // Failures that no change explains often share an outside cause, so those of one namespace are sent together.
+  const group = problem?.startsWith('object/') ? problem.split('/')[2] : problem
   return {
     id: alertIdOf(subject, state, fingerprint),
     fingerprint,
@@ -75,7 +77,7 @@ export function openAlert(
     summary: annotations.summary ?? defaultSummary(rule, cluster.name, state, unit),
     annotations,
     runbookUrl: rule.runbookUrl,
-    groupKey: problem === undefined ? groupKeyOf(subject, labels) : JSON.stringify(['problem', cluster.name, problem]),
+    groupKey: problem === undefined ? groupKeyOf(subject, labels) : JSON.stringify(['problem', cluster.name, group]),
     supersededBy: inhibitingAlertId(subject, state, all),
     leaderChangeTerm: termOf(state),
     state,

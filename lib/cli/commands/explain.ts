@@ -1,11 +1,12 @@
 import type { Explanation, ExplanationStep } from '../../contract'
 import { authorOrManager } from '../../format/author'
-import { objectName, shownSteps, stepAuthor } from '../../format/explanation'
+import { objectName, otherChanges, revertedText, shownSteps, stepAuthor, stepText } from '../../format/explanation'
 import { timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
+import { visibleLines } from '../terminal/visibleText'
 import { parseRevisionOrTime } from '../timeOptions'
 
 export const explain = queryCommand(
@@ -18,34 +19,61 @@ export const explain = queryCommand(
       ...clusterOption,
       ...namespaceOption,
       at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
+      since: {
+        value: 'REV|TIME',
+        help: 'rank the changes around the start of a failure, even if the object looks healthy',
+      },
     },
     examples: [
       { line: 'etcdscope explain deploy/mailer -n shop', description: 'find out why a Deployment is degraded' },
       { line: 'etcdscope explain svc/web -n shop --at 2h', description: 'explain an outage that is already over' },
+      { line: 'etcdscope explain ns/shop --since 30m', description: 'ask what changed when requests began to fail' },
     ],
   },
-  async ({ key, cluster, namespace, at }, { source, terminal, asJson, printJson }) => {
+  async ({ key, cluster, namespace, at, since }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
     const resolved = await resolveKey(source, name, key, namespace)
     const result = await source.request('explain', {
       cluster: name,
       key: 'key' in resolved ? resolved.key : key,
       at: parseRevisionOrTime(at, 'at'),
+      since: parseRevisionOrTime(since, 'since'),
     })
     if (asJson) return printJson(result)
-    const { symptom, causes, recentChanges, incomplete } = result
-    if (symptom === null) return terminal.note(`${objectName(result)} ${withoutSymptom(result)}`)
-    await terminal.write(new Table(stepColumns, terminal).lines(shownSteps(result)))
-    const [root] = causes
-    if (root?.change)
-      terminal.note(
-        `To undo the cause, run: etcdscope rollback ${quoted(root.key)} --undo ${root.revision} --cluster ${quoted(name)}`,
-      )
-    if (root !== undefined) return
-    terminal.note(`No cause was found.${incomplete ? ' Part of the history is not recorded or not accessible.' : ''}`)
-    if (recentChanges.length === 0) return
+    const {
+      symptom,
+      causes: [root],
+      suspects,
+      incomplete,
+    } = result
+    const advice = ({ key, revision, canRollBack, operation }: ExplanationStep) => [
+      ...(operation.length > 0
+        ? [`Same operation: ${operation.map((one) => `${one.resource}/${one.name}`).join(', ')}`]
+        : []),
+      ...(canRollBack
+        ? [`To undo it, run: etcdscope rollback ${quoted(key)} --undo ${revision} --cluster ${quoted(name)}`]
+        : []),
+    ]
+    if (symptom === null) terminal.note(`${objectName(result)} ${withoutSymptom(result)}`)
+    else await terminal.write(new Table(stepColumns, terminal).lines(shownSteps(result)))
+    if (symptom === null && since === undefined) return terminal.note('If it fails anyway, add --since TIME.')
+    if (root?.reverted) terminal.note(`The root cause was ${revertedText}.`)
+    if (root !== undefined) for (const line of advice(root)) terminal.note(visibleLines(line))
+    else terminal.note(suspects.length > 0 ? 'No cause is proven.' : 'No cause was found.')
+    if (root === undefined && incomplete) terminal.note('Part of the history is not recorded or not accessible.')
+    const entries = suspects.map((one, index) =>
+      [
+        `${index + 1}. ${stepText(one)} (revision ${one.revision})`,
+        `For: ${one.reasonsFor.join(' ')}`,
+        ...(one.reasonsAgainst.length > 0 ? [`Against: ${one.reasonsAgainst.join(' ')}`] : []),
+        ...advice(one),
+      ].join('\n   '),
+    )
+    if (entries.length > 0) await terminal.write(visibleLines(`Possibly related:\n${entries.join('\n')}\n`))
+    const others = otherChanges(result)
+    if (others.length === 0) return
     terminal.note('These recent changes are not known to be related:')
-    await terminal.write(new Table(changeColumns, terminal).lines(recentChanges))
+    await terminal.write(new Table(changeColumns, terminal).lines(others))
   },
 )
 

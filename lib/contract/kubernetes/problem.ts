@@ -7,7 +7,19 @@ import { explanationStep, suspect } from './explanation'
 export const problemsQuery = z.object({ at: atParam.default('now') })
 
 export const problemSymptom = z.object({
-  type: z.enum(['webhook', 'drain', 'release', 'runaway', 'client', 'service', 'workload']),
+  type: z.enum([
+    'webhook',
+    'drain',
+    'release',
+    'runaway',
+    'client',
+    'service',
+    'route',
+    'autoscaler',
+    'volume',
+    'deletion',
+    'workload',
+  ]),
   key: z.string().nullable().describe('The affected object. Null for a client.'),
   kind: z.string(),
   namespace: z.string().nullable(),
@@ -18,7 +30,7 @@ export const problemSymptom = z.object({
 export type ProblemSymptom = z.infer<typeof problemSymptom>
 
 export const kubernetesProblem = z.object({
-  id: z.string().describe('Identifies the root cause, or the failing object if no cause was found.'),
+  id: z.string().describe('Identifies the root cause, or else the first suspect or the failing object.'),
   since: time,
   symptoms: z.array(problemSymptom).describe('Everything that this cause affects. Workloads come last.'),
   causes: z

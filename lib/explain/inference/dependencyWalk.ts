@@ -58,7 +58,13 @@ export class DependencyWalk {
     const { pod, ...reported } = failure
     const { name, namespace } = workload
     const failing = hops === 0 ? pod : undefined
-    this.#add(hops, await exposedEdits(history, workload, failing ? failure : { ...reported, message: '' }))
+    const exposed = await exposedEdits(history, workload, failing ? failure : { ...reported, message: '' })
+    // The first creation of a dependency takes nothing away from its callers.
+    const earlier = await Promise.all(exposed.map(({ step }) => history.rowAt(step.key, step.revision - 1n)))
+    this.#add(
+      hops,
+      exposed.filter((_one, index) => hops === 0 || earlier[index] !== null),
+    )
     const edits = await this.editsIn({ namespaces: [namespace ?? ''] })
     for (const edit of edits) this.#suspect(hops, edit, await this.#relation(edit, workload, failing))
     if (hops === 0) await this.#platform(workload)
@@ -90,7 +96,8 @@ export class DependencyWalk {
       const isNamed = isRoute && versionsOf(change).some(({ spec }) => wordsIn(JSON.stringify(spec ?? '')).has(name))
       this.#suspect(hops, edit, [
         ...reasonIf(change.key === key && change.before, 4, `It changed where Service ${name} sends traffic.`),
-        ...reasonIf(isNamed, change.before ? 3 : 1, `It changed a route to Service ${name}.`),
+        ...reasonIf(isNamed, 3, `It changed a route to Service ${name}.`),
+        ...reasonIf(isNamed && !change.before && change.row.resource === 'ingresses', -3, 'It only added a route.'),
       ])
     }
     await this.#broken(hops, `Service ${name}`, await backendProblemOf(history, namespace ?? '', name, failure.through))

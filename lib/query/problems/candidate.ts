@@ -15,6 +15,7 @@ export interface Search {
 
 export interface SymptomFinding extends Pick<Explanation, 'causes' | 'evidence' | 'suspects'> {
   readonly symptom: ProblemSymptom
+  readonly reason?: string
 }
 
 export interface ProblemCandidate {
@@ -57,13 +58,13 @@ export function objectCandidate(
       )
       if (state !== 'problem' || symptom === null) return null
       const type = typesByReason[symptom.reason] ?? otherType
-      const { since } = symptom
+      const { since, reason } = symptom
       // The summary is shown without its object's page, so it must name the namespace.
       const where = namespace === null || symptom.summary.includes(`${namespace}/`) ? '' : ` (namespace ${namespace})`
       const summary = `${symptom.summary}${where}`
       return type === undefined
         ? null
-        : { symptom: { type, key, kind, namespace, name, summary, since }, causes, evidence, suspects }
+        : { symptom: { type, key, kind, namespace, name, summary, since }, reason, causes, evidence, suspects }
     },
   }
 }

@@ -1,4 +1,5 @@
-import { type KubernetesProblem, problemSymptom } from '../../contract'
+import { type ExplanationStep, type KubernetesProblem, problemSymptom } from '../../contract'
+import { minBigInt } from '../../core/int64'
 import type { SymptomFinding } from './candidate'
 
 const rankOf = ({ symptom }: SymptomFinding) => problemSymptom.shape.type.options.indexOf(symptom.type)
@@ -8,8 +9,14 @@ export function groupByCause(findings: readonly SymptomFinding[], epoch: number)
   const problems = new Map<string, KubernetesProblem>()
   const seen = new Set<string>()
   for (const finding of findings.toSorted((a, b) => rankOf(a) - rankOf(b))) {
-    const { symptom, causes, suspects } = finding
-    const id = idOf(finding, epoch)
+    const { symptom } = finding
+    // The chain of another symptom can pass through this object, and prove what is only suspected here.
+    const proof =
+      finding.causes.length > 0
+        ? undefined
+        : findings.find(({ causes }) => causes.some(({ key, change }) => key === symptom.key && change === null))
+    const { causes, suspects } = proof ?? finding
+    const id = idOf(proof ?? finding, epoch)
     // A client can be denied several kinds of request, but is listed once.
     const identity = JSON.stringify([symptom.type, symptom.kind, symptom.namespace, symptom.name])
     if (seen.has(identity)) continue
@@ -23,9 +30,16 @@ export function groupByCause(findings: readonly SymptomFinding[], epoch: number)
 }
 
 /** Findings with the same ID are merged. The ID names the Helm release, root change or failing object behind them. */
-function idOf({ symptom, causes: [root], evidence: [deepest] }: SymptomFinding, epoch: number): string {
-  if (root?.release) return `release/${root.release.namespace}/${root.release.name}/${root.release.version}`
-  if (root !== undefined) return `change/${epoch}/${root.revision}`
+function idOf(
+  { symptom, causes: [root], suspects: [suspect], evidence: [deepest] }: SymptomFinding,
+  epoch: number,
+): string {
+  const operationId = ({ release, revision, operation: [first] }: ExplanationStep) =>
+    release === null
+      ? `change/${epoch}/${minBigInt(BigInt(revision), BigInt(first?.revision ?? revision))}`
+      : `release/${release.namespace}/${release.name}/${release.version}`
+  if (root !== undefined) return operationId(root)
+  if (suspect !== undefined) return `suspect/${operationId(suspect)}`
   const { kind, namespace, name } = deepest ?? symptom
   return `object/${kind}/${namespace ?? '-'}/${name}`
 }

@@ -9,6 +9,13 @@ import { clientCandidates } from './clientCandidates'
 import { groupByCause } from './groupByCause'
 import { drainCandidates, releaseCandidates, serviceCandidates, workloadCandidates } from './objectCandidates'
 import { runawayCandidates } from './runawayCandidates'
+import {
+  autoscalerCandidates,
+  deletionCandidates,
+  portCandidates,
+  routeCandidates,
+  volumeCandidates,
+} from './screenedCandidates'
 
 const sourcesByType: Readonly<Record<ProblemSymptom['type'], readonly CandidateSource[]>> = {
   webhook: [serviceCandidates],
@@ -17,6 +24,10 @@ const sourcesByType: Readonly<Record<ProblemSymptom['type'], readonly CandidateS
   runaway: [workloadCandidates, runawayCandidates],
   client: [clientCandidates],
   service: [serviceCandidates],
+  route: [routeCandidates, portCandidates],
+  autoscaler: [autoscalerCandidates],
+  volume: [volumeCandidates],
+  deletion: [deletionCandidates],
   workload: [workloadCandidates],
 }
 

@@ -17,6 +17,7 @@ import type { Change } from '@/lib/contract'
 import { type KeyName, screenHref } from '@/lib/contract/plain'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { CausePanel } from '../../explanation/CausePanel'
+import { WhatChangedPanel } from '../../explanation/WhatChangedPanel'
 import type { ChangeLogState } from '../log/useLog'
 import { objectNameParts } from '../objectNames'
 import { ConfigAtStart } from './ConfigAtStart'
@@ -80,6 +81,9 @@ function KeyHistory({ cluster, named }: { cluster: string; named: KeyName }) {
           objectKey={newest.key}
           point={explained === null ? undefined : { at: explained, epoch: newest.epoch }}
         />
+      )}
+      {/^(services|ingresses|namespaces)$/.test(newest.resource ?? '') && newest.key !== undefined && (
+        <WhatChangedPanel cluster={cluster} objectKey={newest.key} />
       )}
       <TrackPanel cluster={cluster} named={named} versions={versions} more={more} selection={selection} />
       <div className="with-side" data-open="true">

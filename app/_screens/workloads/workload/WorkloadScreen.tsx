@@ -18,6 +18,7 @@ import type { WorkloadName, WorkloadResponse } from '@/lib/contract'
 import { objectHref, screenHref } from '@/lib/contract/plain'
 import { CausePanel } from '../../explanation/CausePanel'
 import { useExplanation } from '../../explanation/useExplanation'
+import { WhatChangedPanel } from '../../explanation/WhatChangedPanel'
 import { NotCovered } from '../NotCovered'
 import { useRangeEnd } from '../useRangeEnd'
 import { ConfigPanel } from './ConfigPanel'
@@ -120,6 +121,7 @@ function WorkloadDetails({ cluster, which, workload, stale }: WorkloadDetailsPro
         reasons={summary.reasons === '' ? undefined : summary.reasons}
       />
       <CausePanel cluster={cluster} objectKey={workload.key} point={point} />
+      <WhatChangedPanel cluster={cluster} objectKey={workload.key} point={point} />
       <div className="workload-parts">
         <div className="stack">
           <ReplicasPanel {...sharedProps} workload={workload} />

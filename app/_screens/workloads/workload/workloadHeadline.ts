@@ -46,7 +46,7 @@ export function workloadHeadline({ workload, endMs, live, nowMs, symptom }: Work
     return {
       tone: 'warn',
       sentence: `Healthy, but ${symptom.summary}`,
-      reasons: joinSentences([asOf, progress, 'Health covers only the rollout and the Pods, which are as requested']),
+      reasons: joinSentences([asOf, progress, 'The health status does not cover this problem']),
     }
   }
   return {

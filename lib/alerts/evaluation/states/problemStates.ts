@@ -79,17 +79,24 @@ function measure(problems: readonly KubernetesProblem[], wanted: ProblemSymptom[
 
 /**
  * Returns a function that gives a workload's problem ID. Alerts with the same problem ID share a notification. The
- * function returns undefined in a backtest, and for a workload that is the only symptom of its problem.
+ * function returns undefined in a backtest.
  */
 export async function sharedProblems(reader: StoreReader, cluster: Pick<ClusterRow, 'name'>, range: StateRange) {
-  const row = range.isNow ? await reader.cluster(cluster.name) : null
-  // A workload's alert must fire even if its problem cannot be determined.
-  const found = row && (await liveProblems(reader, row, range.fromMs).catch(() => null))
+  const problems = await knownProblems(reader, cluster, range)
   const idOf = ({ kind, namespace, name }: Pick<ProblemSymptom, 'kind' | 'namespace' | 'name'>) =>
     `${kind} ${namespace} ${name}`
-  // Keep the problems that can raise several alerts. A problem with one symptom qualifies if that symptom's type is not
-  // `workload`. For example, runaway ReplicaSets raise one alert, and their workload may raise another.
-  const shared = (found?.items ?? []).filter(({ symptoms }) => symptoms.length > 1 || symptoms[0]?.type !== 'workload')
-  const details = new Map(shared.flatMap(({ id, symptoms }) => symptoms.map((one) => [idOf(one), { problem: id }])))
+  const details = new Map(problems.flatMap(({ id, symptoms }) => symptoms.map((one) => [idOf(one), { problem: id }])))
   return (workload: Parameters<typeof idOf>[0]) => details.get(idOf(workload))
+}
+
+/** Returns the problem ID of each object that is stuck in deletion, by key. Empty in a backtest. */
+export async function deletionProblems(reader: StoreReader, cluster: Pick<ClusterRow, 'name'>, range: StateRange) {
+  const problems = await knownProblems(reader, cluster, range)
+  return new Map(problems.flatMap(({ id, symptoms }) => symptoms.map(({ key }) => [key, { problem: id }])))
+}
+
+/** An alert must fire even if its problem cannot be determined, so a failed search gives an empty list. */
+async function knownProblems(reader: StoreReader, cluster: Pick<ClusterRow, 'name'>, range: StateRange) {
+  const row = range.isNow ? await reader.cluster(cluster.name) : null
+  return (row && (await liveProblems(reader, row, range.fromMs).catch(() => null)))?.items ?? []
 }

@@ -4,7 +4,10 @@ import { currentProblems } from '../../../query/problems/problems'
 
 /** Gives the cause of a problem and everything that it affects. Returns null if the problem has ended. */
 export async function problemContext(scope: Scope, cluster: string, id: string): Promise<string | null> {
-  const { items } = await currentProblems(scope, await clusterOf(scope, cluster), { withoutWaiting: true })
+  // The previous search of this reader can be hours old, so wait for a new one.
+  const { items } = await currentProblems(scope, await clusterOf(scope, cluster))
   const problem = items.find((one) => one.id === id)
-  return problem === undefined ? null : problemText(problem)
+  // The explanation of a single workload says more, because it includes the symptom.
+  const isSingle = problem?.symptoms.length === 1 && problem.symptoms[0]?.type === 'workload'
+  return problem === undefined || isSingle ? null : problemText(problem)
 }

@@ -1,0 +1,123 @@
+import type { ProblemSymptom } from '../../contract'
+import { bytesOfText } from '../../core/text/keyBytes'
+import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
+import { failureIn } from '../../explain/rules/autoscaler'
+import { dependenciesOf } from '../../explain/rules/dependencies'
+import type { ObjectVersion } from '../../explain/version'
+import { conditionIn, isGone, isTerminating, textIn } from '../../kubernetes/dependencies/paths'
+import { deletionRequested } from '../../kubernetes/describe/phrases'
+import { historyFor } from '../explain/explain'
+import { type CandidateSource, objectCandidate, type ProblemCandidate, type SymptomFinding } from './candidate'
+import type { ChangeTails, Tail } from './changeTails'
+
+/** Selects candidates among the objects whose health is not tracked. Their values have to be read for that. */
+
+/** A screening is reused for this long per object that it read, so its load does not grow with the cluster. */
+const reuseMsPerObject = 200
+/** Provisioning a volume or deleting a namespace normally takes less time than this. */
+const patienceMs = 120_000
+const weekMs = 7 * 86_400_000
+
+/** Narrows a candidate to some of its findings. */
+const onlyIf = (candidate: ProblemCandidate, isListed: (found: SymptomFinding) => boolean): ProblemCandidate => ({
+  ...candidate,
+  id: `screened ${candidate.id}`,
+  examine: () => candidate.examine().then((found) => (found !== null && isListed(found) ? found : null)),
+})
+
+function screening(
+  type: ProblemSymptom['type'],
+  resources: readonly string[],
+  mayFail: (version: ObjectVersion, history: ObjectHistory) => unknown,
+  isListed: (found: SymptomFinding) => boolean = () => true,
+): CandidateSource {
+  const results = new WeakMap<ChangeTails, { untilMs: number; suspects: ObjectVersion[] }>()
+  return async (search) => {
+    const { scope, cluster, point, tails } = search
+    let result = results.get(tails)
+    if (result === undefined || point.atMs >= result.untilMs) {
+      const history = historyFor(scope, cluster, point, '')
+      const all = (await Promise.all(resources.map((one) => everyObject(history, one)))).flat()
+      const verdicts = await Promise.all(all.map((one) => !isTerminating(one.object) && mayFail(one, history)))
+      const suspects = all.filter((_one, index) => verdicts[index]).sort((a, b) => b.atMs - a.atMs)
+      result = { untilMs: point.atMs + all.length * reuseMsPerObject, suspects }
+      results.set(tails, result)
+    }
+    return result.suspects.map(({ key }) => onlyIf(objectCandidate(search, bytesOfText(key), '', type), isListed))
+  }
+}
+
+/** Lists a resource. If it has too many objects for one list, each namespace is listed in turn. */
+async function everyObject(history: ObjectHistory, resource: string): Promise<ObjectVersion[]> {
+  const at = history.now.revision
+  const all = await history.list(history.keyOf(resource, null), at)
+  if (all !== null) return all
+  const found: ObjectVersion[] = []
+  for (const { name } of await history.all('namespaces', null, at))
+    found.push(...(await history.all(resource, name, at)))
+  return found
+}
+
+export const routeCandidates = screening(
+  'route',
+  ['ingresses', 'httproutes.gateway.networking.k8s.io', 'grpcroutes.gateway.networking.k8s.io', 'apiservices'],
+  async (route, history) => {
+    const { scope, cluster, now } = history
+    const empty = await history.cached('empty', async () => {
+      const rows = await scope.reader.trackedAt(cluster, now.epoch, now.revision, 'service', { that: 'haveNoneReady' })
+      return new Set(rows.map(keyTextOf))
+    })
+    for (const { resource, namespace, name, isUnusable = isGone } of dependenciesOf(route)) {
+      const target = await history.get(resource, namespace, name, now.revision)
+      if (empty.has(target?.key ?? '')) return true
+      // Controllers accept the name of an IngressClass that never existed.
+      const isKnown =
+        resource !== 'ingressclasses' || (await history.rowAt(history.keyOf(resource, null, name), now.revision))
+      if (isKnown && isUnusable(target?.object ?? null) && (await history.canSee(resource, namespace))) return true
+    }
+    return conditionIn(route.object, 'Available', 'False')
+  },
+)
+
+export const autoscalerCandidates = screening(
+  'autoscaler',
+  ['horizontalpodautoscalers'],
+  ({ object }) => (failureIn(object)?.reason ?? 'ScalingDisabled') !== 'ScalingDisabled',
+  // Reaching the maximum is normal, unless someone has just lowered it.
+  ({ reason, causes }) => reason !== 'TooManyReplicas' || causes.length > 0,
+)
+
+export const volumeCandidates = screening(
+  'volume',
+  ['persistentvolumeclaims'],
+  ({ object, atMs }, { now }) => textIn(object, 'status.phase') !== 'Bound' && now.atMs - atMs >= patienceMs,
+)
+
+const portEdits: Tail = { filter: { resources: ['services'], ops: ['update'], text: 'targetPort' }, windowMs: weekMs }
+
+export const portCandidates: CandidateSource = async (search) =>
+  (await search.tails.at(portEdits, search.point)).map(({ key, revision }) =>
+    onlyIf(objectCandidate(search, key, String(revision), 'route'), ({ reason }) => reason === 'TargetPortMismatch'),
+  )
+
+const deletions: Tail = {
+  filter: { text: deletionRequested, notResources: ['pods', 'jobs'], significances: ['spec', 'metadata'] },
+  windowMs: weekMs,
+}
+const finished = new WeakSet<object>()
+
+export const deletionCandidates: CandidateSource = async (search) => {
+  const { scope, cluster, point, tails } = search
+  const history = historyFor(scope, cluster, point, '')
+  const overdue = (await tails.at(deletions, point)).filter(
+    (row) => !finished.has(row) && point.atMs - row.atMs >= patienceMs,
+  )
+  await Promise.all(
+    overdue.map(async (row) => {
+      if (!isTerminating((await history.at(keyTextOf(row), point.revision))?.object)) finished.add(row)
+    }),
+  )
+  return overdue
+    .filter((row) => !finished.has(row))
+    .map(({ key }) => onlyIf(objectCandidate(search, key, '', 'deletion'), ({ reason }) => reason === 'Terminating'))
+}

@@ -1,0 +1,101 @@
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { limitedReader } from '@/lib/access/limitedReader'
+import { openClusterView } from '@/lib/alerts'
+import { builtInRules } from '@/lib/alerts/builtin'
+import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
+import { problemContext } from '@/lib/alerts/notify/message/problemContext'
+import { contextAt } from '@/lib/alerts/notify/message/withContext'
+import { notifiedAlertOf } from '@/lib/alerts/notify/notification'
+import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
+import { FailureLog } from '@/lib/core/failureLog'
+import { explain } from '@/lib/query/explain/explain'
+import { openSituations, type RecordedSituations } from '../../support/history/recordedSituations'
+import { scoreExplanations } from '../../support/history/scoreExplanations'
+import { readRecording } from '../../support/history/situationRecording'
+import { runCli } from '../../support/product/runCli'
+
+/** Replays tests/acceptance/situations/inferenceSituations.ts. The expected causes come from the log of its driver. */
+
+const recording = readRecording(new URL('../../fixtures/kubernetes/inference.br', import.meta.url))
+let history: RecordedSituations
+beforeAll(async () => {
+  history = await openSituations('apiserver', recording)
+})
+afterAll(() => history.close())
+
+const questionsOf = (name: string) => recording.questions.filter(({ situation }) => situation === `infer-${name}`)
+const iso = (ms?: number) => ms && new Date(ms).toISOString()
+const ask = ({ key, atMs, sinceMs }, reader = history.reader) =>
+  explain(
+    { reader, nowMs: history.quietUntilMs, version: '' },
+    { cluster: 'prod', key, at: iso(atMs), since: iso(sinceMs) },
+  )
+
+it('gives each breaking change as the cause or the first suspect, and blames no other', async () => {
+  const { rightShare, wrong, report } = await scoreExplanations(history)
+  expect([rightShare, wrong], report).toEqual([1, []])
+})
+
+it('suspects nobody of an outside failure, even after a new Pod has read a harmless edit', async () => {
+  for (const question of [...questionsOf('outside'), ...questionsOf('registry')])
+    expect(await ask(question)).toMatchObject({ state: 'problem', causes: [], suspects: [] })
+})
+
+it('lists a Helm upgrade once, and offers no rollback for an edited Secret', async () => {
+  expect((await ask(questionsOf('release')[0])).suspects).toMatchObject([
+    { name: 'settings', operation: [{ name: 'web' }], canRollBack: true },
+  ])
+  expect((await ask(questionsOf('cronjob')[0])).causes[0]).toMatchObject({ kind: 'Secret', canRollBack: false })
+})
+
+it('shows a limited caller no suspect from another namespace', async () => {
+  const reader = limitedReader(history.reader, { role: 'viewer', clusters: null, namespaces: ['infer-dns'] })
+  const { suspects } = await ask(questionsOf('dns')[0], reader)
+  expect(new Set(suspects.map(({ namespace }) => namespace))).toEqual(new Set(['infer-dns']))
+})
+
+it('rejects a failure that begins after the explained time', async () => {
+  const [question] = questionsOf('flag')
+  await expect(ask({ ...question, sinceMs: question.atMs + 1_000 })).rejects.toThrow('since must be')
+})
+
+it('prints the suspects with their reasons', async () => {
+  const [{ key, sinceMs, cause }] = questionsOf('flag')
+  const args = ['explain', key, '--since', iso(sinceMs), '--at', String(recording.lastRevision)]
+  const { out, err } = await runCli(args, { env: { DATABASE_URL: history.databaseUrl } })
+  expect(out, err).toMatch(
+    new RegExp(`Possibly related:\n1. ConfigMap infer-flag/flags: .*by ${cause.user}.*\n +For: `),
+  )
+})
+
+it('announces each problem with its cause or suspect', async () => {
+  const { reader, cluster, quietUntilMs: nowMs } = history
+  const expected = [
+    ['cronjob', 'WorkloadNotConverged', 'Secret'],
+    ['egress', 'ServiceLostEndpoints', 'Possibly related: NetworkPolicy'],
+    ['ingress', 'RouteUnavailable', 'Cause: '],
+    ['autoscaler', 'AutoscalerFailing', 'Cause: '],
+    ['volume', 'VolumeClaimUnbound', 'Cause: '],
+    ['namespace', 'DeletionHangs', 'Cause: '],
+  ]
+  const rules = new ClusterRules(cluster, openClusterView(reader, cluster), [])
+  rules.setRules(effectiveRules(builtInRules, []).filter(({ rule }) => expected.some(([, name]) => name === rule.name)))
+  const { alerts } = await rules.evaluateCycle({ nowMs, maxStepMs: 60_000, signal: new AbortController().signal }, 0)
+  const withContext = contextAt(reader, nowMs, new FailureLog(expect.fail))
+  for (const [name, rule, text] of expected) {
+    const own = alerts.filter(({ labels }) => (labels.namespace ?? labels.name) === `infer-${name}`)
+    expect(new Set(own.map(({ annotations }) => annotations.problem)), name).toEqual(new Set([expect.any(String)]))
+    const alert = own.find((one) => one.rule === rule)
+    const { surroundings } = await withContext({ ...notifiedAlertOf({ ...alert, acknowledged: null }), firing: true })
+    expect(surroundings).toMatch(new RegExp(`${text}.*by ${questionsOf(name)[0].cause.user}`))
+  }
+})
+
+it('does not answer a notification from the search of an earlier one', async () => {
+  const reader = { ...history.reader, trackedAt: async () => [] }
+  const id = `suspect/change/1/${questionsOf('egress')[0].cause.changes[0].revision}`
+  const contextOf = (nowMs: number) => problemContext({ reader, nowMs, version: '' }, 'prod', id)
+  expect(await contextOf(history.quietUntilMs - 600_000)).toBeNull()
+  reader.trackedAt = history.reader.trackedAt
+  expect(await contextOf(history.quietUntilMs)).toContain('NetworkPolicy')
+})
