@@ -19,6 +19,24 @@ export const problemRules: readonly BuiltInRule[] = [
     diagnosis: [openProblems, 'Compare the selector of the Service with the labels and readiness of the Pods.'],
     mitigation: ['Restore the selector, the Pod labels or the workload. Delete the Service if it is no longer needed.'],
   }),
+  problemRule('RouteUnavailable', 'problem-route-seconds', 300, {
+    meaning: 'An Ingress, Gateway route, APIService or Service port has no usable target.',
+    impact: 'Requests that take this route fail.',
+    diagnosis: [openProblems],
+    mitigation: ['Restore the Service, port or Secret, or correct the reference to it.'],
+  }),
+  problemRule('AutoscalerFailing', 'problem-autoscaler-seconds', 300, {
+    meaning: 'A HorizontalPodAutoscaler cannot read its target or its metrics, or is held at a lowered maximum.',
+    impact: 'The workload does not follow its load.',
+    diagnosis: [openProblems],
+    mitigation: ['Restore the target or the metrics API. Give every container a request, including injected ones.'],
+  }),
+  problemRule('VolumeClaimUnbound', 'problem-volume-seconds', 600, {
+    meaning: 'A PersistentVolumeClaim gets no volume, or has lost it.',
+    impact: 'Pods that mount the claim cannot start.',
+    diagnosis: [openProblems],
+    mitigation: ['Restore the StorageClass, or provide a volume that matches the claim.'],
+  }),
   problemRule('AdmissionWebhookFailing', 'problem-webhook-seconds', 120, {
     meaning: 'The API server cannot call an admission webhook whose failure policy is `Fail`.',
     impact: 'Every request that the webhook applies to is rejected.',

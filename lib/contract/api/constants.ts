@@ -51,6 +51,9 @@ export const alertStates = [
   'problem-drain-seconds',
   'problem-release-seconds',
   'problem-runaway-seconds',
+  'problem-route-seconds',
+  'problem-autoscaler-seconds',
+  'problem-volume-seconds',
   'problem-client-seconds',
   'secret-age-days', // days since a Secret's content changed; labels: namespace, name
   'outside-writes', // writes to Kubernetes objects that bypassed the API server, within the window

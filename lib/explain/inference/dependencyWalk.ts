@@ -126,7 +126,13 @@ export class DependencyWalk {
     for (const edit of await this.editsIn({ namespaces: ['kube-system'], resources })) {
       const { row, before } = edit.change
       if (!clusterNetwork.test(row.name ?? '') || (before === null && !row.name?.endsWith('-custom'))) continue
-      const words = wordsIn(edit.found.map(changedText).join(' '))
+      // In a qualified name only the namespace counts, because Services elsewhere can have the same name.
+      const words = wordsIn(
+        edit.found
+          .map(changedText)
+          .join(' ')
+          .replace(/(?<![\w-])[\w-]+(?=\.[\w-]+\.svc)/g, ''),
+      )
       this.#suspect(0, edit, [
         [2, 'It changed cluster DNS or the Service proxy, which all Pods use.'],
         ...reasonIf(

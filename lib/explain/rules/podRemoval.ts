@@ -165,7 +165,8 @@ export async function lostPodCause(
     const removal = await lastBreakOf(history, { key: life.key }, end(life), isGone)
     if (!removal?.before || removal.revision < from || removal.revision > to) continue
     const cause = await disruptionCause(history, removal.before, removal)
-    if (cause.isRooted) return leadingTo(cause, { key: removal.key, revision: removal.revision })
+    if (cause.isRooted || cause.suspects?.length)
+      return leadingTo(cause, { key: removal.key, revision: removal.revision })
   }
   return noCause
 }

@@ -90,6 +90,13 @@ function containerPhrase(difference: Difference, container: string, rest: readon
   if (field === 'image') return imagePhrase(difference, container)
   if (field === 'env' && name !== undefined)
     return labelledPhrase(`env ${bare(name)} of ${container}`, difference, ': ')
+  const { path, before, after } = difference
+  if (field === 'resources' && before === undefined && isJsonObject(after) && rest.length < 3) {
+    const amounts = Object.entries(after).map(([key, value]) =>
+      containerPhrase({ path: [...path, key], before, after: value }, container, [...rest, key]),
+    )
+    if (amounts.length > 0) return amounts.join(', ')
+  }
   return labelledPhrase(`${container} ${dotted(rest)}`, difference)
 }
 

@@ -4,6 +4,7 @@ import { workloadContext } from '@/lib/alerts/notify/message/workloadContext'
 import { endpoints } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { chainText } from '@/lib/format/explanation'
+import { desiredPhrase } from '@/lib/kubernetes/describe/phrases'
 import { effects } from '@/lib/query/explain/effects'
 import { explain } from '@/lib/query/explain/explain'
 import { rollback } from '@/lib/query/restore/rollback'
@@ -721,4 +722,11 @@ it('rolls back the writes of a GitOps sync together, without those of other tool
   const { objects, commands } = await history.undo('/registry/configmaps/shop/c', 105)
   expect(objects.map(({ title }) => title)).toEqual(['ConfigMap a', 'ConfigMap c'])
   expect(commands).toEqual(['kubectl replace -f rollback-r105.yaml'])
+})
+
+it('shows the amount of an added limit', () => {
+  const path = ['spec', 'template', 'spec', 'initContainers', '[migrate]', 'resources', 'limits']
+  expect(desiredPhrase({ path, before: undefined, after: { memory: '200Mi' } })).toBe(
+    'migrate resources.limits.memory unset → 200Mi',
+  )
 })

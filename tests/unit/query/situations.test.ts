@@ -94,8 +94,9 @@ describe('problems', () => {
     const { alerts, faults } = await rules.evaluateCycle({ nowMs, maxStepMs: minuteMs, signal }, 0)
     expect(faults).toEqual([])
     // ClientLostPermission does not fire, because the recording has no denied request in its last five minutes.
+    // It has no routes either.
     expect([...new Set(alerts.map(({ rule }) => rule))].sort()).toEqual(
-      names.filter((name) => name !== 'ClientLostPermission').sort(),
+      names.filter((name) => !['ClientLostPermission', 'RouteUnavailable'].includes(name)).sort(),
     )
 
     const webhook = alerts.find(({ labels }) => labels.name === 'podguard')
