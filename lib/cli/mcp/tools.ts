@@ -128,9 +128,10 @@ export const tools: Readonly<Record<string, Tool>> = {
     },
   ),
   explain: tool(
-    'Find the change that broke or deleted a Kubernetes object, and who made it. The causes start with the root cause.',
-    { ...object, at: point('When the problem existed (default now)') },
-    async (input, source) => source.request('explain', { ...(await locate(source, input)), at: input.at }),
+    'Find the change that broke or deleted a Kubernetes object, and who made it. The causes are proven, and start with the root cause. The suspects are ranked, and only possibly related. To ask what changed for a workload, Service, Ingress or namespace that looks healthy, set since.',
+    { ...object, at: point('When the problem existed (default now)'), since: point('When the failure began') },
+    async (input, source) =>
+      source.request('explain', { ...(await locate(source, input)), at: input.at, since: input.since }),
   ),
   changes: tool(
     'List recorded changes with their summary and author, newest first.',

@@ -49,7 +49,7 @@ describe('workload headline', () => {
     expect(workloadHeadline({ workload, endMs: END_MS, live: true, nowMs: END_MS, symptom })).toMatchObject({
       tone: 'warn',
       sentence: 'Healthy, but its Service is empty',
-      reasons: expect.stringContaining('Health covers only the rollout and the Pods'),
+      reasons: expect.stringContaining('The health status does not cover this problem'),
     })
   })
 
