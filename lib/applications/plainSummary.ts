@@ -1,4 +1,7 @@
-/** Summarises a change of a non-Kubernetes value in one line, by its JSON paths, its short text or its size. */
+/** Summarises a change of a non-Kubernetes value in one line, by its JSON paths, its changed lines or its size. */
+
+import { groupBy } from '../core/groupBy'
+import { changedLines } from '../core/text/changedLines'
 import { bufferOf } from '../kubernetes/decode/decodeObject'
 import { plainText } from '../kubernetes/decode/plainText'
 import { parseContainer } from '../kubernetes/decode/recogniseValue'
@@ -6,9 +9,11 @@ import { type Difference, differences } from '../kubernetes/describe/differences
 import { joinPhrases, truncateSummary } from '../kubernetes/describe/objectSummary'
 import { arrow, arrowAt, dotted } from '../kubernetes/describe/phrases'
 import { sizeText } from '../kubernetes/describe/sizeText'
+import { mayQuote } from '../kubernetes/redact/credentials'
 
 /** Larger values are described by their size, because parsing both versions is too expensive. */
 const maxJsonBytes = 64 * 1024
+const maxLinesBytes = 16 * 1024
 const maxShownBytes = 64
 const maxDifferences = 20
 
@@ -31,7 +36,11 @@ export function plainUpdate(
 ): PlainUpdate {
   const opaque = (summary: string) => ({ summary, differences: null, isNoise: false })
   if (before === null) return opaque(`changed, ${sizeText(after.length)}; the value before is not known`)
-  return jsonUpdate(name, before, after, noise) ?? textUpdate(name, before, after) ?? opaque(sizes(before, after))
+  return (
+    jsonUpdate(name, before, after, noise) ??
+    textUpdate(name, before, after) ??
+    opaque(linesSummary(name, before, after))
+  )
 }
 
 export function plainCreateSummary(value: Uint8Array): string {
@@ -74,6 +83,31 @@ function textUpdate(name: string, before: Uint8Array, after: Uint8Array): PlainU
   const [old, fresh] = [plainText(before), plainText(after)]
   if (old === null || fresh === null) return null
   const shown = arrow(name, old, fresh)
-  const summary = shown === null ? sizes(before, after) : truncateSummary(shown)
+  const summary = shown === null ? linesSummary(name, before, after) : truncateSummary(shown)
   return { summary, differences: [{ path: [], before: old, after: fresh }], isNoise: false }
+}
+
+/** Names the changed settings of a text file. Other lines are only counted, because they could be credentials. */
+function linesSummary(name: string, before: Uint8Array, after: Uint8Array): string {
+  const isFile = Math.max(before.length, after.length) <= maxLinesBytes && bufferOf(after).includes(0x0a)
+  const [old, fresh] = isFile && mayQuote(name, '') ? [plainText(before), plainText(after)] : [null, null]
+  if (old === null || fresh === null) return sizes(before, after)
+  const { removed, added } = changedLines(old, fresh)
+  const [from, to] = [removed, added].map((lines) =>
+    groupBy(
+      lines.filter(({ value }) => value),
+      ({ path }) => path,
+    ),
+  )
+  const phrases = [...new Set([...(to?.keys() ?? []), ...(from?.keys() ?? [])])].map((path) => {
+    const [was = [], is = []] = [from?.get(path), to?.get(path)]
+    if (is.length === 0) return `${path} removed`
+    // Another line says what `value` means, and an inline table or a comment can contain anything.
+    const isPlain = !/value$/i.test(path) && [...was, ...is].every(({ value }) => !/[\s{[]/.test(value ?? ''))
+    const shown = isPlain && was.length <= 1 && is.length === 1 ? arrow(path, was[0]?.value, is[0]?.value) : null
+    return `${path} ${shown ?? (was.length === 0 ? 'added' : 'changed')}`
+  })
+  const others = Math.max(...[removed, added].map((lines) => lines.filter(({ value }) => value === null).length))
+  if (others > 0) phrases.push(`${others} ${others === 1 ? 'line' : 'lines'} changed`)
+  return joinPhrases(phrases) ?? sizes(before, after)
 }

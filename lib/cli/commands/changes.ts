@@ -28,7 +28,7 @@ export const changeFilterOptions = {
   manager: { short: 'm', value: 'NAMES', help: 'comma-separated field managers, such as kubectl or kubelet' },
   user: { value: 'TEXT', help: 'filter by user, client or address from the audit log' },
   op: { value: 'OPS', help: 'comma-separated operations: create, update, delete' },
-  search: { short: 's', value: 'TEXT', help: 'search keys and change summaries' },
+  search: { short: 's', value: 'TEXT', help: 'search keys, authors, and changed fields and lines' },
 } as const
 
 export const changes = queryCommand(
@@ -76,10 +76,15 @@ export const changes = queryCommand(
     if (follow && values.to !== undefined) throw badRequest('--to', '--follow cannot be used with --to.')
 
     const range = { from: parseTimeOption(values.from, 'from'), to: parseTimeOption(values.to, 'to') }
+    const noteLimit = <T extends { valuesSearchedUntil?: string | undefined }>(page: T) => {
+      const until = page.valuesSearchedUntil
+      if (until) terminal.note(`Changed lines were searched only as far as ${until}. export-changes searches all.`)
+      return page
+    }
     if (isAllClusters) {
       const limit = Number(values.limit ?? (values.from === undefined ? defaultLimit : maxBufferedChanges))
       const { items, nextCursor } = await firstItems(
-        (page) => source.request('allChanges', { ...filter, ...range, ...page }),
+        (page) => source.request('allChanges', { ...filter, ...range, ...page }).then(noteLimit),
         limit,
       )
       await print(items.reverse())
@@ -89,7 +94,7 @@ export const changes = queryCommand(
     }
     const cluster = await chosenCluster(source, values.cluster)
     const requestPage = (page: Partial<Parameters<'changes'>>) =>
-      source.request('changes', { ...filter, ...range, ...page, cluster: cluster.name })
+      source.request('changes', { ...filter, ...range, ...page, cluster: cluster.name }).then(noteLimit)
     let newest: Change | undefined
     if (values.from !== undefined && values.limit === undefined) {
       for await (const items of allPages((page) => requestPage({ ...page, order: 'asc' }))) {

@@ -70,7 +70,10 @@ export const change = z.object({
 })
 export type Change = z.infer<typeof change>
 
-export const changesResponse = pageOf(change).extend({ thinned, meant })
+export const valuesSearchedUntil = time
+  .optional()
+  .describe('Set if the search reached its limit. Beyond this time, it covers only keys, authors and summaries.')
+export const changesResponse = pageOf(change).extend({ thinned, meant, valuesSearchedUntil })
 export const historyResponse = pageOf(change).extend({
   meant,
   removed: z.array(removedChanges).describe('Changes to this key that retention removed, newest first.'),
@@ -95,7 +98,7 @@ export const changesQuery = z.object({
   user: z.string().max(200).optional().describe('Substring of the user, client or source IP address in the audit log.'),
   op: list(changeOp),
   significance: list(significance),
-  q: z.string().max(200).optional(),
+  q: z.string().max(200).optional().describe('Text in the key, author, summary, or changed fields and lines.'),
   from: instantParam.optional(),
   to: instantParam.optional(),
   fromRevision: revisionParam.optional(),
@@ -277,5 +280,5 @@ export type VerifyResponse = z.infer<typeof verifyResponse>
 
 export const exportChangesQuery = changesQuery.omit({ order: true, limit: true, cursor: true }).extend({
   format: z.enum(['csv', 'ndjson']).default('csv'),
-  preset: z.enum(presetNames).optional().describe('Selects the RBAC, Secret or admission resources.'),
+  preset: list(z.enum(presetNames)).describe('Comma-separated groups of resources: rbac, secrets or admission.'),
 })

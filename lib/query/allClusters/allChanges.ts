@@ -1,8 +1,9 @@
 import { z } from 'zod'
 import type { ClusterChange, InputOf, ResponseOf } from '../../contract'
-import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow } from '../../store/store'
+import type { ChangePosition, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeFilter } from '../changes/changes'
+import { findChanges, valuesPerRequest } from '../changes/findChanges'
 import { changeItem } from '../common/changeItem'
 import { kindNames } from '../common/kinds'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
@@ -31,6 +32,7 @@ export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Pr
   const batchSize = Math.max(minBatchSize, Math.ceil((2 * input.limit) / Math.max(1, clusters.length)))
   const readSize = Math.min(batchSize, input.limit + 1)
   const logs: ChangeIterator[] = []
+  const searchEnds: string[] = []
   const thinned: ResponseOf<'allChanges'>['thinned'] = []
   for (const cluster of clusters) {
     const prefix = await resolvePrefix(scope, cluster, input.prefix)
@@ -38,7 +40,20 @@ export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Pr
     const position = positions.get(cluster.id)
     const after = position === undefined ? null : { ...position, revision: BigInt(position.revision) }
     const before = cursor === null || after !== null ? {} : { toMs: Math.min(cursor[0], filter.toMs ?? cursor[0]) }
-    logs.push(createChangeIterator(scope, cluster, { ...filter, ...before }, after, readSize))
+    const read = async (from: ChangePosition | null) => {
+      scope.signal?.throwIfAborted()
+      const page = { order: 'desc', limit: readSize, after: from } as const
+      const found = await findChanges(
+        scope,
+        cluster,
+        { ...filter, ...before },
+        page,
+        valuesPerRequest / clusters.length,
+      )
+      if (found.valuesSearchedUntil !== undefined) searchEnds.push(found.valuesSearchedUntil)
+      return found.rows
+    }
+    logs.push(createChangeIterator(cluster, read, after, readSize))
     thinned.push(...(await prunedSince(scope, cluster, filter)).map((each) => ({ ...each, cluster: cluster.name })))
   }
   const { rows, more } = await mergeNewestFirst(logs, input.limit)
@@ -49,6 +64,7 @@ export async function allChanges(scope: Scope, input: InputOf<'allChanges'>): Pr
   return {
     items: await itemsOf(scope, rows),
     thinned,
+    valuesSearchedUntil: searchEnds.sort().at(-1),
     nextCursor: more && last !== undefined ? writeCursor('all-changes', [last.row.atMs, lastPositions]) : null,
   }
 }
@@ -69,9 +85,8 @@ interface ChangeIterator {
 }
 
 function createChangeIterator(
-  scope: Scope,
   cluster: ClusterRow,
-  filter: ChangeFilter,
+  read: (after: ChangePosition | null) => Promise<readonly ChangeRow[]>,
   after: ChangePosition | null,
   batchSize: number,
 ): ChangeIterator {
@@ -86,8 +101,7 @@ function createChangeIterator(
     },
     async head() {
       if (at >= rows.length && !isExhausted) {
-        scope.signal?.throwIfAborted()
-        rows = await scope.reader.changes(cluster, filter, { order: 'desc', limit: batchSize, after: position })
+        rows = await read(position)
         at = 0
         isExhausted = rows.length < batchSize
       }

@@ -10,13 +10,14 @@ import { kindNames } from '../common/kinds'
 import { pageFrom, positionShape, readCursor, writeCursor } from '../common/pageCursor'
 import { prunedSince } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
+import { findChanges } from './findChanges'
 
 export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<ResponseOf<'changes'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const filter = await changeFilter(scope, cluster, input)
   const kind = `changes-${input.order}`
   const after = readCursor(input.cursor, kind, positionShape)
-  const rows = await scope.reader.changes(cluster, filter, {
+  const { rows, ...searched } = await findChanges(scope, cluster, filter, {
     order: input.order,
     limit: input.limit + 1,
     after: after && { epoch: after[0], revision: BigInt(after[1]), ordinal: after[2] },
@@ -27,7 +28,7 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
   const page = pageFrom(rows, input.limit, itemOf, (row) =>
     writeCursor(kind, [row.epoch, String(row.revision), row.ordinal]),
   )
-  return { ...page, thinned: await prunedSince(scope, cluster, filter) }
+  return { ...page, ...searched, thinned: await prunedSince(scope, cluster, filter) }
 }
 
 /** The filter parameters shared by the single-cluster and all-clusters change lists. */

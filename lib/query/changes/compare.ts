@@ -68,7 +68,8 @@ async function matchesSelection(
   { namespace, app }: Pick<InputOf<'compare'>, 'namespace' | 'app'>,
 ): Promise<boolean> {
   const sides = [row.after, row.before].filter((side) => side !== null)
-  if (namespace !== undefined && !sides.some((side) => side.namespace === namespace)) return false
+  const namespaces = sides.map((side) => (side.resource === 'namespaces' ? side.name : side.namespace))
+  if (namespace !== undefined && !namespaces.includes(namespace)) return false
   const alive = sides.find(({ op }) => op !== 'delete')
   if (app === undefined || alive === undefined) return app === undefined
   const version = await scope.reader.valueAt(cluster, alive.epoch, alive.key, alive.revision)

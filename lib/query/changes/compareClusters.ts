@@ -54,8 +54,17 @@ export async function compareClusters(
   let examined = 0
   let ended = false
   while (!ended && items.length < input.limit && examined < keysPerPage) {
-    const keysOf = ({ cluster, point }: Side) =>
-      scope.reader.keysAt(cluster, point.epoch, point.revision, range, { limit: batchSize, afterKey, ...only })
+    const keysOf = async ({ cluster, point: { epoch, revision } }: Side) => {
+      const page = { limit: batchSize, afterKey, ...only }
+      const rows = [...(await scope.reader.keysAt(cluster, epoch, revision, range, page))]
+      if (input.namespace === undefined) return rows
+      const filter = { epoch, keyRange: range, resources: ['namespaces'], name: input.namespace }
+      const [own] = await scope.reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })
+      if (own === undefined || (afterKey !== null && Buffer.compare(own.key, afterKey) <= 0)) return rows
+      const ownRange = { from: own.key, to: new Uint8Array([...own.key, 0]) }
+      rows.push(...(await scope.reader.keysAt(cluster, epoch, revision, ownRange, { limit: 1, afterKey: null })))
+      return rows.sort((a, b) => Buffer.compare(a.key, b.key)).slice(0, batchSize)
+    }
     const batch = pairByKey(await keysOf(from), await keysOf(to))
     ended = batch.isLastBatch
     for (const pair of batch.pairs) {

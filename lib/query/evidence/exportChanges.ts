@@ -7,6 +7,7 @@ import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { changeFilter } from '../changes/changes'
 import type { Export } from '../changes/export'
+import { type FoundChanges, findChanges } from '../changes/findChanges'
 import { changeItem } from '../common/changeItem'
 import { kindNames } from '../common/kinds'
 import { clusterOf, type Scope } from '../common/scope'
@@ -21,17 +22,17 @@ const concurrentValues = 16
 /** Every matching change, oldest first. Changes that are recorded during the export are not included. */
 export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'>): Promise<Export> {
   const { cluster: name, format, from, to, ...filters } = input
-  if (filters.preset !== undefined && filters.resource?.length) {
+  if (filters.preset?.length && filters.resource?.length) {
     throw badRequest('preset', 'Specify either preset or resource, not both.')
   }
   const cluster = await clusterOf(scope, name)
-  const resource = filters.preset === undefined ? filters.resource : [...presets[filters.preset].resources]
+  const resource = filters.preset?.length ? filters.preset.flatMap((one) => presets[one].resources) : filters.resource
   const filter = await changeFilter(scope, cluster, { ...input, resource })
   const header: Header = {
     cluster: name,
     exportedAt: timeOf(scope.nowMs),
     etcdscopeVersion: scope.version,
-    filters: { ...filters, resource },
+    filters: { ...filters, preset: filters.preset?.join(), resource },
     from: filter.fromMs === undefined ? null : timeOf(filter.fromMs),
     to: timeOf(filter.toMs ?? scope.nowMs),
     // The hash chain's head is read after the stored revision, so that the hash covers every exported change.
@@ -39,7 +40,7 @@ export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'
     ...(await limitationsOf(scope, cluster, filter)),
   }
   return {
-    fileName: `${name}-${filters.preset ?? 'changes'}-${header.exportedAt.replace(/[-:]|\.\d+/g, '')}.${format}`,
+    fileName: `${name}-${filters.preset?.join('-') || 'changes'}-${header.exportedAt.replace(/[-:]|\.\d+/g, '')}.${format}`,
     mediaType: formats[format].mediaType,
     pieces: pieces(scope, cluster, filter, formats[format], header),
   }
@@ -74,7 +75,7 @@ async function* matchingRows(scope: Scope, cluster: ClusterRow, filter: ChangeFi
     for (let after: ChangeRow | null = null; ; ) {
       scope.signal?.throwIfAborted()
       const page = { order: 'asc', limit: rowsPerRead, after } as const
-      const rows: ChangeRow[] = await scope.reader.changes(cluster, { ...filter, epoch, toRevision }, page)
+      const { rows }: FoundChanges = await findChanges(scope, cluster, { ...filter, epoch, toRevision }, page, Infinity)
       yield rows.map((row) => markRelisted(cluster.gaps, row))
       if (rows.length < rowsPerRead) break
       after = rows.at(-1) ?? null

@@ -28,6 +28,9 @@ export interface SqlCondition {
 
 const indexedSignificances: readonly string[] = ['spec', 'metadata']
 
+const isByUser = `EXISTS (SELECT 1 FROM audit_match AS m
+  WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision AND m.who_id IN (${matchingAuthorIdsSql}))`
+
 const isOfApplication = `(SELECT text FROM label WHERE id = k.resource_id) LIKE '_%/%'`
 
 /**
@@ -96,12 +99,14 @@ export function filterSql(
   if (filter.name !== undefined) key.add(`CASE WHEN k.name_tail IS NULL THEN k.name ELSE ${tail} END = ?`, filter.name)
 
   labelled(change, 'c.manager_id', filter.managers)
-  if (filter.user !== undefined) {
-    change.add(
-      `EXISTS (SELECT 1 FROM audit_match AS m
-         WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision AND m.who_id IN (${matchingAuthorIdsSql}))`,
-      filter.user,
-    )
+  if (filter.user !== undefined) change.add(isByUser, filter.user)
+  if (filter.author !== undefined) {
+    const { author } = filter
+    const managers = statements.select(int('id')).from('label WHERE instr(lower(text), lower(?)) > 0').all(author)
+    const anyUser = statements.select(int('id')).from(`(${matchingAuthorIdsSql}) AS found LIMIT 1`).get(author)
+    if (anyUser !== undefined) change.add(`(c.manager_id ${dialect.inLiterals(managers)} OR ${isByUser})`, author)
+    else if (managers.length > 0) change.in('c.manager_id', managers)
+    else impossible = true
   }
   if (filter.ops !== undefined && filter.ops.length > 0) {
     const codes = filter.ops.map((op) => codeOf(opCodes, op))

@@ -61,7 +61,8 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
   async function fewKeys(cluster: ClusterRef, filter: ChangeFilter, sql: FilterSql): Promise<number[] | null> {
     // This filter also matches changes outside its resources, so it cannot be reduced to a set of keys.
     if (filter.orUnnamedWriter === true) return null
-    const isIndexed = filter.key !== undefined || (filter.resources?.[0] !== undefined && filter.name === undefined)
+    const isQuick = filter.name === undefined || filter.resources?.join() === 'namespaces'
+    const isIndexed = filter.key !== undefined || (filter.resources?.[0] !== undefined && isQuick)
     if (isIndexed) return selectKeys(sql, { sql: 'true', values: [] })
     const narrowed = [filter.keyRange, filter.name, filter.resources?.[0], filter.namespaces?.[0]]
     if (narrowed.every((one) => one === undefined)) return null

@@ -1,0 +1,87 @@
+import { timeOf } from '../../core/time/instant'
+import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow, StoreReader } from '../../store/store'
+import { mapInBatches } from '../common/mapInBatches'
+import type { Scope } from '../common/scope'
+import { changesText } from './changedText'
+
+type Page = Parameters<StoreReader['changes']>[2]
+
+export interface FoundChanges {
+  readonly rows: ChangeRow[]
+  /** The time of the first change whose value was not searched, if there is one. */
+  readonly valuesSearchedUntil?: string
+}
+
+/** Values have no index, so a request searches only this many. A large value counts once for every `bytesPerValue`. */
+export const valuesPerRequest = 2_000
+const bytesPerValue = 16 * 1024
+const valuesPerRead = 100
+
+/**
+ * Lists the changes that match a user's filter. Unlike in the store, a namespace includes its Namespace object, and
+ * `text` also matches authors and values. All reads use the caller's reader, so its permissions and masking apply.
+ */
+export async function findChanges(
+  scope: Scope,
+  cluster: ClusterRow,
+  filter: ChangeFilter,
+  page: Page,
+  maxValues = valuesPerRequest,
+): Promise<FoundChanges> {
+  const read = async (wanted: ChangeFilter, part = page) => {
+    const lists = await mapInBatches(withNamespaceObjects(wanted), (one) => scope.reader.changes(cluster, one, part))
+    return merge(lists.flat(), part)
+  }
+  const { text, ...others } = filter
+  let rows = await read(filter)
+  if (text === undefined) return { rows }
+  /** Once the page is full, changes beyond its last row cannot be part of it. */
+  const withinPage = () => {
+    const last = rows[page.limit - 1]
+    const isOneEpoch = last !== undefined && cluster.epochs.length === 1
+    return isOneEpoch ? { ...others, [page.order === 'desc' ? 'fromRevision' : 'toRevision']: last.revision } : others
+  }
+  rows = merge([...rows, ...(await read({ ...withinPage(), author: text }))], page)
+  let left = maxValues
+  for (let { after } = page; ; ) {
+    scope.signal?.throwIfAborted()
+    const batch = await read(configurationOnly(withinPage()), { ...page, after, limit: valuesPerRead })
+    const last = rows[page.limit - 1]
+    const candidates = batch.filter((row) => last === undefined || compare(row, last, page) < 0)
+    const searched = candidates.filter(({ valueBytes }) => {
+      left -= Math.max(1, valueBytes / bytesPerValue)
+      return left >= 0
+    })
+    const matches = await mapInBatches(searched, (row) => changesText(scope.reader, cluster, row, text.toLowerCase()))
+    rows = merge([...rows, ...searched.filter((_, at) => matches[at])], page)
+    const skipped = candidates[searched.length]
+    if (skipped !== undefined) return { rows, valuesSearchedUntil: timeOf(skipped.atMs) }
+    if (candidates.length < valuesPerRead) return { rows }
+    after = batch.at(-1) ?? null
+  }
+}
+
+/** Most writes are status updates, Pods and Events. Their values are searched only if the filter selects them. */
+function configurationOnly(filter: ChangeFilter): ChangeFilter {
+  const generated = (filter.resources ?? filter.key) ? [] : ['pods', 'events']
+  return {
+    significances: ['spec', 'metadata'],
+    ...filter,
+    notResources: [...(filter.notResources ?? []), ...generated],
+  }
+}
+
+function withNamespaceObjects(filter: ChangeFilter): ChangeFilter[] {
+  const { namespaces = [], ...others } = filter
+  if (filter.resources?.includes('namespaces') === false) return [filter]
+  const names = namespaces.filter((name) => name === (filter.name ?? name))
+  return [filter, ...names.map((name) => ({ ...others, resources: ['namespaces'], name }))]
+}
+
+const compare = (a: ChangePosition, b: ChangePosition, { order }: Page) =>
+  (order === 'asc' ? 1 : -1) * (a.epoch - b.epoch || Number(a.revision - b.revision) || a.ordinal - b.ordinal)
+
+function merge(rows: ChangeRow[], page: Page): ChangeRow[] {
+  rows.sort((a, b) => compare(a, b, page))
+  return rows.filter((row, at) => at === 0 || compare(row, rows[at - 1] ?? row, page) !== 0).slice(0, page.limit)
+}
