@@ -6,6 +6,7 @@ import { ChartDialog } from './ChartDialog'
 import { useChartScope } from './ChartScope'
 import { describeSeries, seriesTable } from './chartTable'
 import { Legend, Reading, Swatch, useIsolation } from './Legend'
+import { MarkLegend } from './MarkLegend'
 import { type Band, BandLayer, GapLayer, MarkLayer, type Threshold } from './Overlays'
 import { PlotArea } from './PlotArea'
 import { joinBands } from './prepareBands'
@@ -15,7 +16,8 @@ import { type ChartKind, type ChartSeries, MAX_SERIES } from './prepareSeries'
 import { useWidth } from './useWidth'
 import { ZoomButtons } from './ZoomButtons'
 
-/** Recharts is loaded after the text of a screen is shown. */
+// Recharts downloads while the screen's data loads, and does not delay the screen's text.
+if (typeof window !== 'undefined') void import('./Drawing').catch(() => undefined)
 const Drawing = dynamic(() => import('./Drawing'), { ssr: false })
 
 export interface ChartProps {
@@ -35,6 +37,8 @@ export interface ChartProps {
   readonly stepMs?: number | undefined
   readonly thresholds?: readonly Threshold[] | undefined
   readonly bands?: readonly Band[] | undefined
+  /** Shows the markers of compactions. */
+  readonly isStorage?: boolean | undefined
   /** Adds a button to each marker line. */
   readonly markTags?: boolean | undefined
   readonly onOpenMark?: ((mark: ChartMark) => void) | undefined
@@ -111,6 +115,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
         <GapLayer widthPx={widthPx} />
         <MarkLayer
           widthPx={widthPx}
+          isStorage={props.isStorage}
           tags={props.markTags}
           onOpen={props.onOpenMark}
           selectedId={props.selectedMarkId}
@@ -132,6 +137,7 @@ function Plot(props: ChartProps & { readonly onEnlarge?: () => void }) {
         {props.state}
       </PlotArea>
       {track === undefined && legend && <Legend series={series} unit={unit} box={box} />}
+      {props.markTags && <MarkLegend isStorage={props.isStorage} />}
       {shown.length > MAX_SERIES && (
         <small className="plot-note">
           Only the first {MAX_SERIES} of {shown.length} series are drawn. Select a series in the legend to see it.

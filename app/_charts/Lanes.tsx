@@ -6,6 +6,7 @@ import { ChartDialog } from './ChartDialog'
 import { useChartScope } from './ChartScope'
 import type { ChartTable } from './chartTable'
 import { Swatch } from './Legend'
+import { useMarks } from './MarkLegend'
 import { GapLayer, MarkLayer } from './Overlays'
 import { PlotArea } from './PlotArea'
 import { type LaneState, laneStateLabel, prepareLanes } from './prepareLanes'
@@ -155,8 +156,8 @@ interface MarkRowProps {
 const CAPTION_PX = 74
 
 function MarkRow({ title, caption, onOpen, selectedId, width }: MarkRowProps) {
-  const { marks, scale } = useChartScope()
-  const placed = placeMarks(marks, scale, width)
+  const { scale } = useChartScope()
+  const placed = placeMarks(useMarks().shown, scale, width)
   return (
     <>
       <div className="lane-name dim lanes-mark-title">{title}</div>

@@ -4,6 +4,7 @@ import { formatDuration, formatTimestamp } from '../_client/format'
 import { MarkTag } from '../_ui/MarkTag'
 import { Tooltip } from '../_ui/Tooltip'
 import { useChartScope } from './ChartScope'
+import { useMarks } from './MarkLegend'
 import { type ChartMark, countLike, placeMarks } from './prepareMarks'
 import type { ChartGap } from './prepareSeries'
 
@@ -49,14 +50,16 @@ export function GapLayer({ widthPx = 0 }: { widthPx?: number }) {
 
 export interface MarkLayerProps {
   readonly widthPx: number
+  readonly isStorage?: boolean | undefined
   /** Draws a button at the top of each marker line. */
   readonly tags?: boolean | undefined
   readonly onOpen?: ((mark: ChartMark) => void) | undefined
   readonly selectedId?: string | null | undefined
 }
 
-export function MarkLayer({ widthPx, tags = false, onOpen, selectedId }: MarkLayerProps) {
-  const { marks, scale } = useChartScope()
+export function MarkLayer({ widthPx, tags = false, onOpen, selectedId, isStorage }: MarkLayerProps) {
+  const { scale } = useChartScope()
+  const marks = useMarks(isStorage).shown
   return (
     <>
       {placeMarks(marks, scale, widthPx).map(({ mark, position, merged: together }) => {

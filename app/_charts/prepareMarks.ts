@@ -4,17 +4,19 @@ import { formatClock } from '../_client/format'
 import { leaderChangeLabels, leaderlessText, termText } from './leaderChangeLabels'
 import type { XScale } from './xScale'
 
-/** The kinds of markers on a time axis. Each is drawn as a letter and can open a side panel. */
-export type MarkKind =
-  | 'leader'
-  | 'planned'
-  | 'unknown'
-  | 'rollout'
-  | 'defrag'
-  | 'restart'
-  | 'compaction'
-  | 'snapshot'
-  | 'expiry'
+/** The kinds of markers on a time axis. If only one marker fits, the kind that is listed first takes priority. */
+export const markKinds = {
+  leader: { letter: 'L', label: 'unplanned leader change' },
+  restart: { letter: 'S', label: 'restart' },
+  unknown: { letter: '?', label: 'unclassified leader change' },
+  planned: { letter: 'L', label: 'planned leader change' },
+  defrag: { letter: 'D', label: 'defragmentation' },
+  snapshot: { letter: 'B', label: 'snapshot' },
+  expiry: { letter: 'E', label: 'lease expiry' },
+  compaction: { letter: 'C', label: 'compaction' },
+  rollout: { letter: 'R', label: 'rollout' },
+} as const
+export type MarkKind = keyof typeof markKinds
 
 export interface ChartMark {
   readonly id: string
@@ -31,30 +33,8 @@ export interface PlacedMark {
   readonly merged: readonly ChartMark[]
 }
 
-export const markLetter: Readonly<Record<MarkKind, string>> = {
-  leader: 'L',
-  planned: 'L',
-  unknown: '?',
-  rollout: 'R',
-  defrag: 'D',
-  restart: 'S',
-  compaction: 'C',
-  snapshot: 'B',
-  expiry: 'E',
-}
-
-/** If only one marker fits, unplanned events take priority over planned ones. */
-const rank: Readonly<Record<MarkKind, number>> = {
-  leader: 1,
-  restart: 3,
-  unknown: 3,
-  planned: 4,
-  defrag: 5,
-  snapshot: 5,
-  expiry: 5,
-  compaction: 6,
-  rollout: 7,
-}
+export const byPriority = (a: ChartMark, b: ChartMark): number =>
+  Object.keys(markKinds).indexOf(a.kind) - Object.keys(markKinds).indexOf(b.kind)
 
 /** Positions the markers inside the plot, and merges those that are closer than `apartPx`. */
 export function placeMarks(
@@ -74,7 +54,7 @@ export function placeMarks(
     else placed.push({ position: place, merged: [mark] })
   }
   return placed.flatMap(({ position: place, merged: together }): PlacedMark[] => {
-    const [mark] = [...together].sort((a, b) => rank[a.kind] - rank[b.kind])
+    const [mark] = [...together].sort(byPriority)
     return mark === undefined ? [] : [{ position: place, mark, merged: together }]
   })
 }

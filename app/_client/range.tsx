@@ -16,6 +16,7 @@ import {
   resolveSpans,
   zoomedOut,
 } from './urlState'
+import { useTimeZone } from './useTimeZone'
 import { useUrlState } from './useUrlState'
 
 /**
@@ -116,6 +117,7 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
     (): RangeState => ({ ...urlState, range: urlState.range ?? screenDefault ?? usual }),
     [urlState, screenDefault, usual],
   )
+  const zone = useTimeZone()
   const lengthMs = state.range.kind === 'relative' ? (durationMs(state.range.duration) ?? 0) : 0
   // Stop the clock while the server is unreachable, so that the last known data does not scroll out of the charts.
   const isCurrent = useConnectivity().asOfMs === null && state.pausedAtMs === null
@@ -134,7 +136,10 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
   const range = useMemo((): RangeContextValue => {
     const { outer, page } = resolveSpans(state, nowMs)
     const moving = state.range.kind === 'relative' && state.pausedAtMs === null
-    const relative = state.range.kind === 'relative' ? { from: `-${state.range.duration}`, to: 'now' } : absolute(outer)
+    const relative =
+      state.range.kind === 'relative'
+        ? { from: state.range.duration === 'today' ? String(outer.fromMs) : `-${state.range.duration}`, to: 'now' }
+        : absolute(outer)
     const outerParams = moving ? relative : absolute(outer)
     return {
       span: page,
@@ -151,6 +156,6 @@ export function RangeProvider({ cluster, fits, minTickMs, children }: RangeProvi
       zoomOut,
       setScreenDefault,
     }
-  }, [urlState, state, nowMs, isKnown, zoomTo, zoomOut])
+  }, [urlState, state, nowMs, zone, isKnown, zoomTo, zoomOut])
   return <RangeContext value={range}>{children}</RangeContext>
 }

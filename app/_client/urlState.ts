@@ -7,6 +7,7 @@
 import type { Cluster } from '@/lib/contract'
 import { readDuration } from '@/lib/core/parse/quantity'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
+import { dateTimeField, readDateTimeField } from './format'
 
 export type Axis = 'time' | 'revision'
 
@@ -74,8 +75,22 @@ function readSpan(text: string): TimeSpan | null {
   return length >= MIN_SPAN_MS && length <= MAX_SPAN_MS ? { fromMs, toMs } : null
 }
 
+const startOfDay = (ms: number) => readDateTimeField(`${dateTimeField(ms).slice(0, 10)}T00:00:00`)
+
+/** The calendar days in the chosen time zone. Today follows the clock, like the other relative ranges. */
+export function dayRanges(nowMs: number): (readonly [label: string, range: Range])[] {
+  const toMs = startOfDay(nowMs)
+  return [
+    ['Today', { kind: 'relative', duration: 'today' }],
+    ['Yesterday', { kind: 'absolute', fromMs: startOfDay(toMs - 1), toMs }],
+  ]
+}
+
+export const dayLabel = (range: Range, nowMs: number): string | undefined =>
+  dayRanges(nowMs).find(([, day]) => JSON.stringify(day) === JSON.stringify(range))?.[0]
+
 function readRange(text: string): Range | null {
-  const duration = shortDuration(text)
+  const duration = text === 'today' ? text : shortDuration(text)
   if (duration !== null) return { kind: 'relative', duration }
   const span = readSpan(text)
   return span === null ? null : { kind: 'absolute', ...span }
@@ -123,7 +138,10 @@ export function resolveSpans(state: RangeState, nowMs: number): { readonly outer
   const outer =
     state.range.kind === 'absolute'
       ? { fromMs: state.range.fromMs, toMs: state.range.toMs }
-      : { fromMs: endMs - (durationMs(state.range.duration) ?? 0), toMs: endMs }
+      : {
+          fromMs: endMs - (durationMs(state.range.duration) ?? Math.max(MIN_SPAN_MS, endMs - startOfDay(endMs))),
+          toMs: endMs,
+        }
   return { outer, page: state.zoom ?? outer }
 }
 

@@ -57,16 +57,16 @@ export function useUrlList(name: string): ValueAndSetter<readonly string[]> {
 
 const escapeItem = (item: string) => item.replaceAll('%', '%25').replaceAll(',', '%2C')
 
-/** The query string that is kept when navigating between screens. It has the time parameters, but no filters. */
-export function useSharedSearch(): string {
+/** The query string that is kept when navigating between screens. Clusters do not share namespaces. */
+export function useSharedSearch({ isSameCluster = true } = {}): string {
   const params = useSearchParams()
   return useMemo(() => {
     const shared = new URLSearchParams()
-    for (const name of ['range', 'zoom', 'axis', 'paused']) {
+    for (const name of ['range', 'zoom', 'axis', 'paused', 'hide', ...(isSameCluster ? ['namespace'] : [])]) {
       const value = params.get(name)
       if (value !== null) shared.set(name, value)
     }
     const text = shared.toString()
     return text === '' ? '' : `?${text}`
-  }, [params])
+  }, [params, isSameCluster])
 }

@@ -1,4 +1,4 @@
-import { type MarkKind, markLetter } from '../_charts/prepareMarks'
+import { type MarkKind, markKinds } from '../_charts/prepareMarks'
 
 /** The letter of a marker on a time axis. Merged markers show their count. */
 export function MarkTag({ kind, count = 1 }: { kind: MarkKind; count?: number }) {
@@ -6,7 +6,7 @@ export function MarkTag({ kind, count = 1 }: { kind: MarkKind; count?: number })
     <b
       className="mark-tag"
       data-kind={kind}
-      data-letter={count > 1 ? Math.min(count, 99) : markLetter[kind]}
+      data-letter={count > 1 ? Math.min(count, 99) : markKinds[kind].letter}
       aria-hidden="true"
     />
   )

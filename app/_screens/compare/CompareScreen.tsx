@@ -25,7 +25,9 @@ export function CompareScreen({ cluster }: { cluster: string }) {
   const defaults = useDefaultCompareTimes(cluster)
   const hasFrom = useUrlParam('from')[0] !== null || defaults !== null
   const [prefix, setPrefix] = useUrlParam('prefix')
-  const [namespace, setNamespace] = useUrlParam('namespace')
+  const [selection, setNamespace] = useUrlParam('namespace')
+  // Other screens can select several namespaces, but a comparison takes one.
+  const namespace = selection?.includes(',') ? null : selection
   const [app, setApp] = useUrlParam('app')
   const [noise, setNoise] = useUrlParam('noise')
   const from = useSelectedPoint(cluster, 'from', defaults?.from)

@@ -18,6 +18,7 @@ const PAGE_ITEMS = 500
 /** Pages load automatically until this many rows are visible, up to MAX_AUTO_PAGES. After that, the user loads more. */
 const MIN_ROWS = 60
 const MAX_AUTO_PAGES = 20
+const HOUR_MS = 3_600_000
 const HISTORICAL_STALE_MS = 30_000
 /** A refetch reads all loaded pages again, so the refetch interval grows with the number of pages. */
 const REFRESH_MS_PER_PAGE = 2000
@@ -104,14 +105,15 @@ function continuousSince(cluster: Cluster | undefined): number | null {
  */
 export function useDefaultCompareTimes(cluster: string): RangeParams | null {
   const [from] = useUrlParam('from')
-  const { span, following } = useRange()
+  const { span, following, isChosen } = useRange()
+  // The default range starts with the recording, when nothing existed yet.
+  const ms = Math.round(following && !isChosen ? Math.max(span.fromMs, span.toMs - HOUR_MS) : span.fromMs)
   const clusterQuery = useCluster(cluster)
   const epoch = clusterQuery.data?.epoch ?? null
   const continuousSinceMs = continuousSince(clusterQuery.data)
   const start = useQuery({
     queryKey: ['moment', cluster, 'start of the range'],
     queryFn: async ({ signal }) => {
-      const ms = Math.round(span.fromMs)
       const at = new Date(ms).toISOString()
       try {
         await request('compare', { cluster, from: at, to: at, limit: 1 }, signal)
@@ -125,10 +127,7 @@ export function useDefaultCompareTimes(cluster: string): RangeParams | null {
     enabled: from === null && !clusterQuery.isPending && continuousSinceMs === null,
     gcTime: 0,
   })
-  const found =
-    continuousSinceMs === null
-      ? start.data
-      : new Date(Math.max(continuousSinceMs, Math.round(span.fromMs))).toISOString()
+  const found = continuousSinceMs === null ? start.data : new Date(Math.max(continuousSinceMs, ms)).toISOString()
   const to = following ? 'now' : new Date(Math.round(span.toMs)).toISOString()
   useEffect(() => {
     if (from !== null || found === undefined) return

@@ -15,6 +15,7 @@ import { type HistoryFilters, isClusterWide, isSearching, requestParams } from '
 import { useHistoryFilters } from './filters/useHistoryFilters'
 import { ChangesPanel } from './log/ChangesPanel'
 import { ExportMenu } from './log/ExportMenu'
+import { SearchLimitNote } from './log/SearchLimitNote'
 import { useChangeLog } from './log/useChangeLog'
 import { useHistogram } from './log/useHistogram'
 import { WriteShares } from './log/WriteShares'
@@ -41,6 +42,7 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
       <FilterBar cluster={cluster} actions={actions} hiddenNoise={histogram.hiddenNoise}>
         <ExportMenu cluster={cluster} params={params} />
       </FilterBar>
+      <SearchLimitNote log={log.query.data} />
       {range.state.zoom !== null && filters.noise && isClusterWide(filters) && (
         <>
           <WriteShares cluster={cluster} by="resource" actions={actions} />
@@ -80,13 +82,14 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
  */
 const AGE_MARGIN_MS = 10_000
 
-/** Returns the default range, which covers all history during a search. Otherwise, it covers the newest match. */
+/** The default range covers all history for a search, author or resource. Otherwise, it covers the newest match. */
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()
   const clusterInfo = useCluster(cluster).data
-  const newest = useApi('changes', { cluster, ...requestParams(filters), limit: 1, order: 'desc' }).data?.items[0]
+  const isSearch = isSearching(filters) || filters.texts.user !== '' || filters.lists.resource.length > 0
+  const newest = useApi('changes', isSearch ? null : { cluster, ...requestParams(filters), limit: 1, order: 'desc' })
+    .data?.items[0]
   if (clusterInfo === undefined || clusterInfo.firstTime === null || clusterInfo.state === 'archived') return null
-  const isSearch = isSearching(filters)
   const from = isSearch ? clusterInfo.firstTime : newest?.at
   const wider = from === undefined ? null : widerRange(nowMs - Date.parse(from))
   return wider ?? defaultRange(clusterInfo, nowMs + AGE_MARGIN_MS)

@@ -40,7 +40,7 @@ export function KeyTreePanel(props: KeyTreePanelProps) {
           ? { title: 'No keys at this time' }
           : {
               title: `No key starts with ${prefix}`,
-              children: 'A prefix must match from the first character of the key.',
+              children: 'A prefix must match from the first character of the key. Press Ctrl+K to search by name.',
               action: { label: 'Show all keys', onAct: () => onPrefix('') },
             },
     })

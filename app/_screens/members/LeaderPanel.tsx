@@ -4,6 +4,7 @@ import { memo, useMemo } from 'react'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { Lanes } from '@/app/_charts/Lanes'
 import { ReadingTime } from '@/app/_charts/Legend'
+import { MarkLegend } from '@/app/_charts/MarkLegend'
 import { type ChartMark, termOfMark } from '@/app/_charts/prepareMarks'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { Tracks } from '@/app/_charts/Tracks'
@@ -11,7 +12,6 @@ import { useMemberStates } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { LinkButton } from '@/app/_ui/Button'
-import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
@@ -63,7 +63,6 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
       note={selected === null ? undefined : 'Values at the selected change'}
       actions={
         <>
-          <MarkLegend />
           {mayAlert && (
             <LinkButton icon="alerts" href={ruleHref(cluster, 'etcdUnexplainedLeaderChurn')}>
               Alert on this
@@ -73,8 +72,9 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
       }
       className="leader-panel"
     >
-      <div className="mb-2">
+      <div className="mb-2 flex flex-wrap justify-between gap-x-6 gap-y-1">
         <LaneLegend />
+        <MarkLegend />
       </div>
       <ReadingTime value={selected && Date.parse(selected.at)}>
         <Tracks>
@@ -116,19 +116,6 @@ function LaneLegend() {
         <span key={state}>
           <i data-state={state} />
           {label}
-        </span>
-      ))}
-    </span>
-  )
-}
-
-function MarkLegend() {
-  return (
-    <span className="legend">
-      {(['leader', 'planned', 'unknown'] as const).map((kind) => (
-        <span key={kind}>
-          <MarkTag kind={kind} />
-          {kind === 'leader' ? 'unplanned' : kind}
         </span>
       ))}
     </span>

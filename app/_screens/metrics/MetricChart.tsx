@@ -46,6 +46,7 @@ export function MetricChart({ cluster, members, title, query, warnsAt, byMember 
     <Chart
       label={title}
       kind="line"
+      isStorage={/mvcc_(db|keys)|compact|quota/.test(query.metric)}
       {...{ unit, series, thresholds }}
       heightPx={props.heightPx ?? CHART_PX}
       state={queryState(result, {

@@ -2,6 +2,7 @@
 
 import { memo, useEffect } from 'react'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
+import { MarkLegend } from '@/app/_charts/MarkLegend'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { useOnScreen } from '@/app/_charts/useOnScreen'
 import { useStableValue } from '@/app/_charts/useStableValue'
@@ -46,7 +47,8 @@ export function MetricsScreen({ cluster }: { cluster: string }) {
           options={options}
           onChange={(value) => setOnly(value === 'all' ? [] : value.split(','))}
         />
-        <small>Vertical lines mark leader changes. Drag across a chart to zoom in.</small>
+        <MarkLegend isStorage />
+        <small>Drag across a chart to zoom in.</small>
       </div>
       <ExplorePanel cluster={cluster} members={members} />
       {groups.map((group) => (

@@ -27,7 +27,7 @@ const toMenuEntries = (clusters: readonly Cluster[]) =>
   }))
 
 export function ClusterSwitcher({ cluster, section }: { cluster: string | null; section: NavSection | null }) {
-  const search = useSharedSearch()
+  const search = useSharedSearch({ isSameCluster: false })
   const data = useClustersSelector(toMenuEntries)
   const clusters = data ?? []
   const chosen = clusters.find((one) => one.name === cluster)

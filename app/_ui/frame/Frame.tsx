@@ -37,6 +37,14 @@ const memberMetricSections = ['overview', 'members', 'metrics']
 /** Screens with many charts advance their clock less often. */
 const minTickMs: Readonly<Record<string, number>> = { overview: 5_000, members: 5_000, metrics: 10_000 }
 
+const mainList = 'main :is([role=grid], [role=tree], [role=treegrid], .problems a)'
+
+function focusFirst(selector: string): boolean {
+  const element = document.querySelector<HTMLElement>(selector)
+  element?.focus()
+  return element !== null
+}
+
 /** The sidebar and header around every screen. All charts inside share one range and one cursor. */
 export function Frame() {
   const pathname = usePathname()
@@ -60,8 +68,11 @@ export function Frame() {
     const onKey = (event: KeyboardEvent) => {
       const isTyping = event.target instanceof Element && event.target.closest('input, textarea, select') !== null
       if (event.key === '?' && !isTyping) setShowsShortcuts(true)
-      if (event.key.toLowerCase() !== 'k' || !(event.ctrlKey || event.metaKey)) return
+      const hasModifier = event.ctrlKey || event.metaKey
+      const isSlash = event.key === '/' && !isTyping && !hasModifier
+      if (!isSlash && !(hasModifier && event.key.toLowerCase() === 'k')) return
       event.preventDefault()
+      if (isSlash && focusFirst('main search input')) return
       // Render the dialog synchronously, so that its input has the focus before the next keystroke.
       flushSync(() => setSearchOpen((open) => !open))
     }
@@ -82,7 +93,8 @@ export function Frame() {
       minTickMs={minTickMs[found.path] ?? 2_000}
     >
       <CursorProvider>
-        <a className="skip" href="#main">
+        {/* biome-ignore lint/a11y/useValidAnchor: the link works by itself on a screen without a list */}
+        <a className="skip" href="#main" onClick={(event) => focusFirst(mainList) && event.preventDefault()}>
           Skip to content
         </a>
         <div className="app" data-old={asOfMs !== null}>

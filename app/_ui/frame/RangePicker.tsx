@@ -4,7 +4,15 @@ import { Popover } from 'radix-ui'
 import { type FormEvent, useMemo, useState } from 'react'
 import { dateTimeField, formatTimestamp, readDateTimeField } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
-import { durationLabel, MIN_SPAN_MS, offeredDurations, type RangeState, type UrlState } from '@/app/_client/urlState'
+import {
+  dayLabel,
+  dayRanges,
+  durationLabel,
+  MIN_SPAN_MS,
+  offeredDurations,
+  type RangeState,
+  type UrlState,
+} from '@/app/_client/urlState'
 import { chooseTimeZone, type TimeZone, zoneName } from '@/app/_client/useTimeZone'
 import { useUrlState } from '@/app/_client/useUrlState'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
@@ -13,12 +21,17 @@ import { Icon } from '../Icon'
 import { Segmented } from '../Segmented'
 
 export function rangeLabel(state: RangeState, nowMs: number): string {
+  const day = dayLabel(state.range, nowMs)
+  if (day !== undefined && state.zoom === null) return day
   const span = state.zoom ?? (state.range.kind === 'absolute' ? state.range : null)
   if (span === null) return state.range.kind === 'relative' ? durationLabel(state.range.duration) : ''
   const short = (ms: number) => formatTimestamp(ms, nowMs).replace(/:00$/, '')
   return `${short(span.fromMs)} to ${short(span.toMs)}`
 }
 
+const recentRanges = offeredDurations.map(
+  (duration) => [durationLabel(duration), { kind: 'relative', duration }] as const,
+)
 const HOUR_MS = 3_600_000
 
 export function RangePicker({ zone }: { zone: TimeZone }) {
@@ -62,15 +75,15 @@ export function RangePicker({ zone }: { zone: TimeZone }) {
           >
             Auto: fit the data
           </button>
-          {offeredDurations.map((duration) => (
+          {[...dayRanges(range.nowMs), ...recentRanges].map(([label, offered]) => (
             <button
-              key={duration}
+              key={label}
               type="button"
               className="menu-item"
-              aria-pressed={range.isChosen && state.range.kind === 'relative' && state.range.duration === duration}
-              onClick={() => choose({ range: { kind: 'relative', duration } })}
+              aria-pressed={range.isChosen && rangeLabel(state, range.nowMs) === label}
+              onClick={() => choose({ range: offered })}
             >
-              {durationLabel(duration)}
+              {label}
             </button>
           ))}
           <div className="range-form">

@@ -5,6 +5,7 @@ import { ChartDialog } from '@/app/_charts/ChartDialog'
 
 const shortcuts = [
   ['Ctrl+K or ⌘K', 'Search, or go to a screen'],
+  ['/', 'Search this screen'],
   ['?', 'Show these shortcuts'],
   ['Esc', 'Close a dialog or side panel'],
   ['↑ ↓ Home End', 'In a table or the key tree, select a row'],

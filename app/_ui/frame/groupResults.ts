@@ -3,7 +3,7 @@ import { formatSpan, formatTimestamp } from '@/app/_client/format'
 import { keyText, showKey } from '@/app/_client/keyName'
 import { objectNameParts } from '@/app/_screens/history/objectNames'
 import type { SearchResponse, WorkloadItem } from '@/lib/contract'
-import { leaderChangeHref, leaderChangeId, objectHref, workloadHref } from '@/lib/contract/plain'
+import { leaderChangeHref, leaderChangeId, objectHref, screenHref, workloadHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
 
 export interface PaletteItem {
@@ -99,6 +99,17 @@ export function groupResults(
         })),
       ),
       group('Objects and keys', objects(true)),
+      group('Compare', ({ cluster, search }) =>
+        (search?.objects ?? [])
+          .filter(({ resource }) => resource === 'namespaces')
+          .map(({ name }) => ({
+            id: `compare ${cluster} ${name}`,
+            icon: 'split',
+            label: `Namespace ${name} an hour ago`,
+            note: note(cluster, ['compare, export or roll back']),
+            href: screenHref(cluster, 'compare', { namespace: name, range: '1h' }),
+          })),
+      ),
     ],
     gone: group('Deleted', objects(false)),
   }

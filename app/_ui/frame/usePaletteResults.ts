@@ -42,7 +42,7 @@ export function usePaletteResults(
     isManaged,
   }).map(
     ({ title, note, icon, href }): PaletteItem => ({
-      id: `page ${href}`,
+      id: `page ${title} ${href}`,
       icon,
       label: title,
       note,
@@ -79,7 +79,7 @@ export function usePaletteResults(
           id: 'everywhere',
           icon: 'search',
           label: `Changes with “${debouncedText}”`,
-          note: several ? 'of all clusters' : 'name, key or what changed',
+          note: several ? 'of all clusters' : 'author, key or what changed',
           href: several ? allHistoryHref({ q: debouncedText }) : screenHref(first, 'history', { q: debouncedText }),
         },
       ],

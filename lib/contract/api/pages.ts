@@ -3,13 +3,19 @@ import type { Alert } from '../alerts/alert'
 
 /**
  * URL builders for the web UI. Notifications and reports keep these links for years, so published URLs must keep
- * working. `shared` is the query string that is preserved during navigation: range, zoom, axis and pause.
+ * working. `shared` is the query string that is preserved during navigation: the range and namespace, for example.
  */
 type Search = Readonly<Record<string, string | null | undefined>>
 
+const filterParams = new Set('q key keyBase64 prefix resource name manager user kind health at'.split(' '))
+
 /** A page of one cluster, such as `members` or `alerts/rules`. Null and empty parameters are omitted. */
 export function screenHref(cluster: string, screen: string, params: Search = {}, shared = ''): string {
-  return `${basePath}/c/${encodeURIComponent(cluster)}/${screen}${searchOf(params, shared)}`
+  const kept = new URLSearchParams(shared)
+  // The selected namespace must not hide what a link with its own filter points to.
+  if (screen !== 'history/object' && Object.keys(params).some((name) => filterParams.has(name)))
+    kept.delete('namespace')
+  return `${basePath}/c/${encodeURIComponent(cluster)}/${screen}${searchOf(params, kept.toString())}`
 }
 
 function searchOf(params: Search, shared: string): string {

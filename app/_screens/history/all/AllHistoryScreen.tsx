@@ -13,11 +13,12 @@ import { EmptyState, queryState } from '@/app/_ui/States'
 import { screenHref } from '@/lib/contract/plain'
 import { formatChangeId, rowIdOf } from '../changeId'
 import { FilterBar } from '../filters/FilterBar'
-import { requestParams } from '../filters/historyFilters'
+import { describeSearch, requestParams } from '../filters/historyFilters'
 import { useHistoryFilters } from '../filters/useHistoryFilters'
 import { changeColumns } from '../log/changeColumns'
 import type { LoggedChange } from '../log/mergePages'
 import type { LogRow } from '../log/prepareRows'
+import { SearchLimitNote } from '../log/SearchLimitNote'
 import { useLog } from '../log/useLog'
 import '../history.css'
 
@@ -58,6 +59,7 @@ export function AllHistoryScreen() {
     ['changes', '*', 'log', params],
     (page, signal) => request('allChanges', { ...params, ...page }, signal),
     { head: FIRST_PAGE_SIZE, older: OLDER_PAGE_SIZE },
+    params.q !== undefined,
   )
   const items = log.query.data?.items
   const rows = useMemo(() => (items ?? []).map(rowOf), [items])
@@ -73,6 +75,7 @@ export function AllHistoryScreen() {
         </Chips>
       )}
       <FilterBar cluster={null} actions={actions} hiddenNoise={null} />
+      <SearchLimitNote log={log.query.data} />
       <Panel
         className="history-log"
         title="Changes of all clusters"
@@ -99,7 +102,17 @@ export function AllHistoryScreen() {
       >
         {queryState(log.query, { failed: 'The change logs could not be loaded' }) ??
           (rows.length === 0 ? (
-            <EmptyState title={isChosen ? 'No change in this range matches' : 'No recorded change matches'} />
+            <EmptyState
+              title={
+                log.query.data?.valuesSearchedUntil
+                  ? 'No match so far'
+                  : isChosen
+                    ? 'No change in this range matches'
+                    : 'No recorded change matches'
+              }
+            >
+              {describeSearch(filters)}
+            </EmptyState>
           ) : (
             <DataTable
               id="all-changes"

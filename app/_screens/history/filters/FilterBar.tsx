@@ -2,13 +2,15 @@
 
 import type { ReactNode } from 'react'
 import { formatCount } from '@/app/_client/format'
+import { useRange } from '@/app/_client/range'
+import { dayLabel, dayRanges } from '@/app/_client/urlState'
 import { useHasKubernetes } from '@/app/_client/useContents'
-import { useSharedSearch } from '@/app/_client/useUrlState'
+import { useSharedSearch, useUrlState } from '@/app/_client/useUrlState'
 import { Button, LinkButton } from '@/app/_ui/Button'
 import { Chips, FilterChip, ToggleChip } from '@/app/_ui/Chip'
-import { Menu, MenuItem } from '@/app/_ui/Menu'
+import { Menu, MenuCheck } from '@/app/_ui/Menu'
 import { SearchField } from '@/app/_ui/SearchField'
-import { compareHref, objectHref, presetNames, presets } from '@/lib/contract/plain'
+import { compareHref, objectHref, presets } from '@/lib/contract/plain'
 import { AddFilter } from './AddFilter'
 import { activeFilters, filteredKey, hidesNoise, isSearching, listFilters } from './historyFilters'
 import type { FilterActions } from './useHistoryFilters'
@@ -30,6 +32,8 @@ export function FilterBar({
   const { filters } = actions
   const active = activeFilters(filters)
   const shared = useSharedSearch()
+  const { state, nowMs } = useRange()
+  const [, update] = useUrlState()
   const named = filteredKey(filters)
   // A search or a significance filter overrides the noise toggle.
   const isNoiseOverridden = isSearching(filters) || filters.lists.significance.length > 0
@@ -37,7 +41,7 @@ export function FilterBar({
     <Chips>
       <SearchField
         label="Search the change log"
-        placeholder="Name, key or what changed"
+        placeholder="Author, key or what changed"
         value={filters.q}
         onChange={actions.setQuery}
       />
@@ -51,14 +55,30 @@ export function FilterBar({
           }
         />
       ))}
+      {dayRanges(nowMs).map(([label, range]) => (
+        <ToggleChip
+          key={label}
+          on={dayLabel(state.range, nowMs) === label}
+          onChange={(on) => update({ range: on ? range : null, zoom: null })}
+        >
+          {label}
+        </ToggleChip>
+      ))}
       <AddFilter cluster={cluster} actions={actions} />
       {hasKubernetes && (
         <Menu label="Presets" align="start" trigger={<Button>Presets</Button>}>
-          {presetNames.map((name) => (
-            <MenuItem key={name} onSelect={() => actions.setList('resource', presets[name].resources)}>
-              {presets[name].label}
-            </MenuItem>
-          ))}
+          {Object.values(presets).map(({ label, resources }) => {
+            const others = filters.lists.resource.filter((one) => !resources.includes(one))
+            return (
+              <MenuCheck
+                key={label}
+                checked={resources.every((one) => filters.lists.resource.includes(one))}
+                onChange={(on) => actions.setList('resource', on ? [...others, ...resources] : others)}
+              >
+                {label}
+              </MenuCheck>
+            )
+          })}
         </Menu>
       )}
       {children}

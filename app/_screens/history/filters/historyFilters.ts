@@ -1,5 +1,5 @@
 import type { QueryParams } from '@/app/_client/api'
-import type { KeyName } from '@/lib/contract'
+import { type KeyName, presets } from '@/lib/contract/plain'
 
 /** Converts change log filters to and from URL parameters. Invalid values are ignored, because users edit links. */
 
@@ -139,10 +139,35 @@ export const filterLabels: Readonly<Record<FilterName, string>> = {
   keyBase64: 'key, base64',
 }
 
+function withPresetLabels(chosen: readonly string[]): string[] {
+  const whole = Object.values(presets).filter(({ resources }) => resources.every((one) => chosen.includes(one)))
+  return [...new Set(chosen.map((one) => whole.find(({ resources }) => resources.includes(one))?.label ?? one))]
+}
+
+/** Says what an empty result covers. */
+export function describeSearch(filters: HistoryFilters): string {
+  const { resource, significance } = filters.lists
+  const chips = activeFilters(filters).map(({ label, value }) => `${label} ${value}`)
+  const skipped = [significance.length === 0 && 'status updates', resource.length === 0 && 'Pods and Events']
+    .filter(Boolean)
+    .join(', ')
+  return [
+    filters.q !== '' && `Searched authors, keys, summaries, and changed fields and lines for “${filters.q}”.`,
+    filters.q !== '' && skipped !== '' && `The values of ${skipped} are searched only if a filter selects them.`,
+    (filters.q !== '' || filters.texts.user !== '') && 'User names are known only from a Kubernetes audit log.',
+    chips.length > 0 && `Filters: ${chips.join('; ')}.`,
+  ]
+    .filter(Boolean)
+    .join(' ')
+}
+
 /** Returns one chip per active filter, in a fixed order. */
 export function activeFilters({ lists, texts }: HistoryFilters): readonly ActiveHistoryFilter[] {
   const chips = [
-    ...listFilters.map((filter) => ({ filter, value: lists[filter].join(' or ') })),
+    ...listFilters.map((filter) => ({
+      filter,
+      value: (filter === 'resource' ? withPresetLabels(lists.resource) : lists[filter]).join(' or '),
+    })),
     ...textFilters.map((filter) => ({ filter, value: texts[filter] })),
   ]
   return chips.filter(({ value }) => value !== '').map((chip) => ({ ...chip, label: filterLabels[chip.filter] }))

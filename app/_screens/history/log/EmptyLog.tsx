@@ -5,7 +5,7 @@ import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import { Button, LinkButton } from '@/app/_ui/Button'
 import { objectHref } from '@/lib/contract/plain'
-import { activeFilters, hidesNoise, requestParams } from '../filters/historyFilters'
+import { activeFilters, describeSearch, hidesNoise, requestParams } from '../filters/historyFilters'
 import type { FilterActions } from '../filters/useHistoryFilters'
 
 interface EmptyLogProps {
@@ -18,7 +18,9 @@ interface EmptyLogProps {
 export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
   const { filters } = actions
   const { nowMs } = useRange()
-  const latestMatch = useApi('changes', { cluster, ...requestParams(filters), limit: 1, order: 'desc' }).data?.items[0]
+  const input = { cluster, ...requestParams(filters), limit: 1, order: 'desc' } as const
+  const anyTime = useApi('changes', input, { refresh: { everyMs: 5000 } }).data
+  const latestMatch = anyTime?.items[0]
   const isFiltered = activeFilters(filters).length > 0 || filters.q !== ''
   const newestMs = latestMatch === undefined ? null : Date.parse(latestMatch.at)
   return (
@@ -35,7 +37,10 @@ export function EmptyLog({ cluster, actions, hidden }: EmptyLogProps) {
           .
         </p>
       )}
-      {latestMatch === undefined && isFiltered && <p className="mid">No recorded change matches.</p>}
+      {isFiltered && <p className="mid">{describeSearch(filters)}</p>}
+      {anyTime?.items.length === 0 && !anyTime.valuesSearchedUntil && isFiltered && (
+        <p className="mid">No recorded change matches.</p>
+      )}
       {hidesNoise(filters) && hidden !== null && hidden > 0 && (
         <p className="mid">{formatCount(hidden)} heartbeat and status writes are hidden.</p>
       )}

@@ -12,6 +12,7 @@ export interface ChangeLog {
   readonly items: readonly LoggedChange[]
   /** The cursor for the next older page, or null if there is none. */
   readonly nextCursor: string | null
+  readonly valuesSearchedUntil?: string | undefined
 }
 
 /** A log with more items than this is reset to its newest page, which bounds memory in a tab left open for days. */
@@ -25,11 +26,11 @@ export function mergeNewestPage(loaded: ChangeLog | undefined, head: ChangeLog):
   if (overlap === -1 || loaded.items.length > MAX_ITEMS) return head
   const byId = new Map(loaded.items.slice(0, overlap + 1).map((item) => [rowIdOf(item), item]))
   const items = [...head.items.map((item) => byId.get(rowIdOf(item)) ?? item), ...loaded.items.slice(overlap + 1)]
-  return { items, nextCursor: loaded.nextCursor }
+  return { ...loaded, ...head, items, nextCursor: loaded.nextCursor }
 }
 
 /** Appends an older page that was fetched with the cursor `after`. Ignores it if the log's cursor has changed since. */
 export function appendOlderPage(loaded: ChangeLog, after: string, page: ChangeLog): ChangeLog {
   if (loaded.nextCursor !== after) return loaded
-  return { items: [...loaded.items, ...page.items], nextCursor: page.nextCursor }
+  return { ...page, ...loaded, items: [...loaded.items, ...page.items], nextCursor: page.nextCursor }
 }

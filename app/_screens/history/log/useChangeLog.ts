@@ -12,5 +12,6 @@ export function useChangeLog(cluster: string, params: QueryParams<'changes'>): C
     ['changes', cluster, 'log', params],
     (page, signal) => request('changes', { cluster, ...params, ...page, order: 'desc' }, signal),
     { head: FIRST_PAGE_SIZE, older: OLDER_PAGE_SIZE },
+    params.q !== undefined,
   )
 }

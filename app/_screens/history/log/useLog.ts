@@ -26,6 +26,7 @@ export function useLog(
   queryKey: readonly unknown[],
   readPage: (page: PageRequest, signal?: AbortSignal) => Promise<ChangeLog>,
   sizes: { readonly head: number; readonly older: number },
+  isSearch = false,
 ): ChangeLogState {
   const client = useQueryClient()
   const query = useQuery({
@@ -36,6 +37,8 @@ export function useLog(
     },
     // `mergeNewestPage` already preserves item identity. Deep-comparing thousands of items would delay rendering.
     structuralSharing: false,
+    // A search reads values, which is too slow to repeat on every write.
+    meta: { everyMs: isSearch ? 2000 : 0 },
   })
   const loadingCursor = useRef<string | null>(null)
   const [olderFailed, setOlderFailed] = useState(false)

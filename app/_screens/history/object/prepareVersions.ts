@@ -27,7 +27,7 @@ export interface VersionPair {
 }
 
 /**
- * Finds the URL's From and To in `versions` (newest first). By default, To is the newest configuration change and From
+ * Finds the URL's From and To in `versions` (newest first). By default, To is the newest change that is not noise. From
  * is the version before To.
  */
 export function selectVersionPair(
@@ -43,8 +43,7 @@ export function selectVersionPair(
       : versions.findIndex((version) => matchesChangeId(version, { ...id, ordinal: version.ordinal }, newestEpoch))
   }
   const named = { from: find(fromText), to: find(toText) }
-  const newest =
-    [isSpec, isSignificant, () => true].map((kind) => versions.findIndex(kind)).find((at) => at !== -1) ?? 0
+  const newest = Math.max(0, versions.findIndex(isSignificant))
   const missing = named.from === -1 || named.to === -1
   const requested = { to: named.to ?? newest, from: named.from ?? (named.to ?? newest) + 1 }
   // A hand-written link may have the two versions in the wrong order.

@@ -7,7 +7,6 @@ import type { Band } from '@/app/_charts/Overlays'
 import type { ChartMark } from '@/app/_charts/prepareMarks'
 import { Tracks } from '@/app/_charts/Tracks'
 import { formatCount, plural } from '@/app/_client/format'
-import { MarkTag } from '@/app/_ui/MarkTag'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, StaleNote } from '@/app/_ui/States'
 import type { WorkloadResponse } from '@/lib/contract'
@@ -57,12 +56,6 @@ export function ReplicasPanel({ cluster, workload, endMs, selected, onSelect }: 
       note={noteOf(workload, existingPods)}
       actions={
         <span className="legend replicas-key">
-          {workload.rollouts.length > 0 && (
-            <span>
-              <MarkTag kind="rollout" />
-              rollout
-            </span>
-          )}
           {workload.truncated && <StaleNote>the newest 20,000 steps of the range</StaleNote>}
         </span>
       }

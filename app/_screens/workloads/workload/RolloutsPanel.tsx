@@ -177,7 +177,7 @@ function DurationCell({ rollout, bar, endMs }: { rollout: Rollout; bar: RolloutB
 
 function Failures({ rollout }: { rollout: Rollout }) {
   const summary = summarizeFailures(rollout)
-  if (summary === null) return <span className="dim">nothing failed</span>
+  if (summary === null) return <span className="dim">none recorded</span>
   const [first] = rollout.failures
   return (
     <>

@@ -53,7 +53,7 @@ export interface PodLane {
   readonly id: string
   readonly key: string
   readonly name: string
-  /** The name without the workload's name as a prefix. */
+  /** The name without the workload's name as a prefix, unless only an ordinal would remain. */
   readonly shortName: string
   readonly node: string | null
   readonly segments: readonly PodSegment[]
@@ -89,7 +89,10 @@ export function preparePodLanes({ pods, of, scale, widthPx, endMs }: PodLaneInpu
     id: `${pod.key} ${pod.from}`,
     key: pod.key,
     name: pod.name,
-    shortName: pod.name.startsWith(`${of}-`) ? pod.name.slice(of.length + 1) : pod.name,
+    shortName:
+      pod.name.startsWith(`${of}-`) && !/^-\d+$/.test(pod.name.slice(of.length))
+        ? pod.name.slice(of.length + 1)
+        : pod.name,
     node: pod.node,
     segments: segmentsOf(pod, scale, widthPx, endMs),
     ...endOf(pod),
