@@ -162,3 +162,6 @@ function joinClauses(parts: readonly string[]): string {
   const last = clauses[clauses.length - 1]
   return clauses.length < 2 || last === undefined ? (last ?? '') : `${clauses.slice(0, -1).join(', ')} and ${last}`
 }
+
+/** A cluster's `error` until its collector first reports. */
+export const awaitingCollector = 'No collector has reported on this cluster yet.'

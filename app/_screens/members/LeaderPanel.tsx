@@ -62,13 +62,11 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
       title="Leader"
       note={selected === null ? undefined : 'Values at the selected change'}
       actions={
-        <>
-          {mayAlert && (
-            <LinkButton icon="alerts" href={ruleHref(cluster, 'etcdUnexplainedLeaderChurn')}>
-              Alert on this
-            </LinkButton>
-          )}
-        </>
+        mayAlert && (
+          <LinkButton icon="alerts" href={ruleHref(cluster, 'etcdUnexplainedLeaderChurn')}>
+            Alert on this
+          </LinkButton>
+        )
       }
       className="leader-panel"
     >

@@ -4,6 +4,7 @@ import { memo, useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { Lanes } from '@/app/_charts/Lanes'
+import { MarkLegend } from '@/app/_charts/MarkLegend'
 import { termOfMark } from '@/app/_charts/prepareMarks'
 import { type ChartSeries, stepForSpan } from '@/app/_charts/prepareSeries'
 import { Tracks } from '@/app/_charts/Tracks'
@@ -62,6 +63,7 @@ export const OverviewCharts = memo(function OverviewCharts({
           <ApplicationLeaders cluster={cluster} isManaged={isManaged} />
           {hasKubernetes && <Replicas cluster={cluster} />}
         </Tracks>
+        <MarkLegend />
       </div>
     </section>
   )

@@ -1,7 +1,7 @@
 import { formatCount, formatSpan, plural } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { InsightKind, WorkloadItem, WorkloadsResponse } from '@/lib/contract'
-import { sectionOf, type WorkloadSection, workloadSections } from '@/lib/core/cluster/workloadOrder'
+import { hasNoneAvailable, sectionOf, type WorkloadSection, workloadSections } from '@/lib/core/cluster/workloadOrder'
 import { notConverged, workloadsStatus } from '@/lib/format/clusterStatus'
 import { insightSeverity } from '@/lib/format/insightSeverity'
 import type { HeadlineText } from '@/lib/format/overviewSummary'
@@ -134,11 +134,13 @@ function sharedInsight({ insightCounts }: WorkloadsResponse): string {
 const tones: readonly StatusTone[] = ['critical', 'warn', 'unknown', 'progress', 'info', 'ok']
 
 /**
- * Sorts Degraded workloads first, then overdue ones. In a tie, the newer problem comes first. Otherwise an old failed
+ * Sorts outages first, then Degraded, then overdue. In a tie, the newer problem comes first. Otherwise an old failed
  * Job, which stays failed forever, would always be on top.
  */
 function byWorst(a: WorkloadItem, b: WorkloadItem, endMs: number): number {
-  const rank = tones.indexOf(healthTone(a, endMs)) - tones.indexOf(healthTone(b, endMs))
+  const rank =
+    Number(hasNoneAvailable(b.kind, b)) - Number(hasNoneAvailable(a.kind, a)) ||
+    tones.indexOf(healthTone(a, endMs)) - tones.indexOf(healthTone(b, endMs))
   return rank === 0 ? healthForMs(a, endMs) - healthForMs(b, endMs) : rank
 }
 

@@ -2,6 +2,7 @@ import { formatCount } from '@/app/_client/format'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import type { Change, InsightKind, RolloutOutcome, WorkloadItem } from '@/lib/contract'
 import { needsAttention } from '@/lib/core/cluster/healthRule'
+import { hasNoneAvailable } from '@/lib/core/cluster/workloadOrder'
 
 /** A rollout is overdue once it exceeds both this multiple of its usual duration and 10 seconds. */
 const OVERDUE_RATIO = 2
@@ -12,7 +13,7 @@ export function isOverdue(sinceMs: number, usualMs: number | null): boolean {
   return sinceMs > (usualMs === null ? DEFAULT_DEADLINE_MS : Math.max(usualMs * OVERDUE_RATIO, 10_000))
 }
 
-type HealthState = Pick<WorkloadItem, 'health' | 'healthSince' | 'usualConvergeMs'>
+type HealthState = Pick<WorkloadItem, 'health' | 'healthSince' | 'usualConvergeMs' | 'kind' | 'desired' | 'available'>
 
 export const isUnhealthy = ({ health }: Pick<WorkloadItem, 'health'>): boolean => needsAttention(health)
 export const healthForMs = ({ healthSince }: HealthState, endMs: number): number =>
@@ -28,6 +29,7 @@ const tones = {
 
 /** Returns the colour of a workload's health at `endMs`. An overdue Progressing workload is shown as a warning. */
 export function healthTone(item: HealthState, endMs: number): StatusTone {
+  if (hasNoneAvailable(item.kind, item)) return 'critical'
   return item.health === 'Progressing' && isOverdue(healthForMs(item, endMs), item.usualConvergeMs)
     ? 'warn'
     : tones[item.health]

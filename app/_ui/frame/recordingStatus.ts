@@ -2,6 +2,7 @@ import { formatLag, plural } from '@/app/_client/format'
 import type { Cluster } from '@/lib/contract'
 import { noDataSince } from '@/lib/format/clusterHealth'
 import { backfillProgress, formatBacklog } from '@/lib/format/clusterStatus'
+import { awaitingCollector } from '@/lib/format/overviewSummary'
 import type { StatusTone } from '../StatusMark'
 
 /** The recording status in two short lines, for the bottom of the sidebar. */
@@ -28,6 +29,7 @@ const titleOf = {
 
 function statusOfCluster(cluster: Cluster): RecordingStatus {
   const { state, lagMs, backfill, storedRevision, error } = cluster
+  if (error === awaitingCollector) return { tone: 'unknown', title: 'Connecting…', detail: error }
   if (state === 'archived') {
     return { tone: toneOf[state], title: titleOf[state], detail: `up to revision ${storedRevision ?? 0}` }
   }

@@ -25,6 +25,7 @@ export const problemSymptom = z.object({
   namespace: z.string().nullable(),
   name: z.string(),
   summary: z.string(),
+  unavailable: z.boolean().optional().describe('Set for a workload. True if none of its replicas is available.'),
   since: time,
 })
 export type ProblemSymptom = z.infer<typeof problemSymptom>

@@ -25,3 +25,9 @@ export const workloadSorts = [
   'revision',
 ] as const
 export type WorkloadSort = (typeof workloadSorts)[number]
+
+type Availability = { health: HealthStatus; desired: number | null; available: number | null }
+
+/** Whether an unhealthy workload has no available replica. For a Job, `available` counts completions instead. */
+export const hasNoneAvailable = (kind: string, { health, desired, available }: Availability): boolean =>
+  needsAttention(health) && kind !== 'Job' && available === 0 && (desired ?? 0) > 0

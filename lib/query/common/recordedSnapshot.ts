@@ -1,6 +1,7 @@
 import { type ClusterSnapshot, clusterSnapshot } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { staleCollectorPrefix } from '../../format/clusterHealth'
+import { awaitingCollector } from '../../format/overviewSummary'
 import type { ClusterRow } from '../../store/store'
 
 /** The latest status report that the collector stored for a cluster, after validation. It is not an etcd snapshot. */
@@ -65,7 +66,7 @@ export function stalenessMessage(row: ClusterRow, snapshot: RecordedSnapshot | n
     const seconds = Math.round((nowMs - snapshot.atMs) / 1000)
     return `${staleCollectorPrefix} ${ageOf(seconds)}. Showing the last recorded state.`
   }
-  if (!row.snapshot) return 'No collector has reported on this cluster yet.'
+  if (!row.snapshot) return awaitingCollector
   const where = clusterSnapshot.safeParse(row.snapshot.document).error?.issues[0]?.path.join('.') ?? ''
   return `The collector's state cannot be read (at ${where}). Run the same version of etcdscope for the collector and the web server.`
 }

@@ -1,8 +1,11 @@
+import { hasNoneAvailable } from '../../core/cluster/workloadOrder'
 import { releasePrefix } from '../../explain/rules/release'
 import type { TrackedRow } from '../../store/interfaces/workloads'
 import { releaseStatusOf } from '../delivery/releases'
+import { historyFor } from '../explain/explain'
 import { type CandidateSource, objectCandidate } from './candidate'
 import type { Tail } from './changeTails'
+import { isIdleService } from './idleService'
 
 /** Selects the objects that may have a problem. The cost of these reads does not grow with the number of Pods. */
 
@@ -27,10 +30,17 @@ export const workloadCandidates: CandidateSource = async (search) => {
   })
   const isSuspect = ({ step: { health, healthSinceMs } }: TrackedRow) =>
     health === 'Degraded' || (health === 'Progressing' && atMs - healthSinceMs >= rolloutMs)
-  return rows
-    .filter(isSuspect)
-    .sort(newestFirst)
-    .map(({ key, step }) => objectCandidate(search, key, `${step.health} ${step.healthSinceMs}`, 'workload'))
+  const isDown = ({ kind, step }: TrackedRow) => hasNoneAvailable(kind, step)
+  // Outages come first, because a search may not reach the end of the list.
+  const suspects = rows.filter(isSuspect).sort((a, b) => Number(isDown(b)) - Number(isDown(a)) || newestFirst(a, b))
+  return suspects.map((row) => {
+    const { health, healthSinceMs } = row.step
+    const unavailable = isDown(row)
+    const candidate = objectCandidate(search, row.key, `${health} ${healthSinceMs} ${unavailable}`, 'workload')
+    const examine = () =>
+      candidate.examine().then((found) => found && { ...found, symptom: { ...found.symptom, unavailable } })
+    return { ...candidate, examine }
+  })
 }
 
 /** Finds the Services that lost their endpoints, and the webhook configurations, which depend on Services. */
@@ -51,7 +61,11 @@ export const serviceCandidates: CandidateSource = async (search) => {
   const webhooks = await reader.namedKeys(cluster, resources, { limit: maxWebhookConfigurations, liveAt: point })
   const servicesMarker = `${counts.total} ${empty.map(({ keyId }) => keyId).sort()}`
   return [
-    ...lost.map(({ key, step }) => objectCandidate(search, key, String(step.revision))),
+    ...lost.map(({ key, step }) => {
+      const candidate = objectCandidate(search, key, String(step.revision))
+      const isIdle = () => isIdleService(historyFor(scope, cluster, point, candidate.id), candidate.id)
+      return { ...candidate, examine: async () => ((await isIdle()) ? null : candidate.examine()) }
+    }),
     // For a user who may see only some namespaces, these cluster-wide objects have empty keys. Skip them.
     ...webhooks.filter(({ key }) => key.length > 0).map(({ key }) => objectCandidate(search, key, servicesMarker)),
   ]

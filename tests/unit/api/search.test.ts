@@ -50,7 +50,7 @@ for (let revision = 2; revision < 260; revision++) {
   else states.set(key, after)
   const details = {
     op,
-    manager: pick(['helm', 'argocd', null]),
+    manager: key.endsWith('menu') ? null : pick(['helm', 'argocd', null]),
     summary: pick(['changed, 15 B', 'rewritten']),
   } as const
   recording.push({

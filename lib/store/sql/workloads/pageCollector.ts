@@ -1,5 +1,5 @@
 import type { WorkloadHealth } from '@/lib/contract'
-import { sectionOf, workloadSections, worstHealthFirst } from '@/lib/core/cluster/workloadOrder'
+import { hasNoneAvailable, sectionOf, workloadSections, worstHealthFirst } from '@/lib/core/cluster/workloadOrder'
 import { compareValues, type SortValue } from '@/lib/core/text/compareValues'
 import {
   insightsAt,
@@ -17,6 +17,8 @@ interface Listed {
   readonly keyName: { readonly namespace: string | null; readonly name: string | null }
   readonly status: StepStatus
   readonly health: WorkloadHealth
+  readonly desired: number | null
+  readonly available: number | null
   readonly insights: readonly StoredInsight[]
   readonly reason: string | null
   readonly healthReason: string | null
@@ -71,7 +73,7 @@ export class PageCollector {
         row,
         section: workloadSections.indexOf(section),
         value: this.#sortValueOf(row, insights),
-        urgency: 2 * worstHealthFirst.indexOf(health) + Number(!hasInsight),
+        urgency: hasNoneAvailable(row.kind, row) ? -1 : 2 * worstHealthFirst.indexOf(health) + Number(!hasInsight),
       }
       if (this.#last === undefined || this.#compare(ranked, this.#last) < 0) this.#kept.push(ranked)
     }

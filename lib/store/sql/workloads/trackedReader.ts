@@ -121,6 +121,8 @@ export function createTrackedReader(
         keyName: needsName ? trackedColumns.keyName : constant({ namespace: null, name: null }),
         status: code(stepStatusCodes)('s.status'),
         health,
+        desired: replicaColumns.desired,
+        available: replicaColumns.available,
         insights,
         reason: query.text === undefined ? constant(null) : labels.column('s.reason_id'),
         healthReason: query.text === undefined ? constant(null) : healthReason,
