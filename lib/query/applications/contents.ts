@@ -2,6 +2,7 @@ import type { Cluster } from '../../contract'
 import { isApplicationResource } from '../../core/cluster/resourceLabel'
 import { builtInResources } from '../../kubernetes/decode/builtInResources'
 import type { ClusterRow, StoreReader } from '../../store/store'
+import { perReader } from '../common/readerCache'
 import { applicationResources } from './discover'
 import { profilesOf } from './profilesOf'
 
@@ -16,15 +17,14 @@ interface CacheEntry {
   position: string
   contents: Contents
 }
-const cache = new WeakMap<StoreReader, Map<number, CacheEntry>>()
+const cache = perReader(() => new Map<number, CacheEntry>())
 
 /** Whether a cluster has Kubernetes objects and applications. Cached, because every cluster list needs it. */
 export async function contentsOf(reader: StoreReader, cluster: ClusterRow, nowMs: number): Promise<Contents> {
   if (cluster.source === 'apiserver') return { kubernetes: true, applications: false }
   if (cluster.epochs.every(({ storedRevision }) => storedRevision === 0n))
     return { kubernetes: null, applications: false }
-  const readerCache = cache.get(reader) ?? new Map<number, CacheEntry>()
-  cache.set(reader, readerCache)
+  const readerCache = cache(reader)
   const position = cluster.epochs.map(({ storedRevision }) => storedRevision).join()
   const cached = readerCache.get(cluster.id)
   const isSettled = cached?.contents.kubernetes || cached?.contents.applications

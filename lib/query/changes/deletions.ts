@@ -8,6 +8,7 @@ import { deletionRequested } from '../../kubernetes/describe/phrases'
 import { explainFinalizer } from '../../kubernetes/kinds/finalizers'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
+import { perReader } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
 import { recordedObject } from '../restore/recordedObject'
 import { kindNameOf } from '../workloads/insightItems'
@@ -32,7 +33,7 @@ interface CacheEntry {
 const cacheTtlMs = 60_000
 /** Each refresh rereads this period, because backfilled changes arrive late with their original times. */
 const overlapMs = 3_600_000
-const cache = new WeakMap<object, Map<number, CacheEntry>>()
+const cache = perReader(() => new Map<number, CacheEntry>())
 
 /**
  * Returns the latest deletion request of each key up to `toMs`. The first call scans the entire history, and later
@@ -43,8 +44,7 @@ export async function deletionRequests(
   cluster: ClusterRef,
   toMs: number,
 ): Promise<readonly DeletionRequest[]> {
-  const readerCache = cache.get(reader) ?? new Map<number, CacheEntry>()
-  cache.set(reader, readerCache)
+  const readerCache = cache(reader)
   const last = readerCache.get(cluster.id)
   const cached = last !== undefined && toMs >= last.atMs ? last : null
   if (cached !== null && toMs - cached.atMs < cacheTtlMs) return [...cached.found.values(), ...cached.pods]

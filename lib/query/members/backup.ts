@@ -1,6 +1,7 @@
 import type { Cluster } from '../../contract'
 import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { ClusterRef, StoreReader } from '../../store/store'
+import { perReader } from '../common/readerCache'
 
 /** When etcd last served a snapshot to a client, from the recorded count of successful Snapshot calls. */
 
@@ -23,7 +24,7 @@ const cachedMs = 5_000
 /** Each search overlaps the previous one by this much, because a scrape is stored shortly after its timestamp. */
 const overlapMs = 60_000
 
-const cache = new WeakMap<StoreReader, Map<number, BackupHistory & { readonly atMs: number }>>()
+const cache = perReader(() => new Map<number, BackupHistory & { readonly atMs: number }>())
 
 export async function backupOf(reader: StoreReader, cluster: ClusterRef, nowMs: number): Promise<Cluster['backup']> {
   const { sinceMs, lastMs } = await backupHistory(reader, cluster, nowMs)
@@ -32,8 +33,7 @@ export async function backupOf(reader: StoreReader, cluster: ClusterRef, nowMs: 
 
 /** Finds the last snapshot up to `atMs`. Results are cached, so a later call searches only the time since then. */
 export async function backupHistory(reader: StoreReader, cluster: ClusterRef, atMs: number): Promise<BackupHistory> {
-  if (!cache.has(reader)) cache.set(reader, new Map())
-  const cached = cache.get(reader)?.get(cluster.id)
+  const cached = cache(reader).get(cluster.id)
   const previous = cached !== undefined && cached.atMs <= atMs ? cached : undefined
   if (previous !== undefined && atMs - previous.atMs < cachedMs) return previous
   const fromMs = Math.max(atMs - searchedMs, (previous?.atMs ?? 0) - overlapMs)
@@ -42,7 +42,7 @@ export async function backupHistory(reader: StoreReader, cluster: ClusterRef, at
     find('last', reader, cluster, { ...snapshots, fromMs, toMs: atMs }),
   ])
   const history = { atMs, sinceMs, lastMs: lastMs ?? previous?.lastMs ?? null }
-  cache.get(reader)?.set(cluster.id, history)
+  cache(reader).set(cluster.id, history)
   return history
 }
 

@@ -1,6 +1,7 @@
 import type { Cluster } from '../../contract'
 import { timeOrNull } from '../../core/time/instant'
 import type { ClusterRow, StoreReader } from '../../store/store'
+import { cacheFor } from '../common/readerCache'
 import { growingPrefix } from './growingPrefix'
 
 /** Forecasts when the database reaches its quota with a linear fit of recent sizes. Pages and rules both use it. */
@@ -23,20 +24,6 @@ const prefixWithinMs = 14 * dayMs
 type Forecast = Omit<Cluster['quota'], 'reclaimableBytes'>
 type Points = readonly (readonly [number, number])[]
 
-/** Keeps each result per reader, because readers with different permissions get different results. */
-function cacheFor<T>(ttlMs: number) {
-  const caches = new WeakMap<StoreReader, Map<number, { key: string; atMs: number; value: Promise<T> }>>()
-  return (reader: StoreReader, { id }: ClusterRow, key: string, nowMs: number, compute: () => Promise<T>) => {
-    const cache = caches.get(reader) ?? new Map()
-    caches.set(reader, cache)
-    const entry = cache.get(id)
-    if (entry?.key === key && Math.abs(nowMs - entry.atMs) < ttlMs) return entry.value as Promise<T>
-    const value = compute()
-    cache.set(id, { key, atMs: nowMs, value })
-    value.catch(() => cache.delete(id))
-    return value
-  }
-}
 /** Every open tab requests the cluster list each second, but the forecast changes only over minutes. */
 const cachedForecast = cacheFor<Forecast>(30_000)
 const cachedPrefix = cacheFor<string | null>(5 * 60_000)

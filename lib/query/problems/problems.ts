@@ -1,6 +1,7 @@
 import type { InputOf, ResponseOf } from '../../contract'
-import type { ClusterRow, StoreReader } from '../../store/store'
+import type { ClusterRow } from '../../store/store'
 import { stateCoverage } from '../common/coverage'
+import { perReader } from '../common/readerCache'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { resolveTimedPoint } from '../workloads/span'
@@ -39,8 +40,7 @@ interface LastSearch {
   untilMs: number
 }
 
-/** Callers with different permissions have different readers, so they never share a result. */
-const lastSearches = new WeakMap<StoreReader, Map<number, LastSearch>>()
+const lastSearches = perReader(() => new Map<number, LastSearch>())
 
 /**
  * Returns the current problems. Callers that use the same reader share one search. With `withoutWaiting`, the previous
@@ -59,8 +59,7 @@ export async function currentProblems(
   if (newest === undefined || atMs === null) return { items: [], isTruncated: false, isUnfinished: false }
   const { epoch, storedRevision: revision } = newest
 
-  const searches = lastSearches.get(reader) ?? new Map<number, LastSearch>()
-  lastSearches.set(reader, searches)
+  const searches = lastSearches(reader)
   const last = searches.get(cluster.id)
   // Accept a search that started up to `reuseMs` after `nowMs`, because concurrent callers have different `nowMs`.
   const isCurrent = last?.epoch === epoch && nowMs > last.fromMs - reuseMs

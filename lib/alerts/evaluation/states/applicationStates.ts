@@ -8,6 +8,7 @@ import { type HistorySpan, readLeadership } from '@/lib/query/applications/leade
 import { readLeaseChanges } from '@/lib/query/applications/leaseLeaders'
 import { profilesOf } from '@/lib/query/applications/profilesOf'
 import { spansWithin } from '@/lib/query/applications/spans'
+import { cacheFor } from '@/lib/query/common/readerCache'
 import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { Labels } from '../measured'
 import type { RecordedState, StateEvaluator, StateRange } from './state'
@@ -30,15 +31,11 @@ interface ApplicationHistory {
 
 /** Applications are read for at least this window, so that live rules with shorter windows share one cached read. */
 const sharedWindowMs = 900_000
-const cacheTtlMs = 3_000
 /** A collector reports only every few seconds, so the last result stays valid this long after its latest report. */
 const knownAheadMs = 15_000
 const maxCheckResults = { live: 12, backtest: 200 } as const
 
-const cache = new WeakMap<
-  StoreReader,
-  Map<string, { readonly atMs: number; readonly subjects: readonly ApplicationHistory[] }>
->()
+const cached = cacheFor<readonly ApplicationHistory[]>(3_000)
 
 async function applicationHistories(
   reader: StoreReader,
@@ -46,15 +43,8 @@ async function applicationHistories(
   range: StateRange,
 ): Promise<readonly ApplicationHistory[]> {
   const windowMs = Math.max(range.windowMs, sharedWindowMs)
-  if (!range.isNow) return readApplicationHistories(reader, cluster, { ...range, windowMs })
-  const readerCache = cache.get(reader) ?? new Map<string, { atMs: number; subjects: readonly ApplicationHistory[] }>()
-  cache.set(reader, readerCache)
-  const id = `${cluster.id} ${windowMs}`
-  const cached = readerCache.get(id)
-  if (cached !== undefined && Math.abs(range.toMs - cached.atMs) < cacheTtlMs) return cached.subjects
-  const histories = await readApplicationHistories(reader, cluster, { ...range, windowMs })
-  readerCache.set(id, { atMs: range.toMs, subjects: histories })
-  return histories
+  const read = () => readApplicationHistories(reader, cluster, { ...range, windowMs })
+  return range.isNow ? cached(reader, { id: `${cluster.id} ${windowMs}` }, '', range.toMs, read) : read()
 }
 
 async function readApplicationHistories(

@@ -1,25 +1,17 @@
 import { contestedFieldsWithin, summarizeReversions } from '@/lib/query/changes/managerConflicts'
+import { cacheFor } from '@/lib/query/common/readerCache'
 import type { RecordedState } from './state'
 
-const cacheTtlMs = 60_000
-type Conflicts = Awaited<ReturnType<typeof contestedFieldsWithin>>['fields']
-const cache = new WeakMap<object, Map<string, { readonly atMs: number; readonly fields: Conflicts }>>()
+/** In live mode, a result up to a minute old is accurate enough. */
+const cached = cacheFor<Awaited<ReturnType<typeof contestedFieldsWithin>>>(60_000)
 
 /** Counts how often a field returned to an earlier value within the window. */
 export const managerConflictState: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, { fromMs, toMs, windowMs, isNow }) {
-    const readerCache = cache.get(reader) ?? new Map<string, { atMs: number; fields: Conflicts }>()
-    cache.set(reader, readerCache)
-    const id = `${cluster.id} ${windowMs}`
-    const cached = readerCache.get(id)
-    // In live mode, a result up to a minute old is accurate enough.
-    const isFresh = isNow && cached !== undefined && toMs >= cached.atMs && toMs - cached.atMs < cacheTtlMs
-    const fields = isFresh
-      ? cached.fields
-      : (await contestedFieldsWithin(reader, cluster, { fromMs: fromMs - windowMs, toMs })).fields
-    if (!isFresh) readerCache.set(id, { atMs: toMs, fields })
+    const read = () => contestedFieldsWithin(reader, cluster, { fromMs: fromMs - windowMs, toMs })
+    const { fields } = await (isNow ? cached(reader, { id: `${cluster.id} ${windowMs}` }, '', toMs, read) : read())
     return ({ nowMs }) =>
       fields.flatMap(({ resource, namespace, name, field, writes }) => {
         const found = summarizeReversions(writes, { fromMs: nowMs - windowMs, toMs: nowMs })

@@ -1,3 +1,4 @@
+import { cacheFor } from '@/lib/query/common/readerCache'
 import type { ChangeRow } from '@/lib/store'
 import type { RecordedState } from './state'
 
@@ -12,7 +13,7 @@ const pageLimit = 1_000
 /** Only the oldest Secrets are reported. */
 const maxSecrets = 1_000
 /** Ages are measured in days, so the list can be cached this long. */
-const cacheTtlMs = 300_000
+const cached = cacheFor<Secret[]>(300_000)
 
 interface Secret {
   readonly labels: { readonly namespace: string; readonly name: string }
@@ -20,18 +21,11 @@ interface Secret {
   readonly versions: { readonly atMs: number; readonly alive: boolean }[]
 }
 
-const cache = new WeakMap<object, Map<number, { atMs: number; secrets: Secret[] }>>()
-
 export const secretAgeDays: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
   async read(reader, cluster, { toMs }) {
-    const readerCache = cache.get(reader) ?? new Map<number, { atMs: number; secrets: Secret[] }>()
-    cache.set(reader, readerCache)
-    const cached = readerCache.get(cluster.id)
-    const fresh = cached !== undefined && toMs - cached.atMs < cacheTtlMs
-    const secrets = fresh ? cached.secrets : await secretsOf()
-    if (!fresh) readerCache.set(cluster.id, { atMs: toMs, secrets })
+    const secrets = await cached(reader, cluster, '', toMs, secretsOf)
     return ({ nowMs }) =>
       secrets
         .flatMap(({ labels, versions }) => {
