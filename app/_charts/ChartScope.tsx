@@ -79,6 +79,18 @@ export function ChartScope({ cluster, span: given, marks = noMarks, gaps, childr
 }
 
 /**
+ * Moves a live chart's time axis only when its data arrives, so that an update costs one redraw instead of two. If no
+ * data arrives, the axis moves once a minute.
+ */
+export function MovesWithData({ updatedAtMs, children }: { updatedAtMs: number; children: ReactNode }) {
+  const scope = useChartScope()
+  const { state, nowMs, following, axis } = useRange()
+  const trigger = following && axis === 'time' ? Math.floor(Math.max(0, nowMs - updatedAtMs) / 60_000) : scope
+  const held = useMemo(() => scope, [updatedAtMs, state, trigger, scope.marks, scope.gaps.length])
+  return <ScopeContext value={held}>{children}</ScopeContext>
+}
+
+/**
  * Returns the anchors of the revision axis: round times, such as 14:00 and 14:10, each with its revision. If the span
  * reaches the present, the last anchor is the current time with `storedRevision`.
  */

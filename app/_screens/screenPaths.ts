@@ -1,48 +1,89 @@
 import { decodeUrlPart } from '@/app/_client/urlState'
+import type { RouteName } from '@/lib/contract/plain'
 import { withoutBasePath } from '@/lib/core/basePath'
 
 /** Maps full URL paths to the screens that cover all clusters. */
 const globalScreens = { '/': '', '/clusters': '', '/history': 'all/history' } as const
 
+interface ScreenEntry {
+  /** The label of the screen's tab, and the endpoint that a user must be allowed to call to see it. */
+  readonly tab?: readonly [title: string, endpoint: RouteName]
+  /** The sidebar entry. Defaults to the first segment of the path. */
+  readonly section?: string
+  /** The command palette finds a tab by these words, in addition to its title. */
+  readonly keywords?: string
+  /** The title in the command palette, if it differs from the tab's. */
+  readonly title?: string
+  /** An endpoint that is read while the screen's code loads, because its other queries wait for the response. */
+  readonly prefetch?: 'members' | 'logSources'
+}
+
 /**
- * The paths of the other screens, relative to `/c/{cluster}/`. `:name` matches one segment. This file imports no screen,
- * so that the server can check a path without loading one.
+ * The other screens by their path below `/c/{cluster}/`, in the order of their tabs. `:name` matches one segment. This
+ * file imports no screen, so that the server can check a path without loading one.
  */
-const clusterScreenPaths = [
-  'overview',
-  'incidents',
-  'incidents/:id',
-  'metrics',
-  'members',
-  'members/incidents/:term',
-  'members/leases',
-  'members/leases/:epoch/:revision',
-  'members/log',
-  'revisions',
-  'workloads',
-  'workloads/configuration',
-  'workloads/releases',
-  'workloads/:kind/:namespace/:name',
-  'history',
-  'history/object',
-  'history/requests',
-  'keys',
-  'compare',
-  'alerts',
-  'alerts/firing/:id',
-  'alerts/rules',
-  'alerts/rules/:id',
-  'alerts/silences',
-  'alerts/channels',
-  'alerts/history',
-  'record',
-  'settings',
-  'settings/connect',
-  'settings/people',
-  'settings/log',
-  'settings/general',
-] as const
-export type ScreenPath = (typeof clusterScreenPaths)[number] | (typeof globalScreens)[keyof typeof globalScreens]
+const entries = {
+  overview: {},
+  incidents: {},
+  'incidents/:id': {},
+  metrics: { prefetch: 'members' },
+  members: { tab: ['Members', 'members'], title: 'etcd leader elections', keywords: 'raft term', prefetch: 'members' },
+  'members/incidents/:term': { prefetch: 'members' },
+  'members/leases': {
+    tab: ['Leaders and leases', 'leases'],
+    keywords: 'lock election holder failover controller ttl users roles permissions',
+  },
+  'members/leases/:epoch/:revision': {},
+  'members/log': {
+    tab: ['Log', 'logLines'],
+    title: 'etcd log',
+    keywords: 'logs lines slow expensive requests crash panic',
+    prefetch: 'logSources',
+  },
+  revisions: {},
+  workloads: { tab: ['Workloads', 'workloads'] },
+  'workloads/releases': { tab: ['Helm releases', 'releases'], keywords: 'chart upgrade install rollback' },
+  'workloads/configuration': {
+    tab: ['Stale config', 'podConfig'],
+    keywords: 'pods old configuration secret configmap outdated restart',
+  },
+  'workloads/:kind/:namespace/:name': {},
+  history: { tab: ['Changes', 'changes'] },
+  'history/object': {},
+  compare: { tab: ['Compare', 'compare'], section: 'history', keywords: 'diff rollback restore' },
+  'history/requests': {
+    tab: ['Requests', 'requests'],
+    keywords: 'audit log who reads clients refused exec shell secrets apiserver load',
+  },
+  keys: {},
+  alerts: { tab: ['Firing', 'alerts'] },
+  'alerts/firing/:id': {},
+  'alerts/rules': { tab: ['Rules', 'alertRules'], title: 'Alert rules', keywords: 'thresholds conditions' },
+  'alerts/rules/:id': {},
+  'alerts/silences': { tab: ['Silences', 'silences'], keywords: 'mute maintenance quiet' },
+  'alerts/channels': { tab: ['Channels', 'channels'], keywords: 'slack e-mail pagerduty webhook alertmanager notify' },
+  'alerts/history': { tab: ['History', 'alertHistory'] },
+  settings: { tab: ['Storage', 'retention'], title: 'Retention', keywords: 'keep delete old space disk size' },
+  record: {
+    tab: ['Integrity', 'verify'],
+    section: 'settings',
+    keywords: 'record missing proof prove verify hash chain audit gaps complete',
+  },
+  'settings/connect': {
+    tab: ['Connection', 'checkConnection'],
+    title: 'Connect a cluster',
+    keywords: 'add connection test endpoint tls certificate check tour',
+  },
+  'settings/people': { tab: ['Users and tokens', 'users'], keywords: 'people access sign in password api token' },
+  'settings/log': { tab: ['Operator log', 'operatorLog'], keywords: 'who changed what audit' },
+  'settings/general': {
+    tab: ['General', 'about'],
+    title: 'General settings',
+    keywords: 'about version rename archive delete cluster',
+  },
+} as const satisfies Record<string, ScreenEntry>
+export type ScreenPath = keyof typeof entries | (typeof globalScreens)[keyof typeof globalScreens]
+export const clusterScreens = new Map(Object.entries(entries) as [ScreenPath, ScreenEntry][])
 
 export interface ScreenProps {
   /** Empty for a screen that covers all clusters. */
@@ -66,7 +107,7 @@ export function findScreen(requested: string): FoundScreen | null {
   if (globalPath !== undefined) return { path: globalPath, cluster: null, parts: [] }
   const [, root, cluster, ...segments] = pathname.split('/')
   if (root !== 'c' || !cluster || segments.length === 0) return null
-  for (const path of clusterScreenPaths) {
+  for (const path of clusterScreens.keys()) {
     const pattern = path.split('/')
     const matches =
       pattern.length === segments.length &&

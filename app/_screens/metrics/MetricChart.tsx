@@ -2,6 +2,7 @@
 
 import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
+import { MovesWithData } from '@/app/_charts/ChartScope'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { formatMetric } from '@/app/_client/format'
 import { useLeaderChanges, useSeries } from '@/app/_client/queries'
@@ -43,19 +44,21 @@ export function MetricChart({ cluster, members, title, query, warnsAt, byMember 
     [warnsAt, unit],
   )
   return (
-    <Chart
-      label={title}
-      kind="line"
-      isStorage={/mvcc_(db|keys)|compact|quota/.test(query.metric)}
-      {...{ unit, series, thresholds }}
-      heightPx={props.heightPx ?? CHART_PX}
-      state={queryState(result, {
-        plot: true,
-        failed: 'The metric could not be loaded',
-        isEmpty: isUnmeasured(series),
-        empty: { title: 'No data in this range', children: props.missing },
-      })}
-    />
+    <MovesWithData updatedAtMs={result.dataUpdatedAt}>
+      <Chart
+        label={title}
+        kind="line"
+        isStorage={/mvcc_(db|keys)|compact|quota/.test(query.metric)}
+        {...{ unit, series, thresholds }}
+        heightPx={props.heightPx ?? CHART_PX}
+        state={queryState(result, {
+          plot: true,
+          failed: 'The metric could not be loaded',
+          isEmpty: isUnmeasured(series),
+          empty: { title: 'No data in this range', children: props.missing },
+        })}
+      />
+    </MovesWithData>
   )
 }
 

@@ -1,5 +1,6 @@
 'use client'
 
+import { useQueryClient } from '@tanstack/react-query'
 import dynamic from 'next/dynamic'
 import { usePathname } from 'next/navigation'
 import { Fragment, type ReactNode, useEffect, useMemo, useState } from 'react'
@@ -13,11 +14,11 @@ import { followLinks } from '@/app/_client/navigation'
 import { useClustersSelector, useIsDemoStarting, useLeaderChanges, useOnlyCluster } from '@/app/_client/queries'
 import { RangeProvider, useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
-import { useApiItems } from '@/app/_client/useApi'
+import { apiQuery, useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useTimeZone } from '@/app/_client/useTimeZone'
 import { loadScreen, Screen } from '@/app/_screens/Screen'
-import { type FoundScreen, findScreen } from '@/app/_screens/screenPaths'
+import { clusterScreens, type FoundScreen, findScreen } from '@/app/_screens/screenPaths'
 import { LoadingState, UnknownState } from '../States'
 import { CommandPalette } from './CommandPalette'
 import { ConfigurationNote } from './ConfigurationNote'
@@ -81,9 +82,13 @@ export function Frame() {
   }, [])
   useEffect(followLinks, [])
   const path = found?.path
+  const client = useQueryClient()
   useEffect(() => {
-    if (path !== undefined) loadScreen(path)
-  }, [path])
+    if (path === undefined) return
+    loadScreen(path)
+    const { prefetch } = clusterScreens.get(path) ?? {}
+    if (prefetch && cluster !== null) void client.prefetchQuery(apiQuery(prefetch, { cluster }))
+  }, [path, cluster, client])
   // The server renders its own 404 page for an unknown path.
   if (found === null) return null
   return (

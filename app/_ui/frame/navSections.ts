@@ -1,4 +1,4 @@
-import type { FoundScreen, ScreenPath } from '@/app/_screens/screenPaths'
+import { clusterScreens, type FoundScreen, type ScreenPath } from '@/app/_screens/screenPaths'
 import {
   allHistoryPath,
   type EndpointName,
@@ -22,7 +22,7 @@ export interface NavSection {
   readonly tabs?: readonly (readonly [screen: ScreenPath, title: string, endpoint: EndpointName])[]
 }
 
-export const navSections: readonly NavSection[] = [
+const sections: readonly NavSection[] = [
   {
     id: 'overview',
     title: 'Overview',
@@ -31,71 +31,22 @@ export const navSections: readonly NavSection[] = [
     endpoint: 'clusters',
   },
   { id: 'incidents', title: 'Incidents', icon: 'incidents', endpoint: 'incidents' },
-  {
-    id: 'members',
-    title: 'Members',
-    icon: 'members',
-    endpoint: 'members',
-    tabs: [
-      ['members', 'Members', 'members'],
-      ['members/leases', 'Leaders and leases', 'leases'],
-      ['members/log', 'Log', 'logLines'],
-    ],
-  },
+  { id: 'members', title: 'Members', icon: 'members', endpoint: 'members' },
   { id: 'metrics', title: 'Metrics', icon: 'metrics', endpoint: 'series' },
   { id: 'revisions', title: 'Revisions', icon: 'revisions', endpoint: 'activity' },
-  {
-    id: 'workloads',
-    title: 'Workloads',
-    icon: 'workloads',
-    endpoint: 'workloads',
-    tabs: [
-      ['workloads', 'Workloads', 'workloads'],
-      ['workloads/releases', 'Helm releases', 'releases'],
-      ['workloads/configuration', 'Stale config', 'podConfig'],
-    ],
-  },
-  {
-    id: 'history',
-    title: 'History',
-    icon: 'history',
-    allClustersPath: allHistoryPath,
-    endpoint: 'changes',
-    tabs: [
-      ['history', 'Changes', 'changes'],
-      ['compare', 'Compare', 'compare'],
-      ['history/requests', 'Requests', 'requests'],
-    ],
-  },
+  { id: 'workloads', title: 'Workloads', icon: 'workloads', endpoint: 'workloads' },
+  { id: 'history', title: 'History', icon: 'history', allClustersPath: allHistoryPath, endpoint: 'changes' },
   { id: 'keys', title: 'Keys', icon: 'keys', endpoint: 'keys' },
-  {
-    id: 'alerts',
-    title: 'Alerts',
-    icon: 'alerts',
-    endpoint: 'alerts',
-    tabs: [
-      ['alerts', 'Firing', 'alerts'],
-      ['alerts/rules', 'Rules', 'alertRules'],
-      ['alerts/silences', 'Silences', 'silences'],
-      ['alerts/channels', 'Channels', 'channels'],
-      ['alerts/history', 'History', 'alertHistory'],
-    ],
-  },
-  {
-    id: 'settings',
-    title: 'Settings',
-    icon: 'settings',
-    endpoint: 'retention',
-    tabs: [
-      ['settings', 'Storage', 'retention'],
-      ['record', 'Integrity', 'verify'],
-      ['settings/connect', 'Connection', 'checkConnection'],
-      ['settings/people', 'Users and tokens', 'users'],
-      ['settings/log', 'Operator log', 'operatorLog'],
-      ['settings/general', 'General', 'about'],
-    ],
-  },
+  { id: 'alerts', title: 'Alerts', icon: 'alerts', endpoint: 'alerts' },
+  { id: 'settings', title: 'Settings', icon: 'settings', endpoint: 'retention' },
 ]
+
+export const navSections: readonly NavSection[] = sections.map((one) => ({
+  ...one,
+  tabs: [...clusterScreens].flatMap(([path, { tab, section = path.split('/')[0] }]) =>
+    tab && section === one.id ? [[path, ...tab] as const] : [],
+  ),
+}))
 
 /** False for screens that do not depend on the time range. */
 export const hasRange = (path: ScreenPath): boolean => !/^(settings|record|alerts(?!\/firing))/.test(path)

@@ -1,7 +1,8 @@
 import { metricPanels } from '@/app/_screens/metrics/metricPanels'
+import { clusterScreens } from '@/app/_screens/screenPaths'
 import { endpointDenialReason, type Grant, type RouteName, routes, screenHref } from '@/lib/contract/plain'
 import type { IconName } from '../Icon'
-import { needsKubernetes, sectionPath, visibleSections } from './navSections'
+import { navSections, needsKubernetes, sectionPath, visibleSections } from './navSections'
 
 /** A screen, or a part of one, that the command palette finds by its title or keywords. */
 export interface FoundPage {
@@ -27,51 +28,18 @@ function page(title: string, icon: IconName, screen: string, endpoint: RouteName
 
 const entries: readonly IndexEntry[] = [
   page('Report', 'download', 'incidents', 'report', 'incident cause diagnose slow share html postmortem'),
-  page('Compare', 'split', 'compare', 'compare', 'diff rollback restore'),
   ...metricPanels.map(({ id, title, group }) => ({
     ...page(title, 'metrics', 'metrics', 'series', `${group} metrics chart`),
     params: { panel: id },
   })),
-  page('Helm releases', 'workloads', 'workloads/releases', 'releases', 'chart upgrade install rollback'),
-  page(
-    'Stale config',
-    'workloads',
-    'workloads/configuration',
-    'podConfig',
-    'pods old configuration secret configmap outdated restart',
+  ...navSections.flatMap(({ icon, tabs = [] }) =>
+    tabs.flatMap(([screen, label, endpoint]) => {
+      const { title = label, keywords } = clusterScreens.get(screen) ?? {}
+      return keywords === undefined ? [] : page(title, icon, screen, endpoint, keywords)
+    }),
   ),
-  page('etcd log', 'members', 'members/log', 'logLines', 'logs lines slow expensive requests crash panic'),
-  page(
-    'Leaders and leases',
-    'members',
-    'members/leases',
-    'leases',
-    'lock election holder failover controller ttl users roles permissions',
-  ),
-  page(
-    'Requests',
-    'history',
-    'history/requests',
-    'requests',
-    'audit log who reads clients refused exec shell secrets apiserver load',
-  ),
-  page(
-    'Connect a cluster',
-    'plus',
-    'settings/connect',
-    'checkConnection',
-    'add connection test endpoint tls certificate check tour',
-  ),
-  page('Retention', 'settings', 'settings', 'retention', 'keep delete old space disk size'),
   page('Redaction', 'settings', 'settings', 'redaction', 'secrets hide mask'),
-  page('Users and tokens', 'user', 'settings/people', 'users', 'people access sign in password api token'),
-  page('General settings', 'settings', 'settings/general', 'about', 'about version rename archive delete cluster'),
-  page('Operator log', 'settings', 'settings/log', 'operatorLog', 'who changed what audit'),
-  page('Alert rules', 'alerts', 'alerts/rules', 'alertRules', 'thresholds conditions'),
   page('New alert rule', 'plus', 'alerts/rules/new', 'createAlertRule', 'add create alert'),
-  page('Silences', 'alerts', 'alerts/silences', 'silences', 'mute maintenance quiet'),
-  page('Channels', 'alerts', 'alerts/channels', 'channels', 'slack mail e-mail pagerduty webhook alertmanager notify'),
-  page('Integrity', 'check', 'record', 'verify', 'record missing proof prove verify hash chain audit gaps complete'),
   page('Database growth', 'revisions', 'revisions', 'growth', 'fills quota space size full'),
 ]
 
