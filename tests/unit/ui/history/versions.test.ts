@@ -38,9 +38,9 @@ describe('version pair selection', () => {
     expect(revisionsOf(selectVersionPair(versions, from, to, 1))).toEqual(expected)
   })
 
-  it('defaults to the newest configuration change and its predecessor, ignoring later status writes', () => {
+  it('defaults to the newest spec or metadata change and its predecessor, ignoring later status writes', () => {
     const busy = [changeAt(12, { significance: 'status' }), changeAt(11, { significance: 'metadata' }), ...versions]
-    expect(revisionsOf(selectVersionPair(busy, null, null, 1))).toEqual(['8', '10'])
+    expect(revisionsOf(selectVersionPair(busy, null, null, 1))).toEqual(['10', '11'])
     const onlyStatus = [changeAt(12, { significance: 'status' }), changeAt(11, { significance: 'status' })]
     expect(revisionsOf(selectVersionPair(onlyStatus, null, null, 1))).toEqual(['11', '12'])
   })
