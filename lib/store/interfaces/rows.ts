@@ -95,6 +95,8 @@ export interface ChangeFilter {
   readonly managers?: readonly string[]
   /** Matches changes that are attributed to a user whose name, user agent or address contains this text. */
   readonly user?: string
+  /** Like `user`, but also matches the field manager. */
+  readonly author?: string
   readonly ops?: readonly ChangeOp[]
   readonly significances?: readonly Significance[]
   /** Case-insensitive substring of key or summary. */
