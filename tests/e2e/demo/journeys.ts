@@ -136,18 +136,42 @@ describe('a user, within three clicks,', () => {
     await done()
   })
 
-  it('exports a week of RBAC changes as a complete file', async () => {
+  it('exports all RBAC and Secret changes as a complete file', async () => {
     const { page, click, done } = await visit('/c/demo/overview')
     await click(page.getByRole('link', { name: 'History', exact: true }))
     await click(page.getByRole('button', { name: 'Export', exact: true }))
     const saved = page.waitForEvent('download')
-    await click(page.getByRole('menuitem', { name: 'RBAC' }))
+    await click(page.getByRole('menuitem', { name: 'RBAC and Secrets' }))
     const lines = readFileSync(await (await saved).path(), 'utf8')
       .trimEnd()
       .split('\r\n')
-    expect(lines[1]).toContain('clusterrolebindings')
+    expect(lines[1]).toMatch(/clusterrolebindings.*secrets/)
     expect(lines.filter((line) => line.includes('ben-on-call'))).toHaveLength(2)
     expect(lines.at(-1)).toContain(`Changes: ${lines.filter((line) => line.startsWith('change,')).length}.`)
+    await done()
+  })
+
+  it('lists what one person changed, and limits it to today', async () => {
+    const { page, click, done } = await visit('/c/demo/overview')
+    await click(page.getByRole('link', { name: 'History', exact: true }))
+    await page.getByRole('textbox', { name: 'Search the change log' }).waitFor()
+    await page.keyboard.press('/')
+    await page.keyboard.type('ben@')
+    await page.waitForURL(/q=ben%40/)
+    await page.getByRole('row').filter({ hasText: 'ben@' }).first().waitFor()
+    const request = page.waitForRequest(/changes\?q=.*from=\d+&to=now/)
+    await click(page.getByRole('button', { name: 'Today', exact: true }))
+    expect(Number(new URL((await request).url()).searchParams.get('from')) % 86_400_000).toBe(0)
+    await done()
+  })
+
+  it('compares a namespace with an hour ago, and keeps it selected', async () => {
+    const { page, click, search, done } = await visit('/c/demo/overview')
+    await search('shop')
+    await click(page.getByRole('option', { name: /^Namespace shop an hour ago/ }))
+    await shows(page, /differ/)
+    await click(page.getByRole('link', { name: /^Workloads/ }))
+    await page.waitForURL(/workloads\?.*namespace=shop/)
     await done()
   })
 
