@@ -168,7 +168,9 @@ export function metadataPhrase(difference: Difference): string | null {
 function metadataEntry(noun: string, name: string, difference: Difference): string {
   if (difference.before !== undefined && difference.after !== undefined)
     return labelledPhrase(`${noun} ${name}`, difference)
-  return `${noun} ${name} ${verb(difference)}`
+  const { after } = difference
+  const value = noun === 'label' && after && mayQuote(name, String(after)) ? quote(after) : null
+  return `${noun} ${name}${value === null ? '' : `=${value}`} ${verb(difference)}`
 }
 
 function finalizerPhrase({ before, after }: Difference): string {

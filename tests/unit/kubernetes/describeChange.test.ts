@@ -192,7 +192,7 @@ describe('updates of Kubernetes objects', () => {
       object('ConfigMap'),
       object('ConfigMap', {}, { labels: { tier: 'web' } }),
       'metadata',
-      'label tier added',
+      'label tier=web added',
     ],
     [
       'an annotation',

@@ -34,7 +34,7 @@ describe('describeDifference', () => {
   it.each([
     ['a field', web, deployment(1), deployment(4), 'replicas 1 → 4', 'spec'],
     ['only status', web, deployment(1), deployment(1, {}, { readyReplicas: 1 }), 'readyReplicas unset → 1', 'status'],
-    ['only a label', web, deployment(1), deployment(1, { labels: { tier: 'a' } }), 'label tier added', 'metadata'],
+    ['only a label', web, deployment(1), deployment(1, { labels: { tier: 'a' } }), 'label tier=a added', 'metadata'],
     [
       'only the apiserver’s own fields',
       web,
