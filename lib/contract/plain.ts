@@ -4,6 +4,7 @@
  */
 
 export * from './access/permissions'
+export * from './alerts/alertStates'
 export * from './alerts/channelKinds'
 export * from './api/constants'
 export * from './api/pages'

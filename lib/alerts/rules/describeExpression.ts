@@ -1,4 +1,5 @@
 import type { AlertExpression, AlertStateName, ChangeSelector } from '../../contract'
+import { alertStateCatalogue, alertStates } from '../../contract/plain'
 import { defaultStateWindowMs } from '../evaluation/dependencies'
 import { durationText } from './durationText'
 
@@ -65,72 +66,10 @@ function describeSelector(where: ChangeSelector): string {
   return parts.filter((part) => part !== undefined).join(' ')
 }
 
-export const stateMeanings: Readonly<Record<AlertStateName, string>> = {
-  'leader-changes': 'leader changes',
-  'unplanned-leader-changes': 'unplanned leader changes',
-  'recent-leader-changes':
-    "unplanned leader changes in the last 15 minutes (all leader changes where only etcd's metrics are available)",
-  'application-leader-changes': 'leader changes of an application, election or Kubernetes Lease',
-  'unplanned-application-leader-changes': 'leader changes of an application that are not known to be planned',
-  'application-failovers': 'unrequested failovers of an application',
-  'application-no-primary-seconds': 'seconds for which a Patroni cluster has had no running primary',
-  'application-unconverged-seconds': 'seconds for which an application has differed from its desired state',
-  'incident-severity': 'severity of each open incident (0 for info, 1 for warning, 2 for critical)',
-  'voting-members': 'current voting members',
-  'members-down': 'voting members that are down or, if all respond, have no leader',
-  'quorum-lost': '1 while quorum is lost',
-  'cluster-id-mismatch': '1 for each endpoint that belongs to another cluster',
-  'backup-age-hours': 'hours since etcd last served a snapshot',
-  'failures-tolerated': 'member failures the cluster can tolerate without losing quorum',
-  'applied-lag': 'Raft entries by which a member trails the most advanced member',
-  alarm: '1 for each raised alarm',
-  'hash-divergence': '1 for a member whose revision or hash differs from the majority',
-  'quota-hours-left': 'hours until the database reaches its quota',
-  'certificate-days-left': 'days until a certificate expires',
-  'writer-share': "a field manager's share of all bytes written",
-  'recording-lag-seconds': 'recording lag in seconds',
-  'gap-revisions': 'revisions lost in gaps',
-  'source-reachable': '1 while the cluster is being recorded',
-  'workload-unconverged-seconds': 'seconds for which a workload has not converged',
-  'rollout-failed': '1 for a workload whose rollout has failed',
-  'deletion-hangs-seconds': 'seconds for which an object has been stuck in deletion',
-  'writers-fight': 'times a field returned to an earlier value',
-  'node-not-ready': '1 for a Node that is not ready',
-  'problem-service-seconds': 'seconds for which a Service has had no endpoints',
-  'problem-webhook-seconds': 'seconds for which an admission webhook has been failing',
-  'problem-drain-seconds': 'seconds for which the drain of a Node has been blocked',
-  'problem-release-seconds': 'seconds for which a Helm operation has been pending',
-  'problem-runaway-seconds': 'seconds for which objects have been created without end',
-  'problem-route-seconds': 'seconds for which a route has been unavailable',
-  'problem-autoscaler-seconds': 'seconds for which an autoscaler has been unable to scale',
-  'problem-volume-seconds': 'seconds for which a claim has been unbound',
-  'problem-client-seconds': 'seconds for which a client has been denied after a change',
-  'secret-age-days': "days since a Secret's content changed",
-  'outside-writes': 'writes to Kubernetes objects that bypassed the API server',
-  'rbac-widened': 'RBAC changes that grant more permissions',
-  'requests-refused': 'API server requests denied per user',
-  'sessions-opened': 'exec, attach and port-forward sessions opened per user',
-  'secrets-read': 'Secret reads per user (excluding Kubernetes components)',
-}
-
 /** These rule inputs are counted over a window that the rule sets. The other inputs accept no window. */
-export const windowedStates: ReadonlySet<AlertStateName> = new Set([
-  'leader-changes',
-  'unplanned-leader-changes',
-  'application-leader-changes',
-  'unplanned-application-leader-changes',
-  'application-failovers',
-  'writer-share',
-  'gap-revisions',
-  'writers-fight',
-  'outside-writes',
-  'rbac-widened',
-  'requests-refused',
-  'sessions-opened',
-  'secrets-read',
-])
+export const windowedStates = new Set(alertStates.filter((state) => alertStateCatalogue[state].defaults.windowMs))
 
 function describeState(state: AlertStateName, windowMs: number | undefined): string {
   const within = windowedStates.has(state) ? ` within ${durationText(windowMs ?? defaultStateWindowMs)}` : ''
-  return stateMeanings[state] + within
+  return alertStateCatalogue[state].meaning + within
 }

@@ -1,55 +1,7 @@
-import { type AlertStateName, describeMetric, metricCatalogue } from '../../contract'
+import { describeMetric, metricCatalogue } from '../../contract'
+import { alertStateCatalogue } from '../../contract/plain'
 import type { Expression } from '../../promql/expression'
 import { ruleDependencies } from '../evaluation/dependencies'
-
-/** The unit of each state (a rule input that etcdscope computes). The unit names are those of the metric catalogue. */
-
-const stateUnits: Readonly<Record<AlertStateName, string>> = {
-  'leader-changes': 'count',
-  'unplanned-leader-changes': 'count',
-  'recent-leader-changes': 'count',
-  'application-leader-changes': 'count',
-  'unplanned-application-leader-changes': 'count',
-  'application-failovers': 'count',
-  'application-no-primary-seconds': 'seconds',
-  'application-unconverged-seconds': 'seconds',
-  'incident-severity': 'count',
-  'voting-members': 'count',
-  'members-down': 'count',
-  'quorum-lost': 'count',
-  'cluster-id-mismatch': 'count',
-  'backup-age-hours': 'hours',
-  'failures-tolerated': 'count',
-  'applied-lag': 'count',
-  alarm: 'count',
-  'hash-divergence': 'count',
-  'quota-hours-left': 'hours',
-  'certificate-days-left': 'days',
-  'writer-share': 'ratio',
-  'recording-lag-seconds': 'seconds',
-  'gap-revisions': 'count',
-  'source-reachable': 'ratio',
-  'workload-unconverged-seconds': 'seconds',
-  'rollout-failed': 'count',
-  'deletion-hangs-seconds': 'seconds',
-  'writers-fight': 'count',
-  'node-not-ready': 'count',
-  'problem-service-seconds': 'seconds',
-  'problem-webhook-seconds': 'seconds',
-  'problem-drain-seconds': 'seconds',
-  'problem-release-seconds': 'seconds',
-  'problem-runaway-seconds': 'seconds',
-  'problem-route-seconds': 'seconds',
-  'problem-autoscaler-seconds': 'seconds',
-  'problem-volume-seconds': 'seconds',
-  'problem-client-seconds': 'seconds',
-  'secret-age-days': 'days',
-  'outside-writes': 'count',
-  'rbac-widened': 'count',
-  'requests-refused': 'count',
-  'sessions-opened': 'count',
-  'secrets-read': 'count',
-}
 
 export function unitOf(node: Expression): string {
   switch (node.op) {
@@ -57,7 +9,7 @@ export function unitOf(node: Expression): string {
     case 'changes':
       return 'count'
     case 'state':
-      return stateUnits[node.state]
+      return alertStateCatalogue[node.state].unit
     case 'quantile':
       return describeMetric(node.metric, 'histogram').unit
     case 'latest':

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { regexError } from '../../core/parse/linearRegex'
-import { alertStates, changeGroupNames, comparisons } from '../api/constants'
+import { changeGroupNames, comparisons } from '../api/constants'
+import { alertStates } from './alertStates'
 import { ruleDuration, withShortDurationNames } from './ruleDuration'
 
 /**

@@ -14,55 +14,6 @@ export const comparisons = ['>', '>=', '<', '<=', '==', '!='] as const
 
 export const changeGroupNames = ['resource', 'namespace', 'name', 'manager', 'key'] as const
 
-/** States are values that etcdscope computes for alert rules to measure. Each has one value per set of labels. */
-export const alertStates = [
-  'leader-changes', // leader changes within the window
-  'unplanned-leader-changes', // leader changes that no request or member restart explains
-  'recent-leader-changes', // unplanned leader changes in the last 15 minutes; has a PromQL equivalent
-  'application-leader-changes', // labels: application, root
-  'unplanned-application-leader-changes', // labels: application, root
-  'application-failovers', // labels: application, root
-  'application-no-primary-seconds', // labels: application, root
-  'application-unconverged-seconds', // labels: application, root
-  'incident-severity', // 0 (info), 1 (warning) or 2 (critical) for each open incident; labels: incident
-  'voting-members', // current voting members
-  'members-down', // voting members that are down or have no leader
-  'quorum-lost', // 1 while quorum is lost
-  'cluster-id-mismatch', // 1 for each endpoint that belongs to another cluster; labels: endpoint
-  'backup-age-hours', // hours since etcd last served a snapshot
-  'failures-tolerated', // further member failures until quorum is lost
-  'applied-lag', // entries behind the most advanced member; labels: member
-  'alarm', // 1 for each raised alarm; labels: type, and member unless it is cluster-wide
-  'hash-divergence', // 1 for a member that differs from the majority, by revision or hash; labels: member
-  'quota-hours-left', // hours until the first member's database reaches its quota
-  'certificate-days-left', // labels: endpoint
-  'writer-share', // fraction of all bytes written within the window; labels: manager
-  'recording-lag-seconds', // age of the oldest revision that is not yet stored
-  'gap-revisions', // revisions lost in the gaps that were detected within the window
-  'source-reachable', // 1 while the cluster is recorded, 0 while it is unreachable or denies reads
-  'workload-unconverged-seconds', // labels: kind, namespace, name
-  'rollout-failed', // 1 while a rollout has failed; labels: kind, namespace, name
-  'deletion-hangs-seconds', // age of a pending deletion; labels: resource, namespace, name
-  'writers-fight', // times a field returned to an earlier value in the window; labels: resource, namespace, name
-  'node-not-ready', // 1 while a Node is not ready; labels: name
-  // Each `problem-` state is the age of a problem of one type. Labels: object_kind, namespace, name.
-  'problem-service-seconds',
-  'problem-webhook-seconds',
-  'problem-drain-seconds',
-  'problem-release-seconds',
-  'problem-runaway-seconds',
-  'problem-route-seconds',
-  'problem-autoscaler-seconds',
-  'problem-volume-seconds',
-  'problem-client-seconds',
-  'secret-age-days', // days since a Secret's content changed; labels: namespace, name
-  'outside-writes', // writes to Kubernetes objects that bypassed the API server, within the window
-  'rbac-widened', // changes within the window that granted more permissions; labels: kind, namespace, name
-  'requests-refused', // denied requests in the audit log, within the window; labels: user
-  'sessions-opened', // shells and tunnels into containers in the audit log, within the window; labels: user
-  'secrets-read', // Secret reads in the audit log, except by Kubernetes components, within the window; labels: user
-] as const
-
 /** The member ID of a cluster-wide alarm. etcd uses it if it cannot determine which member has diverged. */
 export const clusterWideMemberId = '0'
 

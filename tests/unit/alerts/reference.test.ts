@@ -1,12 +1,13 @@
 import { expect, test } from 'vitest'
 import { builtInTopics } from '@/lib/alerts/builtin'
 import type { BuiltInRule } from '@/lib/alerts/builtin/build'
-import { describeExpression, stateMeanings, windowedStates } from '@/lib/alerts/rules/describeExpression'
+import { describeExpression, windowedStates } from '@/lib/alerts/rules/describeExpression'
 import { durationText } from '@/lib/alerts/rules/durationText'
 import { expressionOf } from '@/lib/alerts/rules/expressionOf'
 import { printMeasure } from '@/lib/alerts/rules/promql'
 import { unitOf } from '@/lib/alerts/rules/unitOf'
 import { alertState } from '@/lib/contract'
+import { alertStateCatalogue } from '@/lib/contract/plain'
 
 const generated =
   '<!-- Generated from lib/alerts/builtin. To update: npx vitest run --project unit alerts/reference --update -->'
@@ -34,7 +35,7 @@ function ruleRow({ rule }: BuiltInRule): string[] {
 test('the alert reference matches the built-in rules and states', async () => {
   const states = alertState.options.map((state) => [
     `\`${state}\``,
-    stateMeanings[state],
+    alertStateCatalogue[state].meaning,
     unitOf({ op: 'state', state }),
     windowedStates.has(state) ? 'yes' : 'no',
   ])

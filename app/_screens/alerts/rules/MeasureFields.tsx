@@ -4,11 +4,16 @@ import { useEffect, useRef, useState } from 'react'
 import { useApiItems } from '@/app/_client/useApi'
 import { Segmented } from '@/app/_ui/Segmented'
 import { Select } from '@/app/_ui/Select'
-import { type AlertExpression, type AlertMeasure, alertStates, changeGroupNames } from '@/lib/contract/plain'
+import {
+  type AlertExpression,
+  type AlertMeasure,
+  alertStateCatalogue,
+  alertStates,
+  changeGroupNames,
+} from '@/lib/contract/plain'
 import { MatcherFields } from '../MatcherFields'
 import { listOf } from './draft'
 import { type FieldProps, InlineText } from './fields'
-import { alertStateLabels } from './ruleText'
 import { churnOf, churnStates, kindConditions, stateCondition } from './templates'
 
 const kinds = [
@@ -131,7 +136,7 @@ function MetricFields({ cluster, measure, set }: { cluster: string; measure: Mea
 /** The options for a "Cluster state" rule. All leader change states share one option and have their own controls. */
 const stateOptions = alertStates
   .filter((state) => state === 'leader-changes' || churnOf({ kind: 'state', state }) === undefined)
-  .map((value) => ({ value, label: alertStateLabels[value] }))
+  .map((value) => ({ value, label: alertStateCatalogue[value].label }))
 
 function StateFields({ measure, change }: { measure: MeasureOf<'state'>; change: FieldProps['change'] }) {
   const set = (part: Partial<MeasureOf<'state'>>) => change({ measure: { ...measure, ...part } })

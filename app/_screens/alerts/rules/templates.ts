@@ -1,10 +1,10 @@
-import type { AlertExpression, AlertMeasure, AlertRuleInput, AlertStateName, Comparison } from '@/lib/contract'
+import type { AlertExpression, AlertMeasure, AlertRuleInput, AlertStateName } from '@/lib/contract'
+import { alertStateCatalogue } from '@/lib/contract/plain'
 
 /** A rule's firing condition. A threshold is specific to its measure, so a template replaces both together. */
 export type RuleCondition = Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresholds'>
 
 const MINUTE_MS = 60_000
-const HOUR_MS = 3_600_000
 
 function condition(
   measure: AlertMeasure,
@@ -15,61 +15,8 @@ function condition(
   return { measure, comparison, thresholds: [{ severity: 'warning', value, forMs }] }
 }
 
-interface StateDefaults {
-  readonly comparison?: Comparison
-  readonly value?: number
-  readonly forMs?: number
-  /** Set only for values that are counted over a time window. */
-  readonly windowMs?: number
-}
-
-/**
- * The default condition for each state. A state is a value that etcdscope computes, such as `leader-changes`. States
- * that are not listed default to "above 0".
- */
-const stateDefaults: Readonly<Partial<Record<AlertStateName, StateDefaults>>> = {
-  'leader-changes': { value: 3, windowMs: HOUR_MS },
-  'unplanned-leader-changes': { value: 3, windowMs: HOUR_MS },
-  'recent-leader-changes': { value: 3 },
-  'application-leader-changes': { value: 3, windowMs: HOUR_MS },
-  'unplanned-application-leader-changes': { value: 3, windowMs: HOUR_MS },
-  'application-failovers': { windowMs: 5 * MINUTE_MS },
-  'application-no-primary-seconds': { value: 60 },
-  'application-unconverged-seconds': { value: 600 },
-  'failures-tolerated': { comparison: '<', value: 1, forMs: 10 * MINUTE_MS },
-  'voting-members': { comparison: '<', value: 3, forMs: 10 * MINUTE_MS },
-  'members-down': { forMs: 10 * MINUTE_MS },
-  'backup-age-hours': { value: 26 },
-  'applied-lag': { value: 5_000, forMs: 2 * MINUTE_MS },
-  'quota-hours-left': { comparison: '<', value: 48, forMs: 10 * MINUTE_MS },
-  'certificate-days-left': { comparison: '<', value: 30 },
-  'writer-share': { value: 0.8, forMs: 15 * MINUTE_MS, windowMs: 15 * MINUTE_MS },
-  'recording-lag-seconds': { value: 60, forMs: 2 * MINUTE_MS },
-  'gap-revisions': { windowMs: 15 * MINUTE_MS },
-  'source-reachable': { comparison: '<', value: 1, forMs: 2 * MINUTE_MS },
-  'workload-unconverged-seconds': { value: 600 },
-  'deletion-hangs-seconds': { value: 900 },
-  'writers-fight': { value: 10, windowMs: HOUR_MS },
-  'node-not-ready': { forMs: 5 * MINUTE_MS },
-  'problem-service-seconds': { value: 300 },
-  'problem-webhook-seconds': { value: 120 },
-  'problem-drain-seconds': { value: 600 },
-  'problem-release-seconds': { value: 900 },
-  'problem-runaway-seconds': { value: 60 },
-  'problem-route-seconds': { value: 300 },
-  'problem-autoscaler-seconds': { value: 300 },
-  'problem-volume-seconds': { value: 300 },
-  'problem-client-seconds': { value: 120 },
-  'secret-age-days': { value: 365 },
-  'outside-writes': { windowMs: 10 * MINUTE_MS },
-  'rbac-widened': { windowMs: 10 * MINUTE_MS },
-  'requests-refused': { value: 10, windowMs: 10 * MINUTE_MS },
-  'sessions-opened': { windowMs: 10 * MINUTE_MS },
-  'secrets-read': { value: 10, windowMs: 10 * MINUTE_MS },
-}
-
 export function stateCondition(state: AlertStateName): RuleCondition {
-  const { comparison = '>', value = 0, forMs = 0, ...window } = stateDefaults[state] ?? {}
+  const { comparison = '>', value = 0, forMs = 0, ...window } = alertStateCatalogue[state].defaults
   return condition({ kind: 'state', state, ...window }, comparison, value, forMs)
 }
 
