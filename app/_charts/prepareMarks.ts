@@ -95,7 +95,7 @@ export const termOfMark = ({ id }: Pick<ChartMark, 'id'>): string | null => /^le
 
 /** Counts the merged markers with the same letter, so that a leader change and a restart do not read as two changes. */
 export const countLike = (mark: ChartMark, merged: readonly ChartMark[]) =>
-  merged.filter(({ kind }) => markLetter[kind] === markLetter[mark.kind]).length
+  merged.filter(({ kind }) => markKinds[kind].letter === markKinds[mark.kind].letter).length
 
 export function leaderMarks(changes: readonly LeaderChange[]): readonly ChartMark[] {
   return changes.map((change) => {
