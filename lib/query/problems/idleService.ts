@@ -3,12 +3,13 @@ import { labelsOf, objectIn, textIn, valuesAt } from '../../kubernetes/dependenc
 import { podSpecOf, replicasOf, templateOf } from '../../kubernetes/dependencies/podSpec'
 import { hasLabels } from '../../kubernetes/dependencies/selectors'
 
-/** Webhooks are not listed, because an unavailable webhook is a problem of its own. */
 const routes = [
   'ingresses',
   'httproutes.gateway.networking.k8s.io',
   'grpcroutes.gateway.networking.k8s.io',
   'apiservices',
+  'validatingwebhookconfigurations',
+  'mutatingwebhookconfigurations',
 ]
 const clients = ['deployments', 'statefulsets', 'daemonsets', 'cronjobs', 'configmaps']
 
@@ -29,7 +30,7 @@ export async function isIdleService(history: ObjectHistory, key: string): Promis
   )
   if (backends.length === 0 || backends.some(({ object }) => replicasOf(object) > 0)) return false
   const isRouted = (await list(routes, null)).some((route) => {
-    const spec = JSON.stringify(route.object.spec ?? {})
+    const spec = JSON.stringify(route.object.spec ?? valuesAt(route.object, 'webhooks.clientConfig.service'))
     return spec.includes(`"name":"${name}"`) && (route.namespace === namespace || spec.includes(`"${namespace}"`))
   })
   const isCalled = (await list(clients, null)).some(({ object, ...client }) => {
