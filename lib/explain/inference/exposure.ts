@@ -24,6 +24,7 @@ import { fieldReasons, isDecisive } from './fieldEvidence'
 /** A Pod counts as working if it stays ready this long. A Pod without a probe is briefly ready even before a crash. */
 const provenMs = 30_000
 const maxPods = 30
+const crashReason = /^(CrashLoopBackOff|OOMKilled|(RunContainer|Start|PostStartHook)?Error)$/
 
 type Step = PodLifetime['steps'][number]
 const works = ({ phase }: Step) => phase === 'ready' || phase === 'succeeded'
@@ -38,7 +39,7 @@ export function failedAt({ steps }: PodLifetime, nowMs: number): Step | undefine
     const [previous, next] = [steps[index - 1], steps[index + 1]]
     const lastedMs = (next?.atMs ?? nowMs) - atMs
     const isRestart = restarts > (previous?.restarts ?? 0)
-    const isCrash = phase === 'failed' || isRestart || /Crash|Error$|OOM/.test(reason ?? '')
+    const isCrash = phase === 'failed' || isRestart || crashReason.test(reason ?? '')
     if (works(step) && (restarts === 0 || lastedMs >= (next === undefined ? provenMs : crashLoopMs))) first = undefined
     else if (isCrash || (phase === 'notReady' && (previous?.phase === 'ready' || lastedMs >= 2 * provenMs)))
       first ??= step
@@ -48,7 +49,9 @@ export function failedAt({ steps }: PodLifetime, nowMs: number): Step | undefine
 
 /** The steps at which a Pod's containers started, and so read their variables. */
 function startsOf({ steps }: PodLifetime): Step[] {
-  const first = steps.find(({ phase }) => phase !== 'pending' && phase !== 'unknown')
+  const first = steps.find(
+    ({ phase, reason }) => !['pending', 'unknown', 'waiting'].includes(phase) || crashReason.test(reason ?? ''),
+  )
   return steps.filter((step, index) => step === first || step.restarts > (steps[index - 1]?.restarts ?? 0))
 }
 

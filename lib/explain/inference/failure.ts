@@ -32,6 +32,10 @@ export function timed(
   // Users round the time that they report, so a change just after it is still likely.
   const [near, far] = isLater ? [1, 3] : [3, 15]
   const weight = distanceMs <= near * minuteMs ? 2 : distanceMs <= far * minuteMs ? 1 : isLater ? -2 : -0.5
-  const when = distanceMs < 1_000 ? 'when' : `${formatSpan(distanceMs)} ${isLater ? 'after' : 'before'}`
-  return { step: change, distanceMs, reasons: [...reasons, [weight, `It took effect ${when} the failure began.`]] }
+  const span = formatSpan(distanceMs)
+  const when =
+    distanceMs < 1_000
+      ? 'when the failure began'
+      : `${span} ${isLater ? 'after the reported time' : 'before the failure began'}`
+  return { step: change, distanceMs, reasons: [...reasons, [weight, `It took effect ${when}.`]] }
 }

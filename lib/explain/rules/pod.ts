@@ -187,7 +187,10 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
   // A crashing container can be ready for a moment between its restarts, which does not end the failure.
   const lives = await podsOf(history, await workloadOf(history, pod, at), at, at)
   const life = lives.findLast(({ key }) => key === pod.key)
-  const latest = await onset((one) => hasRun(one) && !isFine(one))
+  // Waiting for an image or a Secret is an earlier failure, during which the program had read nothing.
+  const isBlocked = (one: JsonObject) =>
+    stateIn(one).phase === 'waiting' && stateIn(one).problem?.kind !== 'PodsCrashing'
+  const latest = await onset((one) => hasRun(one) && !isFine(one) && isBlocked(one) === isBlocked(object))
   const began = (life && failedAt(life, pod.atMs)?.revision) ?? latest.revision
   const failed = began < latest.revision ? ((await history.at(pod.key, began)) ?? latest) : latest
   const isAfterRestart = (exitCodeOf(failed.object) ?? exitCodeOf(object)) !== exitCodeOf(object)

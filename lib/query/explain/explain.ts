@@ -21,7 +21,7 @@ import { type ExplainPoint, ObjectHistory } from '../../explain/objectHistory'
 import { changeAt, derivedResources, operationOf } from '../../explain/operation'
 import { traceChange } from '../../explain/origin'
 import { deniedRequestCause } from '../../explain/rules/permissions'
-import { releaseOf } from '../../explain/rules/release'
+import { releaseIn, releaseOf } from '../../explain/rules/release'
 import { backendFinding } from '../../explain/rules/service'
 import { podsFinding } from '../../explain/rules/workload'
 import { isReverted, ranked } from '../../explain/suspects'
@@ -236,14 +236,14 @@ async function recentChanges(
     ...keys.map((key) => ({ key: bytesOfText(key) })),
     ...(subject.namespace === null ? [] : [{ namespaces: [subject.namespace] }]),
   ]
-  const lists = await Promise.all(scopes.map((one) => history.changes({ ...filter, ...one }, maxRecentChanges)))
+  const lists = await Promise.all(scopes.map((one) => history.changes({ ...filter, ...one }, 2 * maxRecentChanges)))
   const newestFirst = (a: ChangeRow, b: ChangeRow) => Number(b.revision - a.revision)
   // Older clients look for the suspects here, so `maxRecentChanges` cuts off other changes first.
   const suspected = await Promise.all(
     suspects.map(({ key, revision, change }) => change && history.rowAt(key, BigInt(revision))),
   )
   const all = [...suspected.filter((row) => row !== null), ...lists.flat().sort(newestFirst)].filter(
-    (row) => !history.isRelisted(row),
+    (row) => !history.isRelisted(row) && releaseIn(row) === null,
   )
   const rows = [...new Map(all.map((row) => [row.revision, row])).values()].slice(0, maxRecentChanges).sort(newestFirst)
   const byOf = await authorsOf(history.scope, history.cluster, rows)

@@ -730,3 +730,32 @@ it('shows the amount of an added limit', () => {
     'migrate resources.limits.memory unset → 200Mi',
   )
 })
+
+it('suspects the value that a container read after it had waited for a missing key', async () => {
+  const container = { env: [{ name: 'MODE', valueFrom: { configMapKeyRef: { name: 'settings', key: 'mode' } } }] }
+  const settings = (data) => object('ConfigMap', 'settings', { data })
+  const blocked = waiting('CreateContainerConfigError')
+  blocked.containerStatuses[0].restartCount = 0
+  const writes = [
+    ...healthyStart({ container }),
+    [5, settings({ mode: 'a' })],
+    [100, settings({})],
+    [110, podOf('web-1-b', 'web-1', blocked, container), status],
+    [150, settings({ mode: 'b' })],
+    [200, podOf('web-1-b', 'web-1', crashing(), container), status],
+  ]
+  expect(await blamed(writes)).toContain(150)
+})
+
+it('does not blame whoever restores a Service without its deleted workload', async () => {
+  const service = object('Service', 'db', { spec: { selector: { app: 'db' } } })
+  const writes = [
+    [1, object('Namespace', 'shop')],
+    [10, neighbour('db', 1)],
+    [11, service],
+    [100, neighbour('db', 1), { op: 'delete' }],
+    [101, service, { op: 'delete' }],
+    [200, service, { op: 'create', createRevision: 200n }],
+  ]
+  expect(await blamed(writes, '/registry/services/specs/shop/db')).toBe(100)
+})
