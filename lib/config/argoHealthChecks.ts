@@ -1,6 +1,7 @@
 import { join } from 'node:path'
 import { z } from 'zod'
 import type { HealthScript } from '../core/cluster/healthRule'
+import { isJsonObject } from '../core/json/jsonObject'
 import { badSetting } from './badSetting'
 import { parseYaml } from './file/configFile'
 import { listNamedDirectory, localPath, type NamedFile, readTextFile } from './file/namedFile'
@@ -38,7 +39,8 @@ function fromDirectory(subject: string, root: string, groups: readonly string[])
   )
 }
 
-const configMap = z.object({ data: z.record(z.string(), z.unknown()).nullish() })
+const manifest = z.union([z.looseObject({}), z.array(z.unknown())]).nullable()
+const operatorChecks = z.array(z.object({ group: z.string().optional(), kind: z.string(), check: z.string() }))
 const overrides = z.record(z.string(), z.object({ 'health.lua': z.string().optional() }).nullable()).nullable()
 
 /**
@@ -53,16 +55,35 @@ function fromConfigMap(text: string, fault: (text: string) => Error): HealthScri
     if (!parsed.success) throw fault(`${which} is not ${expected}`)
     return parsed.data
   }
-  const data = parse(text, configMap, 'which', 'a ConfigMap').data ?? {}
-  const combined = String(data['resource.customizations'] ?? '')
+  const documents = text.split(/^(?=---(?:\s|$))/m)
+  const which = (index: number) => (documents.length === 1 ? 'which' : `whose document ${index + 1}`)
+  const data = Object.fromEntries(
+    settingsIn(documents.map((one, index) => parse(one, manifest, which(index), 'a ConfigMap or Helm values'))),
+  )
+  const written = data['resource.customizations'] ?? data.resourceCustomizations ?? ''
+  const combined = typeof written === 'string' ? written : JSON.stringify(written)
   const byKind = parse(combined, overrides, 'whose key resource.customizations', 'a map from GROUP/KIND to settings')
   const sources = new Map(Object.entries(byKind ?? {}).map(([pattern, entry]) => [pattern, entry?.['health.lua']]))
   for (const [key, source] of Object.entries(data)) {
     const name = /^resource\.customizations\.health\.(.+)/.exec(key)?.[1]
     if (name !== undefined) sources.set(name === 'all' ? '*/*' : name.replace('_', '/'), String(source ?? ''))
   }
+  for (const { group, kind, check } of operatorChecks.safeParse(data.resourceHealthChecks).data ?? [])
+    sources.set(group ? `${group}/${kind}` : kind, check)
   // Argo CD picks any of the matching wildcards. Here the longest one wins, because it is the most specific.
   return [...sources]
     .flatMap(([pattern, source]) => (source ? { pattern, source } : []))
     .sort((a, b) => b.pattern.length - a.pattern.length)
+}
+
+/** Finds Argo CD's settings at any depth, because Helm charts and the operator each nest them differently. */
+function settingsIn(value: unknown): [string, unknown][] {
+  if (Array.isArray(value)) return value.flatMap(settingsIn)
+  if (!isJsonObject(value)) return []
+  // A JSON patch has the name of the setting at the end of its path.
+  if (typeof value.path === 'string' && 'op' in value)
+    return settingsIn({ [value.path.replace(/.*\//, '')]: value.value })
+  return Object.entries(value).flatMap((entry) =>
+    /^resource(\.customizations|Customizations|HealthChecks)/.test(entry[0]) ? [entry] : settingsIn(entry[1]),
+  )
 }

@@ -144,7 +144,9 @@ export interface RetentionSettings {
 export interface AlertSettings {
   readonly intervalMs: number
   /** `at` is the rule's location in the file, for errors. */
-  readonly rules: readonly { readonly rule: AlertRuleInput; readonly at: string }[]
+  readonly rules: readonly { readonly rule: AlertRuleInput; readonly at: string; readonly isSkippable?: boolean }[]
+  /** How Prometheus rules were adapted, and which were skipped. */
+  readonly notes?: readonly string[]
   readonly notify: NotifySettings
 }
 

@@ -3,7 +3,7 @@ import { type Metric, metricCatalogue } from '../contract'
 /** Metrics of etcd 3.4 to 3.7 that are not in `metricCatalogue`. They are collected only if an alert rule uses them. */
 const namesByKind: Readonly<Record<Metric['kind'], string>> = {
   gauge: `
-    etcd_cluster_version etcd_server_go_version etcd_server_id
+    etcd_cluster_version etcd_server_go_version etcd_server_id etcd_server_healthcheck
     etcd_debugging_mvcc_db_compaction_last etcd_debugging_mvcc_db_total_size_in_bytes etcd_debugging_store_watchers
     os_fd_limit os_fd_used process_virtual_memory_max_bytes promhttp_metric_handler_requests_in_flight
     go_gc_gogc_percent go_gc_gomemlimit_bytes go_sched_gomaxprocs_threads
@@ -13,6 +13,8 @@ const namesByKind: Readonly<Record<Metric['kind'], string>> = {
     go_memstats_mspan_sys_bytes go_memstats_next_gc_bytes go_memstats_other_sys_bytes go_memstats_stack_inuse_bytes
     go_memstats_stack_sys_bytes go_memstats_sys_bytes`,
   counter: `
+    etcd_server_healthchecks_total go_gc_duration_seconds_sum go_gc_duration_seconds_count
+    etcd_debugging_store_reads_failed_total etcd_debugging_store_writes_failed_total
     etcd_server_learner_promote_successes etcd_server_learner_promote_failures
     etcd_network_server_stream_failures_total etcd_http_received_total etcd_http_failed_total
     etcd_debugging_mvcc_delete_total etcd_debugging_mvcc_put_total etcd_debugging_mvcc_range_total
@@ -20,6 +22,10 @@ const namesByKind: Readonly<Record<Metric['kind'], string>> = {
     etcd_debugging_store_watch_requests_total etcd_debugging_store_writes_total promhttp_metric_handler_requests_total
     go_memstats_alloc_bytes_total go_memstats_frees_total go_memstats_lookups_total go_memstats_mallocs_total`,
   histogram: `
+    etcd_server_request_duration_seconds etcd_debugging_server_watch_send_loop_progress_duration_seconds
+    etcd_debugging_server_watch_send_loop_watch_stream_duration_seconds
+    etcd_debugging_server_watch_send_loop_watch_stream_duration_per_event_seconds
+    etcd_debugging_server_watch_send_loop_control_stream_duration_seconds
     etcd_disk_wal_write_duration_seconds etcd_server_range_duration_seconds etcd_http_successful_duration_seconds
     etcd_mvcc_hash_duration_seconds etcd_mvcc_hash_rev_duration_seconds
     etcd_network_snapshot_send_total_duration_seconds etcd_network_snapshot_receive_total_duration_seconds
@@ -52,7 +58,25 @@ export const scrapedMetrics = /^(etcd_(?!request)|grpc_|go_|os_|process_|promhtt
 
 /** The labels that etcd puts on its own metrics. */
 export const etcdLabels: ReadonlySet<string> = new Set([
-  ...['To', 'From', 'Local', 'Remote', 'Type', 'API', 'Reason', 'le', 'quantile', 'type', 'action', 'op', 'success'],
+  ...[
+    'To',
+    'From',
+    'Local',
+    'Remote',
+    'Type',
+    'API',
+    'Reason',
+    'le',
+    'quantile',
+    'type',
+    'action',
+    'op',
+    'success',
+    'status',
+  ],
   ...['grpc_code', 'grpc_method', 'grpc_service', 'grpc_type', 'code', 'method', 'name', 'stage', 'alarm_type'],
   ...['version', 'client_api_version', 'cluster_version', 'server_version', 'server_go_version', 'server_id'],
 ])
+
+/** Some Prometheus setups identify members by these labels. They stand for the member in groupings and templates. */
+export const otherMemberLabels = /^((kubernetes_)?(pod|node)(_?name)?|host|hostname|member|member_id)$/

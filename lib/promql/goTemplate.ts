@@ -1,3 +1,4 @@
+import { otherMemberLabels } from './exposedMetrics'
 import { PositionedError, stringOf } from './syntax'
 import { type TemplateValue, templateFunctions, templateText } from './templateFunctions'
 
@@ -107,6 +108,7 @@ function term(first: Token, tokens: Token[], context: Context): Term {
   if (label === undefined) return (data) => (/external/i.test(source) ? data.externalLabels : data.labels)
   return ({ labels, externalLabels }) => {
     const found = Object.hasOwn(labels, label) && !/external/i.test(source) ? labels : externalLabels
-    return Object.hasOwn(found, label) ? (found[label] ?? '') : ''
+    if (Object.hasOwn(found, label)) return found[label] ?? ''
+    return otherMemberLabels.test(label) ? (labels.member ?? labels.instance ?? '') : ''
   }
 }

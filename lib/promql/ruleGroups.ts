@@ -1,20 +1,17 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { z } from 'zod'
 import { type AlertRuleInput, alertRuleInput, type Severity } from '../contract'
-import { prometheusAlert, prometheusGroups } from '../contract/alerts/prometheusRules'
+import { prometheusAlert, prometheusRecord, type RuleImportOptions } from '../contract/alerts/prometheusRules'
 import { thresholdProblem } from '../contract/alerts/thresholdProblem'
+import { groupBy } from '../core/groupBy'
+import { isJsonObject } from '../core/json/jsonObject'
+import { type Rewriting, rewritePromql } from './rewrite'
 import { PositionedError } from './syntax'
 import { translatePromql } from './translate'
 
-/** Converts the alerting rules of a Prometheus rule file or a `PrometheusRule` to etcdscope's rules. */
+/** Converts Prometheus alerting rules to etcdscope's rules. */
 
 export type Path = readonly (string | number)[]
-
-export interface ConvertedRule {
-  readonly rule: AlertRuleInput
-  /** The Prometheus rule's location in the YAML document. If several were merged, it is that of the first. */
-  readonly path: Path
-}
 
 export interface RuleProblem {
   readonly path: Path
@@ -22,64 +19,90 @@ export interface RuleProblem {
   readonly reason: string
 }
 
-/** Returns the path of each list of rule groups in a YAML document. A `List` can contain several. */
-export function groupLists(document: unknown, path: Path = []): { groups: unknown; path: Path }[] {
-  if (typeof document !== 'object' || document === null) return []
-  if ('groups' in document) return [{ groups: document.groups, path: [...path, 'groups'] }]
-  if ('kind' in document && document.kind === 'PrometheusRule' && 'spec' in document) {
-    return groupLists(document.spec, [...path, 'spec'])
-  }
-  if (!('items' in document) || !Array.isArray(document.items)) return []
-  return document.items.flatMap((item, index) => groupLists(item, [...path, 'items', index]))
+export interface FoundRule {
+  readonly raw: unknown
+  readonly groupLabels?: Readonly<Record<string, string>> | undefined
+  /** Returns the location of a field of the rule. */
+  readonly where: (path: Path) => string
+  /** Set if the rule's group or document is invalid. It is a sentence with the location. */
+  readonly problem?: string | undefined
+}
+
+export interface ReadRules {
+  /** `at` is the location of the rule. Names may repeat. */
+  readonly rules: { readonly rule: AlertRuleInput; readonly at: string }[]
+  /** The rules that cannot be converted. */
+  readonly skipped: { name: string | null; reason: string }[]
+  readonly notes: string[]
 }
 
 /** Converts each alert to a rule with one threshold. */
-export function convertGroups(groups: unknown, path: Path): { rules: ConvertedRule[]; problems: RuleProblem[] } {
-  const parsed = prometheusGroups.safeParse(groups)
-  if (!parsed.success) return { rules: [], problems: [problemOf(parsed.error, path)] }
-  const rules: ConvertedRule[] = []
-  const problems: RuleProblem[] = []
-  for (const [groupIndex, group] of parsed.data.entries()) {
-    for (const [index, raw] of group.rules.entries()) {
-      const at = [...path, groupIndex, 'rules', index]
-      const result = convertRule(raw, group.labels)
-      if ('reason' in result) problems.push({ path: [...at, ...result.path], reason: result.reason })
-      else rules.push({ rule: result, path: at })
-    }
+export function convertRules(found: readonly FoundRule[], options: RuleImportOptions): ReadRules {
+  const { rules, skipped, notes }: ReadRules = { rules: [], skipped: [], notes: [] }
+  const records = found.map(({ raw, groupLabels, problem }) => {
+    const record = problem === undefined ? prometheusRecord.safeParse(raw).data : undefined
+    return record && { ...record, labels: { ...groupLabels, ...record.labels } }
+  })
+  const recordings = groupBy(
+    records.filter((one) => one !== undefined),
+    ({ record }) => record,
+  )
+  const rewriting = {
+    matchers: new Map(Object.entries(options.matchers ?? {})),
+    recordings,
+    used: new Set<string>(),
+    work: 0,
   }
-  return { rules, problems }
+  const severities = new Map(Object.entries(options.severities ?? {}))
+  const severityOf = (written: string): Severity => {
+    const known =
+      severities.get(written) ?? (['critical', 'info'] as const).find((one) => severityNames[one].test(written))
+    const severity = known ?? 'warning'
+    if (severity !== written) notes.push(`The severity ${JSON.stringify(written.slice(0, 100))} becomes ${severity}.`)
+    return severity
+  }
+  for (const { raw, groupLabels = {}, where, problem } of found.filter((_, index) => records[index] === undefined)) {
+    const name = isJsonObject(raw) && typeof raw.alert === 'string' ? raw.alert.slice(0, 200) : null
+    const result = problem ?? convertRule(raw, groupLabels, rewriting, severityOf)
+    if (typeof result === 'string') skipped.push({ name, reason: result })
+    else if ('reason' in result) skipped.push({ name, reason: `${where(result.path)}: ${result.reason}.` })
+    else rules.push({ rule: result, at: where([]) })
+  }
+  for (const name of recordings.keys()) {
+    const outcome = rewriting.used.has(name)
+      ? 'expanded in the alerts that use it'
+      : 'skipped, because no alert uses it'
+    notes.push(`The recording rule ${name} is ${outcome}.`)
+  }
+  return { rules, skipped, notes: [...new Set(notes)] }
 }
 
-function problemOf({ issues: [issue] }: z.ZodError, path: Path): RuleProblem {
+export function problemOf({ issues: [issue] }: z.ZodError, path: Path): RuleProblem {
   const inner = (issue?.path ?? []).map((part) => (typeof part === 'symbol' ? String(part) : part))
   return { path: [...path, ...inner], reason: issue?.message ?? 'invalid value' }
 }
 
-const severityNames: Readonly<Record<Severity, RegExp>> = {
-  critical: /^(critical|crit|page|error|high|major|fatal|emergency|disaster|blocker)$/i,
-  warning: /^(warning|warn|ticket|medium|minor)$/i,
-  info: /^(info|information|informational|notice|low|none)$/i,
+const severityNames = {
+  critical: /^(critical|crit|pager?|error|high|major|fatal|emergency|disaster|blocker|urgent|(p|s|sev)[01])$/i,
+  info: /^(info|information|informational|notice|low|none|(p|s|sev)[45])$/i,
 }
 
 function convertRule(
-  raw: Readonly<Record<string, unknown>>,
+  raw: unknown,
   groupLabels: Readonly<Record<string, string>>,
+  rewriting: Rewriting,
+  severityOf: (written: string) => Severity,
 ): AlertRuleInput | RuleProblem {
-  if ('record' in raw) {
-    return {
-      path: ['record'],
-      reason: 'recording rules are not supported. Put the expression in the alerts that use it',
-    }
-  }
   const parsed = prometheusAlert.safeParse(raw)
   if (!parsed.success) return problemOf(parsed.error, [])
-  const { alert, expr, for: forMs, keep_firing_for: keepFiringForMs } = parsed.data
+  const { alert, for: forMs, keep_firing_for: keepFiringForMs } = parsed.data
   const { severity: written = 'warning', ...labels } = { ...groupLabels, ...parsed.data.labels }
-  const severity = (['critical', 'warning', 'info'] as const).find((one) => severityNames[one].test(written))
-  if (severity === undefined) return { path: ['labels', 'severity'], reason: 'use critical, warning or info' }
+  const severity = severityOf(written)
   const { runbook_url: runbookUrl, ...others } = parsed.data.annotations
   const isLink = !runbookUrl?.includes('{{') && alertRuleInput.shape.runbookUrl.safeParse(runbookUrl).success
+  let { expr } = parsed.data
   try {
+    expr = rewritePromql(expr, rewriting)
     const { threshold } = translatePromql(expr)
     const rule = alertRuleInput.safeParse({
       name: alert,

@@ -36,7 +36,7 @@ export function selectorOf(node: Syntax, reads: 'values' | 'increases'): PlacedS
   const kind = metricKind(name)
   if (kind === undefined) throw new PositionedError(node, `${name} is not a metric of etcd or etcdscope`)
   if (kind === 'histogram') throw new PositionedError(node, `${name} is a histogram. Add _bucket, _sum or _count`)
-  if (name.startsWith('grpc_server_msg_') && !where.some(excludesUnaryCalls)) {
+  if (name.startsWith('grpc_server_msg_') && !where.some((one) => one.name === 'grpc_type' && !accepts(one, 'unary'))) {
     throw new PositionedError(node, `${name} is only stored for streams. Add grpc_type!="unary"`)
   }
   if (kind === 'gauge' || reads === 'increases') return { op: 'select', metric: name, where }
@@ -44,7 +44,7 @@ export function selectorOf(node: Syntax, reads: 'values' | 'increases'): PlacedS
   throw new PositionedError(node, `${name} is only available in rate, irate and increase, without a subquery`)
 }
 
-function matcherOf(node: Syntax): PlacedMatcher {
+export function matcherOf(node: Syntax): PlacedMatcher {
   const { from } = node
   if (node.name === 'QuotedLabelName') return { name: '__name__', op: '=', value: labelNameOf(node), from }
   const op = matchOperators.find((one) => one === childOf(node, 1).text) ?? '='
@@ -62,8 +62,7 @@ export function checkRegex(node: Syntax, pattern: string): void {
   if (fault !== null) throw new PositionedError(node, `the regular expression is invalid: ${fault}`)
 }
 
-function excludesUnaryCalls({ name, op, value }: LabelMatcher): boolean {
-  if (name !== 'grpc_type') return false
-  const isEqual = op.endsWith('~') ? compileLinearRegex(value).matches('unary') : value === 'unary'
-  return isEqual === op.startsWith('!')
+export function accepts({ op, value }: LabelMatcher, text: string): boolean {
+  const isEqual = op.endsWith('~') ? compileLinearRegex(value).matches(text) : value === text
+  return isEqual !== op.startsWith('!')
 }

@@ -68,17 +68,28 @@ function humanizeTimestamp(seconds: number): string {
     .replace(/(\.000|0{0,2})Z$/, '')} +0000 UTC`
 }
 
-const verb = /%(?:%|(?:\.(\d{1,2}))?([efgsv]))/g
+const verb = /%(?:%|([-+ 0]{0,4})(\d{0,2})(?:\.(\d{0,2}))?([efgsv]))/g
 
 function printf([format, ...args]: readonly TemplateValue[]): string {
-  return templateText(format).replace(verb, (_match, digits: string | undefined, letter: string | undefined) => {
-    if (letter === undefined) return '%'
-    const value = args.shift()
-    if (typeof value !== 'number' || !Number.isFinite(value)) return templateText(value)
-    if (letter === 'f') return rounded(value, 'toFixed', Number(digits ?? 6))
-    if (letter === 'e') return twoDigitExponent(rounded(value, 'toExponential', Number(digits ?? 6)))
-    return generalNumber(value, digits === undefined ? null : Math.max(1, Number(digits)))
-  })
+  return templateText(format).replace(
+    verb,
+    (_match, flags: string, width: string, digits?: string, letter?: string) => {
+      if (letter === undefined) return '%'
+      const value = args.shift()
+      const sign = flags.includes('+') && letter !== 'v' ? '+' : flags.includes(' ') ? ' ' : ''
+      const isNumber = typeof value === 'number' && Number.isFinite(value)
+      const text = isNumber ? (value < 0 ? '' : sign) + numberText(value, letter, digits) : templateText(value)
+      if (flags.includes('-')) return text.padEnd(Number(width))
+      if (!isNumber || !flags.includes('0')) return text.padStart(Number(width))
+      return text.replace(/(?=\d)/, '0'.repeat(Math.max(0, Number(width) - text.length)))
+    },
+  )
+}
+
+function numberText(value: number, letter: string, digits: string | undefined): string {
+  if (letter === 'f') return rounded(value, 'toFixed', Number(digits ?? 6))
+  if (letter === 'e') return twoDigitExponent(rounded(value, 'toExponential', Number(digits ?? 6)))
+  return generalNumber(value, digits === undefined ? null : Math.max(1, Number(digits)))
 }
 
 const taking = (expected: number) => (count: number) =>

@@ -1,4 +1,5 @@
 import { type Comparison, comparisons } from '../contract'
+import { otherMemberLabels } from './exposedMetrics'
 import {
   aggregateOperators,
   type BinaryOperation,
@@ -72,9 +73,6 @@ const argumentCounts: Readonly<Record<string, readonly [number, number]>> = {
   ...{ label_replace: [5, 5], label_join: [3, 20], histogram_quantile: [2, 2] },
   ...{ predict_linear: [2, 2], quantile_over_time: [2, 2], quantile: [2, 2], topk: [2, 2], bottomk: [2, 2] },
 }
-
-/** Some Prometheus setups identify members by these labels. etcdscope lacks them, so `by (pod)` would merge members. */
-const otherMemberLabels = /^(pod|pod_name|kubernetes_pod_name|node|nodename|host|hostname|member|member_id)$/
 
 const maxDurationMs = 31 * 86_400_000
 /** Prometheus' default evaluation interval, which is the default step of a subquery. */
@@ -207,16 +205,15 @@ class Translator {
   /** Reads a list of label names. `areKept` is true for `by` and `on`, which keep only these labels. */
   #labels(list: Syntax, areKept: boolean): string[] {
     const names = list.children.map(labelNameOf)
+    const kept = new Set(names)
     for (const [index, name] of names.entries()) {
       const at = childOf(list, index)
       if (name === '__name__') throw new PositionedError(at, 'grouping by __name__ is not supported')
-      // A label that appears in quotes may be created by label_replace or label_join, so it is accepted.
+      // A label that appears in quotes may be created by label_replace or label_join. It then names no member.
       const isCreated = ['"', "'", '`'].some((quote) => this.#text.includes(quote + name + quote))
-      if (areKept && otherMemberLabels.test(name) && !names.includes('instance') && !isCreated) {
-        throw new PositionedError(at, `series have no ${name} label. Use instance, which identifies the member`)
-      }
+      if (areKept && otherMemberLabels.test(name) && !isCreated) kept.add('instance')
     }
-    return names
+    return [...kept]
   }
 
   #aggregation(node: Syntax): Expression {

@@ -1,24 +1,37 @@
 import { checkRule } from '../alerts/rules/checkRule'
 import type { Settings } from '../config/settings'
 import { AppError } from '../core/errors'
+import { unusedScriptNotes } from '../workloads/scripts/scriptPatterns'
 
-type RuleSettings = Pick<Settings, 'clusters' | 'demo'> & { alerts: Pick<Settings['alerts'], 'rules'> }
+type RuleSettings = Pick<Settings, 'clusters' | 'demo'> & { alerts: Pick<Settings['alerts'], 'rules' | 'notes'> }
 
-/** Throws BAD_SETTING with the location and field if an alert rule in the configuration file is invalid. */
-export function checkSettingsRules({ alerts, clusters, demo }: RuleSettings): void {
-  for (const { rule, at } of alerts.rules) {
+/** Returns the settings without the invalid rules that may be skipped. Throws BAD_SETTING for any other invalid rule. */
+export function checkSettingsRules<T extends RuleSettings>(settings: T): T {
+  const { alerts, clusters, demo } = settings
+  const notes = [...(alerts.notes ?? [])]
+  const rules = alerts.rules.filter(({ rule, at, isSkippable }) => {
     const unknown = rule.clusters.find((name) => !clusters.some((cluster) => cluster.name === name))
     if (unknown !== undefined && !demo) {
       throw badRule(at, `${at}.clusters refers to ${JSON.stringify(unknown)}, which is not defined in this file.`)
     }
     try {
       checkRule(rule, new Set(), demo ? [] : clusters)
+      return true
     } catch (error) {
       if (!(error instanceof AppError)) throw error
-      throw badRule(at, `${at}.${error.message}`)
+      if (!isSkippable) throw badRule(at, `${at}.${error.message}`)
+      notes.push(`Skipped ${rule.name}: ${at}.${error.message}`)
+      return false
     }
-  }
+  })
+  return { ...settings, alerts: { ...alerts, rules, notes } }
 }
+
+/** Describes the parts of a valid configuration that were adapted or have no effect. */
+export const settingsNotes = ({ alerts, clusters }: RuleSettings): string[] => [
+  ...(alerts.notes ?? []),
+  ...unusedScriptNotes(clusters[0]?.healthScripts ?? []),
+]
 
 function badRule(at: string, message: string): AppError {
   return new AppError('BAD_SETTING', message, { subject: at })

@@ -10,7 +10,7 @@ import type { Clock } from '../core/clock'
 import { errorMessage, isTransient } from '../core/errors'
 import type { Log } from '../core/log'
 import { timeOf } from '../core/time/instant'
-import { checkSettingsRules } from './checkSettingsRules'
+import { checkSettingsRules, settingsNotes } from './checkSettingsRules'
 import { type FileVersions, readFileVersions } from './fileVersions'
 import type { ConfigureMessage, SettingsInput } from './messages'
 
@@ -40,7 +40,7 @@ const dnsRetryMs = 30_000
 export async function openConfiguration(context: Context, clock: Clock, log: Log): Promise<Configuration> {
   const started: SettingsInput = { ...context, files: new Map(), srvRecords: new Map() }
   let reloaded: SettingsInput | null = null
-  let settings = await load(started, started.srvRecords)
+  let settings = await load(started, started.srvRecords, log)
   const file = readText(context.variables, 'ETCDSCOPE_CONFIG')
   let status: ConfigurationStatus = { file, loadedAt: timeOf(clock.nowMs()), error: null, needsRestart: [] }
   /** The files that the last load tried to read. A missing file is included, so that creating it causes a reload. */
@@ -52,7 +52,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
   async function tryLoad(input: SettingsInput): Promise<Settings | null> {
     retryAtMs = Number.POSITIVE_INFINITY
     try {
-      return await load(input, (reloaded ?? started).srvRecords)
+      return await load(input, (reloaded ?? started).srvRecords, log)
     } catch (error) {
       if (isTransient(error)) retryAtMs = clock.nowMs() + dnsRetryMs
       status = { ...status, error: errorMessage(error) }
@@ -124,9 +124,9 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
 }
 
 /** Loads the settings and saves the files and DNS records it read in `input`. `known` has fallback DNS records. */
-async function load(input: SettingsInput, known: SettingsInput['srvRecords']): Promise<Settings> {
-  const settings = withFileContents(input.files, () => loadSettings(input.variables, input))
-  checkSettingsRules(settings)
+async function load(input: SettingsInput, known: SettingsInput['srvRecords'], log: Log): Promise<Settings> {
+  const settings = checkSettingsRules(withFileContents(input.files, () => loadSettings(input.variables, input)))
+  for (const note of settingsNotes(settings)) log(note, 'warn')
   return withDiscoveredEndpoints(settings, async (service) => {
     const records = await resolveSrv(service).catch((error: unknown) => known.get(service) ?? Promise.reject(error))
     input.srvRecords.set(service, records)
@@ -136,6 +136,6 @@ async function load(input: SettingsInput, known: SettingsInput['srvRecords']): P
 
 /** Computes the settings in a child process, without reading a file or asking DNS. */
 export function settingsFrom(input: SettingsInput): Promise<Settings> {
-  const settings = withFileContents(input.files, () => loadSettings(input.variables, input))
+  const settings = checkSettingsRules(withFileContents(input.files, () => loadSettings(input.variables, input)))
   return withDiscoveredEndpoints(settings, async (service) => input.srvRecords.get(service) ?? [])
 }

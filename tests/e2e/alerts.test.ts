@@ -277,6 +277,17 @@ describe('the rule editor', () => {
     await choose(yaml.replace('state: alarm', 'state: alrm'))
     await page.getByRole('status').filter({ hasText: 'filledFromGit) is invalid at measure' }).waitFor()
     expect(await page.getByRole('button', { name: 'Apply' }).count()).toBe(0)
+    await choose(
+      JSON.stringify([
+        { alert: 'Foreign', expr: 'up{job="main"} > 1' },
+        { alert: 'Load', expr: 'node_load1' },
+      ]),
+    )
+    await page.getByText('Foreign is not supported.').waitFor()
+    await page.getByRole('combobox', { name: 'What job="main" selects' }).click()
+    await page.getByRole('option', { name: 'All clusters' }).click()
+    await page.getByRole('button', { name: 'Apply and skip 1' }).click()
+    await page.getByText('Load is not supported.').waitFor({ state: 'detached' })
     await choose(yaml)
     await page.getByText('rules.yaml adds filledFromGit.').waitFor()
     await page.getByRole('button', { name: 'Apply' }).click()
@@ -284,6 +295,7 @@ describe('the rule editor', () => {
     await page.getByRole('link', { name: 'filledFromGit' }).waitFor()
     const exported = await fetch(`${product.address}/api/v1/alert-rule-code`).then((response) => response.text())
     expect(exported).toContain('filledFromGit')
+    expect(exported).toContain('Foreign')
     expect(errors.filter((error) => !/\b4\d\d\b/.test(error))).toEqual([])
   })
 })

@@ -1,5 +1,7 @@
 'use client'
 
+import { stepForSpan } from '@/app/_charts/prepareSeries'
+import { useRange } from '@/app/_client/range'
 import { useApiItems } from '@/app/_client/useApi'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
@@ -8,6 +10,7 @@ import { Select } from '@/app/_ui/Select'
 import { aggregationsOf } from '@/lib/contract/plain'
 import type { NamedMember } from '../members/memberNames'
 import { AlertLink } from './AlertLink'
+import { withoutGrafanaVariables } from './grafanaVariables'
 import { MetricChart } from './MetricChart'
 import { PromqlChart } from './PromqlChart'
 
@@ -26,8 +29,11 @@ export function ExplorePanel({ cluster, members }: { cluster: string; members: r
   const metric = metrics.find((one) => one.name === name) ?? (similar.length === 1 ? similar[0] : undefined)
   const offered = aggregationsOf[metric?.kind ?? 'gauge'].filter((one) => one !== 'sum' || metric?.kind === 'counter')
   const query = metric && { metric: metric.name, agg: offered.find((one) => one === aggParam) ?? offered[0] ?? 'max' }
+  const { span } = useRange()
+  const rangeMs = span.toMs - span.fromMs
+  const { expr: replaced, notes } = withoutGrafanaVariables(name ?? '', rangeMs, stepForSpan(rangeMs))
   // Input that could be a metric name is treated as a metric search. Anything else is treated as PromQL.
-  const expr = name !== null && /[^\w:]/.test(name) ? name : null
+  const expr = name !== null && /[^\w:]/.test(name) ? replaced : null
   const charted = expr === null ? query : { expr }
   return (
     <Panel
@@ -63,6 +69,7 @@ export function ExplorePanel({ cluster, members }: { cluster: string; members: r
           </>
         )}
       </div>
+      {notes.length > 0 && <p className="metric-normal">Grafana variables: {notes.join(' ')}</p>}
       {expr !== null && <PromqlChart {...{ cluster, members, expr }} />}
       {name !== null && expr === null && metrics.length > 0 && query === undefined && (
         <p className="metric-normal" role="status">

@@ -12,6 +12,7 @@ import type { Labels } from './measured'
 export interface LabelledCluster {
   readonly name: string
   readonly labels?: Labels | undefined
+  readonly members?: readonly NamedMember[] | undefined
 }
 
 /** The job names of the etcd documentation and of kube-prometheus-stack. */
@@ -19,7 +20,7 @@ const usualJobs = ['etcd', 'kube-etcd']
 /** etcd's default client port, and the metrics ports of kubeadm and OpenShift. */
 const usualPorts = [2379, 2381, 9979]
 const connectionMetrics = /^etcd_network_(active|disconnected|known)_peers/
-const memberLabelNames = ['instance', 'member', 'member_id']
+export const memberLabelNames = ['instance', 'member', 'member_id']
 
 /** Returns the matchers that select clusters, as opposed to members or series. */
 export function clusterMatchers<Matcher extends LabelMatcher>(selector: {

@@ -7,6 +7,7 @@ import { clusterOf, type Scope, type WriteScope } from '../../query/common/scope
 import { builtInGroupOf, builtInRules, runbookOf } from '../builtin'
 import { appliesTo } from '../engine/ruleCache'
 import type { LabelledCluster } from '../evaluation/scrapeTarget'
+import { unmatchedMatchers } from '../rules/checkPromql'
 import { checkRule } from '../rules/checkRule'
 import { type EffectiveRule, effectiveRules } from '../rules/effectiveRules'
 import { expressionOf } from '../rules/expressionOf'
@@ -77,9 +78,12 @@ export async function recordedMetrics({ reader }: Scope): Promise<ReadonlySet<st
   return new Set(names.flat().map(({ metric }) => metric))
 }
 
-/** Returns the clusters with their labels, which PromQL selectors can match. */
+/** Returns the clusters with their labels and members, which PromQL selectors can match. */
 export async function labelledClusters({ reader, nowMs }: Scope): Promise<LabelledCluster[]> {
-  return (await reader.clusters()).map((row) => ({ name: row.name, labels: snapshotOf(row, nowMs)?.document.labels }))
+  return (await reader.clusters()).map((row) => {
+    const { labels, members } = snapshotOf(row, nowMs)?.document ?? {}
+    return { name: row.name, labels, members }
+  })
 }
 
 /** Finds a rule by ID or name. Rejects with NOT_FOUND. */
@@ -121,6 +125,7 @@ async function itemOf(scope: Scope, rule: EffectiveRule): Promise<AlertRule> {
 async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId: number | null): Promise<AlertRule[]> {
   const { reader } = scope
   const [counts, faults, engine] = await Promise.all([reader.alertCounts(), reader.ruleErrors(), reader.alertEngine()])
+  const clusters = rules.some(({ rule }) => rule.measure.kind === 'promql') ? await labelledClusters(scope) : []
   const inCluster = (one: { clusterId: number }) => clusterId === null || one.clusterId === clusterId
   return rules.map((effective) => {
     const { rule } = effective
@@ -128,6 +133,8 @@ async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId:
     const sum = (phase: 'pending' | 'firing') => own.reduce((total, count) => total + count[phase], 0)
     const used = rule.enabled && effective.unused === null
     const fault = faults.find((one) => one.ruleId === effective.id && inCluster(one))
+    const [unmatched] = used ? unmatchedMatchers(rule, clusters) : []
+    const mismatch = unmatched && `No cluster or member matches ${unmatched}.`
     const printed = printMeasure(rule)
     return {
       ...rule,
@@ -145,7 +152,7 @@ async function itemsOf(scope: Scope, rules: readonly EffectiveRule[], clusterId:
       state: !used ? 'disabled' : sum('firing') > 0 ? 'firing' : sum('pending') > 0 ? 'pending' : 'inactive',
       firing: sum('firing'),
       evaluatedAt: used && engine.evaluatedMs !== null ? timeOf(engine.evaluatedMs) : null,
-      error: effective.unused ?? (used ? (engine.error ?? fault?.error ?? null) : null),
+      error: effective.unused ?? (used ? (engine.error ?? fault?.error ?? mismatch ?? null) : null),
       updatedAt: timeOrNull(effective.updatedMs),
     }
   })

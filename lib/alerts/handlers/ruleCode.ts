@@ -1,15 +1,17 @@
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { z } from 'zod'
-import { problemsText, type ReadRules, rulesOfFile } from '../../config/alerts/prometheusRules'
+import { problemsText, rulesOfFile, templateAdvice } from '../../config/alerts/prometheusRules'
 import { parseYaml } from '../../config/file/configFile'
 import { type AlertRuleInput, alertRuleInput, type InputOf, type ResponseOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
+import { isJsonObject } from '../../core/json/jsonObject'
 import { printYaml } from '../../core/text/printYaml'
-import { withUniqueNames } from '../../promql/ruleGroups'
+import { convertRules, type ReadRules, withUniqueNames } from '../../promql/ruleGroups'
 import type { Scope, WriteScope } from '../../query/common/scope'
 import { builtInRules } from '../builtin'
 import type { LabelledCluster } from '../evaluation/scrapeTarget'
+import { unknownTemplateLabels, unmatchedMatchers } from '../rules/checkPromql'
 import { checkRule } from '../rules/checkRule'
 import { builtinId, type EffectiveRule } from '../rules/effectiveRules'
 import { labelledClusters, loadEffectiveRules, recordedMetrics } from './alertRules'
@@ -48,10 +50,20 @@ export async function importAlertRules(
   { body }: InputOf<'importAlertRules'>,
 ): Promise<ResponseOf<'importAlertRules'>> {
   const labelled = await labelledClusters(scope)
-  const imported = parseRules(body.yaml, labelled)
   const metrics = await recordedMetrics(scope)
   const clusters = new Set(labelled.map(({ name }) => name))
   const existingByName = new Map((await loadEffectiveRules(scope)).map((one) => [one.rule.name, one]))
+  const parsed = parseRules(body)
+  const { imported, ...remarks } = Array.isArray(parsed)
+    ? { imported: parsed, skipped: [], notes: [], unmatched: [] }
+    : checkedPrometheusRules(parsed, labelled, (rule) => checkImportable(rule, existingByName.get(rule.name), clusters))
+  if (remarks.skipped.length > 0) {
+    const problems = problemsText(remarks.skipped)
+    if (imported.length === 0 && !(body.check && body.skipUnsupported)) throw invalidYaml(problems)
+    if (!body.skipUnsupported) throw invalidYaml(`${problems}\nTo import only the valid rules, set skipUnsupported.`)
+    if (body.replace)
+      throw invalidYaml(`${problems}\nreplace cannot skip rules, because it would delete their saved versions.`)
+  }
   const originals = new Map(builtInRules.map((rule) => [rule.name, rule]))
   const result: Record<Outcome, string[]> = { created: [], changed: [], unchanged: [], removed: [] }
   const saves: (() => Promise<unknown>)[] = []
@@ -75,18 +87,20 @@ export async function importAlertRules(
     saves.push(() => scope.operator.deleteAlertRule(one.id))
   }
   if (!body.check) for (const save of saves) await save()
-  return result
+  return { ...result, ...remarks }
 }
 
-function parseRules(text: string, clusters: readonly LabelledCluster[]): AlertRuleInput[] {
+function parseRules({ yaml: text, ...options }: InputOf<'importAlertRules'>['body']): AlertRuleInput[] | ReadRules {
   const { value, fault } = parseYaml(text)
   const read = ruleCode.safeParse(value)
-  if (!read.success) {
+  if (!read.success || read.data.alerts.rules.some((one) => isJsonObject(one) && 'alert' in one)) {
     // Several YAML documents are a parse error here, but valid in a Prometheus rule file, which is tried next.
-    if (fault !== null && !/^---/m.test(text)) throw invalidYaml(`Invalid YAML at ${fault.at}: ${fault.reason}.`)
+    if (fault !== null && !/^---/m.test(text))
+      throw invalidYaml(`Invalid YAML at ${fault.at}: ${fault.reason}.${templateAdvice(text)}`)
     const found = rulesOfFile('File', text)
-    if (found !== null) return checkedPrometheusRules(found, clusters)
-    throw invalidYaml('The YAML must be a Prometheus rule file or a PrometheusRule, or contain an alerts.rules list.')
+    if (found === null) throw invalidYaml('The YAML must contain Prometheus rules or an alerts.rules list.')
+    if (found.length > maxRules) throw invalidYaml(`The file has ${found.length} rules. The maximum is ${maxRules}.`)
+    return convertRules(found, options)
   }
   const { length } = read.data.alerts.rules
   if (length > maxRules) throw invalidYaml(`alerts.rules has ${length} rules. The maximum is ${maxRules}.`)
@@ -107,22 +121,39 @@ function parseRules(text: string, clusters: readonly LabelledCluster[]): AlertRu
   return rules
 }
 
-/** Rejects with the location of every invalid rule. */
+/** Moves the rules that are invalid for these clusters to `skipped`. */
 function checkedPrometheusRules(
-  { rules, problems }: ReadRules,
+  { rules, skipped, notes }: ReadRules,
   clusters: readonly LabelledCluster[],
-): AlertRuleInput[] {
-  if (rules.length > maxRules) throw invalidYaml(`The file has ${rules.length} rules. The maximum is ${maxRules}.`)
-  for (const { rule, at } of rules) {
+  check: (rule: AlertRuleInput) => void,
+) {
+  const unmatched = new Set<string>()
+  const valid = rules.filter(({ rule, at }) => {
+    const own = unmatchedMatchers(rule, clusters)
+    for (const matcher of own) unmatched.add(matcher)
     try {
+      check(rule)
       checkRule(rule, new Set(), clusters)
     } catch (error) {
       if (!(error instanceof AppError)) throw error
-      problems.push(`${at}.${error.message.replace(/^measure\./, '')}`)
+      const reason = error.subject === 'yaml' ? error.message : `${at}.${error.message.replace(/^measure\./, '')}`
+      skipped.push({ name: rule.name, reason })
+      return false
     }
+    notes.push(...own.map((matcher) => `In ${rule.name}, no member matches ${matcher}.`))
+    notes.push(
+      ...unknownTemplateLabels(rule, clusters).map(
+        (name) => `$labels.${name} is empty unless the cluster has that label.`,
+      ),
+    )
+    return true
+  })
+  return {
+    imported: withUniqueNames(valid).map(({ rule }) => rule),
+    skipped,
+    notes: [...new Set(notes)],
+    unmatched: [...unmatched],
   }
-  if (problems.length > 0) throw invalidYaml(problemsText(problems))
-  return withUniqueNames(rules).map(({ rule }) => rule)
 }
 
 /** Counts the values in a parsed document. The recursion is safe, because `parseYaml` limits the nesting depth. */

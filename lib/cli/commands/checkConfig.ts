@@ -25,7 +25,7 @@ export const checkConfig = command(
     const { readText } = await import('../../config/environment')
     const { loadSettings } = await import('../../config/loadSettings')
     const { readTextFile } = await import('../../config/file/namedFile')
-    const { checkSettingsRules } = await import('../../runtime/checkSettingsRules')
+    const { checkSettingsRules, settingsNotes } = await import('../../runtime/checkSettingsRules')
     const { readEnvironment } = await import('../../runtime/readSettings')
     const { context } = readEnvironment(env)
     const path = file ?? readText(context.variables, 'ETCDSCOPE_CONFIG')
@@ -39,8 +39,9 @@ export const checkConfig = command(
       { ...context.variables, ETCDSCOPE_CONFIG: path, ETCDSCOPE_DEMO: '0' },
       { ...context, runsElsewhere: true },
     )
-    checkSettingsRules(settings)
-    const { clusters, alerts } = settings
+    const checked = checkSettingsRules(settings)
+    for (const note of settingsNotes(checked)) terminal.note(visibleText(note))
+    const { clusters, alerts } = checked
     const counts = [
       plural(clusters.length, 'cluster'),
       plural(alerts.rules.length, 'alert rule'),

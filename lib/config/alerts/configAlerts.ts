@@ -1,4 +1,4 @@
-import { withUniqueNames } from '../../promql/ruleGroups'
+import { convertRules, withUniqueNames } from '../../promql/ruleGroups'
 import { badSetting } from '../badSetting'
 import { alertIntervalBoundsMs, alertIntervalMs, fleetFactor } from '../clusters/clusterDefaults'
 import { boundedDurationMs } from '../durations'
@@ -8,7 +8,7 @@ import { readTextFile } from '../file/namedFile'
 import { readCertificate } from '../file/tlsFiles'
 import type { AlertSettings, NotifySettings } from '../settings'
 import { configChannels } from './configChannels'
-import { problemsText, rulesOfFile, rulesOfGroups } from './prometheusRules'
+import { problemsText, rulesOfFile, rulesOfGroup } from './prometheusRules'
 
 /** Reads the `alerts` section of the configuration file. lib/alerts validates the contents of rules at startup. */
 export function configAlerts(
@@ -29,32 +29,37 @@ export function configAlerts(
     names.add(rule.name)
     return { rule, at: config.where(rulePath) }
   })
-  const converted = prometheusRulesOf(config, context.folder)
+  const { rules: converted, notes } = prometheusRulesOf(config, context.folder)
   const repeated = converted.find(({ rule }) => names.has(rule.name))
   if (repeated !== undefined) {
     throw badSetting(repeated.at, `${repeated.at} repeats the name "${repeated.rule.name}" of a rule in alerts.rules.`)
   }
-  return { intervalMs, rules: [...rules, ...converted], notify }
+  return { intervalMs, rules: [...rules, ...converted], ...(notes.length > 0 && { notes }), notify }
 }
 
 const maxPrometheusRules = 500
 
-function prometheusRulesOf(config: ReadConfig, folder: string): AlertSettings['rules'] {
-  const { groups = [], ruleFiles = [] } = config.content.alerts ?? {}
-  const inFiles = ruleFiles.map((path, index) => {
+function prometheusRulesOf(config: ReadConfig, folder: string) {
+  const { groups = [], ruleFiles = [], skipUnsupported = false, ...options } = config.content.alerts ?? {}
+  const inFiles = ruleFiles.flatMap((path, index) => {
     const subject = config.where(['alerts', 'ruleFiles', index])
     const found = rulesOfFile(path, readTextFile({ subject, path }, folder))
     if (found !== null) return found
-    throw badSetting(subject, `${subject} points to ${path}, which is not a Prometheus rule file or a PrometheusRule.`)
+    throw badSetting(subject, `${subject} points to ${path}, which contains no Prometheus rules.`)
   })
-  const read = [rulesOfGroups(groups, ['alerts', 'groups'], config.where), ...inFiles]
+  const inline = groups.flatMap((group, index) =>
+    rulesOfGroup(group, (path) => config.where(['alerts', 'groups', index, ...path])),
+  )
+  const { rules, skipped, notes } = convertRules([...inline, ...inFiles], options)
   const at = config.where(['alerts'])
-  const problems = read.flatMap((one) => one.problems)
-  if (problems.length > 0) throw badSetting(at, problemsText(problems))
-  const rules = read.flatMap((one) => one.rules)
+  if (skipped.length > 0 && !skipUnsupported)
+    throw badSetting(at, `${problemsText(skipped)}\nTo use only the valid rules, set alerts.skipUnsupported.`)
   if (rules.length > maxPrometheusRules)
     throw badSetting(at, `${at} has more than ${maxPrometheusRules} Prometheus rules.`)
-  return withUniqueNames(rules)
+  return {
+    rules: withUniqueNames(rules).map((one) => ({ ...one, isSkippable: skipUnsupported })),
+    notes: [...skipped.map(({ name, reason }) => `Skipped ${name ?? 'rules'}: ${reason}`), ...notes],
+  }
 }
 
 function intervalOf(config: ReadConfig | null): number {

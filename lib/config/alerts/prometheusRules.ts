@@ -1,52 +1,94 @@
-import type { AlertRuleInput } from '../../contract'
-import { convertGroups, groupLists, type Path } from '../../promql/ruleGroups'
+import { prometheusGroup } from '../../contract/alerts/prometheusRules'
+import { isJsonObject } from '../../core/json/jsonObject'
+import { type FoundRule, type Path, problemOf, type ReadRules } from '../../promql/ruleGroups'
 import { formatLocation, parseYaml } from '../file/configFile'
 
-/** Reads Prometheus rule files and `PrometheusRule` objects, for the configuration file and for the import. */
+/** Finds Prometheus rules by their shape, so that any resource, ConfigMap or Helm values file can contain them. */
 
-export interface ReadRules {
-  /** `at` is the location of the rule. Names may repeat. */
-  readonly rules: { readonly rule: AlertRuleInput; readonly at: string }[]
-  /** One sentence for each rule that cannot be converted. */
-  readonly problems: string[]
+type Where = (path: Path) => string
+
+const maxDocuments = 1_000
+/** Helm values can contain a ConfigMap as text, which contains a rule file as text. */
+const maxEmbedding = 2
+const maxEmbeddedLength = 4_000_000
+
+const isRule = (value: unknown) => isJsonObject(value) && typeof (value.alert ?? value.record) === 'string'
+const within =
+  (where: Where, ...outer: Path): Where =>
+  (path) =>
+    where([...outer, ...path])
+
+export function rulesOfGroup(group: unknown, where: Where): FoundRule[] {
+  const { data, error } = prometheusGroup.safeParse(group)
+  const fault = error && problemOf(error, [])
+  const problem = fault && `${where(fault.path)}: ${fault.reason}.`
+  const rules: unknown[] = isJsonObject(group) && Array.isArray(group.rules) ? group.rules : fault ? [null] : []
+  return rules.map((raw, index) => ({ raw, groupLabels: data?.labels, where: within(where, 'rules', index), problem }))
 }
 
-export function rulesOfGroups(groups: unknown, path: Path, where: (path: Path) => string): ReadRules {
-  const { rules, problems } = convertGroups(groups, path)
-  return {
-    rules: rules.map((one) => ({ rule: one.rule, at: where(one.path) })),
-    problems: problems.map((one) => `${where(one.path)}: ${one.reason}.`),
-  }
-}
+/** Reads all YAML documents of a file. Returns null if it has neither rules nor a list of rule groups. */
+export function rulesOfFile(fileName: string, fileText: string): FoundRule[] | null {
+  const found: FoundRule[][] = []
+  const fail = (problem: string) => void found.push([{ raw: null, where: () => fileName, problem }])
+  let embeddedLength = 0
 
-const maxDocuments = 100
-
-/** Reads all YAML documents of a file, and skips other Kubernetes objects. Returns null if it has no rule groups. */
-export function rulesOfFile(fileName: string, text: string): ReadRules | null {
-  const sources = text.split(/^(?=---(?:\s|$))/m)
-  if (sources.length > maxDocuments) {
-    return { rules: [], problems: [`${fileName} has more than ${maxDocuments} YAML documents.`] }
-  }
-  const read: ReadRules[] = []
-  let linesBefore = 0
-  for (const source of sources) {
-    const { document, value, lines, fault } = parseYaml(source)
-    const inFile = (at: string) => at.replace(/^ ?line (\d+)/, (_text, line) => ` line ${Number(line) + linesBefore}`)
-    if (fault !== null) {
-      return { rules: [], problems: [`${fileName}${inFile(fault.at)} is not valid YAML: ${fault.reason}.`] }
+  function readText(name: string, text: string, depth: number): undefined {
+    const sources = text.split(/^(?=---(?:\s|$))/m)
+    if (sources.length > maxDocuments) return fail(`${name} has more than ${maxDocuments} YAML documents.`)
+    let linesRead = 0
+    for (const source of sources) {
+      const linesBefore = linesRead
+      linesRead += source.split('\n').length - 1
+      const { document, value, lines, fault } = parseYaml(source)
+      const inFile = (at: string) => at.replace(/^ ?line (\d+)/, (_text, line) => ` line ${Number(line) + linesBefore}`)
+      if (fault === null) search(value, (path) => name + inFile(formatLocation('', document, lines, path)), depth, true)
+      else fail(`${name}${inFile(fault.at)} is not valid YAML: ${fault.reason}.${templateAdvice(source)}`)
     }
-    const where = (path: Path) => fileName + inFile(formatLocation('', document, lines, path))
-    read.push(...groupLists(value).map(({ groups, path }) => rulesOfGroups(groups, path, where)))
-    linesBefore += source.split('\n').length - 1
   }
-  if (read.length === 0) return null
-  return { rules: read.flatMap(({ rules }) => rules), problems: read.flatMap(({ problems }) => problems) }
+
+  /** `groups` means rule groups at the top of a document or of a rule resource. Elsewhere, it can mean anything. */
+  function search(value: unknown, where: Where, depth: number, hasGroups: boolean): undefined {
+    if (typeof value === 'string') {
+      // YAML aliases can repeat one text many times.
+      embeddedLength += value.length
+      if (
+        embeddedLength <= maxEmbeddedLength &&
+        depth < maxEmbedding &&
+        /\b(alert|record)"?:/.test(value) &&
+        /\bexpr"?:/.test(value)
+      )
+        readText(where([]), value, depth + 1)
+    }
+    if (typeof value !== 'object' || value === null) return
+    if (isRule(value) && 'expr' in value) return void found.push([{ raw: value, where }])
+    if ('rules' in value && Array.isArray(value.rules) && value.rules.some(isRule))
+      return void found.push(rulesOfGroup(value, where))
+    const isRuleList = Array.isArray(value) && value.some((one) => isRule(one) && 'expr' in one)
+    for (const [key, part] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
+      if (isRuleList) found.push([{ raw: part, where: within(where, key) }])
+      else if (hasGroups && key === 'groups' && Array.isArray(part))
+        found.push(part.flatMap((group, index) => rulesOfGroup(group, within(where, key, index))))
+      // kubectl keeps a copy of the whole object in an annotation.
+      else if (key !== 'metadata')
+        search(part, within(where, key), depth, 'kind' in value && /Rules?$/.test(String(value.kind)))
+    }
+  }
+
+  readText(fileName, fileText, 0)
+  if (embeddedLength > maxEmbeddedLength) fail(`${fileName} has too much text to search for rules.`)
+  return found.length === 0 ? null : found.flat()
 }
+
+export const templateAdvice = (text: string) =>
+  /\{\{-? *(if|include|template|\.Values|\.Release)\b/.test(text)
+    ? ' If this is a Helm template, render it with helm template first.'
+    : ''
 
 const maxProblems = 10
 
 /** Joins the problems into one message, so that a file can be corrected in one go. */
-export function problemsText(problems: readonly string[]): string {
+export function problemsText(skipped: ReadRules['skipped']): string {
+  const problems = [...new Set(skipped.map(({ reason }) => reason))]
   const more = problems.length > maxProblems ? [`${problems.length - maxProblems} more rules are invalid.`] : []
   return [...problems.slice(0, maxProblems), ...more].join('\n')
 }

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { alertRuleInput, profile } from '../../contract'
+import { ruleImportOptions } from '../../contract/alerts/prometheusRules'
 import { healthStatuses } from '../../core/cluster/healthRule'
 import { access } from './accessSchema'
 import { configCluster, retention } from './clusterSchema'
@@ -22,13 +23,14 @@ const alerts = z.strictObject({
   ),
   ruleFiles: optionalKey(
     z.array(text).max(50),
-    'Paths of [Prometheus rule files or PrometheusRule manifests](../guides/promql.md). They are reloaded when they change.',
+    'Paths of [YAML files that contain Prometheus rules](../guides/promql.md). They are reloaded when they change.',
   ),
   /** Groups are validated when they are converted. */
   groups: optionalKey(
     z.array(z.record(z.string(), z.unknown())).max(100),
     'Rule groups, as in a Prometheus rule file.',
   ),
+  ...ruleImportOptions.shape,
   /** Channels are validated later, after their secrets have been read from files and variables. */
   channels: optionalKey(
     z.array(z.record(z.string(), z.unknown())).max(100),

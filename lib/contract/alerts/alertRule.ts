@@ -3,6 +3,7 @@ import { clusterName, instantParam, time } from '../api/common'
 import { severities } from '../api/constants'
 import { point } from '../clusters/series'
 import { alertMeasure, comparison } from './alertExpression'
+import { ruleImportOptions } from './prometheusRules'
 import { ruleDuration, withShortDurationNames } from './ruleDuration'
 
 /** Schemas for alert rules. The alert engine, backtests and the Prometheus export all read the same rule definition. */
@@ -166,8 +167,16 @@ export const ruleCodeInput = z.strictObject({
     .string()
     .min(1)
     .max(1_000_000)
-    .describe('A Prometheus rule file, PrometheusRule objects, or alerts.rules as in the configuration file.'),
+    .describe('YAML that contains Prometheus rules, or alerts.rules as in the configuration file.'),
   check: z.boolean().default(false).describe('Dry run: reports the changes without applying them.'),
   replace: z.boolean().default(false).describe('Also deletes rules created in the UI or API that are not in the YAML.'),
+  ...ruleImportOptions.shape,
 })
-export const ruleCodeResponse = z.object({ created: names, changed: names, unchanged: names, removed: names })
+export const ruleCodeResponse = z.object({
+  ...{ created: names, changed: names, unchanged: names, removed: names },
+  skipped: z
+    .array(z.object({ name: z.string().nullable(), reason: z.string() }))
+    .describe('The rules that were not imported.'),
+  notes: names.describe('How rules were adapted, and which of them cannot match.'),
+  unmatched: names.describe('The label matchers that no cluster satisfies. Map them with `matchers`.'),
+})

@@ -64,6 +64,9 @@ export function parseMetricsText(
       parts.set(`${name}_sum`, { family, part: 'sum' })
       parts.set(`${name}_count`, { family, part: 'count' })
     }
+    // A summary's sum and count can be requested as counters of their own.
+    if (type === 'summary')
+      for (const own of [`${name}_sum`, `${name}_count`]) if (wanted?.has(own)) register(own, 'counter')
   }
   for (let start = 0; start < text.length; ) {
     const newline = text.indexOf('\n', start)
@@ -71,7 +74,7 @@ export function parseMetricsText(
     if (text.startsWith('#', start)) {
       const type = typeLine(text, start, end)
       if (type && wanted && !wanted.has(type.name)) {
-        start = skipFamily(text, end, type.name)
+        start = type.type === 'summary' ? end + 1 : skipFamily(text, end, type.name)
         continue
       }
       if (type && !families.has(type.name)) register(type.name, type.type)

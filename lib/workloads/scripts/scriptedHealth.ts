@@ -1,4 +1,5 @@
 import type { HealthRule, HealthScript } from '../../core/cluster/healthRule'
+import { compileLinearRegex } from '../../core/parse/linearRegex'
 import { decodeOnce } from '../../kubernetes/decode/decodedObjectCache'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, objectsAt, textAt } from '../../kubernetes/decode/fields'
@@ -9,6 +10,7 @@ import { listingOf } from '../../kubernetes/kinds/kinds'
 import type { ObjectRow } from '../../store'
 import type { RunScripts } from './luaSandbox'
 import { runInLuaThread } from './luaThread'
+import { isWildcard, regexOfPattern } from './scriptPatterns'
 
 /** A stored version with the result of its health script, if it has one. */
 export interface AssessedRow extends ObjectRow {
@@ -18,15 +20,13 @@ export interface AssessedRow extends ObjectRow {
 /** Returns a function that finds the script of an object. An exact name wins, and then the first matching wildcard. */
 export function scriptFinder(scripts: readonly HealthScript[]): (object: JsonObject) => string | undefined {
   const exact = new Map(scripts.map(({ pattern, source }) => [pattern, source]))
-  const wildcards = scripts
-    .filter(({ pattern }) => pattern.includes('*'))
-    .map(({ pattern, source }) => ({
-      matcher: new RegExp(`^${pattern.replace(/[^\w*]/g, '\\$&').replace(/\*+/g, '.*')}$`),
-      source,
-    }))
+  const wildcards = scripts.flatMap(({ pattern, source }) => {
+    const regex = isWildcard(pattern) ? regexOfPattern(pattern) : null
+    return regex === null ? [] : { matcher: compileLinearRegex(regex), source }
+  })
   return (object) => {
     const name = `${apiGroupOf(object.apiVersion)}/${textAt(object, 'kind')}`
-    return exact.get(name) ?? wildcards.find(({ matcher }) => matcher.test(name))?.source
+    return exact.get(name) ?? wildcards.find(({ matcher }) => matcher.matches(name))?.source
   }
 }
 

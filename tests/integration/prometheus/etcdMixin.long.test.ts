@@ -10,7 +10,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { type Labels, labelsKey } from '../../../lib/alerts/evaluation/measured'
 import { checkRule } from '../../../lib/alerts/rules/checkRule'
 import { rulesOfFile } from '../../../lib/config/alerts/prometheusRules'
-import { withUniqueNames } from '../../../lib/promql/ruleGroups'
+import { convertRules, withUniqueNames } from '../../../lib/promql/ruleGroups'
 import { startAlerts } from '../../support/alerts/alertEngine'
 import { createCollectorHarness } from '../../support/collector/collectorHarness'
 import { startEtcd } from '../../support/etcd/etcdServer'
@@ -37,8 +37,8 @@ it.skipIf(!existsSync(ruleFile))(
   { timeout: 2 * deadlineMs },
   async () => {
     const text = (ruleFile.endsWith('.gz') ? gunzipSync(readFileSync(ruleFile)) : readFileSync(ruleFile)).toString()
-    const read = rulesOfFile(ruleFile, text)
-    expect(read?.problems).toEqual([])
+    const read = convertRules(rulesOfFile(ruleFile, text), {})
+    expect(read?.skipped).toEqual([])
     const rules = withUniqueNames(read?.rules ?? []).map(({ rule }) => rule)
     for (const rule of rules) checkRule(rule)
 

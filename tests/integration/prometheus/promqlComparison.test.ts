@@ -15,7 +15,7 @@ import { advanceRuleState } from '../../../lib/alerts/evaluation/stateMachine'
 import { namedMetricsOf } from '../../../lib/collector/members/metrics/namedMetrics'
 import { AppError } from '../../../lib/core/errors'
 import { compileTemplate } from '../../../lib/promql/goTemplate'
-import { convertGroups } from '../../../lib/promql/ruleGroups'
+import { convertRules } from '../../../lib/promql/ruleGroups'
 import { PositionedError } from '../../../lib/promql/syntax'
 import { translatePromql } from '../../../lib/promql/translate'
 import { randomPromql } from '../../support/generators/randomPromql'
@@ -155,7 +155,9 @@ it('fills templates as Prometheus does', async () => {
   const actions = [
     ...['$value', '.Value', '$labels', '.Labels.instance', '$labels.absent', 'index $labels "instance"', '/* note */'],
     ...['humanize', 'humanize1024', 'humanizePercentage', 'humanizeDuration'].map((name) => `$value | ${name}`),
-    ...['%.0f', '%.2f%%', '%f', '%.3g', '%g', '%.1e', '%v'].map((format) => `printf "${format}" $value`),
+    ...['%.0f', '%.2f%%', '%f', '%.3g', '%g', '%.1e', '%v', '%0.2f', '%+08.1f', '%-9.f|', '%12v'].map(
+      (format) => `printf "${format}" $value`,
+    ),
     ...['toUpper', 'title', 'stripPort', 'reReplaceAll "(\\\\w+)-(\\\\d*)" "$2:$1."'].map(
       (call) => `$labels.instance | ${call}`,
     ),
@@ -185,7 +187,10 @@ it('applies for and keep_firing_for as Prometheus does', async () => {
   ].map(([pending, kept], at) => {
     return { alert: `Rule${at}`, expr: 'up > 0', for: pending, keep_firing_for: kept }
   })
-  const expected = convertGroups([{ rules }], []).rules.flatMap(({ rule }) => {
+  const expected = convertRules(
+    rules.map((raw) => ({ raw, where: String })),
+    {},
+  ).rules.flatMap(({ rule }) => {
     let state: RuleState | null = null
     return values.map((value, minute) => {
       state = advanceRuleState(rule, [{ labels: {}, value }], state, minute * 60_000, { maxStepMs: 60_000 }).state

@@ -17,7 +17,7 @@ import { rulesOfFile } from '@/lib/config/alerts/prometheusRules'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { type AlertRuleInput, alertRuleInput, labelMatcher } from '@/lib/contract'
 import { parseMetricsText } from '@/lib/etcd/metrics/metricsText'
-import { withUniqueNames } from '@/lib/promql/ruleGroups'
+import { convertRules, withUniqueNames } from '@/lib/promql/ruleGroups'
 import { checkSettingsRules } from '@/lib/runtime/checkSettingsRules'
 import { atMinute, cluster, FakeHistory, memberLabels } from './fakeHistory'
 
@@ -33,8 +33,8 @@ const ruleOf = (expr: string, overrides: object = {}) =>
   })
 
 function converted(text: string): AlertRuleInput[] {
-  const read = rulesOfFile('rules.yml', text)
-  expect(read?.problems).toEqual([])
+  const read = convertRules(rulesOfFile('rules.yml', text), {})
+  expect(read.skipped).toEqual([])
   return withUniqueNames(read?.rules ?? []).map(({ rule }) => rule)
 }
 const fileOf = (...rules: object[]) => JSON.stringify({ groups: [{ name: 'etcd', rules }] })
@@ -62,7 +62,6 @@ describe('checking PromQL', () => {
     ['up{job="node-exporter"}', '1:4, no cluster matches job="node-exporter"'],
     ['up{job="prod"} > on () up{job="staging"}', '1:27, no cluster matches job="staging"'],
     ['process_open_fds{namespace="other"}', '1:18, no cluster matches namespace="other"'],
-    ['sum by (pod) (up)', '1:9, series have no pod label'],
     [
       'etcd_disk_wal_fsync_duration_seconds_sum',
       '1:1, etcd_disk_wal_fsync_duration_seconds_sum is only available in rate',
@@ -144,10 +143,11 @@ items:
             - { alert: B, expr: up, for: 5 }
             - { alert: C, expr: up + nothing }
 `.replaceAll('\n', '\r\n')
-    expect(rulesOfFile('rules.yml', text)).toMatchObject({
+    const { skipped, ...read } = convertRules(rulesOfFile('rules.yml', text), {})
+    expect({ ...read, problems: skipped.map(({ reason }) => reason) }).toMatchObject({
+      notes: ['The recording rule a:b is skipped, because no alert uses it.'],
       rules: [{ rule: { name: 'Good', labels: { tier: '1' } } }],
       problems: [
-        expect.stringMatching(/^rules.yml line 13 column 25, .*rules\[1\].record: recording rules are not supported/),
         expect.stringMatching(/^rules.yml line 14 column 42, .*rules\[2\].for: it has no unit/),
         expect.stringMatching(/^rules.yml line 15 column 33, .*rules\[3\].expr: at 1:6, nothing is not a metric/),
       ],
@@ -175,12 +175,21 @@ items:
     const load = (expr: string) => {
       writeFileSync(join(cwd, 'rules.yml'), fileOf({ alert: 'InFile', expr }))
       const settings = loadSettings({ ETCDSCOPE_CONFIG: 'c.yaml' }, { cwd })
-      checkSettingsRules(settings)
-      return settings.alerts.rules.map(({ rule }) => rule.name)
+      return checkSettingsRules(settings).alerts.rules.map(({ rule }) => rule.name)
     }
     expect(load('up == 0')).toEqual(['Inline', 'InFile'])
     expect(() => load('up ==')).toThrow(/^rules.yml line 1 column \d+, groups\[0\].rules\[0\].expr: at 1:6/)
     expect(() => load('up{job="other"}')).toThrow(/^rules.yml line 1 .*at 1:4, no cluster matches/)
+    const lenient = { ...alerts, skipUnsupported: true, matchers: { 'job="main"': '' } }
+    writeFileSync(
+      join(cwd, 'c.yaml'),
+      JSON.stringify({ clusters: [{ name: 'prod', endpoints: ['http://127.0.0.1:1'] }], alerts: lenient }),
+    )
+    expect(['up ==', 'up{job="other"}', 'up{job="main"}'].map(load)).toEqual([
+      ['Inline'],
+      ['Inline'],
+      ['Inline', 'InFile'],
+    ])
   })
 })
 

@@ -6,6 +6,7 @@ import { withFileContents } from '@/lib/config/file/namedFile'
 import { loadSettings } from '@/lib/config/loadSettings'
 import { readFileVersions } from '@/lib/runtime/fileVersions'
 import { scriptFinder } from '@/lib/workloads/scripts/scriptedHealth'
+import { unusedScriptNotes } from '@/lib/workloads/scripts/scriptPatterns'
 
 function installation(files: Record<string, string>) {
   const cwd = mkdtempSync(join(tmpdir(), 'etcdscope-argo-'))
@@ -55,6 +56,23 @@ data:
     'wildcard',
     'all',
   ])
+})
+
+it.each([
+  'argo-cd: { configs: { cm: { resource.customizations.health.a.io_B: found } } }',
+  'kind: Service\n---\nspec: { resourceHealthChecks: [{ group: a.io, kind: B, check: found }] }',
+  '- { op: add, path: /spec/resourceHealthChecks, value: [{ group: a.io, kind: B, check: found }] }',
+  ...['?.io/{A,B}', '[a-c].io/[!C]', '*B'].map(
+    (glob) => `data: { resource.customizations: '"${glob}": { health.lua: found }' }`,
+  ),
+])('finds and matches the script in %s', (checks) => {
+  expect(installation({ checks }).scriptsOf('a.io/B', 'a.io/C')).toEqual(['found', undefined])
+})
+
+it('names the scripts that will never run', () => {
+  const unused = ['Service', 'apps/*', 'networking.k8s.io/Ingress', 'a.io/{B', 'a.io.B']
+  const scripts = [...unused, '*/*', 'gateway.networking.k8s.io/Gateway'].map((pattern) => ({ pattern }))
+  expect(unusedScriptNotes(scripts)).toEqual(unused.map((one) => expect.stringContaining(`for ${one} will never run`)))
 })
 
 it.each([

@@ -1,32 +1,37 @@
 'use client'
 
 import { useMutation, useQueryClient } from '@tanstack/react-query'
-import { useRef } from 'react'
+import { useRef, useState } from 'react'
 import { request } from '@/app/_client/api'
 import { problemMessage } from '@/app/_client/apiProblem'
 import { Button } from '@/app/_ui/Button'
 import { describeImport, type RuleImportResult } from './describeImport'
+import { ImportRemarks } from './ImportRemarks'
 import './rules.css'
 
 /** Imports rules from an export or a configuration file. It previews the changes before it applies them. */
 export function ImportRules() {
   const client = useQueryClient()
   const input = useRef<HTMLInputElement>(null)
+  // The preview stays on screen while a changed mapping is checked.
+  const [data, setData] = useState<Choice & { found: RuleImportResult }>()
   const check = useMutation({
-    mutationFn: async (file: File) => {
-      const yaml = await file.text()
-      return { yaml, name: file.name, found: await importRules(yaml, true) }
-    },
+    mutationFn: async (choice: Choice) => ({ ...choice, found: await importRules(choice, true) }),
   })
+  const preview = (choice: Choice) => check.mutate(choice, { onSuccess: setData })
   const save = useMutation({
-    mutationFn: (yaml: string) => importRules(yaml, false),
+    mutationFn: (choice: Choice) => importRules(choice, false),
     onSuccess: async () => {
       await client.invalidateQueries({ queryKey: ['alerts'] })
-      check.reset()
+      setData(undefined)
     },
   })
-  const { data, error } = check
-  const failure = save.error ?? error
+  const close = () => {
+    for (const one of [check, save]) one.reset()
+    setData(undefined)
+  }
+  const failure = save.error ?? check.error
+  const hasRules = data && [data.found.created, data.found.changed, data.found.unchanged].flat().length > 0
   return (
     <>
       <Button icon="upload" disabled={check.isPending} onClick={() => input.current?.click()}>
@@ -35,31 +40,37 @@ export function ImportRules() {
       <input
         ref={input}
         type="file"
-        accept=".yml,.yaml,.json"
+        accept=".yml,.yaml,.json,.rules"
         aria-label="Rules file"
         hidden
         onChange={({ target }) => {
           const [file] = target.files ?? []
           // Clearing the input lets the user choose the same file again after editing it.
           target.value = ''
-          save.reset()
-          if (file !== undefined) check.mutate(file)
+          close()
+          if (file !== undefined) preview({ file, matchers: {} })
         }}
       />
       {(data !== undefined || failure !== null) && (
         <div className="import-note" role="status">
-          <span>{failure !== null ? problemMessage(failure) : data && describeImport(data.name, data.found)}</span>
-          {data !== undefined && failure === null && (
-            <Button tone="ink" disabled={save.isPending} onClick={() => save.mutate(data.yaml)}>
-              Apply
+          <span>{failure !== null ? problemMessage(failure) : data && describeImport(data.file.name, data.found)}</span>
+          {hasRules && failure === null && (
+            <Button tone="ink" disabled={save.isPending || check.isPending} onClick={() => save.mutate(data)}>
+              {data.found.skipped.length > 0 ? `Apply and skip ${data.found.skipped.length}` : 'Apply'}
             </Button>
           )}
-          <Button onClick={() => [check, save].forEach((one) => void one.reset())}>Close</Button>
+          <Button onClick={close}>Close</Button>
+          {data && <ImportRemarks {...data} onMap={(matchers) => preview({ ...data, matchers })} />}
         </div>
       )}
     </>
   )
 }
 
-const importRules = (yaml: string, isCheck: boolean): Promise<RuleImportResult> =>
-  request('importAlertRules', { body: { yaml, check: isCheck } })
+interface Choice {
+  readonly file: File
+  readonly matchers: Record<string, string>
+}
+
+const importRules = async ({ file, matchers }: Choice, isCheck: boolean): Promise<RuleImportResult> =>
+  request('importAlertRules', { body: { yaml: await file.text(), matchers, skipUnsupported: true, check: isCheck } })

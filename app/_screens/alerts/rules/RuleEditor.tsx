@@ -70,6 +70,7 @@ export function RuleEditor({ cluster, rule, original, otherNames }: RuleEditorPr
           </>
         }
       >
+        {rule?.error && <p className="rule-problem">{rule.error}</p>}
         {saving.error !== null && !hasInlineError && (
           <p className="rule-problem" role="alert">
             {problemMessage(saving.error)}

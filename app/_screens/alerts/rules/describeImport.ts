@@ -12,5 +12,5 @@ export function describeImport(name: string, { created, changed, unchanged }: Ru
     ...(changed.length > 0 ? [`changes ${listNames(changed)}`] : []),
     ...(unchanged.length > 0 ? [`leaves ${unchanged.length} as they are`] : []),
   ]
-  return `${name} ${parts.join(', ') || 'contains no rules'}.`
+  return `${name} ${parts.join(', ') || 'contains no rules that can be imported'}.`
 }
