@@ -112,6 +112,7 @@ export async function importLogFile(
     )
     if (dropped > 0) log(`Dropped ${dropped} repetitive lines that exceed the flood limits.`)
     if (unrecognized > 0) log(`Skipped ${unrecognized} lines that are in no known format.`)
+    if (result.advice !== null) log(result.advice)
     if (trimmed > 0) log(`Deleted the oldest ${trimmed} lines, because the cluster exceeded its limit.`)
   })
 }
