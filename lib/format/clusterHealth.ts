@@ -140,6 +140,7 @@ function degradedProblems(cluster: Cluster): HealthProblem[] {
 
 function dataProblems(cluster: Cluster): HealthProblem[] {
   const { diverged, alarms } = cluster
+  const isMostlyHistory = 2 * (cluster.quota.liveBytes ?? 0) <= (cluster.dbSizeInUseBytes ?? 0)
   const names = diverged.map(({ memberId, name }) => name || memberId).join(' and ')
   const difference = diverged.length === 1 ? `${names} differs from the others` : `${names} differ`
   const alarm = (type: Cluster['alarms'][number]['type'], detail: string) =>
@@ -155,7 +156,7 @@ function dataProblems(cluster: Cluster): HealthProblem[] {
         ? 'space is available, but etcd rejects writes until you disarm the alarm'
         : isFullOfLiveKeys(cluster)
           ? 'etcd rejects writes, and live keys fill most of the database'
-          : `etcd rejects writes${wasNeverCompacted(cluster) ? ', and its history has never been compacted' : ''}`,
+          : `etcd rejects writes${wasNeverCompacted(cluster) && isMostlyHistory ? ', and its history has never been compacted' : ''}`,
     ),
     ...alarm('UNKNOWN', 'run etcdctl alarm list for details'),
   ]

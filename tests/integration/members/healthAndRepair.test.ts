@@ -124,7 +124,7 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
 
 describeNewestEtcd('maintenance on etcd %s', (version) => {
   it('blames live keys, and advises deleting them first, if they fill the quota', async () => {
-    const { etcd, when, status } = await startMonitoredCluster({ version, args: ['--quota-backend-bytes=1000000'] })
+    const { etcd, when, status } = await startMonitoredCluster({ version, args: ['--quota-backend-bytes=3000000'] })
     let count = 0
     await until('a rejected write', () =>
       etcd.etcdctl('put', `/blobs/${count++}`, 'x'.repeat(100_000)).then(
