@@ -6,8 +6,9 @@ import { readDuration } from '../../core/parse/quantity'
 import { parseInstant, timeOf } from '../../core/time/instant'
 import type { Scope, WriteScope } from '../../query/common/scope'
 import type { SilenceRow } from '../../store'
-import { labelsOf } from '../notify/notification'
-import { isActive } from '../notify/silencing'
+import { incidentAlertsAt } from '../notify/incidents/incidentAlerts'
+import { notifiedAlertOf } from '../notify/notification'
+import { compileSilences, isActive } from '../notify/silencing'
 import { compileMatchers } from '../rules/labelMatch'
 import { firingAlerts } from './firingAlerts'
 
@@ -109,7 +110,13 @@ async function itemOf(scope: Scope, row: SilenceRow): Promise<Silence> {
 async function itemsOf(scope: Scope, rows: readonly SilenceRow[]): Promise<Silence[]> {
   const { nowMs } = scope
   const active = rows.some((row) => isActive(row, nowMs))
-  const firing = active ? (await firingAlerts(scope.reader)).map(labelsOf) : []
+  const firing = active ? (await firingAlerts(scope.reader)).map(notifiedAlertOf) : []
+  const incidents = incidentAlertsAt(scope.reader, compileSilences(rows), nowMs)
+  const inherited = await Promise.all(firing.map(incidents.silenceOf))
+  const countOf = (row: SilenceRow) => {
+    const matches = compileMatchers(row.matchers)
+    return firing.filter(({ labels }, at) => matches(labels) || inherited[at] === row).length
+  }
   return rows.map((row) => ({
     id: row.id,
     matchers: [...row.matchers],
@@ -120,6 +127,6 @@ async function itemsOf(scope: Scope, rows: readonly SilenceRow[]): Promise<Silen
     createdAt: timeOf(row.createdMs),
     updatedAt: timeOf(row.updatedMs),
     state: row.endsMs <= nowMs ? 'expired' : row.startsMs > nowMs ? 'pending' : 'active',
-    matched: isActive(row, nowMs) ? firing.filter(compileMatchers(row.matchers)).length : 0,
+    matched: isActive(row, nowMs) ? countOf(row) : 0,
   }))
 }

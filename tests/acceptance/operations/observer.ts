@@ -27,7 +27,13 @@ export type Observer = Awaited<ReturnType<typeof startObserver>>
 export async function startObserver({ nodes, pki }: TestCluster) {
   const receiver = await startHttpReceiver()
   const tls = { caFile: pki.file('client.ca'), certFile: pki.file('client.crt'), keyFile: pki.file('client.key') }
-  const channel = { name: 'pager', target: { kind: 'webhook', url: receiver.url }, groupIntervalMs: 0 }
+  // The scenarios check each rule's own notification, so alerts must not join that of an incident.
+  const channel = {
+    name: 'pager',
+    target: { kind: 'webhook', url: receiver.url },
+    groupIntervalMs: 0,
+    groupBy: ['alertname'],
+  }
   const config = {
     clusters: [{ name: 'prod', endpoints: nodes.map(({ endpoint }) => endpoint), tls }],
     alerts: { allowTargets: ['127.0.0.1'], channels: [channel] },

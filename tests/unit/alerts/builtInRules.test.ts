@@ -688,6 +688,24 @@ describe('built-in rules', () => {
     expect(await firingsOf('etcdMemberLagging', fill)).toEqual(fires ? ['warning 32'] : [])
   })
 
+  test('etcdMembersDown does not count the survivor of a lost quorum', async () => {
+    const record = new FakeHistory()
+    up(record, { b: from(0, 1), c: from(0, 1) })
+    record.gauge('etcdscope_members', {}, always(3))
+    record.gauge('etcdscope_members_unhealthy', {}, from(3, 0))
+    const rule = builtInRules.find(({ name }) => name === 'etcdMembersDown')
+    const range = { fromMs: start, toMs: atMinute(60), intervalMs: 60_000 }
+    const { firings } = await backtest({
+      reader: record.reader(),
+      cluster,
+      rule,
+      ...range,
+      thresholds: [],
+      elapsedMs: () => 0,
+    })
+    expect(firings).toMatchObject([{ peak: 2 }])
+  })
+
   test('etcdAlarm fires for a cluster-wide alarm without a member', async () => {
     const corrupt = (r: FakeHistory) => r.gauge('etcdscope_alarm', { member_id: '0', type: 'CORRUPT' }, from(1, 0))
     expect(await firingsOf('etcdAlarm', corrupt)).toEqual(['critical 30'])

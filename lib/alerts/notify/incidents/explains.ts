@@ -23,6 +23,8 @@ const memberFailures: CauseKind[] = [
   'member-isolated',
   'restart-loop',
   'failed-start',
+  'membership-change',
+  'cluster-mismatch',
   'quorum-lost',
 ]
 
@@ -42,6 +44,8 @@ const symptoms: readonly (readonly [RegExp, Test])[] = [
     /^grpc_server_handl|^etcd_server_proposals_failed/,
     (incident, labels) => isUnavailable(incident, labels) || incident.impact.members.includes(labels.member ?? ''),
   ],
+  [/^cluster-id-mismatch$/, causedBy('cluster-mismatch')],
+  [/^grpc_server_handled/, causedBy('rejected-requests')],
   [/^etcd_disk_/, onMember('slow-disk')],
   [/^applied-lag$/, onMember('slow-disk', 'cpu-starvation', 'member-isolated', 'snapshot-transfer')],
   [/^etcd_network_peer_round_trip/, causedBy('peer-latency')],

@@ -58,6 +58,7 @@ async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
   const [cause] = causes.toSorted((a, b) => frequency(b.kind) - frequency(a.kind))
   return [
     cause === undefined ? 'The cause is unknown.' : `${causeLabels[cause.confidence]}: ${cause.evidence}.`,
+    ...(cause?.check ? [cause.check.replaceAll('`', '')] : []),
     ...(changes.length > 1 ? [`Planned changes: ${changes.length - notPlanned.length} of ${changes.length}.`] : []),
     ...(unknown > 0 ? [`Changes that could not be classified: ${unknown}.`] : []),
     `Latest change: ${describeLeaderChange(latest)}`,
@@ -78,7 +79,7 @@ async function memberEvents(input: ExplainInput): Promise<string | null> {
   const sentences = [
     ...down.map((one) => `${one.name} stopped responding at ${utcTime(one.fromMs)}.`),
     ...(change === undefined ? [] : [describeLeaderChange(change)]),
-    ...(cause === null ? [] : [`${cause.evidence}.`]),
+    ...(cause === null ? [] : [`${cause.confidence === 'possible' ? 'Possible cause: ' : ''}${cause.evidence}.`]),
   ]
   return sentences.length === 0 ? null : `Related events: ${sentences.join(' ')}`
 }

@@ -124,6 +124,13 @@ function withContext(overrides: Partial<NotifiedAlert> = {}, record = recordOf()
 }
 
 describe('a notification', () => {
+  it('states the member count once if one member is down and another is degraded', async () => {
+    const [a, b, c] = recordOf().clusters[0].snapshot.document.members
+    const members = [{ ...a, healthy: false, error: 'refused' }, b, { ...c, degraded: 'Slow reads' }]
+    const { health } = await withContext({}, recordOf({ members }))
+    expect(health.match(/of 3 members healthy|m3: slow reads/g)).toEqual(['of 3 members healthy', 'm3: slow reads'])
+  })
+
   it('gives the finding, health, most frequent cause and link, as documented in the guide', async () => {
     const receiver = await startHttpReceiver()
     const deliver = createDeliver({
