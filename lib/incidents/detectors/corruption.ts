@@ -25,10 +25,13 @@ function divergences(timeline: Timeline): Suspicion[] {
     timeline.at('corruptAlarm', member, step) > 0 || timeline.at('hashAgrees', member, step) === 0
   const clusterWide = episodesOf(timeline, '', (step) => isAffected('', step))
   return joined([...episodesWhere(timeline, isAffected), ...clusterWide]).map((episode) => {
-    const members = episode.members.filter((member) => member !== '')
+    const named = episode.members.filter((member) => member !== '')
+    const minority = timeline.members.filter((member) => lowest(timeline.within('hashAgrees', member, episode)) === 0)
+    const differs = minority.length > 0
+    // The alarm of etcd 3.6 names a member that differs from the leader, even if the leader has the wrong data.
+    const members = differs ? minority : named
     const names = listText(members) || 'the affected member'
     const hasAlarm = episode.members.some((member) => timeline.peak('corruptAlarm', member, episode) > 0)
-    const differs = members.some((member) => lowest(timeline.within('hashAgrees', member, episode)) === 0)
     return {
       ...episode,
       members,
@@ -36,7 +39,7 @@ function divergences(timeline: Timeline): Suspicion[] {
       isConfirmed: true,
       title: members.length > 0 ? `Data of ${names} differs` : 'Data corruption',
       summary: `The members do not have the same data${members.length > 0 ? `: ${names} differs` : ''}. ${hasAlarm ? 'etcd rejects requests until the CORRUPT alarm is disarmed.' : 'Clients get different results from different members.'}`,
-      nextStep: `${replaceText(names)}${hasAlarm ? ' Finally, run `etcdctl alarm disarm`.' : ''}`,
+      nextStep: `${differs ? '' : 'Check which member differs from the majority with `etcdctl endpoint hashkv --cluster`. '}${replaceText(names)}${hasAlarm ? ' Finally, run `etcdctl alarm disarm`.' : ''}`,
       clues: [
         hasAlarm && metricClue(0.97, 'corruptAlarm', 'etcd raised the CORRUPT alarm.'),
         differs &&

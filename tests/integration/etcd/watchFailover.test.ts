@@ -61,7 +61,7 @@ describe('member failure', () => {
     const connection = connectMember(stranded?.endpoint ?? '', clusterSettings(noQuorumCluster.endpoints))
     cleanups.push(async () => connection.close())
     await until('the member to lose its leader', async () => !(await hasLeader(stranded?.endpoint ?? '')))
-    await expect(connection.status()).resolves.toMatchObject({ version: expect.stringMatching(/^3\.5/) })
+    await expect(connection.status()).resolves.toMatchObject({ version: noQuorumCluster.version })
     await putOne(cluster, 1)
     watch = startWatch({ settings: clusterSettings([stranded?.endpoint ?? '', ...cluster.endpoints]) })
     await watch.through(await headRevision(cluster))

@@ -38,16 +38,18 @@ it("identifies the divergent member by its revision, and reports etcd's CORRUPT 
   if (leading?.name !== 'm1') {
     await cluster.etcdctl(`--endpoints=${leading?.endpoint}`, 'move-leader', watching.member('m1').id)
   }
+  // etcd 3.6 names a member that differs from the leader, whereas 3.5 raises the alarm for the whole cluster.
+  const named = cluster.version.startsWith('3.6.') ? ['m2', 'm3'].map((name) => watching.member(name).id) : ['0']
   await until('the alarm', () => watching.view().alarms.length > 0)
-  await expect
-    .poll(() => watching.view())
-    .toMatchObject({ alarms: [{ memberId: '0', type: 'CORRUPT' }], healthy: true })
+  const [{ memberId }] = watching.view().alarms
+  expect(named).toContain(memberId)
+  await expect.poll(() => watching.view()).toMatchObject({ alarms: [{ memberId, type: 'CORRUPT' }], healthy: true })
   const newest = (metric: string, labels: Record<string, string>) =>
     watching.writer.samples
       .flatMap(({ samples }) => samples)
       .findLast(
         (sample) => sample.metric === metric && Object.entries(labels).every(([k, v]) => sample.labels[k] === v),
       )
-  await until('its sample', () => newest('etcdscope_alarm', { type: 'CORRUPT', member_id: '0' })?.value === 1)
+  await until('its sample', () => newest('etcdscope_alarm', { type: 'CORRUPT', member_id: memberId })?.value === 1)
   await expect.poll(() => newest('etcdscope_hash_agrees', { member: 'm1' })?.value).toBe(0)
 })

@@ -39,7 +39,7 @@ describe('members of a real cluster', () => {
     )
     const view = watching.view()
     expect(view.members.map((m) => m.name)).toEqual(['m1', 'm2', 'm3'])
-    expect(view.version).toMatch(/^3\.4\./)
+    expect(view.version).toBe(cluster.version)
     expect(view.error).toBeNull()
     expect(view.members.filter((m) => m.isLeader).map((m) => m.name)).toEqual([view.leader?.name])
     for (const member of view.members) {
@@ -52,7 +52,7 @@ describe('members of a real cluster', () => {
       expect(member.latencyMs).toBeGreaterThan(0)
       expect(member.dbSizeBytes).toBeGreaterThan(0)
       expect(member.quotaBytes).toBe(2 * 1024 ** 3)
-      expect(member.knownBugs.length).toBeGreaterThan(0)
+      if (cluster.version.startsWith('3.4.')) expect(member.knownBugs.length).toBeGreaterThan(0)
     }
     expect(watching.watch.headRevision()).toBeGreaterThan(0n)
   })
@@ -189,7 +189,9 @@ describe('a read-only user on an etcd that restricts Status to root', () => {
     const own = watchMembers(restricted, { auth: { user: 'watcher', password: 'watching' } })
     try {
       await own.settled()
-      await until('every version', () => own.view().members.every((m) => m.version !== null))
+      await until('a scrape of every member', () =>
+        own.view().members.every((m) => m.version !== null && m.dbSizeBytes !== null),
+      )
       const before = own.view()
       expect(before).toMatchObject({ healthy: true, error: null, alarmsKnown: false })
       expect(before.restrictions.map(({ remedy }) => remedy)).toContain('etcdctl user grant-role watcher root')

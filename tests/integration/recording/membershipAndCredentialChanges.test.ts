@@ -136,7 +136,7 @@ it('never records from a wiped member, but follows a restore to a single member'
 
   await killAll()
   await rm(first.dataDir, { recursive: true })
-  await atFirst(
+  await promisify(execFile)((await etcdBinary('3.5')).etcdutl, [
     'snapshot',
     'restore',
     backup,
@@ -144,7 +144,7 @@ it('never records from a wiped member, but follows a restore to a single member'
     `--data-dir=${first.dataDir}`,
     alone,
     `--initial-advertise-peer-urls=${first.peerUrl}`,
-  )
+  ])
   await first.start()
   await eventually(epochs).toEqual([3n, 2n])
 })

@@ -81,8 +81,8 @@ describeEachEtcd('the read-only role on etcd %s', (version) => {
       ['del', 'app/1'],
       ['user', 'list'],
     ]
-    // etcd 3.4 lets every user compact.
-    if (version !== '3.4') attempts.push(['compaction', '2'])
+    // etcd 3.4, and 3.6 before 3.6.9, let every user compact.
+    if (!/^3\.(4\.|6\.[0-8]$)/.test(etcd.version)) attempts.push(['compaction', '2'])
     for (const attempt of attempts) {
       await expect(etcd.etcdctl(...attempt, asReader), attempt.join(' ')).rejects.toThrow(/permission denied/)
     }

@@ -12,11 +12,19 @@ export function describeEachEtcd(name: string, define: (version: EtcdVersion) =>
 
 /** Defines a slow suite. `npm test` runs it on the newest installed etcd, and `npm run test:acceptance` on all. */
 export function describeNewestEtcd(name: string, define: (version: EtcdVersion) => void): void {
-  const newest = [...installedEtcd().keys()].sort().at(-1) ?? '3.5'
+  const newest =
+    allVersions()
+      .filter((version) => installedEtcd().has(version))
+      .sort()
+      .at(-1) ?? '3.5'
   describeVersions(shortOrLong([newest], allVersions()), name, define)
 }
 
-const allVersions = () => [...new Set([...expected, ...installedEtcd().keys()])]
+/** With ETCD_BIN, every test runs that binary, which is the first installed one. */
+const allVersions = () =>
+  process.env.ETCD_BIN
+    ? [...installedEtcd().keys()].slice(0, 1)
+    : [...new Set([...expected, ...installedEtcd().keys()])]
 
 function describeVersions(versions: EtcdVersion[], name: string, define: (version: EtcdVersion) => void): void {
   for (const version of versions) {
