@@ -1,4 +1,5 @@
 import { createReadStream } from 'node:fs'
+import { createGunzip } from 'node:zlib'
 import { extract } from 'tar-stream'
 import { openPromise } from 'yauzl'
 import { AppError } from '../core/errors'
@@ -20,7 +21,7 @@ const maxEntries = 10_000
 export async function archiveEntries(path: string, form: ArchiveFormat, signal: AbortSignal): Promise<ArchiveEntry[]> {
   const entries: ArchiveEntry[] = []
   try {
-    for await (const { name, read } of readers[form](path, signal)) {
+    for await (const { name, read } of archiveReaders[form](path, signal)) {
       const index = entries.length
       if (index === maxEntries) {
         throw new AppError('UNSUPPORTED', `contains more than ${maxEntries} files. Unpack it first`)
@@ -43,7 +44,7 @@ async function* contentOf(
 ): AsyncIterable<Buffer> {
   let position = 0
   try {
-    for await (const { read, skip } of readers[form](path, signal)) {
+    for await (const { read, skip } of archiveReaders[form](path, signal)) {
       if (position++ === index) return yield* await read()
       skip?.()
     }
@@ -74,12 +75,15 @@ interface OpenFile {
   skip?(): void
 }
 
-const readers = { tar: tarFiles, zip: zipFiles }
+export const archiveReaders = { tar: tarFiles, zip: zipFiles }
 
-async function* tarFiles(path: string, signal: AbortSignal): AsyncIterable<OpenFile> {
+async function* tarFiles(path: string, signal: AbortSignal, isGzipped = false): AsyncIterable<OpenFile> {
   const archive = extract()
   const source = createReadStream(path, { signal, highWaterMark: 1024 * 1024 })
-  source.once('error', (error) => archive.destroy(error)).pipe(archive)
+  const fail = (error: Error) => archive.destroy(error)
+  source.once('error', fail)
+  const bytes = isGzipped ? source.pipe(createGunzip()).once('error', fail) : source
+  bytes.pipe(archive)
   try {
     for await (const entry of archive) {
       // tar-stream's types do not say that an entry yields Buffers.

@@ -2,14 +2,14 @@ import { createCollectorStatus, snapshotOf } from '../collector'
 import { clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
 import type { TimeSpan } from '../core/time/timeSpan'
-import type { ClusterRef, ClusterRow, StoreReader, StoreWriter } from '../store'
+import type { ClusterRef, ClusterRow, MemberStateInterval, StoreReader, StoreWriter } from '../store'
 import { badFile } from './badFile'
 import { LineReader } from './metrics/expositionLine'
 import { type FileScan, FileScanner, slicesOf } from './metrics/fileScanner'
 import { defaultReadOptions, importedSeries, type MetricReadOptions } from './metrics/importedSeries'
 import { Increases } from './metrics/increases'
 import { MemberLane } from './metrics/memberLanes'
-import { membersOf } from './metrics/membersOf'
+import { type KnownMember, membersOf } from './metrics/membersOf'
 import { metricLines } from './metrics/metricLines'
 import { SampleBuffer } from './metrics/sampleBuffer'
 import { type ImportedMember, scrapesOf } from './metrics/targetScrapes'
@@ -32,6 +32,8 @@ export interface MetricImportOptions {
   readonly signal: AbortSignal
   readonly log: (line: string) => void
   readonly reading?: MetricReadOptions | undefined
+  /** Replaces the recorded members when targets are named. */
+  readonly known?: readonly KnownMember[]
   /** The maximum number of samples in memory. */
   readonly samplesAtOnce?: number
 }
@@ -42,6 +44,7 @@ export interface MetricImportResult {
   readonly native: number
   readonly leftOut: number
   readonly members: readonly string[]
+  readonly states: readonly MemberStateInterval[]
   readonly fromMs: number
   readonly toMs: number
 }
@@ -58,7 +61,7 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
   const { file, writer, reader, log } = options
   const { survey, held } = await scanFile(options)
   const row = await reader.cluster(options.cluster)
-  const members = membersOf(survey.members, row)
+  const members = membersOf(survey.members, row, options.known)
   const targets = [...members.keys()]
   if (targets.length === 0) throw badFile(`${file} contains no etcd member metrics.`)
   const archived = row === null || isArchived(row)
@@ -79,14 +82,14 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
     )
   await writer.keepRawSamples(known, range.toMs)
   const { lanes, samples } = await importSlices(options, { survey, held, members, cluster: known, toMs: range.toMs })
+  const states = lanes.flatMap((lane) => lane.intervals)
   if (archived) {
-    const laneIntervals = lanes.flatMap((lane) => lane.intervals)
-    await writer.importMemberStates(known, range, laneIntervals)
+    await writer.importMemberStates(known, range, states)
     await writeArchived(known, range.toMs, options)
   }
   await writer.finishMetricImport(known, range)
   const names = [...new Set([...members.values()].map(({ name }) => name))]
-  return { samples, leftOut: survey.leftOut, native: survey.native, members: names, ...range }
+  return { samples, leftOut: survey.leftOut, native: survey.native, members: names, states, ...range }
 }
 
 async function scanFile(options: MetricImportOptions): Promise<{ survey: FileScan; held: SampleBuffer | null }> {

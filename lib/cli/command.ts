@@ -32,6 +32,8 @@ export interface ArgumentSpec {
   readonly placeholder: string
   readonly help: string
   readonly optional?: boolean
+  /** The last argument can take all remaining values, as a list. */
+  readonly repeats?: true
   readonly choices?: readonly string[]
   readonly completes?: CompletionKind
 }
@@ -63,7 +65,9 @@ type ArgumentOf<A> = A extends { readonly choices: readonly (infer C)[] }
   ? C
   : A extends { readonly optional: true }
     ? string | undefined
-    : string
+    : A extends { readonly repeats: true }
+      ? string[]
+      : string
 
 export type ParsedValues<S extends Pick<CommandSpec, 'arguments' | 'options'>> = {
   readonly [K in keyof S['arguments']]: ArgumentOf<S['arguments'][K]>
@@ -82,7 +86,7 @@ export type CommandResult = Promise<number | undefined> | Promise<void>
 export interface Command {
   readonly spec: CommandSpec
   readonly run: (
-    values: Readonly<Record<string, string | boolean | undefined>>,
+    values: Readonly<Record<string, string | string[] | boolean | undefined>>,
     context: CommandContext,
   ) => CommandResult
 }

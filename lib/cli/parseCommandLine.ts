@@ -5,7 +5,11 @@ import { type AppError, badRequest } from '../core/errors'
 import type { Command, CommandSpec, OptionSpec } from './command'
 
 export type ParsedCommandLine =
-  | { readonly kind: 'run'; readonly command: Command; readonly given: Readonly<Record<string, string | boolean>> }
+  | {
+      readonly kind: 'run'
+      readonly command: Command
+      readonly given: Readonly<Record<string, string | string[] | boolean>>
+    }
   | { readonly kind: 'help'; readonly command: Command | null }
   | { readonly kind: 'version' }
 
@@ -45,16 +49,17 @@ export function parseLeniently(args: readonly string[], commands: readonly Comma
 function parseValues(args: readonly string[], spec: CommandSpec, commands: readonly Command[]) {
   const options = spec.options ?? {}
   const { tokens } = parseArgs({ args: [...args], options: toParseArgsOptions(options), strict: false, tokens: true })
-  const given: Record<string, string | boolean> = {}
+  const given: Record<string, string | string[] | boolean> = {}
   const names = Object.entries(spec.arguments ?? {})
   const positionals: string[] = []
   for (const token of tokens) {
     if (token.kind === 'option-terminator') continue
     if (token.kind === 'positional') {
-      const argument = names[positionals.length]
+      const argument = names[positionals.length] ?? names.find(([, { repeats }]) => repeats)
       if (argument === undefined) throw unknownArgument(token.value, commands, spec)
       given[argument[0]] = oneOf(argument[1].choices, argument[1].placeholder, token.value)
       positionals.push(token.value)
+      if (argument[1].repeats) given[argument[0]] = positionals.slice(names.length - 1)
       continue
     }
     const option = options[token.name]

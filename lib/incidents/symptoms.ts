@@ -5,6 +5,7 @@ import { formatDuration, formatShare } from '../format/units'
 import { quorumLossesOf } from './detectors/quorumLost'
 import { errorSurgesOf, errorsText } from './detectors/rejectedRequests'
 import { trafficDropsOf } from './detectors/trafficDrop'
+import { slowestOf, unmeasuredEpisodes } from './detectors/withoutMetrics'
 import { compareWithBaseline, durationsText, listText } from './finding'
 import { episodesWhere, joined, surgeOf, sustainedMs } from './timeline/episodes'
 import { leaderlessSpans, outagesOf } from './timeline/outages'
@@ -24,7 +25,9 @@ export interface Symptom extends TimeSpan {
 const slowReadS = 0.2
 
 export function symptomsOf(timeline: Timeline): Symptom[] {
-  return [slowReads, failedCalls, lostTraffic, slowRaft, absences, elections].flatMap((find) => find(timeline))
+  return [slowReads, failedCalls, lostTraffic, slowRaft, loggedDelays, absences, elections].flatMap((find) =>
+    find(timeline),
+  )
 }
 
 const warnIfSustained = ({ activeMs }: { activeMs: number }) => (activeMs >= sustainedMs ? ('warning' as const) : null)
@@ -95,8 +98,19 @@ function slowRaft(timeline: Timeline): Symptom[] {
   })
 }
 
+function loggedDelays(timeline: Timeline): Symptom[] {
+  return unmeasuredEpisodes(timeline, ({ kind }) => kind === 'slow-apply', 10_000)
+    .filter((one) => one.lines.length >= 10 && lengthOf(one) >= sustainedMs)
+    .map(({ lines, ...episode }) => {
+      const text = `${listText(episode.members)} logged at least ${lines.length} slow requests of up to ${slowestOf(lines)}.`
+      return { ...episode, kind: 'raft', opens: 'warning', text }
+    })
+}
+
 /** Of these symptoms, only a lost quorum opens an incident. For the others, detectors decide what is routine. */
 function absences(timeline: Timeline): Symptom[] {
+  // Without metrics, no failed read opens an incident for a member that has no leader.
+  const isUnprobed = (span: TimeSpan) => lengthOf(span) >= sustainedMs && !timeline.hasMetrics(span)
   const symptom = (
     kind: Symptom['kind'],
     spans: readonly TimeSpan[],
@@ -111,7 +125,7 @@ function absences(timeline: Timeline): Symptom[] {
       ...hullOf(chain),
       kind,
       members,
-      opens: kind === 'quorum' ? 'critical' : null,
+      opens: kind === 'quorum' ? 'critical' : kind === 'leaderless' && chain.some(isUnprobed) ? 'warning' : null,
       text: `${what} ${durationsText(chain)}.`,
     }))
   const outages = outagesOf(timeline)
@@ -139,6 +153,6 @@ function elections(timeline: Timeline): Symptom[] {
       members: [],
       // A stopped leader opens no incident. Even in a routine rolling restart, the handover sometimes fails.
       opens: transition === 'stopped' ? null : 'info',
-      text: `${toName} was elected${fromName === null || fromName === toName ? '' : ` in place of ${fromName}`}. Writes paused for up to ${formatDuration(leaderlessMs)}.`,
+      text: `${toName} was elected${fromName === null || fromName === toName ? '' : ` in place of ${fromName}`}. Writes paused for ${timeline.hasMetrics({ fromMs: atMs, toMs: atMs }) ? `up to ${formatDuration(leaderlessMs)}` : 'an unknown time'}.`,
     }))
 }

@@ -2,6 +2,8 @@ import { clusterSnapshot } from '../../contract'
 import type { ClusterRow } from '../../store'
 import type { ImportedMember } from './targetScrapes'
 
+export type KnownMember = ImportedMember & { readonly clientUrls: readonly string[] }
+
 /**
  * Matches each target to a recorded member by its reported ID, or else by address, host name or member name. An
  * unmatched member uses the target as its name, and also as its ID if it reported none.
@@ -9,9 +11,10 @@ import type { ImportedMember } from './targetScrapes'
 export function membersOf(
   targets: ReadonlyMap<string, string | null>,
   row: ClusterRow | null,
+  given?: readonly KnownMember[],
 ): Map<string, ImportedMember> {
   const document = clusterSnapshot.safeParse(row?.snapshot?.document)
-  const known = document.success ? document.data.members : []
+  const known = given ?? document.data?.members ?? []
   const found = new Map<string, ImportedMember>()
   for (const [target, id] of targets) {
     const address = parseAddress(target)

@@ -41,7 +41,7 @@ export function complete(line: string, commands: readonly Command[]): Completion
     )
   }
   const position = before.slice(at + 1).filter((word, i, rest) => isArgument(word, rest[i - 1], options)).length
-  const argument = Object.values(spec.arguments ?? {})[position]
+  const argument = Object.values(spec.arguments ?? {}).find(({ repeats }, index) => repeats || index === position)
   return argument === undefined ? matchingCandidates(typed, []) : valuesOf(argument, { typed, lead: '', given: before })
 }
 

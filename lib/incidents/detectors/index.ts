@@ -30,6 +30,7 @@ import { snapshotTransfer } from './snapshotTransfer'
 import { clientTls, peerTls } from './tlsFailures'
 import { trafficDrop } from './trafficDrop'
 import { watcherLeak } from './watcherLeak'
+import { withoutMetrics } from './withoutMetrics'
 import { writeFlood } from './writeFlood'
 
 export const detectors: readonly Detector[] = [
@@ -67,4 +68,5 @@ export const detectors: readonly Detector[] = [
   clusterMismatch,
   rejectedRequests,
   trafficDrop,
+  ...withoutMetrics,
 ]

@@ -60,12 +60,13 @@ export async function reconcile(pass: Pass) {
     const around = widened(seen, chunkMs)
     const sighting = withObservedEnds(seen, await reader.memberStates(cluster, around.fromMs, around.toMs))
     const found = await diagnose(reader, cluster, sighting, analysis)
-    const isRaw = hasRawSamples(sighting.fromMs, nowMs) || (await hasImportedSamples(pass, sighting.fromMs))
+    const stored = hasRawSamples(sighting.fromMs, nowMs) ? 'raw' : await samplesAt(pass, sighting.fromMs)
+    const isRaw = stored === 'raw'
     if (record === undefined) {
       // Rollups blur a problem into the minutes around it, so they must not add to what raw samples showed.
       const wasAnalyzed =
         pass.isImport || records.some((one) => one.assessments[0]?.basis === 'live' && overlaps(one, around))
-      if (!isRaw && wasAnalyzed && logEvidenceOf(found.causes.slice(0, 1)).length === 0) return undefined
+      if (stored === 'rollups' && wasAnalyzed && logEvidenceOf(found.causes.slice(0, 1)).length === 0) return undefined
       return newRecord(await unusedId(sighting.fromMs), sighting, found, nowMs)
     }
     const marginMs = isRaw ? jitterMs : chunkMs
@@ -101,10 +102,11 @@ export async function reconcile(pass: Pass) {
 }
 
 /** Imported samples do not expire. */
-async function hasImportedSamples({ reader, cluster }: Pass, atMs: number): Promise<boolean> {
+async function samplesAt({ reader, cluster }: Pass, atMs: number): Promise<'raw' | 'rollups' | 'none'> {
   const metrics = Object.values(signals).map(({ metric }) => metric)
   const found = await reader.samples(cluster, { metrics, afterMs: atMs - chunkMs / 2, toMs: atMs + chunkMs / 2 })
-  return found.some(({ samples }) => samples[0]?.bucket === undefined)
+  if (found.length === 0) return 'none'
+  return found.some(({ samples }) => samples[0]?.bucket === undefined) ? 'raw' : 'rollups'
 }
 
 const hasAbsorbed = (sighting: Sighting, record: IncidentRecord) =>

@@ -23,8 +23,9 @@ const groups: readonly (readonly LogKind[])[] = [
   ['connection-rejected', 'peer-unhealthy', 'peer-inactive'],
   ['election-started', 'quorum-inactive', 'late-heartbeat', 'peer-active', 'leader-elected'],
   ['slow-apply', 'slow-call'],
+  ['alarm'],
 ]
-const linesPerGroup = 3_000
+export const linesPerGroup = 3_000
 const earlierLines = 50
 
 export async function readLogLines(

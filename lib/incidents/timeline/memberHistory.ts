@@ -1,4 +1,4 @@
-import { chained, hullOf, type TimeSpan } from '../../core/time/timeSpan'
+import { chained, contains, hullOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { MemberStateInterval } from '../../store/interfaces/metricImport'
 import { stepMs } from './sampleGrid'
 
@@ -41,6 +41,7 @@ export function memberHistory(
   intervals: readonly MemberStateInterval[],
   processStarts: Float64Array,
   { fromMs, scrapeMs }: { readonly fromMs: number; readonly scrapeMs: number },
+  loggedStartsMs: readonly number[] = [],
 ): MemberHistory {
   const states = intervals
     .toSorted((a, b) => a.fromMs - b.fromMs)
@@ -56,7 +57,10 @@ export function memberHistory(
   const { memberId = '', name = '' } = states.at(-1) ?? {}
   const down = spansOf('down')
   const lifetimes = lifetimesOf(processStarts, fromMs)
-  const outages = outagesOf(down, lifetimes, scrapeMs)
+  const outages = outagesOf(down, lifetimes, scrapeMs).map((one): Outage => {
+    const hasStarted = lifetimes.length === 0 && loggedStartsMs.some((atMs) => contains(one, atMs))
+    return hasStarted && one.toMs < (states.at(-1)?.toMs ?? 0) ? { ...one, end: 'restarted' } : one
+  })
   return { memberId, name, states, down, leaderless: spansOf('no-leader'), lifetimes, outages }
 }
 

@@ -65,6 +65,7 @@ export class Timeline {
         named.filter(({ name }) => name === member),
         this.values('processStart', member),
         { fromMs, scrapeMs: this.scrapeMs },
+        logLines.flatMap((line) => (line.kind === 'starting' && line.member === member ? line.atMs : [])),
       ),
     )
     this.leaderChanges = leaderChanges
@@ -92,6 +93,13 @@ export class Timeline {
   /** Whether a signal is ever this high on any member. It lets a detector skip a costly condition. */
   reaches(signal: Signal, limit: number): boolean {
     return this.members.some((member) => highest(this.values(signal, member)) >= limit)
+  }
+
+  /** Whether any member was scraped or polled around a period. */
+  hasMetrics(span: TimeSpan): boolean {
+    const has = (signal: Signal) =>
+      this.members.some((one) => this.within(signal, one, widened(span, 60_000)).length > 0)
+    return has('fsyncRate') || has('processStart') || has('statusLatency')
   }
 
   /** Returns the start of a step. */

@@ -26,3 +26,6 @@ export function table(heads: readonly string[], rows: readonly (readonly Part[])
 <tbody>${rows.map((cells) => html`<tr>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>\n`)}</tbody>
 </table>`
 }
+
+export const list = (heading: string, texts: readonly string[]) =>
+  texts.length === 0 ? null : html`<h3>${heading}</h3><ul>${texts.map((text) => html`<li>${text}</li>`)}</ul>`

@@ -9,10 +9,11 @@ import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { incident, incidents } from '../incidents/incidents'
 import { operations } from '../incidents/operations'
+import { logRequests } from '../logs/logRequests'
 import { membersOf } from '../members/members'
 import { series } from '../members/series'
 import { createMask } from './maskNames'
-import { reportPage } from './reportPage'
+import { type ReportData, reportPage } from './reportPage'
 import { svgChart } from './svgChart'
 
 /** Incidents beyond this number are listed without a description. */
@@ -20,6 +21,18 @@ const maxDescribed = 10
 
 /** Builds a self-contained HTML report of an incident or a time range. It reads no stored value and no setting. */
 export async function report(scope: Scope, input: InputOf<'report'>): Promise<Export> {
+  const data = await reportData(scope, input)
+  const day = new Date(data.span.fromMs).toISOString().slice(0, 16).replace(/\D/g, '')
+  const pieces = once(reportPage(data))
+  return { fileName: `etcdscope-report-${day}.html`, mediaType: 'text/html; charset=utf-8', pieces }
+}
+
+/** `members` is given for saved files, which have no status document. */
+export async function reportData(
+  scope: Scope,
+  input: InputOf<'report'>,
+  members?: ReportData['members'],
+): Promise<ReportData> {
   const { cluster } = input
   const row = await clusterOf(scope, cluster)
   const chosen = input.incident === undefined ? null : await incident(scope, { cluster, id: input.incident })
@@ -34,7 +47,9 @@ export async function report(scope: Scope, input: InputOf<'report'>): Promise<Ex
   for (const { id } of bySeverity.slice(0, maxDescribed))
     described.push(chosen ?? (await incident(scope, { cluster, id })))
 
-  const current = membersOf(snapshotOf(row, scope.nowMs), null)
+  const requests = members && (await logRequests(scope, range))
+  const groups = requests?.byPrefix ?? []
+  const current = members ?? membersOf(snapshotOf(row, scope.nowMs), null)
   const states = await scope.reader.memberStates(row, span.fromMs, span.toMs)
   const names = [...new Set([...current, ...states].map(({ name }) => name))].sort()
   const causes = [...listed.items, ...described.flatMap(({ assessments }) => assessments)].flatMap((one) => one.causes)
@@ -44,9 +59,9 @@ export async function report(scope: Scope, input: InputOf<'report'>): Promise<Ex
         cluster: [cluster],
         member: names,
         address: current.flatMap((one) => [...one.clientUrls, ...one.peerUrls]).flatMap(hostOf),
-        client: causes.flatMap(({ client }) => client ?? []),
+        client: [...causes.flatMap(({ client }) => client ?? []), ...groups.flatMap(({ clients }) => clients)],
         user: described.flatMap(({ notes }) => notes.flatMap(({ by }) => by ?? [])),
-        prefix: causes.flatMap(({ prefix }) => prefix ?? []),
+        prefix: [...causes.flatMap(({ prefix }) => prefix ?? []), ...groups.flatMap(({ prefixes }) => prefixes)],
       })
     : (text: string) => text
 
@@ -61,16 +76,14 @@ export async function report(scope: Scope, input: InputOf<'report'>): Promise<Ex
       svgChart(label, chosen?.charts?.items[index] ?? (await series(scope, { ...range, metric, agg, by })), frame),
     ),
   )
-  const page = reportPage({
-    ...{ cluster, span, listed, described, charts, isMasked, mask },
+  return {
+    ...{ cluster, span, listed, described, charts, requests, isMasked, mask },
     members: current,
     leaderChanges: (await scope.reader.leaderChanges(row, span.fromMs, span.toMs)).map(leaderChangeItem),
     operations: await operations(scope, range),
     version: scope.version,
     nowMs: scope.nowMs,
-  })
-  const day = new Date(span.fromMs).toISOString().slice(0, 16).replace(/\D/g, '')
-  return { fileName: `etcdscope-report-${day}.html`, mediaType: 'text/html; charset=utf-8', pieces: once(page) }
+  }
 }
 
 const hostOf = (url: string) => (URL.canParse(url) ? [new URL(url).hostname] : [])

@@ -8,8 +8,9 @@ import {
   incidentDuration,
   noteHeading,
 } from '../../format/incident'
-import { formatBytes, formatMetric, plural } from '../../format/units'
-import { Html, html, table } from './html'
+import { formatBytes, formatDuration, formatMetric, plural } from '../../format/units'
+import { fileSections, limitsOfInput, type ReportInput } from './fileSections'
+import { Html, html, list, table } from './html'
 import type { Mask } from './maskNames'
 import { utcTime } from './svgChart'
 
@@ -19,7 +20,12 @@ export interface ReportData {
   readonly listed: Pick<ResponseOf<'incidents'>, 'items' | 'truncatedBefore' | 'analyzing'>
   readonly described: readonly IncidentDetail[]
   readonly charts: readonly (Html | null)[]
-  readonly members: readonly Member[]
+  readonly members: readonly Pick<
+    Member,
+    'name' | 'version' | 'dbSizeBytes' | 'quotaBytes' | 'noQuota' | 'knownBugs' | 'clientUrls' | 'peerUrls'
+  >[]
+  readonly requests?: ResponseOf<'logRequests'> | undefined
+  readonly input?: ReportInput
   readonly leaderChanges: readonly Omit<LeaderChange, 'causes'>[]
   readonly operations: ResponseOf<'operations'>
   readonly isMasked: boolean
@@ -34,14 +40,14 @@ body { font: 14px/1.5 system-ui, sans-serif; color: #16191d; background: #fff; m
 h1 { font-size: 22px; margin: 0 } h2 { font-size: 17px; margin: 32px 0 8px } h3 { font-size: 14px; margin: 16px 0 4px }
 li { white-space: pre-wrap } p, ul { margin: 4px 0 } small, th, text { color: #5d6673; fill: #5d6673; font-size: 12px; font-weight: 400 }
 table { border-collapse: collapse; width: 100%; margin: 8px 0 } th, td { text-align: left; vertical-align: top; padding: 4px 12px 4px 0; border-bottom: 1px solid #e1e5ea }
-figure { margin: 16px 0; break-inside: avoid } figcaption span { margin-left: 12px; font-size: 12px } figcaption i { display: inline-block; width: 10px; height: 3px; margin: 0 4px 3px 0 }
+td:first-child { overflow-wrap: anywhere; min-width: 6em } figure { margin: 16px 0; break-inside: avoid } figcaption span { margin-left: 12px; font-size: 12px } figcaption i { display: inline-block; width: 10px; height: 3px; margin: 0 4px 3px 0 }
 rect { fill: #fdf0d9 } line { stroke: #e1e5ea } path { fill: none; stroke-width: 1.5; stroke-linecap: round }
 `)
 
 const time = (iso: string) => utcTime(Date.parse(iso))
 
 export function reportPage(data: ReportData): string {
-  const { span, listed, described, mask, nowMs } = data
+  const { span, listed, described, mask, nowMs, input } = data
   const title = `etcd report: ${mask(data.cluster)}`
   const charts = data.charts.filter((chart) => chart !== null)
   return html`<!doctype html>
@@ -52,15 +58,16 @@ export function reportPage(data: ReportData): string {
 <title>${title}</title>
 <style>${style}</style>
 <h1>${title}</h1>
-<p>${utcTime(span.fromMs)} to ${utcTime(span.toMs)}. All times are UTC.</p>
+<p>${input?.hasTimes === false ? 'The files have no times' : `${utcTime(span.fromMs)} to ${utcTime(span.toMs)}`}. All times are UTC.</p>
 <p><small>Created by etcdscope ${data.version} at ${utcTime(nowMs)}. It contains no stored values or credentials. ${
     data.isMasked ? 'Names, addresses and keys are masked.' : 'It contains names, addresses and key prefixes.'
   }</small></p>
+${input ? limitsOfInput(input, charts.length > 0, mask) : null}
 <h2>Incidents</h2>
 ${listed.analyzing ? html`<p>${analyzingText}</p>` : null}
 ${
   listed.items.length === 0
-    ? html`<p>${charts.length === 0 ? 'No metrics were recorded in this period, so incidents are unknown.' : 'No incident was found in the recorded metrics.'}</p>`
+    ? html`<p>${input?.hasTimes ? 'The files show no incident.' : charts.length === 0 ? 'No metrics were recorded in this period, so incidents are unknown.' : 'No incident was found in the recorded metrics.'}</p>`
     : table(
         ['Start', 'Duration', 'Severity', 'Cause', 'Impact'],
         listed.items.map((one) => [
@@ -78,7 +85,8 @@ ${described.map((one) => incidentSection(one, mask))}
 <h2>Charts</h2>
 ${charts.length === 0 ? html`<p>No metrics were recorded in this period.</p>` : html`<p><small>Incidents are shaded.</small></p>${charts}`}
 ${events(data)}
-<h2>Members when the report was created</h2>
+${expensiveRequests(data)}
+<h2>Members${input ? '' : ' when the report was created'}</h2>
 ${table(
   ['Name', 'etcd version', 'Database size', 'Quota', 'Known bugs that lose data'],
   data.members.map(({ name, version, dbSizeBytes, quotaBytes, noQuota, knownBugs }) => [
@@ -86,9 +94,12 @@ ${table(
     version ?? 'unknown',
     dbSizeBytes === null ? 'unknown' : formatBytes(dbSizeBytes),
     noQuota ? 'none' : quotaBytes === null ? 'unknown' : formatBytes(quotaBytes),
-    knownBugs.filter(({ losesData }) => losesData).map((bug) => html`${bug.title} (fixed in ${bug.fixedIn})<br>`),
+    version === null
+      ? 'unknown'
+      : knownBugs.filter(({ losesData }) => losesData).map((bug) => html`${bug.title} (fixed in ${bug.fixedIn})<br>`),
   ]),
 )}
+${input ? [bugsByVersion(data), fileSections(input, data.isMasked, mask)] : null}
 </html>
 `.text
 }
@@ -121,17 +132,18 @@ ${list(
   'Notes',
   notes.map((note) => `${time(note.at)} ${mask(noteHeading(note))}\n${mask(note.text)}`),
 )}
-${table(
-  ['Before → during', ...(rows[0]?.members ?? []).map(({ member }) => mask(member))],
-  rows.map(({ label, unit, members }) => [
-    label,
-    ...members.map((one) => `${value(one.before, unit)} → ${value(one.during, unit)}`),
-  ]),
-)}`
+${
+  rows.length === 0
+    ? null
+    : table(
+        ['Before → during', ...(rows[0]?.members ?? []).map(({ member }) => mask(member))],
+        rows.map(({ label, unit, members }) => [
+          label,
+          ...members.map((one) => `${value(one.before, unit)} → ${value(one.during, unit)}`),
+        ]),
+      )
+}`
 }
-
-const list = (heading: string, texts: readonly string[]) =>
-  texts.length === 0 ? null : html`<h3>${heading}</h3><ul>${texts.map((text) => html`<li>${text}</li>`)}</ul>`
 
 const withCode = (text: string) => text.split('`').map((part, at) => (at % 2 === 0 ? part : html`<code>${part}</code>`))
 
@@ -159,4 +171,27 @@ ${table(
   rows.map(({ at, text }) => [time(at), mask(text)]),
 )}
 ${notListed(operations.truncatedBefore)}`
+}
+
+const bugsByVersion = ({ members }: ReportData) =>
+  [...new Map(members.map((one) => [one.version, one.knownBugs]))].map(([version, bugs]) =>
+    list(
+      `Known bugs of etcd ${version}`,
+      bugs.map(({ title, meaning, fixedIn }) => `${title}. ${meaning} Fixed in ${fixedIn}.`),
+    ),
+  )
+
+function expensiveRequests({ requests, mask, input, members }: ReportData): Html | null {
+  if (requests === undefined) return null
+  const { byPrefix, expensive, delayed, truncated, dropped } = requests
+  const rows = byPrefix.map((one) => [
+    ...[one.prefixes, one.clients].map((names) => names.map(mask).join(', ') || 'unknown'),
+    `${one.requests} (${one.unpaginated} unpaginated)`,
+    formatBytes(one.maxBytes),
+    formatDuration(one.maxTookMs),
+  ])
+  const counts = `etcd logs only slow requests. Of those, ${expensive} were large, and ${delayed} were small and waited for something else.`
+  return html`<h2>Expensive requests</h2>
+<p>${input?.withoutLog.length === members.length ? 'They are unknown without a log.' : counts}${truncated ? ' Only the newest lines and the largest groups are included.' : ''}${dropped > 0 ? ' Some repetitive lines are not counted.' : ''}</p>
+${rows.length === 0 ? null : table(['Prefix', 'Clients', 'Requests', 'Largest', 'Slowest'], rows)}`
 }

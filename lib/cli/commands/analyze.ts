@@ -1,0 +1,55 @@
+import { writeFile } from 'node:fs/promises'
+import { badRequest, errorMessage } from '../../core/errors'
+import { plural } from '../../format/units'
+import { command } from '../command'
+import { runInterruptible } from '../runInterruptible'
+import { visibleLines } from '../terminal/visibleText'
+import { version } from '../version'
+
+export const analyze = command(
+  {
+    name: 'analyze',
+    summary: 'write an HTML report from saved logs, metrics or a must-gather',
+    about: 'Needs no server or configuration, and leaves only the report behind.',
+    arguments: {
+      paths: { placeholder: 'PATH...', help: 'files, directories or archives', completes: 'file', repeats: true },
+    },
+    options: {
+      output: {
+        short: 'o',
+        value: 'FILE',
+        help: 'the report to write (default: etcdscope-report.html)',
+        // This keeps `-o *.log` from overwriting a log.
+        form: { pattern: /\.html?$/i, message: 'must end with .html' },
+      },
+      mask: { help: 'replace names, addresses and keys with labels' },
+      'time-zone': { value: 'ZONE', help: 'time zone of lines that state none, such as UTC (default: local)' },
+    },
+    examples: [{ line: 'etcdscope analyze etcd-1.log etcd-2.log etcd-3.log', description: 'explain a past incident' }],
+  },
+  ({ paths, mask, output = 'etcdscope-report.html', 'time-zone': zone }, { terminal, abort }) =>
+    runInterruptible(abort, async () => {
+      // A second Ctrl+C, which npx sends by itself, or a closed terminal must not prevent the cleanup.
+      for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => abort.abort())
+      const { analyzeFiles } = await import('../../runtime/analyzeFiles')
+      const { reportPage } = await import('../../query/report/reportPage')
+      const { data: timeZone, error } = (await import('../../contract')).logTimeZone.optional().safeParse(zone)
+      if (error) throw badRequest('time-zone', `--time-zone must be ${error.issues[0]?.message}.`)
+      const data = await analyzeFiles(paths, {
+        ...{ mask, timeZone, version: version(), signal: abort.signal },
+        progress: (text) => terminal.progress(visibleLines(text).slice(-78)),
+        onFile({ name, result, isRead }) {
+          terminal.progress(null)
+          terminal.note(visibleLines(`${isRead ? 'Read' : 'Could not read'} ${name}. ${result}`))
+        },
+      }).finally(() => terminal.progress(null))
+      await writeFile(output, reportPage(data)).catch((cause) => {
+        throw badRequest('output', `Cannot write the report: ${errorMessage(cause)}. Choose a file with --output.`)
+      })
+      const found = `It lists ${plural(data.listed.items.length, 'incident')} and ${plural(data.leaderChanges.length, 'leader change')}.`
+      await terminal.write(
+        `Wrote ${output}. ${data.input.hasTimes ? found : 'The files have no times, so incidents are unknown.'}\n`,
+      )
+      return undefined
+    }),
+)

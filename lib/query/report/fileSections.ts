@@ -1,0 +1,43 @@
+import { type Html, html, list, table } from './html'
+import type { Mask } from './maskNames'
+
+/** The sections that only a report about saved files has. */
+
+export interface FileResult {
+  readonly name: string
+  readonly result: string
+  readonly isRead: boolean
+}
+
+export interface ReportInput {
+  readonly files: readonly FileResult[]
+  readonly withoutLog: readonly string[]
+  readonly hasTimes: boolean
+  readonly upgrade: { readonly to: string; readonly blockers: readonly string[]; readonly unknown: readonly string[] }
+}
+
+export const limitsOfInput = ({ files, withoutLog }: ReportInput, hasMetrics: boolean, mask: Mask) =>
+  list('What the files cannot show', [
+    ...(hasMetrics
+      ? []
+      : ['There are no metrics over time. Disk latency, CPU, memory, network delay and load are unknown.']),
+    ...(withoutLog.length === 0 ? [] : [mask(`No log was identified for ${withoutLog.join(', ')}.`)]),
+    ...(files.every(({ isRead }) => isRead) ? [] : ['Some files could not be read. They are listed at the end.']),
+    'An incident may have begun before the files start, or continued after they end.',
+  ])
+
+export function fileSections({ files, upgrade }: ReportInput, isMasked: boolean, mask: Mask): Html {
+  const rows = [true, false].flatMap((wanted) => files.filter(({ isRead }) => isRead === wanted))
+  return html`<h2>Upgrade to ${upgrade.to}</h2>
+${list('Blockers', upgrade.blockers.map(mask)) ?? html`<p>The files show no blocker.</p>`}
+${list('Unknown', upgrade.unknown.map(mask))}
+<h2>Files</h2>
+${table(
+  ['File', 'Result'],
+  // File names and errors can contain names that the mask does not know.
+  rows.map(({ name, result, isRead }, at) => [
+    isMasked ? `file-${at + 1}` : name,
+    isRead ? mask(result) : `Not read. ${isMasked ? '' : result}`,
+  ]),
+)}`
+}

@@ -1,0 +1,65 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { importFiles } from '../archive/offline/importFiles'
+import { systemClock as clock } from '../core/clock'
+import { knownBugs } from '../etcd/knownBugs'
+import { upgradeBlockers } from '../etcd/upgradeBlockers'
+import { analyzeStored } from '../incidents/record/analyzeStored'
+import type { FileResult } from '../query/report/fileSections'
+import { reportData } from '../query/report/report'
+import { openAuditStore, openReader, openWriter } from '../store'
+
+interface Options {
+  readonly timeZone: string | undefined
+  readonly mask: boolean
+  readonly version: string
+  readonly signal: AbortSignal
+  readonly progress: (text: string) => void
+  readonly onFile: (file: FileResult) => void
+}
+
+/** Implements `etcdscope analyze` on a temporary database. It reads no configuration. */
+export async function analyzeFiles(paths: readonly string[], options: Options) {
+  const { signal, version } = options
+  const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-analyze-'))
+  const database = { databaseUrl: `file:${path.join(folder, 'analyze.db')}`, clock }
+  const opened: { close(): Promise<void> }[] = []
+  const track = <T extends (typeof opened)[number]>(store: T) => {
+    opened.push(store)
+    return store
+  }
+  try {
+    const writer = track(await openWriter(database))
+    const reader = track(await openReader(database))
+    const store = track(await openAuditStore(database))
+    const cluster = await writer.ensureCluster('saved-files', 'etcd', false)
+    const files: FileResult[] = []
+    const report = (name: string, result: string, isRead = false) => {
+      files.push({ name, result, isRead })
+      options.onFile({ name, result, isRead })
+    }
+    const target = { writer, reader, store, cluster, clock, scope: null, kubernetesPrefixes: [] }
+    const { members, span } = await importFiles(paths, { ...options, ...target, folder, report })
+    options.progress('Looking for incidents')
+    // Analyze as of a time at which all data has settled, even if the members' clocks are ahead.
+    const nowMs = Math.max(clock.nowMs(), (span?.toMs ?? 0) + 3_600_000)
+    await analyzeStored({ ...database, clock: { ...clock, nowMs: () => nowMs }, reader, signal }, cluster.name)
+    const [from, to] = span === null ? ['1m', 'now'] : [String(span.fromMs), String(span.toMs)]
+    const data = await reportData(
+      { reader, version, signal, nowMs },
+      { cluster: cluster.name, from, to, mask: options.mask ? 'true' : 'false' },
+      members.map(({ name, version = null, dbSizeBytes = null, quotaBytes = null, clientUrls = [] }) => ({
+        ...{ name, version, dbSizeBytes, quotaBytes, clientUrls, peerUrls: [] },
+        noQuota: (quotaBytes ?? 0) < 0,
+        knownBugs: [...knownBugs(version ?? '')],
+      })),
+    )
+    const withoutLog = members.flatMap(({ name, events }) => (events.length === 0 ? name : []))
+    const input = { files, withoutLog, hasTimes: span !== null, upgrade: upgradeBlockers(members) }
+    return { ...data, nowMs: clock.nowMs(), input }
+  } finally {
+    await Promise.allSettled(opened.map((one) => one.close()))
+    await rm(folder, { recursive: true, force: true })
+  }
+}
