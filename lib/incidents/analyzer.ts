@@ -4,6 +4,7 @@ import type { ClusterRef, StoreReader } from '../store/store'
 import { type Analysis, analyze } from './analyze'
 import { sustainedMs } from './timeline/episodes'
 import { calmMs, isCalm } from './timeline/isCalm'
+import { linesPerGroup } from './timeline/logLines'
 import { SampleGrid } from './timeline/sampleGrid'
 import { fillQuietSeries, readRollups } from './timeline/screening'
 import { baselineMs, readTimeline } from './timeline/timeline'
@@ -95,8 +96,14 @@ export class Analyzer {
 async function analyzeChunks({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, span: TimeSpan) {
   const parts = new Map<number, Analysis>()
   const analyzeOn = async (grid: SampleGrid, some: TimeSpan) => {
-    const analysis = analyze(await readTimeline(reader, cluster, grid, nowMs))
-    for (const chunk of chunksOf(some)) parts.set(chunk.fromMs, partOf(analysis, chunk))
+    const timeline = await readTimeline(reader, cluster, grid, nowMs)
+    const analysis = analyze(timeline)
+    // A timeline has only the newest lines of a busy log. That hides incidents if the log is the only evidence.
+    const isCut = timeline.logLines.length >= linesPerGroup && lengthOf(some) > chunkMs && !timeline.hasMetrics(some)
+    for (const chunk of chunksOf(some)) {
+      if (isCut) await analyzeOn(new SampleGrid(withContext(chunk)), chunk)
+      else parts.set(chunk.fromMs, partOf(analysis, chunk))
+    }
     await new Promise(setImmediate)
     return analysis
   }

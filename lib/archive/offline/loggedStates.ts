@@ -67,14 +67,17 @@ function ownMarks({ ids, events }: LoggedMember): Mark[] {
 /** Returns the periods in which an observer could not reach a member. */
 function unreachable({ ids }: LoggedMember, observer: LoggedMember, marks: readonly Mark[]) {
   const spans: { fromMs: number; toMs: number }[] = []
-  let isOpen = false
+  let [isOpen, isActive] = [false, false]
   for (const { atMs, kind, peer = '' } of observer.events) {
-    const isFailure = failures.includes(kind)
+    if (kind === 'starting' || (kind === 'peer-inactive' && ids.includes(peer))) isActive = false
+    // While a peer's stream works, a failed probe is the observer's problem, such as a lack of file descriptors.
+    const isFailure: boolean = failures.includes(kind) && !isActive
     if (!ids.includes(peer) || !(isFailure || kind === 'peer-active') || stateAt(marks, atMs) === 'down') continue
     const last = spans.at(-1)
     if (isOpen && last !== undefined && atMs - last.toMs <= probeMs) last.toMs = atMs
     else if (isFailure) spans.push({ fromMs: atMs, toMs: atMs })
     isOpen = isFailure
+    isActive = !isFailure
   }
   // An observer without a leader may itself be cut off.
   return spans.map((one) => ({ ...one, isReliable: stateAt(marks, (one.fromMs + one.toMs) / 2) !== 'no-leader' }))

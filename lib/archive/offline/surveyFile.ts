@@ -42,7 +42,7 @@ export async function surveyFile(file: InputFile, options: Options) {
     head += chunk
     if (head.length > maxLogLineLength) break
   }
-  if (/^\s*(\{\s*"header"|\[\s*\{\s*"endpoint"|\{\}\s*$)/i.test(head))
+  if (/^\s*(\{\s*"(header|alarms)"|\[\s*\{\s*"endpoint"|\{\}\s*$)/i.test(head))
     return { file, kind: 'etcdctl', members: etcdctlFacts(head) } as const
   if (/^(# (TYPE|HELP) |(etcd|go|grpc|process)_\w+[{ ][\w"])|"__name__"|^\{__name__=/m.test(head))
     return { file, kind: 'metrics', members: await metricFacts(file, options) } as const
@@ -135,12 +135,15 @@ async function logFacts(file: InputFile, options: Options, origin?: string): Pro
   const log = { origin, events: [] as LogEvent[], clusterIds: new Set<string>() }
   const facts: MemberFacts = { ids: [], label: pod ?? origin ?? file.name.replace(/(\.log)[-.\d]*(\.gz)?$/, '$1'), log }
   const names = new Set<string>()
-  let [flags, hasArguments, isEtcd] = [new Set<string>(), false, false]
+  let [flags, hasArguments, isEtcd, lastMs] = [new Set<string>(), false, false, 0]
   for await (const lines of logLinesOf(file, options.signal)) {
     for (const line of lines) {
       const [entry] = parser.parse([line], options.nowMs).entries
       if (entry === undefined || (entry.fields.isTimeEstimated && entry.atMs === options.nowMs)) continue
-      const { atMs, kind, message, fields } = entry
+      const { kind, message, fields } = entry
+      // The Raft lines of etcd 3.4 have whole seconds, which would sort them before earlier lines.
+      const atMs = entry.atMs === lastMs - (lastMs % 1_000) ? lastMs : entry.atMs
+      lastMs = atMs
       // The parser drops arguments and variables, because their values can be secrets.
       if (/^(Running:|recognized and used environment variable)/.test(message)) {
         for (const [, flag = ''] of line.matchAll(/"(?:--?|ETCD_)([\w-]{1,80})/g))

@@ -1,0 +1,197 @@
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { analyze as command } from '@/lib/cli/commands/analyze'
+import { parseCommandLine } from '@/lib/cli/parseCommandLine'
+import { upgradeBlockers } from '@/lib/etcd/upgradeBlockers'
+import { reportPage } from '@/lib/query/report/reportPage'
+import { analyzeFiles } from '@/lib/runtime/analyzeFiles'
+import { faultFixtures, loadRecording } from '../../support/history/faultRecording'
+import { temporaryFolder } from '../store/testDatabase'
+
+const fixture = (name: string) => path.resolve(faultFixtures, '..', name)
+const recording = (name: string) => loadRecording(path.join(faultFixtures, `${name}.json.br`))
+const defaults = {
+  timeZone: 'UTC',
+  mask: false,
+  version: '',
+  signal: new AbortController().signal,
+  progress() {},
+  onFile() {},
+}
+const analyze = (paths: string | string[], options = {}) => analyzeFiles([paths].flat(), { ...defaults, ...options })
+const titlesOf = ({ listed }) => listed.items.map(({ title }) => title)
+
+function saved(files: Record<string, string | Buffer>): string {
+  const folder = temporaryFolder()
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(path.dirname(path.join(folder, name)), { recursive: true })
+    writeFileSync(path.join(folder, name), content)
+  }
+  return folder
+}
+
+async function fromLogs(name: string) {
+  const { logs, truth, leaderChanges } = recording(name)
+  const data = await analyze(saved(logs))
+  expect(
+    data.leaderChanges.map((one) => [one.term, one.fromName, one.toName, one.classification === 'planned']),
+  ).toEqual(leaderChanges.map((one) => [String(one.term), one.fromName, one.toName, one.planned]))
+  return { truth, incidents: data.listed.items }
+}
+
+it.each([
+  'killed-member-2',
+  'killed-leaders-1',
+  'two-members-killed-1',
+  'isolated-member-2',
+  'stopped-member-1',
+  'full-disk-2',
+  'lowered-quota-1',
+  'unpaginated-lists-2',
+  'connection-leak-2',
+])('finds the cause and the leader changes of %s in the logs alone', async (name) => {
+  const { truth, incidents } = await fromLogs(name)
+  expect(incidents).toHaveLength(1)
+  expect(truth.kinds).toContain(incidents[0].causes[0].kind)
+  expect(incidents[0].causes[0].members).toEqual(truth.members.toSorted())
+  expect(Date.parse(incidents[0].from)).toBeGreaterThan(truth.faultFromMs - 2_000)
+  expect(Date.parse(incidents[0].to)).toBeLessThan(truth.faultToMs + 5_000)
+})
+
+it.each([
+  ['rolling-restart-1', []],
+  ['slow-follower-disk-2', ['unknown']],
+])('invents no cause for %s', async (name, kinds) => {
+  expect((await fromLogs(name)).incidents.map(({ causes }) => causes[0].kind)).toEqual(kinds)
+})
+
+it('does not conclude from the log of an isolated member that the quorum was lost', async () => {
+  const data = await analyze(saved({ m0: recording('isolated-member-1').logs.m0 }))
+  expect(titlesOf(data)).toEqual(['Problem on m0 with an unknown cause'])
+  expect(data.input.withoutLog).toHaveLength(2)
+})
+
+it('joins rotated logs, and splits the output of kubectl logs --prefix', async () => {
+  const logs = Object.entries(recording('killed-member-1').logs).map(
+    ([name, text]) => [name, text.split('\n')] as const,
+  )
+  const rotated = logs.flatMap(([name, lines]) => [
+    [`${name}.log.1`, lines.slice(0, 30).join('\n')],
+    [`${name}.log`, lines.slice(30).join('\n')],
+  ])
+  const merged = logs.flatMap(([name, lines]) => lines.map((line) => `[pod/etcd-${name}/etcd] ${line}`)).join('\n')
+  for (const files of [Object.fromEntries(rotated), { merged }]) {
+    const data = await analyze(saved(files))
+    expect([titlesOf(data), data.members.map(({ name }) => name)]).toEqual([['m2 crashed'], ['m0', 'm1', 'm2']])
+  }
+})
+
+it('finds the early incidents of a busy log', async () => {
+  const line = (at: number) => {
+    const ts = new Date(Date.UTC(2026, 0, 1) + Math.floor(at / 500) * 1_200_000 + (at % 500) * 1_000)
+    return JSON.stringify({
+      level: 'warn',
+      ts,
+      caller: 'etcdserver/util.go:170',
+      msg: 'apply request took too long',
+      took: '1s',
+    })
+  }
+  const data = await analyze(saved({ log: Array.from({ length: 4_000 }, (_, at) => line(at)).join('\n') }))
+  expect(data.listed.items).toHaveLength(8)
+})
+
+// The fixtures come from one etcd 3.5.30 with --enable-v2, ETCD_PROXY_DIAL_TIMEOUT and an exceeded quota.
+it('reads a must-gather as a directory and as an archive', async () => {
+  const info = readdirSync(fixture('etcdctl')).filter((name) => name.endsWith('.json'))
+  const log = gunzipSync(readFileSync(fixture('etcdctl/etcd.log.gz'))).toString()
+  const folder = saved({
+    ...Object.fromEntries(info.map((name) => [`image/etcd_info/${name}`, readFileSync(fixture(`etcdctl/${name}`))])),
+    'image/namespaces/openshift-etcd/pods/etcd-master-0/etcd/etcd/logs/current.log': log.replace(
+      /^.*?"ts":"(.*?)"/gm,
+      '$1 $&',
+    ),
+    'image/namespaces/hosted/pods/etcd-0/etcd/etcd/logs/current.log': recording('killed-member-1').logs.m2,
+    '<b>notes': 'Nothing of interest',
+  })
+  const archive = path.join(temporaryFolder(), 'must-gather.tar.gz')
+  execFileSync('tar', ['czf', archive, '-C', folder, '.'])
+  for (const input of [folder, archive]) {
+    const data = await analyze(input)
+    expect(data.members).toMatchObject([{ name: 'master-0', version: '3.5.30', dbSizeBytes: 20_480 }])
+    expect(titlesOf(data)).toEqual(['Database quota exceeded'])
+    expect(data.input.upgrade.blockers.join()).toMatch(/NOSPACE.*--proxy-dial-timeout.*--enable-v2/)
+    expect(data.input.files.filter(({ isRead }) => !isRead)).toHaveLength(1)
+    expect(reportPage(data)).toMatch(/Known bugs of etcd 3.5.30.*&#60;b&#62;notes/s)
+  }
+  expect(reportPage(await analyze(archive, { mask: true }))).not.toMatch(/master-0|127\.0|notes/)
+})
+
+it('lists expensive requests, masks them on request and shows no secrets', async () => {
+  const page = async (mask: boolean) => reportPage(await analyze(fixture('logs/3.5-lists.log.gz'), { mask }))
+  expect(await page(false)).toMatch(/Expensive requests.*<td>\/app\/pods\//s)
+  expect(await page(true)).not.toMatch(/\/app|127\.0/)
+  const data = await analyze([0, 1, 2].map((at) => fixture(`logs/3.5-m${at}.log.gz`)))
+  expect(JSON.stringify(data.described)).toContain('slow WAL sync')
+  expect(reportPage(data)).not.toMatch(/SECRETVALUE|hunter2|BADTOKEN/)
+})
+
+it('takes only the status from a single scrape', async () => {
+  const data = await analyze(fixture('metrics/etcd-3.6.13-member1.txt.gz'))
+  expect(data.members).toMatchObject([{ version: '3.6.13' }])
+  expect(reportPage(data)).toMatch(/incidents are unknown.*unknown without a log.*Upgrade to 3.7/s)
+})
+
+it('combines one metrics file per member, with or without their logs', async () => {
+  const { logs, states } = recording('stopped-member-1')
+  const files: Record<string, string> = {}
+  for (const { atMs, members } of states) {
+    for (const { memberId, name, state } of members) {
+      const sample = (metric: string, value: boolean, labels = '') =>
+        `${metric}{instance="host-${name}:2379"${labels}} ${Number(value)} ${atMs}\n`
+      files[`${name}.txt`] ??= sample('etcd_server_id', true, `,server_id="${memberId}"`)
+      files[`${name}.txt`] +=
+        state === 'down' ? sample('up', false) : sample('etcd_server_is_leader', state === 'leader')
+    }
+  }
+  const alone = await analyze(saved(files))
+  expect(titlesOf(alone)).toEqual([expect.stringContaining('host-m1:2379 down')])
+  expect(alone.leaderChanges).toMatchObject([{ toName: 'host-m0:2379', classification: 'unknown' }])
+  const both = await analyze(saved({ ...files, ...logs }))
+  expect(titlesOf(both)).toEqual(['m1 was stopped'])
+  expect(both.leaderChanges).toMatchObject([{ toName: 'm0', classification: 'planned' }])
+})
+
+it('leaves nothing behind after a success, a failure or an interruption', async () => {
+  const log = fixture('logs/3.5-m0.log.gz')
+  const damaged = saved({ cut: readFileSync(log).subarray(0, 500), empty: '' })
+  const [large, scratch] = [saved({ log: '' }), temporaryFolder()]
+  truncateSync(path.join(large, 'log'), 2 * 1024 ** 3 + 1)
+  vi.stubEnv('TMPDIR', scratch)
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect((await analyze([damaged, log])).input.files.map(({ isRead }) => isRead)).toEqual([false, false, true])
+  await expect(analyze(damaged)).rejects.toThrow('No etcd log')
+  await expect(analyze(large)).rejects.toThrow('exceeds 2 GiB')
+  await expect(analyze([log, fixture('logs/3.5-lists.log.gz')])).rejects.toThrow('each cluster separately')
+  const abort = new AbortController()
+  const onFile = () => abort.abort(new Error(`stopped with ${readdirSync(scratch).length} directory`))
+  await expect(analyze(log, { signal: abort.signal, onFile })).rejects.toThrow('stopped with 1 directory')
+  expect(readdirSync(scratch)).toEqual([])
+})
+
+it.each([
+  ['3.5.25', ['experimental-initial-corrupt-check'], ['a runs 3.5.25. Update it to 3.5.26 or later first.']],
+  ['3.5.26', [], []],
+  ['3.6.11', ['name', 'experimental-memory-mlock'], ['a sets --experimental-memory-mlock, which 3.7 has removed.']],
+])('checks an upgrade from %s', (version, flags, blockers) => {
+  const result = upgradeBlockers([{ name: 'a', version, flags }, { name: 'b' }])
+  expect(result).toMatchObject({ blockers, unknown: expect.arrayContaining(['The version of b.']) })
+})
+
+it('takes several paths, and does not write the report over a log', () => {
+  expect(parseCommandLine(['analyze', 'a', '--mask', 'b'], [command])).toMatchObject({ given: { paths: ['a', 'b'] } })
+  expect(() => parseCommandLine(['analyze', '-o', 'a.log', 'b.log'], [command])).toThrow('must end with .html')
+})
