@@ -1,6 +1,7 @@
 import type { Command } from '../command'
 import { adminLink } from './adminLink'
 import { alerts } from './alerts'
+import { analyze } from './analyze'
 import { backup, copy } from './backup'
 import { blame } from './blame'
 import { changes } from './changes'
@@ -39,6 +40,7 @@ export const commands: readonly Command[] = [
   status,
   incidents,
   report,
+  analyze,
   alerts,
   logs,
   workloads,

@@ -67,13 +67,14 @@ export function linesIn(
   )
 }
 
-/** Selects the lines about an OS error: those of `kind`, and lifecycle lines (such as fatal ones) that match `text`. */
+/** Selects the lines about an OS error: those of `kind`, and fatal lines or failed probes that match `text`. */
 export function systemErrorsOf(
   { logLines }: { readonly logLines: readonly TimelineLogLine[] },
   kind: LogKind,
   text: RegExp,
 ) {
-  return logLines.filter((line) => line.kind === kind || (lifecycle.includes(line.kind) && text.test(textOf(line))))
+  const reporting = [...lifecycle, 'peer-unhealthy']
+  return logLines.filter((line) => line.kind === kind || (reporting.includes(line.kind) && text.test(textOf(line))))
 }
 
 export function textOf({ message, fields: { error, signal } }: TimelineLogLine): string {

@@ -89,6 +89,14 @@ it('joins rotated logs, and splits the output of kubectl logs --prefix', async (
   }
 })
 
+it.each([
+  ['wal: sync duration of 2.5s, expected less than 1s', 'Suspected: slow disk on m0'],
+  ['etcdserver: alarm CORRUPT raised by peer 1f', 'Data corruption'],
+])('opens an incident for "%s"', async (line, title) => {
+  const log = `2026-01-01 10:00:00.100000 I | embed: name = m0\n2026-01-01 10:05:00.100000 W | ${line}`
+  expect(titlesOf(await analyze(saved({ log })))).toEqual([title])
+})
+
 it('finds the early incidents of a busy log', async () => {
   const line = (at: number) => {
     const ts = new Date(Date.UTC(2026, 0, 1) + Math.floor(at / 500) * 1_200_000 + (at % 500) * 1_000)
@@ -135,7 +143,7 @@ it('lists expensive requests, masks them on request and shows no secrets', async
   expect(await page(false)).toMatch(/Expensive requests.*<td>\/app\/pods\//s)
   expect(await page(true)).not.toMatch(/\/app|127\.0/)
   const data = await analyze([0, 1, 2].map((at) => fixture(`logs/3.5-m${at}.log.gz`)))
-  expect(JSON.stringify(data.described)).toContain('slow WAL sync')
+  expect(titlesOf(data)).toContain('m1 cannot start: its data files are damaged')
   expect(reportPage(data)).not.toMatch(/SECRETVALUE|hunter2|BADTOKEN/)
 })
 
