@@ -3,6 +3,7 @@ import type { Settings } from '../config/settings'
 import { systemClock } from '../core/clock'
 import { AppError } from '../core/errors'
 import { byteText } from '../core/text/byteText'
+import { maxTextLength, scrub } from '../logs/parse/scrub'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { redactionForReading } from '../query/redaction/recordedRedaction'
 import { summariesToRedact } from '../query/redaction/summariesToRedact'
@@ -28,6 +29,8 @@ export interface PurgedResource {
 
 export interface PurgeResult {
   readonly resources: readonly PurgedResource[]
+  /** The number of affected texts in log lines, incidents and leader changes. */
+  readonly logTexts: number
   readonly engine: StoreReader['engine']
   /** True if the old values were erased. False without `apply`, or if old pages remain in SQLite's write-ahead log. */
   readonly isErased: boolean
@@ -45,19 +48,34 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       throw new AppError('NOT_FOUND', `Cluster ${JSON.stringify(request.cluster)} was not found.`)
     }
     const resources: PurgedResource[] = []
+    let logTexts = 0
     for (const cluster of clusters) {
       const redaction = await redactionForReading(reader, settings.clusters, cluster.name)
       const masker = createMasker(reader, cluster, redaction, fingerprintKey)
       // Purge alerts first. The text to remove from them is looked up in the changes' original summaries.
       if (apply) await purgeAlerts(reader, purger, cluster, masker)
       resources.push(...(await purgeCluster(purger, cluster, masker, request)))
+      logTexts += await purger.purgeLog(cluster, {
+        scrub: rescrub,
+        apply,
+        signal,
+        by: `${accountName()} (command line)`,
+      })
     }
     if (apply) onProgress?.('Erasing the old values …')
-    return { resources, engine: reader.engine, isErased: apply && (await purger.erase(signal)) }
+    return { resources, logTexts, engine: reader.engine, isErased: apply && (await purger.erase(signal)) }
   } finally {
     await purger.close()
     await reader.close()
   }
+}
+
+/** `scrub` also shortens long text, which alone is no reason to change it. */
+function rescrub(text: string, message?: string): string {
+  const result = scrub(text, message)
+  return result === text.trim() || (result.length > maxTextLength && text.startsWith(result.slice(0, -1)))
+    ? text
+    : result
 }
 
 async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker, request: PurgeRequest) {

@@ -1,4 +1,4 @@
-import { exactNumber } from '../../format/units'
+import { exactNumber, plural } from '../../format/units'
 import type { PurgedResource, PurgeResult } from '../../runtime/purgeHistory'
 import { command } from '../command'
 import { runInterruptible } from '../runInterruptible'
@@ -48,13 +48,14 @@ export const purge = command(
     }),
 )
 
-function conclusion({ resources, engine, isErased }: PurgeResult, apply: boolean): string {
+function conclusion({ resources, logTexts, engine, isErased }: PurgeResult, apply: boolean): string {
   const count = resources.reduce((sum, { changes }) => sum + changes, 0)
-  const changes = `${exactNumber(count)} ${count === 1 ? 'change' : 'changes'}`
+  const texts = logTexts === 0 ? '' : ` and ${plural(logTexts, 'text')} from etcd's log`
+  const changes = `${exactNumber(count)} ${count === 1 ? 'change' : 'changes'}${texts}`
   if (apply && !isErased) {
     return `Purged ${changes}, but a long-running read keeps old pages in the write-ahead log. Run the command again.`
   }
-  if (count === 0) return 'No stored change contains anything that the redaction rules cover.'
+  if (count + logTexts === 0) return 'No stored change contains anything that the redaction rules cover.'
   if (!apply) return `Dry run: ${changes} would be purged. Add --apply to purge them.`
   const copies = engine === 'sqlite' ? 'Older backups' : "Older backups and PostgreSQL's own files"
   return `Purged ${changes}. ${copies} still contain the old values. Rotate the credentials.\nRestart every instance that started before the rules changed, or it will store them again.`

@@ -2,7 +2,7 @@ import type { JsonObject } from '../../core/json/jsonObject'
 
 /** Keeps tokens, passwords, values and keys out of the text that is stored. Keys are stored only in their own field. */
 
-const maxTextLength = 600
+export const maxTextLength = 600
 const maxDetails = 24
 
 const replacements: readonly (readonly [RegExp, string])[] = [

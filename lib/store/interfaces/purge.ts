@@ -18,7 +18,13 @@ export interface PurgeOptions {
   readonly signal: AbortSignal
 }
 
+export interface TextPurge extends Pick<PurgeOptions, 'apply' | 'signal'> {
+  readonly scrub: (text: string, message?: string) => string
+}
+
 export interface Purger {
+  /** Scrubs log lines and their quotes in incidents and leader changes. Returns the number of changed texts. */
+  purgeLog(cluster: ClusterRef, options: TextPurge & Pick<PurgeOptions, 'by'>): Promise<number>
   /** Rewrites changes in short transactions, so a collector can keep writing. Rejects if verification fails. */
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>
   /** Replaces the text `before` with `after` in an alert, its transitions and its notifications. */

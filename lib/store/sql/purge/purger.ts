@@ -15,6 +15,7 @@ import { sweepValues } from '../retention/sweepValues'
 import { createValueWriter } from '../values/valueWriter'
 import { LinkMismatch, type LinkPlan, planPurge } from './planPurge'
 import type { PurgeEntry } from './purgeEntry'
+import { purgeLogTexts, purgeScriptMessages } from './purgeTexts'
 import { replaceSummaries } from './replaceSummaries'
 
 /** These keep a transaction short enough for a collector to wait for it. */
@@ -80,13 +81,16 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       )
     if (changes !== 1) throw new LinkMismatch(seq)
     const here = 'epoch_id = ? AND revision = ? AND ordinal = ?'
+    const keyIds = new Set<number>()
     for (const { revision, ordinal, value, fingerprint } of replaced) {
       const keyId = statements.select(int('key_id')).from(`change WHERE ${here}`).get(epoch.id, revision, ordinal)
       if (keyId === undefined) throw new LinkMismatch(seq)
       statements
         .run(`UPDATE change SET value_id = ?, fingerprint = ? WHERE ${here}`)
         .run(value && store(value, keyId), fingerprint, epoch.id, revision, ordinal)
+      keyIds.add(keyId)
     }
+    for (const keyId of keyIds) purgeScriptMessages(statements, epoch.id, keyId)
   }
 
   const log = (cluster: ClusterRef, by: string, note: string) =>
@@ -145,6 +149,11 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
 
   return {
     purge,
+    async purgeLog(cluster, options) {
+      const count = await purgeLogTexts(statements, write, cluster.id, options)
+      if (options.apply && count > 0) write(() => log(cluster, options.by, `Log texts purged: ${count}.`))
+      return count
+    },
     async replaceInAlert(alertId, before, after) {
       const inJson = [before, after].map((text) => JSON.stringify(text).slice(1, -1))
       const replace = (table: string, column: string, texts: readonly string[], where = '', ...ids: string[]) =>

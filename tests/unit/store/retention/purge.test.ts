@@ -1,15 +1,18 @@
 import { readFileSync } from 'node:fs'
+import { gunzipSync } from 'node:zlib'
 import { expect, it } from 'vitest'
 import { createDescriber } from '@/lib/applications'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { systemClock } from '@/lib/core/clock'
 import { prefixRange } from '@/lib/core/text/keyBytes'
+import { createLogParser } from '@/lib/logs/parse/logParser'
 import { maskedReader } from '@/lib/query/redaction/maskedReader'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
-import { openPurger } from '@/lib/store'
+import { openAuditStore, openPurger } from '@/lib/store'
 import { databasePath, openForWriting } from '@/lib/store/sql/engine/openDatabase'
 import { createStatements } from '@/lib/store/sql/engine/statements'
 import { createValueReader } from '@/lib/store/sql/values/valueReader'
+import { textOfInsights } from '@/lib/store/sql/workloads/workloadColumns'
 import { unpackSummaries } from '@/lib/store/summary/page'
 import { canary, hasCanary, planted } from '../../../support/generators/plantedCredentials'
 import { scopedToCluster } from '../../../support/history/databaseTables'
@@ -186,4 +189,43 @@ it('does not make an altered change look authentic, and detects an edit after a 
   await record.purge(true)
   shift(1)
   expect((await record.reader.verify(record.cluster)).firstBad).toMatchObject({ revision: 1n })
+})
+
+it('purges log lines, their quotes and script messages, and keeps clean lines', async () => {
+  const record = await unredactedHistory()
+  const { cluster, reader, databaseUrl } = record
+  const clean = ['3.5-m0', '3.5-m1', '3.4-capnslog-m0', '3.4-zap-m1'].flatMap((member) => {
+    const log = gunzipSync(readFileSync(new URL(`../../../fixtures/logs/${member}.log.gz`, import.meta.url)))
+    return createLogParser({ member }).parse(String(log).split('\n'), Date.now()).entries
+  })
+  const leak = `failed with password=${canary}`
+  const store = await openAuditStore({ databaseUrl, clock: systemClock })
+  const fields = { error: leak, details: { reason: leak } }
+  await store.appendLog(cluster, [...clean, { ...clean[0], atMs: 5, digest: 1, message: leak, fields }])
+  await store.close()
+  const insights = textOfInsights([{ kind: 'HealthCheck', count: 0, detail: canary, keyIds: [] }])
+  const causes = (quote: string) =>
+    JSON.stringify([{ summary: quote, evidence: [{ text: quote }], nextStep: 'Use --key=FILE.' }])
+  withDatabase(record, (statements) => {
+    statements.run("INSERT INTO incident VALUES (?, 'a', 1, 2, 'ended', ?, NULL)").run(cluster.id, causes(leak))
+    statements.run("INSERT INTO analysis_result VALUES (?, 'election', 1, ?)").run(cluster.id, causes(leak))
+    statements
+      .run('INSERT INTO workload_insight SELECT key_id, epoch_id, revision, ? FROM change WHERE revision = 1')
+      .run(insights)
+  })
+  for (const [apply, logTexts] of [
+    [false, 4],
+    [true, 4],
+    [false, 0],
+  ])
+    expect(await record.purge(apply)).toMatchObject({ logTexts })
+  const purged = 'failed with password=…'
+  expect(await reader.logEntries(cluster, { fromMs: 0, toMs: 9, limit: 9 })).toMatchObject([
+    { message: purged, fields: { error: purged, details: { reason: purged } } },
+  ])
+  const cell = (sql: string) => withDatabase(record, (statements) => statements.run(sql).all()[0][0])
+  for (const table of ['incident', 'analysis_result'])
+    expect(cell(`SELECT document FROM ${table}`)).toBe(causes(purged))
+  expect(cell('SELECT insights FROM workload_insight')).toContain('The message was purged.')
+  if (reader.engine === 'sqlite') expect(readFileSync(record.path).includes(canary)).toBe(false)
 })

@@ -1,0 +1,75 @@
+import type { TextPurge } from '../../interfaces/purge'
+import { int, int64, text } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+import { insightsColumn, textOfInsights } from '../workloads/workloadColumns'
+
+/** Purges the text that is stored outside the hash chain. */
+
+/** Incidents and the causes of leader changes quote the log in these fields. */
+const quoting = ['summary', 'text', 'evidence', 'observations']
+const logged = ['error', 'remote', 'user', 'details']
+const places = [
+  { table: 'log_line', column: 'message', time: 'at_ms', message: 'message', fields: null },
+  { table: 'log_line', column: 'fields', time: 'at_ms', message: 'message', fields: logged },
+  { table: 'incident', column: 'document', time: 'to_ms', message: "''", fields: quoting },
+  { table: 'analysis_result', column: 'document', time: 'at_ms', message: "''", fields: quoting },
+]
+const rowsPerRead = 500
+
+function scrubJson(json: string, fields: readonly string[], scrub: (text: string) => string): string {
+  const scrubbed = (value: unknown) => (typeof value === 'string' ? scrub(value) : value)
+  return JSON.stringify(JSON.parse(json), (name, value) => {
+    if (!fields.includes(name)) return value
+    if (name === 'details') return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, scrubbed(one)]))
+    return Array.isArray(value) ? value.map(scrubbed) : scrubbed(value)
+  })
+}
+
+export async function purgeLogTexts(
+  statements: Statements,
+  write: (work: () => void) => void,
+  clusterId: number,
+  { scrub, apply, signal }: TextPurge,
+) {
+  let count = 0
+  for (const { table, column, time, message, fields } of places) {
+    const rest = `${table} WHERE cluster_id = ? AND ${time} > ?`
+    const pageEnd = statements.select(int(time)).from(`${rest} ORDER BY ${time} LIMIT 1 OFFSET ${rowsPerRead}`)
+    const page = statements
+      .select({ atMs: int(time), before: text(column), context: text(message) })
+      .from(`${rest} AND ${time} <= ?`)
+    const update = statements.run(
+      `UPDATE ${table} SET ${column} = ? WHERE cluster_id = ? AND ${time} = ? AND ${column} = ?`,
+    )
+    for (let afterMs = -1; afterMs < Number.MAX_SAFE_INTEGER; await new Promise(setImmediate)) {
+      signal.throwIfAborted()
+      const toMs = pageEnd.get(clusterId, afterMs) ?? Number.MAX_SAFE_INTEGER
+      const changed = page.all(clusterId, afterMs, toMs).flatMap(({ atMs, before, context }) => {
+        const after = fields === null ? scrub(before) : scrubJson(before, fields, (one) => scrub(one, context))
+        return after === before ? [] : [[after, clusterId, atMs, before]]
+      })
+      afterMs = toMs
+      count += changed.length
+      if (!apply || changed.length === 0) continue
+      write(() => {
+        for (const values of changed) update.run(...values)
+        // This rejects the results of an analysis that has read the old text.
+        statements.run('UPDATE analysis_progress SET version = version + 1 WHERE cluster_id = ?').run(clusterId)
+      })
+    }
+  }
+  return count
+}
+
+/** A health script can quote any part of an object in any form, so its messages are removed whole. */
+export function purgeScriptMessages(statements: Statements, epochId: number, keyId: number): void {
+  const where = 'WHERE key_id = ? AND epoch_id = ?'
+  const rows = statements.select({ revision: int64, insights: insightsColumn }).from(`workload_insight ${where}`)
+  const update = statements.run(`UPDATE workload_insight SET insights = ? ${where} AND revision = ?`)
+  for (const { revision, insights } of rows.all(keyId, epochId)) {
+    const purged = textOfInsights(
+      insights.map((one) => (one.kind.startsWith('HealthCheck') ? { ...one, detail: 'The message was purged.' } : one)),
+    )
+    if (purged !== textOfInsights(insights)) update.run(purged, keyId, epochId, revision)
+  }
+}
