@@ -19,6 +19,8 @@ export interface AttributorOptions {
   readonly store: Pick<AuditStore, 'openPages' | 'closePages' | 'requestsOf' | 'requestsWithin' | 'saveAttributions'>
   readonly cluster: ClusterRef
   readonly signal: AbortSignal
+  /** The maximum number of changes in memory. */
+  readonly maxChanges?: number
 }
 
 export interface Attributor {
@@ -29,48 +31,61 @@ export interface Attributor {
 /** These bound the memory of one evaluation. */
 const maxSpanMs = 300_000
 const maxRequests = 50_000
-const maxChanges = 300_000
+const defaultMaxChanges = 300_000
 const pagesPerBatch = 600
 const rowsPerRead = 1_000
 
-export function createAttributor({ reader, store, cluster, signal }: AttributorOptions): Attributor {
+export function createAttributor(options: AttributorOptions): Attributor {
+  const { reader, store, cluster, signal, maxChanges = defaultMaxChanges } = options
   const readEvidence = createEvidenceReader(reader, cluster)
 
-  /** Reads the changes that could have been written in the interval, and one before them. Stops at `maxChanges`. */
-  async function changesAround(epoch: number, { fromMs, toMs }: TimeSpan): Promise<ChangeRow[]> {
+  /**
+   * Reads the changes that could have been written in the interval, and one before them. Beyond `maxChanges`, it yields
+   * overlapping windows. A window decides only the changes in `decided`, which have context on both sides.
+   */
+  async function* changesAround(epoch: number, { fromMs, toMs }: TimeSpan) {
     const start = await reader.revisionAt(cluster, epoch, fromMs - toleranceMs)
     const startMs = start === null ? null : await reader.timeOf(cluster, epoch, start)
     const fromRevision = (startMs === null ? null : await reader.revisionAt(cluster, epoch, startMs - 1)) ?? 0n
     const changes: ChangeRow[] = []
     let pastEndMs = Number.POSITIVE_INFINITY
-    while (changes.length < maxChanges) {
+    const margin = Math.ceil(maxChanges / 4)
+    let first = 0
+    for (;;) {
       const page = { order: 'asc', limit: rowsPerRead, after: changes.at(-1) ?? null } as const
       const rows = await reader.changes(cluster, { epoch, fromRevision }, page)
       for (const row of rows) {
         // Read past the end of the interval: after a pause, a change can be recorded long after it was written.
         if (row.atMs > toMs + toleranceMs) pastEndMs = Math.min(pastEndMs, row.atMs + toleranceMs)
         changes.push(row)
-        if (row.atMs > pastEndMs) return changes
+        if (row.atMs > pastEndMs) return yield { changes, decided: changes.slice(first) }
+        if (changes.length < maxChanges) continue
+        yield { changes, decided: changes.slice(first, -margin) }
+        changes.splice(0, changes.length - 2 * margin)
+        first = margin
       }
       if (rows.length < rowsPerRead) break
       await new Promise(setImmediate)
     }
-    return changes
+    yield { changes, decided: changes.slice(first) }
   }
 
   async function evaluate(epoch: number, span: TimeSpan, gaps: readonly GapRow[]): Promise<void> {
     // Changes just outside the span help to attribute those inside it. Only the results inside the span are saved.
     const context = widened(span, toleranceMs)
-    const changes = (await changesAround(epoch, context)).map((change) => markRelisted(gaps, change))
-    const versions = versionsOf(changes).filter(({ possible }) => overlaps(possible, context))
-    const affected = new Set(
-      versions.flatMap(({ possible, change }) => (overlaps(possible, span) ? change.revision : [])),
-    )
-    if (affected.size === 0) return
-    const requests = await store.requestsWithin(cluster, hullOf(versions.map(({ possible }) => possible)))
-    const attributions = await attribute(versions, requests, readEvidence)
-    const inSpan = attributions.filter(({ revision }) => affected.has(revision))
-    await store.saveAttributions(cluster, epoch, inSpan)
+    for await (const window of changesAround(epoch, context)) {
+      const changes = window.changes.map((change) => markRelisted(gaps, change))
+      const decided = new Set(window.decided.map(({ revision }) => revision))
+      const versions = versionsOf(changes).filter(({ possible }) => overlaps(possible, context))
+      const affected = new Set(
+        versions.flatMap(({ possible, change }) => (overlaps(possible, span) ? change.revision : [])),
+      )
+      if (affected.size === 0) continue
+      const requests = await store.requestsWithin(cluster, hullOf(versions.map(({ possible }) => possible)))
+      const attributions = await attribute(versions, requests, readEvidence)
+      const inSpan = attributions.filter(({ revision }) => affected.has(revision) && decided.has(revision))
+      await store.saveAttributions(cluster, epoch, inSpan)
+    }
   }
 
   return {

@@ -32,19 +32,20 @@ const expected = writes.map(({ requests }) => requests.map(({ user }) => user).s
 type Step = { requests: AuditRequest[] } | { changes: typeof changes }
 const oneByOne = (list: AuditRequest[]): Step[] => list.map((request) => ({ requests: [request] }))
 
-it.each<[string, Step[]]>([
+it.each<[string, Step[], number?]>([
   ['after the changes', [{ changes }, { requests }]],
+  ['after more changes than fit in memory', [{ changes }, { requests }], 12],
   ['before the changes', [{ requests }, ...changes.map((one) => ({ changes: [one] }))]],
   ['with the changes', writes.flatMap(({ requests, change }) => [{ changes: [change] }, { requests }])],
   ['newest first', [{ changes }, ...oneByOne(requests.toReversed())]],
   ['twice', [{ changes }, { requests: requests.slice(10) }, ...oneByOne(requests)]],
-])('finds the same authors if requests arrive %s, with a restart after each step', async (_name, steps) => {
+])('finds the same authors if requests arrive %s, with a restart after each step', async (_name, steps, maxChanges) => {
   const { reader, cluster, databaseUrl, append } = await testDatabase()
   const store = await openAuditStore({ databaseUrl, clock: systemClock })
   onTestFinished(() => store.close())
   for (const step of steps) {
     await ('changes' in step ? append(step.changes) : store.append(cluster, step.requests))
-    await createAttributor({ reader, store, cluster, signal }).run()
+    await createAttributor({ reader, store, cluster, signal, maxChanges }).run()
   }
   const authors = await reader.authorsOf(
     cluster,
