@@ -220,7 +220,7 @@ export class Derivation {
     if (before !== null && (facts === null || replaced)) this.#remove(before, at, touched)
     if (facts === null) return
     const entry = this.#model.put(identityOf(row), facts, touched)
-    this.#links.link(entry, this.#model.isListed(entry), at)
+    this.#links.link(entry, this.#model.isListed(entry), at, factsBefore?.owner?.uid !== facts.owner?.uid)
     for (const moved of this.#model.adopted) this.#links.link(moved, this.#model.isListed(moved), at)
     this.#model.adopted.clear()
     this.#recordPodStep(entry, replaced ? null : factsBefore, at)

@@ -20,12 +20,12 @@ export class OwnerLinks {
   }
 
   /** Records the object's current owner and node. A Pod that no workload owns is recorded as its own owner. */
-  link(entry: Entry, isListed: boolean, at: RevisionTime): void {
+  link(entry: Entry, isListed: boolean, at: RevisionTime, hasNewOwner = false): void {
     const bare = entry.facts.pod !== null && isListed
     const node = entry.facts.pod?.node ?? null
     const known = this.#open.get(entry.keyId)
-    // `parent` is unset once the owner is deleted. The previous link stays while the object has an owner reference.
-    const former = entry.facts.owner === null ? null : (known?.ownerId ?? null)
+    // `parent` is unset once the owner is deleted. The previous link stays while the object still refers to it.
+    const former = entry.facts.owner === null || hasNewOwner ? null : (known?.ownerId ?? null)
     const ownerId = entry.parent?.keyId ?? (bare ? entry.keyId : former)
     if (known !== undefined && known.ownerId === ownerId && known.node === node) return
     if (known !== undefined && known.ownerId !== ownerId) this.unlink(entry.keyId, at)

@@ -702,3 +702,15 @@ describe('derivation of malformed objects', () => {
     expect((await tracked(history, 3))?.step).toMatchObject({ status: 'Unknown', reason: 'Unreadable', desired: 2 })
   })
 })
+
+it('ends an ownership when a Pod moves to an owner that is not recorded', async () => {
+  const history = await derived([
+    change(1, 'replicasets', webSet, 'web-1'),
+    change(2, 'pods', pod('a', 'web-1', running(true, 2)), 'a'),
+    change(3, 'pods', pod('a', 'other-1', running(true, 2)), 'a'),
+  ])
+  const tables = openTables(history.databaseUrl)
+  const end = tables.cell('SELECT to_revision FROM owned_object WHERE from_revision = 2')
+  tables.close()
+  expect(Number(end)).toBe(3)
+})
