@@ -1,6 +1,6 @@
+import { goDurationMs } from '../../core/parse/goText'
 import { chained, contains, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatMetric } from '../../format/units'
-import { goDurationMs } from '../../logs/parse/goText'
 import {
   compareWithBaseline,
   type Detector,

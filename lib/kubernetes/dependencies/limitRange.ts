@@ -42,7 +42,8 @@ export function violatesLimits(template: JsonObject, ranges: readonly JsonObject
   const exceedsOwnLimit = (part: JsonObject) =>
     demandOf(part, `requests.${resource}`) > (demandOf(part, `limits.${resource}`) || Number.POSITIVE_INFINITY)
   return (
-    violates(spec, limitsIn(ranges, 'Pod')) ||
+    // A LimitRange does not count the overhead of a RuntimeClass.
+    violates({ ...spec, overhead: {} }, limitsIn(ranges, 'Pod')) ||
     containersOf(spec)
       .map((container) => ({ containers: [container] }))
       .some((part) => exceedsOwnLimit(part) || violates(part, limitsIn(ranges, 'Container')))

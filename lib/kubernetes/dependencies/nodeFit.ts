@@ -48,12 +48,15 @@ export function fitsNode(spec: JsonObject, node: JsonObject): boolean {
   return (
     selectsNode(spec, node) &&
     taints.every((taint) => taint.effect === 'PreferNoSchedule' || tolerations.some((one) => tolerates(one, taint))) &&
-    requested.every((name) => demandOf(spec, name) <= amountOf(allocatable[name]))
+    [...requested, ...Object.keys(objectIn(spec, 'overhead'))].every(
+      (name) => demandOf(spec, name) <= amountOf(allocatable[name]),
+    )
   )
 }
 
 /** The Pod spec with the scheduling constraints that admission copies from its RuntimeClass. */
 export const withRuntimeClass = (spec: JsonObject, runtimeClass: JsonObject | null): JsonObject => ({
+  overhead: objectIn(runtimeClass, 'overhead.podFixed'),
   ...spec,
   nodeSelector: { ...objectIn(spec, 'nodeSelector'), ...objectIn(runtimeClass, 'scheduling.nodeSelector') },
   tolerations: [...objectsIn(spec, 'tolerations'), ...objectsIn(runtimeClass, 'scheduling.tolerations')],

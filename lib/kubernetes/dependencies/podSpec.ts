@@ -40,7 +40,9 @@ export function demandOf(spec: JsonObject, resource: string): number {
     else initPeak = Math.max(initPeak, sidecars + of(container))
   }
   const running = objectsIn(spec, 'containers').reduce((sum, one) => sum + of(one), sidecars)
-  return Math.max(initPeak, running)
+  const total = Math.max(initPeak, running)
+  // The overhead of a RuntimeClass does not give an unlimited Pod a limit.
+  return total === 0 && resource.startsWith('limits.') ? 0 : total + amountOf(objectIn(spec, 'overhead')[name])
 }
 
 export interface Reference {

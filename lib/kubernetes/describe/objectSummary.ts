@@ -142,9 +142,11 @@ export function holderChangeOf(summary: string): { readonly from: string | null;
   return { from: from ?? null, to: to ?? null }
 }
 
-function leaseText(change: ObjectDifferences, lease: JsonObject): string {
+function leaseText(change: ObjectDifferences, lease: JsonObject): string | null {
   const spec = isJsonObject(lease.spec) ? lease.spec : {}
   const holder = change.desired.find((d) => d.path[1] === 'holderIdentity')
   if (holder !== undefined) return `holder ${holderName(holder.before)} → ${holderName(holder.after)}`
+  const isEdited = change.desired.some((d) => d.path[1] !== 'renewTime' && d.path[1] !== 'acquireTime')
+  if (isEdited || change.metadata.some((d) => metadataPhrase(d) !== null)) return null
   return `renewed by ${holderName(spec.holderIdentity)}`
 }

@@ -18,9 +18,11 @@ export const cronJob: Kind = {
 function cronFactsOf(object: JsonObject, spec: JsonObject, status: JsonObject): CronFacts {
   const deadline = integerAt(spec, 'startingDeadlineSeconds')
   const unblockTimes = [editedMs(object), timeAt(status, 'lastSuccessfulTime')].filter((ms) => ms !== null)
+  // A zone in the schedule takes precedence. Newer API servers allow it only in existing CronJobs.
+  const [, zone, schedule = ''] = /^(?:(?:CRON_)?TZ=(\S+) +)?(.*)/s.exec(textAt(spec, 'schedule') ?? '') ?? []
   return {
-    schedule: textAt(spec, 'schedule') ?? '',
-    timeZone: textAt(spec, 'timeZone'),
+    schedule,
+    timeZone: zone === 'Local' ? null : (zone ?? textAt(spec, 'timeZone')),
     suspended: spec.suspend === true,
     lastScheduledMs: timeAt(status, 'lastScheduleTime'),
     isBlocked: textAt(spec, 'concurrencyPolicy') === 'Forbid' && objectsAt(status, 'active').length > 0,

@@ -1,3 +1,5 @@
+import { goDurationMs } from '../../core/parse/goText'
+
 /**
  * Computes the next run of a CronJob. It parses schedules as Kubernetes does: five fields with names, lists, ranges and
  * steps, or a macro, in an optional time zone. A schedule that is invalid or not due within 400 days has no next run.
@@ -33,9 +35,9 @@ const horizonDays = 400
 
 /** Returns the first due time after `afterMs` in epoch milliseconds, or null if it cannot be determined. */
 export function nextRunMs(schedule: string, timeZone: string | null, afterMs: number): number | null {
-  const every = /^@every (\d+)(s|m|h)$/.exec(schedule.trim())
-  if (every !== null)
-    return afterMs + Number(every[1]) * { s: 1_000, m: minuteMs, h: hourMs }[every[2] as 's' | 'm' | 'h']
+  const every = goDurationMs(/^@every (.*)/.exec(schedule.trim())?.[1])
+  // Kubernetes rounds the interval down to whole seconds, with a minimum of one.
+  if (every !== undefined) return afterMs + Math.max(1_000, every - (every % 1_000))
   const fields = parseSchedule(macros[schedule.trim()] ?? schedule)
   const wallOf = fields === null ? null : wallClock(timeZone)
   if (fields === null || wallOf === null) return null

@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer'
 import type { LogFields } from '../../contract/clusters/etcdLog'
 import type { LogKind } from '../../contract/clusters/logKinds'
 import type { JsonObject } from '../../core/json/jsonObject'
-import { goDurationMs, unquote } from './goText'
+import { goDurationMs, unquote } from '../../core/parse/goText'
 
 /** Reads the lines about a request. Only the fields named here are kept, so the text of a request is never stored. */
 

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { cronJob } from '@/lib/kubernetes/kinds/cronJob'
 import { nextRunMs } from '@/lib/kubernetes/kinds/cronSchedule'
 
 /** Returns the next run as a short ISO time. In the cases below, 2026-11-22 is a Sunday. */
@@ -33,6 +34,8 @@ it.each<[string, string, string]>([
   ['@daily', '2026-11-22T12:00:00Z', '2026-11-23T00:00Z'],
   ['@weekly', '2026-11-22T12:00:00Z', '2026-11-29T00:00Z'],
   ['@monthly', '2026-11-22T12:00:00Z', '2026-12-01T00:00Z'],
+  ['@every 1h30m', '2026-11-22T12:00:00Z', '2026-11-22T13:30Z'],
+  ['@every 1.5h500ms', '2026-11-22T12:00:00Z', '2026-11-22T13:30Z'],
   ['@every 90m', '2026-11-22T12:00:00Z', '2026-11-22T13:30Z'],
 ])('%s after %s is due at %s', (schedule, after, expected) => {
   expect(next(schedule, after) ?? '').toBe(expected)
@@ -66,4 +69,9 @@ it.each([
 
 it('returns no next run for an unknown time zone', () => {
   expect(next('0 9 * * *', '2026-11-22T12:00:00Z', 'Mars/Olympus')).toBeNull()
+})
+
+it.each(['CRON_TZ=Asia/Tokyo 0 0 * * *', 'TZ=Asia/Tokyo @daily'])('uses the zone in %s', (schedule) => {
+  const { cron } = cronJob.facts({ object: {}, spec: { schedule, timeZone: 'UTC' }, status: {} })
+  expect(next(cron.schedule, '2026-11-22T12:00:00Z', cron.timeZone)).toBe('2026-11-22T15:00Z')
 })

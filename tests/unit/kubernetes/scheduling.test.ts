@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { matchesTerms } from '@/lib/kubernetes/dependencies/nodeFit'
+import { matchesTerms, withRuntimeClass } from '@/lib/kubernetes/dependencies/nodeFit'
 import { demandOf } from '@/lib/kubernetes/dependencies/podSpec'
 
 // The expected values are from the quota admission and the scheduler of Kubernetes 1.34.
@@ -18,4 +18,12 @@ it.each([
 
 it('matches no Node with an empty node selector term', () => {
   expect(matchesTerms([{}], { metadata: { name: 'node-1' } })).toBe(false)
+})
+
+it('adds the overhead of a RuntimeClass to requests, and to limits that are set', () => {
+  const written = { containers: [{ resources: { limits: { cpu: '2' } } }] }
+  const spec = withRuntimeClass(written, { overhead: { podFixed: { cpu: '250m', memory: '1Ki' } } })
+  expect(['cpu', 'limits.cpu', 'memory', 'limits.memory'].map((name) => demandOf(spec, name))).toEqual([
+    2.25, 2.25, 1024, 0,
+  ])
 })
