@@ -31,7 +31,11 @@ const unrelated =
 /** Lists a file as unread if `work` fails, so that one damaged file does not prevent the report. */
 export async function attempt({ signal, progress, report }: InputContext, file: InputFile, work: () => Promise<void>) {
   progress(`Reading ${file.name}`)
-  await work().catch((error) => signal.aborted || report(file.name, errorMessage(error).replace(file.path, 'It')))
+  await work().catch((error) => {
+    const text =
+      error?.code === 'ENOENT' ? 'It does not exist.' : errorMessage(error).replace(file.path, () => file.name)
+    if (!signal.aborted) report(file.name, text)
+  })
   signal.throwIfAborted()
 }
 

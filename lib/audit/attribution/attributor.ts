@@ -28,6 +28,8 @@ export interface Attributor {
   run(budgetMs?: number): Promise<boolean>
 }
 
+type ChangeWindow = Record<'changes' | 'decided', readonly ChangeRow[]>
+
 /** These bound the memory of one evaluation. */
 const maxSpanMs = 300_000
 const maxRequests = 50_000
@@ -43,7 +45,7 @@ export function createAttributor(options: AttributorOptions): Attributor {
    * Reads the changes that could have been written in the interval, and one before them. Beyond `maxChanges`, it yields
    * overlapping windows. A window decides only the changes in `decided`, which have context on both sides.
    */
-  async function* changesAround(epoch: number, { fromMs, toMs }: TimeSpan) {
+  async function* changesAround(epoch: number, { fromMs, toMs }: TimeSpan): AsyncGenerator<ChangeWindow, void, void> {
     const start = await reader.revisionAt(cluster, epoch, fromMs - toleranceMs)
     const startMs = start === null ? null : await reader.timeOf(cluster, epoch, start)
     const fromRevision = (startMs === null ? null : await reader.revisionAt(cluster, epoch, startMs - 1)) ?? 0n
