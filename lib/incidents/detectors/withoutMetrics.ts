@@ -9,7 +9,9 @@ import { isHeavyRead } from './expensiveReads'
 /** Finds causes in the log for periods in which the detectors that need metrics have none. */
 
 export const unmeasuredEpisodes = (timeline: Timeline, matches: (line: TimelineLogLine) => boolean, gapMs = 30_000) =>
-  episodesOfLines(timeline.logLines.filter(matches), gapMs).filter((one) => !timeline.hasMetrics(one))
+  episodesOfLines(timeline.logLines.filter(matches), gapMs).filter(
+    (one) => !timeline.hasMetrics(one) && one.lines.some(({ member, atMs }) => timeline.stateAt(member, atMs)),
+  )
 
 export const slowestOf = (lines: readonly TimelineLogLine[]) =>
   formatDuration(highest(lines.map(({ fields }) => fields.tookMs ?? 0)))
