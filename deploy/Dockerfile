@@ -1,23 +1,18 @@
-# Builds the npm package and installs it:
+# Builds an image with the contents of the npm package:
 #   docker build --file deploy/Dockerfile --tag etcdscope .
 # The package is the same for every platform, so it is built without emulation.
-FROM --platform=$BUILDPLATFORM node:24-trixie-slim AS pack
+FROM --platform=$BUILDPLATFORM node:24-trixie-slim AS build
 WORKDIR /source
 COPY . .
 # A sub-path such as /etcdscope. Next.js compiles it into the web UI.
 ARG ETCDSCOPE_BASE_PATH=
-RUN npm pack
-
-FROM node:24-trixie-slim AS build
-WORKDIR /app
-COPY --from=pack /source/etcdscope-*.tgz etcdscope.tgz
-RUN npm install --omit=dev --no-audit --no-fund ./etcdscope.tgz && rm etcdscope.tgz
+RUN npm run prepare
 RUN mkdir /data
 
 # Node and nothing else: no shell, no package manager.
 FROM gcr.io/distroless/nodejs24-debian13:nonroot
 WORKDIR /app
-COPY --from=build /app .
+COPY --from=build /source/bundle node_modules/etcdscope
 COPY --from=build --chown=65532:65532 /data /data
 ENV NODE_ENV=production HOST=:: PORT=4380 DATABASE_URL=file:/data/etcdscope.db
 # With PostgreSQL, generated keys are stored below this directory.

@@ -1,12 +1,13 @@
-import { writeFileSync } from 'node:fs'
-import { thirdPartyNotices } from './notices.mjs'
+import { assemblePackage } from './assemblePackage.mjs'
+import { listLibrariesAs } from './packedManifest.mjs'
 import { prepare } from './prepare.mjs'
 import { at } from './project.mjs'
 import { main } from './runStep.mjs'
 
-/** `npm run build` creates everything that the package contains. `--no-web-ui` stops after the server. */
+/** `npm run build`. `--no-web-ui` stops after the server. `--package` also writes the package's contents to `bundle`. */
 await main(async () => {
-  const webUi = !process.argv.includes('--no-web-ui')
-  await prepare({ webUi, useBasePath: true })
-  if (webUi) writeFileSync(at('THIRD_PARTY_NOTICES.txt'), thirdPartyNotices())
+  await prepare({ webUi: !process.argv.includes('--no-web-ui'), useBasePath: true })
+  if (!process.argv.includes('--package')) return
+  await assemblePackage(at('bundle'))
+  if (process.env.npm_command === 'pack') listLibrariesAs(at('package.json'), 'inlinedDependencies')
 })

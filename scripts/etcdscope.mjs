@@ -19,6 +19,6 @@ if (args.length === 1 && ['--version', '-v'].includes(args[0])) {
   const { startFromCheckout } = await import('./startFromCheckout.mjs')
   await startFromCheckout(args)
 } else {
-  const { run } = await import('../dist/etcdscope.js')
+  const { run } = await import(new URL('../bundle/dist/etcdscope.js', import.meta.url).href)
   await run(args)
 }

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { at } from './project.mjs'
 
-/** @typedef {Record<string, { version?: string, dev?: boolean, optional?: boolean, devOptional?: boolean }>} Packages */
+/** @typedef {Record<string, { version?: string, os?: string[], dev?: boolean, optional?: boolean, devOptional?: boolean }>} Packages */
 
 /**
  * Reads the packages of a lock file, by installation path. A missing file has none.

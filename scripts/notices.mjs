@@ -7,14 +7,14 @@ const bundledBuildTools = ['node_modules/tailwindcss']
 const licenseFile = /(^|[\\/])(licen[cs]e|notice|copying)(-\w+)?(\.md|\.txt)?$/i
 
 /**
- * Returns the license notices for the code and fonts that Next.js bundles into `.next`. Every runtime package is listed,
- * so the result does not depend on what the bundler kept. Optional packages are native binaries and are never bundled.
+ * Returns the license notices for the code and fonts in the package. Every runtime package is listed,
+ * so the result does not depend on what the bundler kept. Packages for a single platform are never included.
  */
 export function thirdPartyNotices() {
   /** @type {Map<string, Set<string>>} */
   const packagesByText = new Map()
-  for (const [path, { dev, optional }] of Object.entries(packagesOf('package-lock.json'))) {
-    if (((dev || optional) && !bundledBuildTools.includes(path)) || !existsSync(at(path))) continue
+  for (const [path, { dev, os }] of Object.entries(packagesOf('package-lock.json'))) {
+    if (((dev || os) && !bundledBuildTools.includes(path)) || !existsSync(at(path))) continue
     const { name, version, license } = JSON.parse(readFileSync(at(path, 'package.json'), 'utf8'))
     const texts = licenseTexts(path)
     if (texts.length === 0)
@@ -23,7 +23,7 @@ export function thirdPartyNotices() {
       packagesByText.set(text, (packagesByText.get(text) ?? new Set()).add(`${name} ${version}`))
   }
   return [
-    'The etcdscope web UI may contain code or fonts from the following packages, under these licenses.',
+    'etcdscope may contain code or fonts from the following packages, under these licenses.',
     ...[...packagesByText].map(([text, names]) => `${[...names].join('\n')}\n\n${text}`),
   ].join(`\n\n${'='.repeat(80)}\n\n`)
 }

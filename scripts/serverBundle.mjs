@@ -12,6 +12,7 @@ const skipUnusedModules = {
   name: 'skip-unused-modules',
   setup(build) {
     build.onResolve({ filter: /^(\.|@\/)/ }, ({ path, resolveDir }) => {
+      if (resolveDir.startsWith(at('node_modules'))) return undefined
       const base = path.startsWith('@/') ? at(path.slice(2)) : join(resolveDir, path)
       const file = [`${base}.ts`, join(base, 'index.ts')].find(existsSync)
       return file === undefined ? undefined : { path: file, sideEffects: file.endsWith('withoutEval.ts') }

@@ -11,8 +11,9 @@ export function startFromCheckout(args) {
   })
 }
 
-/** Only `serve`, the default command, needs the production build. With `--dev`, Next.js builds pages on demand. */
+/** Only `connect` and `serve`, the default, need the production build. With `--dev`, Next.js builds pages on demand. */
 function needsWebUi(args) {
+  if (args[0] === 'connect') return true
   if (args.includes('--dev') || args.some((argument) => argument.endsWith('collector'))) return false
   const positionals = args.filter((argument) => !argument.startsWith('-'))
   return (

@@ -1,4 +1,6 @@
+import { readFileSync } from 'node:fs'
 import type { Server } from 'node:http'
+import { join } from 'node:path'
 import { builtBasePath, checkBasePath, requestedBasePath } from '../config/basePathSetting'
 import type { AccessSettings, TlsSettings } from '../config/settings'
 import { streamPositionHeader } from '../contract/api/constants'
@@ -48,7 +50,7 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   const requested = requestedBasePath(process.env, process.cwd())
   const basePath = options.dev ? (requested ?? '') : builtBasePath(options.projectDir)
   checkBasePath(basePath, requested, options.externalUrls)
-  // Next.js loads next.config.js again at startup, and it must match the build.
+  // The development server reads this in next.config.js.
   process.env.ETCDSCOPE_BASE_PATH = basePath
   const readForwarded = createForwardedHeaders({
     trustedProxies: options.trustedProxies,
@@ -102,6 +104,11 @@ function isEncodedJsonArray(escapedJson: string): boolean {
 
 async function prepareNext(options: WebServerOptions, httpServer: Server, port: number): Promise<RequestHandler> {
   const { projectDir: dir, host: hostname, dev } = options
+  if (!dev) {
+    // Next.js's standalone server passes the built configuration like this. It then does not load its build tools.
+    const { config } = JSON.parse(readFileSync(join(dir, '.next/required-server-files.json'), 'utf8'))
+    process.env.__NEXT_PRIVATE_STANDALONE_CONFIG = JSON.stringify(config)
+  }
   // The import is lazy because the collector role does not need Next.js.
   const { default: next } = await import('next')
   const app = next({ dev, dir, hostname, port, httpServer, quiet: true })

@@ -1,6 +1,7 @@
-import { execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync } from 'node:child_process'
 import {
   chownSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -8,13 +9,13 @@ import {
   readFileSync,
   rmSync,
   statSync,
-  symlinkSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { openReader } from '@/lib/store'
-import { packagesOf } from '../../scripts/lockedPackages.mjs'
+import { assemblePackage } from '../../scripts/assemblePackage.mjs'
+import { listLibrariesAs } from '../../scripts/packedManifest.mjs'
 import { buildImage, runImage } from '../support/deploy/containerImage'
 import { startEtcd } from '../support/etcd/etcdServer'
 import { isLongRun, report } from '../support/longRun'
@@ -84,25 +85,39 @@ function filesOf(directory: string): string[] {
   })
 }
 
-it('records the demo from the package of the current build on a machine without etcd', async () => {
-  const unpacked = path.join(folder, 'unpacked')
-  const flags = ['--json', '--ignore-scripts', '--pack-destination', folder]
-  const [packed] = JSON.parse(npm(['pack', ...flags], projectDir, {})) as Packed[]
-  mkdirSync(unpacked)
-  execFileSync('tar', ['xzf', path.join(folder, packed?.filename ?? ''), '-C', unpacked, '--strip-components=1'])
-  // The tarball is removed, because a later test writes to the same path as another user.
-  rmSync(path.join(folder, packed?.filename ?? ''))
-  // Only runtime packages are linked, so an import of a development dependency fails.
-  for (const [name, { dev }] of Object.entries(packagesOf('package-lock.json'))) {
-    if (dev || name.lastIndexOf('node_modules/') > 0 || !existsSync(path.join(projectDir, name))) continue
-    mkdirSync(path.dirname(path.join(unpacked, name)), { recursive: true })
-    symlinkSync(path.join(projectDir, name), path.join(unpacked, name))
-  }
-  // If the checkout is in root's home directory, the unprivileged user cannot follow the links. In that case, etcdscope
-  // runs as the current user.
-  const canRead = spawnSync('ls', [path.join(projectDir, 'node_modules')], newcomer.identity).status === 0
-  const program = await start(['node', path.join(unpacked, 'scripts/etcdscope.mjs')], {
-    newcomer: canRead ? newcomer : { ...newcomer, identity: {} },
+const installedBudgetMiB = 100
+
+it('installs the package of the current build offline within its size budget, and records the demo without etcd', async () => {
+  // The package is assembled in a copy, because `npm pack` changes the checkout that other tests are using.
+  const [source, unpacked] = [path.join(folder, 'source'), path.join(folder, 'unpacked')]
+  await assemblePackage(path.join(source, 'bundle'))
+  for (const name of ['package.json', 'scripts'])
+    cpSync(path.join(projectDir, name), path.join(source, name), { recursive: true })
+  listLibrariesAs(path.join(source, 'package.json'), 'inlinedDependencies')
+  npm(['pkg', 'delete', 'scripts'], source, {})
+  const [packed] = JSON.parse(npm(['pack', '--json'], source, {})) as Packed[]
+  npm(
+    ['install', '--offline', '--no-audit', `--prefix=${unpacked}`, path.join(source, packed?.filename ?? '')],
+    folder,
+    {},
+  )
+
+  const sizeMiB = Number.parseInt(execFileSync('du', ['-sm', unpacked], { encoding: 'utf8' }), 10)
+  report(`installed package: ${sizeMiB} MiB`)
+  expect(sizeMiB).toBeLessThanOrEqual(installedBudgetMiB)
+  const binaries = packed?.files
+    .filter((file) => file.path.endsWith('.node'))
+    .map((file) => file.path.split('/').at(-2))
+  expect(new Set(binaries)).toEqual(new Set(['darwin', 'linux', 'win32'].flatMap((os) => [`${os}-arm64`, `${os}-x64`])))
+
+  // Many libraries load on first use, so the demo alone would not show that bundling broke one.
+  const dist = path.join(unpacked, 'node_modules/etcdscope/bundle/dist')
+  const imports = readdirSync(dist)
+    .filter((name) => name.includes('-'))
+    .map((name) => `import './${name}'`)
+  execFileSync(process.execPath, ['--input-type=module'], { cwd: dist, input: imports.join('\n') })
+
+  const program = await start([path.join(unpacked, 'node_modules/.bin/etcdscope')], {
     cwd: newcomer.env.HOME,
     env: { DATABASE_URL: 'file:./short/etcdscope.db' },
   })
@@ -175,7 +190,6 @@ if (isLongRun)
     expect(packed.files.map((file) => file.path).filter((name) => /^(app|docs|lib|tests)\/|\.map$/.test(name))).toEqual(
       [],
     )
-    expect(packed.unpackedSize).toBeLessThan(60_000_000)
 
     const prefix = path.join(folder, 'global')
     // The global configuration file is named explicitly, because npm would otherwise look for it under the new prefix.
@@ -189,7 +203,8 @@ if (isLongRun)
     process.stderr.write(
       `package: ${Math.round(packed.size / 1e5) / 10} MB, installed with dependencies: ${sizeMb} MiB\n`,
     )
-    const notices = readFileSync(path.join(prefix, 'lib/node_modules/etcdscope/THIRD_PARTY_NOTICES.txt'), 'utf8')
+    expect(Number(sizeMb)).toBeLessThanOrEqual(installedBudgetMiB)
+    const notices = readFileSync(path.join(prefix, 'lib/node_modules/etcdscope/bundle/THIRD_PARTY_NOTICES.txt'), 'utf8')
     for (const text of [/^react \d/m, /^recharts \d/m, /^tailwindcss \d/m, /SIL OPEN FONT LICENSE/])
       expect(notices).toMatch(text)
 
@@ -225,7 +240,7 @@ function newerVersion(packed: string): string {
   execFileSync('tar', ['xzf', packed, '-C', next, '--strip-components=1'])
   // `prepare` is deleted, because npm 10 runs it despite --ignore-scripts and the package lacks the build scripts.
   npm(['pkg', 'delete', 'scripts.prepare'], next, {})
-  npm(['version', '99.0.0', '--no-git-tag-version', '--ignore-scripts'], next, {})
+  for (const root of [next, path.join(next, 'bundle')]) npm(['pkg', 'set', 'version=99.0.0'], root, {})
   const [made] = JSON.parse(
     npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], next, {}),
   ) as Packed[]

@@ -1,0 +1,94 @@
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join, posix, sep } from 'node:path'
+import { thirdPartyNotices } from './notices.mjs'
+import { at } from './project.mjs'
+import { serverBundle } from './serverBundle.mjs'
+
+/** These packages find a binary or other modules relative to their own files, so they are copied instead of bundled. */
+const copiedPackages = {
+  '@photostructure/sqlite': ['dist', 'prebuilds'],
+  'node-gyp-build': ['index.js', 'node-gyp-build.js'],
+  wasmoon: ['dist'],
+}
+/** sharp is built for one platform, and the web UI has no images to resize. */
+const unused =
+  /\.(map|nft\.json|d\.[cm]?ts)$|^node_modules\/(sharp|@img)\/|^\.next\/((build|cache|dev|diagnostics|types)\/|trace)/
+
+/** Bundled CommonJS libraries expect these names, which an ES module lacks. */
+const commonJsNames = `import { createRequire as __createRequire } from 'node:module';
+const require = __createRequire(import.meta.url), __dirname = import.meta.dirname;`
+
+/**
+ * Lets esbuild drop the Kubernetes client's generated API classes, which are slow to load.
+ *
+ * @type {import('esbuild').Plugin}
+ */
+const skipUnusedKubernetesApis = {
+  name: 'skip-unused-kubernetes-apis',
+  setup(build) {
+    build.onResolve({ filter: /^\..*\.js$/ }, ({ path, resolveDir }) =>
+      /client-node[\\/]dist/.test(resolveDir) ? { path: join(resolveDir, path), sideEffects: false } : undefined,
+    )
+  },
+}
+
+/**
+ * Writes a copy of the current build that needs only Node.js, on any platform (ADR 0051).
+ *
+ * @param {string} target
+ */
+export async function assemblePackage(target) {
+  rmSync(target, { recursive: true, force: true })
+  const { build } = await import('esbuild')
+  await build({
+    ...serverBundle,
+    outdir: join(target, 'dist'),
+    packages: 'bundle',
+    external: ['next', ...Object.keys(copiedPackages)],
+    plugins: [...(serverBundle.plugins ?? []), skipUnusedKubernetesApis],
+    banner: { js: commonJsNames },
+    sourcemap: false,
+    // Every thread keeps its source in memory. Names are not shortened, so stack traces stay readable.
+    minifyWhitespace: true,
+    lineLimit: 200,
+  })
+  const webUi = filesIn('.next')
+  const traced = webUi
+    .filter((file) => /^\.next\/(server\/.*|next-server\.js)\.nft\.json$/.test(file))
+    .flatMap((list) => readJson(list).files.map((file) => posix.join(list, '..', file)))
+    .filter((file) => file.startsWith('node_modules/'))
+  const libraries = Object.entries(copiedPackages).flatMap(([name, paths]) =>
+    ['package.json', ...paths].map((path) => `node_modules/${name}/${path}`),
+  )
+  const others = [...libraries, 'prisma/sqlite/migrations', 'prisma/postgresql/migrations', 'LICENSE'].flatMap(filesIn)
+  for (const file of new Set([...webUi, ...traced, ...(await traceCustomServer()), ...others])) {
+    if (!unused.test(file)) cpSync(at(file), join(target, file), { dereference: true })
+  }
+  // etcd3 reads its protocol definitions from ../proto.
+  cpSync(at('node_modules/etcd3/proto'), join(target, 'proto'), { recursive: true })
+  const { name, version, license, type } = readJson('package.json')
+  writeFileSync(join(target, 'package.json'), JSON.stringify({ name, version, license, type }))
+  writeFileSync(join(target, 'THIRD_PARTY_NOTICES.txt'), thirdPartyNotices())
+}
+
+/** The build traces the routes, but not the entry point for custom servers. This runs the same tracer on it. */
+async function traceCustomServer() {
+  const { nodeFileTrace } = createRequire(import.meta.url)('next/dist/compiled/@vercel/nft')
+  // These files serve only development and builds, or the build has already traced them.
+  const skipped =
+    /next-dev-server|setup-dev-bundler|next-typescript|compiled.(webpack|babel|next-server|next-devtools)|\.dev(elopment)?\.js$|@next.swc|^(?!node_modules)/
+  const ignore = (/** @type {string} */ file) => skipped.test(file)
+  const { fileList } = await nodeFileTrace([at('node_modules/next/dist/server/next.js')], { base: at(), ignore })
+  return [...fileList].map((file) => file.replaceAll(sep, '/'))
+}
+
+const readJson = (/** @type {string} */ file) => JSON.parse(readFileSync(at(file), 'utf8'))
+
+/** @param {string} path A file or directory of the project. */
+function filesIn(path) {
+  if (statSync(at(path)).isFile()) return [path]
+  return readdirSync(at(path), { recursive: true, encoding: 'utf8' })
+    .map((file) => posix.join(path, ...file.split(sep)))
+    .filter((file) => statSync(at(file)).isFile())
+}
