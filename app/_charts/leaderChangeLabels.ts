@@ -8,8 +8,8 @@ export const leaderChangeLabels = {
   unknown: { title: 'Leader changed', mark: 'unknown', tone: 'info' },
 } as const
 
-/** Formats "term 118". A leader change that was imported from Prometheus has no term, which is stored as "0". */
-export const termText = ({ term }: Pick<LeaderChange, 'term'>) => (term === '0' ? 'from Prometheus' : `term ${term}`)
+/** Formats "term 118". A leader change that was derived from metrics has no term, which is stored as "0". */
+export const termText = ({ term }: Pick<LeaderChange, 'term'>) => (term === '0' ? 'from metrics' : `term ${term}`)
 
 export function leaderlessText({ classification, leaderlessMs }: LeaderChange): string {
   if (classification === 'planned') return 'no outage observed'
@@ -20,7 +20,7 @@ export function leaderlessText({ classification, leaderlessMs }: LeaderChange): 
 export function classificationCounts(changes: readonly Pick<LeaderChange, 'classification' | 'imported'>[]): string[] {
   return ['unplanned', 'unknown', 'planned', 'imported'].flatMap((name) => {
     const count = changes.filter(
-      ({ classification, imported }) => (imported ? 'imported' : classification) === name,
+      ({ classification, imported }) => (imported?.source === 'prometheus' ? 'imported' : classification) === name,
     ).length
     return count === 0 ? [] : [`${count} ${name}`]
   })

@@ -1,5 +1,6 @@
 'use client'
 
+import { hasMemberData } from '@/lib/contract/plain'
 import type { RangeParams } from './api'
 import { useClustersSelector } from './queries'
 import { useDenialReason } from './session'
@@ -8,9 +9,7 @@ import { useApi } from './useApi'
 /** True if the user may read incidents, and the cluster has member metrics from etcd or Prometheus. */
 export function useHasIncidents(cluster: string | null): boolean {
   const hasMetrics = useClustersSelector((clusters) =>
-    clusters.some(
-      ({ name, source, prometheus }) => name === cluster && (source === 'etcd' || prometheus !== undefined),
-    ),
+    clusters.some((one) => one.name === cluster && hasMemberData(one)),
   )
   return useDenialReason('incidents') === null && hasMetrics === true
 }

@@ -18,6 +18,8 @@ export const useHasNoKeys = (name: string): boolean =>
     clusters.some((cluster) => cluster.name === name && cluster.epoch === 1 && cluster.storedRevision === '1'),
   ) ?? false
 
-/** Whether the cluster's source is the API server, as it is for managed Kubernetes. */
+/** Whether the source is the API server and no member is scraped, as on managed Kubernetes. */
 export const useIsManaged = (name: string | null): boolean =>
-  useClustersSelector((clusters) => clusters.some((one) => one.name === name && one.source === 'apiserver')) ?? false
+  useClustersSelector((clusters) =>
+    clusters.some((one) => one.name === name && one.source === 'apiserver' && one.quorum.voters === 0),
+  ) ?? false

@@ -18,7 +18,7 @@ export function replacementOf(
   const showsMembers =
     (first.quorum.voters > 0 || hasPrometheus) && /^(members(?!\/leases)|metrics|incidents)/.test(path)
   if (shown.every(hasNeverConnected) && !showsMembers) return { path: 'not-connected', cluster: first.name }
-  if (first.source !== 'apiserver') return null
+  if (first.source !== 'apiserver' || first.quorum.voters > 0) return null
   if (path === 'members') return { path: 'nodes', cluster: first.name }
   // Keep the Metrics screen if Prometheus supplies etcd's own metrics.
   return path === 'metrics' && !hasPrometheus ? { path: 'storage', cluster: first.name } : null

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import type { RequestOptions } from 'node:https'
+import type { Duplex } from 'node:stream'
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import type { KubernetesSettings } from '../config/settings'
@@ -7,12 +8,13 @@ import type { Clock } from '../core/clock'
 import { AppError } from '../core/errors'
 import type { JsonObject } from '../core/json/jsonObject'
 import { proxyFor } from '../core/outbound/proxyFor'
-import { sendRequest } from '../core/outbound/sendRequest'
+import { sendRequest, viaProxy } from '../core/outbound/sendRequest'
 import { statusFailure, transportFailure } from './callFailure'
 import { type PluginCredential, runPlugin } from './execPlugin'
 import { type KubeCredentials, loadLogin } from './kubeconfig'
 import type { ApiLimits } from './limits'
 import { parseJson } from './parseObject'
+import { openPortForward, type PodPort } from './portForward'
 
 /** A client for one API server. It sends only GET requests, so it changes nothing, whatever the credentials allow. */
 export interface ApiClient {
@@ -23,6 +25,8 @@ export interface ApiClient {
   json(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<JsonObject>
   /** Returns the text of `/metrics`. It is requested with compression, which makes it about twenty times smaller. */
   metrics(signal: AbortSignal): Promise<string>
+  /** Connects to a Pod's port. The caller must destroy the stream. */
+  portForward(target: PodPort, signal: AbortSignal): Promise<Duplex>
   /** The server URL. Null until the credentials have been read. */
   server(): string | null
 }
@@ -161,7 +165,21 @@ export function createApiClient({ settings, clock, limits }: ApiClientOptions): 
     }
   }
 
+  async function portForward(target: PodPort, signal: AbortSignal): Promise<Duplex> {
+    const used = await credentials(signal)
+    const url = new URL(used.server)
+    const proxy = used.usesProxyVariables ? proxyFor(url) : null
+    const options = { ...used.options, signal, headers: { ...used.options.headers, 'user-agent': 'etcdscope' } }
+    try {
+      return await openPortForward(used.server, { ...options, ...(proxy && viaProxy(url, proxy, options)) }, target)
+    } catch (error) {
+      if (error instanceof AppError && error.code === 'UNAUTHENTICATED') forget()
+      throw error
+    }
+  }
+
   return {
+    portForward,
     server: () => server,
     open,
     text,
@@ -179,7 +197,7 @@ const metricsPath = '/metrics'
 
 const bearer = (token: string) => ({ Authorization: `Bearer ${token}` })
 
-async function readBody(response: IncomingMessage, limitBytes: number): Promise<string> {
+export async function readBody(response: IncomingMessage, limitBytes: number): Promise<string> {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of response) {

@@ -4,6 +4,7 @@ import type { KubeConfig } from '@kubernetes/client-node'
 import { parse } from 'yaml'
 import { readTextFile } from '../config/file/namedFile'
 import type { KubernetesSettings } from '../config/settings'
+import { AppError } from '../core/errors'
 import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { type TlsIdentity, tlsIdentity } from '../core/outbound/tlsIdentity'
 
@@ -34,6 +35,9 @@ export async function loadLogin(settings: KubernetesSettings): Promise<KubeCrede
   config.loadFromString(text)
   config.makePathsAbsolute(dirname(settings.kubeconfig))
   if (settings.context !== null) config.setCurrentContext(settings.context)
+  if (!config.getCurrentCluster()) {
+    throw new AppError('UNAUTHENTICATED', `${settings.kubeconfig} no longer has the context ${config.currentContext}.`)
+  }
   return completeLogin(config, settings.kubeconfig, text)
 }
 

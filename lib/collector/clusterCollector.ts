@@ -1,5 +1,5 @@
 import { clusterDefaults } from '../config/clusters/clusterDefaults'
-import { type ClusterSettings, type KubernetesSettings, sourceOf } from '../config/settings'
+import { type ClusterSettings, hasMetricsPorts, type KubernetesSettings, sourceOf } from '../config/settings'
 import { type ClusterSnapshot, clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
 import { AppError, errorMessage } from '../core/errors'
@@ -18,6 +18,7 @@ import { Membership } from './etcd/membership'
 import type { Ingest } from './ingest/ingest'
 import { type MembersView, startMembers } from './members'
 import type { NamedMetrics } from './members/metrics/namedMetrics'
+import { withScrapedMembers } from './members/scraped/withScrapedMembers'
 import type { Overload } from './overload'
 import { createPeriodicWrites, writeIntervalMs } from './periodicWrites'
 import type { PrometheusSource, StartPrometheus } from './prometheusSource'
@@ -109,7 +110,13 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   })
   const snapshot = createSnapshotWriter(context, cluster, () => prometheus?.complete(ownSnapshot()) ?? ownSnapshot())
   const api = sourceOf(settings) === 'apiserver' ? createApiView() : null
+  const { kubernetes } = settings
+  const scraped =
+    api && kubernetes && hasMetricsPorts(settings)
+      ? withScrapedMembers(api, { ...context, cluster, kubernetes, lastSnapshot, signal })
+      : null
   const members =
+    scraped ??
     api ??
     startMembers({
       ...{ settings, cluster, writer, clock, log, failureLog, membership },
@@ -124,7 +131,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   if (settings.prometheus !== undefined) {
     prometheus = context.startPrometheus?.({
       ...{ cluster, writer, clock, signal, failureLog, settings: settings.prometheus, saveStatus: snapshot.write },
-      members: api === null ? members : null,
+      members: api === null ? members : scraped,
       namedMetrics: context.namedMetrics,
       storedCursor: clusterSnapshot.pick({ prometheusCursor: true }).safeParse(lastSnapshot).data?.prometheusCursor,
       log: (message, level) => log(`${settings.name}: ${message}`, level),
@@ -189,7 +196,6 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       ),
     )
     .finally(() => ownedAbort.abort())
-  const { kubernetes } = settings
   const kinds = kubernetes && watchKinds({ ...owned, kubernetes })
   const storage = kubernetes && api && pollStorageMetrics({ ...owned, kubernetes, settings, view: api })
 

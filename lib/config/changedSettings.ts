@@ -27,7 +27,7 @@ export function reloadedSettings(running: Settings, read: Settings): Settings {
   })
   // The web server accepts a new address only after a restart, so links in notifications keep the old one.
   const notify = { ...read.alerts.notify, externalUrl: running.alerts.notify.externalUrl }
-  return { ...running, clusters, alerts: { ...read.alerts, notify } }
+  return { ...running, demo: running.demo && read.demo, clusters, alerts: { ...read.alerts, notify } }
 }
 
 /** Maps the names of settings in the code to their names in the configuration file, where the two differ. */
@@ -40,7 +40,7 @@ const namesInFile: Readonly<Record<string, string>> = {
 
 /** Returns the names of the changed settings that a reload cannot apply. */
 export function settingsNeedingRestart(running: Settings, read: Settings): string[] {
-  const { clusters: _clusters, alerts, ...fixed } = read
+  const { clusters: _clusters, demo: _demo, alerts, ...fixed } = read
   const names = Object.entries(fixed)
     .filter(([name, value]) => !isSameSetting(value, Reflect.get(running, name)))
     .map(([name]) => namesInFile[name] ?? name)

@@ -9,12 +9,13 @@ import { environmentLabels } from './clusters/environmentLabels'
 import { etcdctlCluster } from './clusters/etcdctlCluster'
 import { kubernetesSource } from './clusters/kubernetesSource'
 import { environmentPrometheus, prometheusVariable } from './clusters/prometheusSettings'
+import { savedClusters, savedClustersPath } from './clusters/savedClusters'
 import { environmentScope } from './clusters/scopeSettings'
 import { type Environment, readChoice, readFlag, readText } from './environment'
 import { type ReadConfig, readConfig } from './file/configFile'
-import { localPath, readTextFile } from './file/namedFile'
+import { localPath, namedFileExists, readTextFile } from './file/namedFile'
 import { resolveDatabaseUrl } from './server/databaseUrl'
-import { externalAddress } from './server/externalAddress'
+import { externalAddress, isRemotelyReachable } from './server/externalAddress'
 import { checkHost, checkPort, defaultHost, defaultPort } from './server/listenAddress'
 import { fingerprintKey, secretKeys } from './server/secretKeys'
 import { serverTls } from './server/serverTls'
@@ -68,20 +69,26 @@ export function loadSettings(
     `${tls === null ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`
   // If remote access is enabled, the server must also accept requests for the URL that notifications link to.
   const alertLinkUrl = insecure || !isLoopback(host) ? (content?.alerts?.externalUrl ?? null) : null
-  // A proxy on this machine makes even a loopback address reachable from other machines.
-  const isRemotelyReachable =
-    !isLoopback(host) ||
-    external.trustedProxies.length > 0 ||
-    external.externalUrls.some((url) => !isLoopback(new URL(url).hostname))
+  const saved = demo || config !== null ? null : savedClusters(database.dataDir, env)
+  const twice = saved?.find(({ name }) => name === clusters[0]?.name)
+  if (twice !== undefined) {
+    throw badSetting(
+      'ETCDSCOPE_CLUSTER',
+      `A saved cluster is named ${twice.name}. Set ETCDSCOPE_CLUSTER to another name.`,
+    )
+  }
+  // The demo gets its own database if the default one belongs to saved clusters.
+  const isDemoApart =
+    demo && database.databaseUrl === `file:${defaultDatabase}` && namedFileExists(savedClustersPath(dataDir))
   return {
-    clusters,
-    demo: demo || (config === null && clusters.length === 0),
+    clusters: [...clusters, ...(saved ?? [])],
+    demo: demo || (config === null && saved === null && clusters.length === 0),
     alerts: configAlerts(config, { env, folder: configFolder, ownUrl }),
     access: configAccess(config, {
       env,
       folder: configFolder,
       trustedProxies: external.trustedProxies,
-      isRemotelyReachable,
+      isRemotelyReachable: isRemotelyReachable({ host, ...external }),
       insecure,
     }),
     host,
@@ -95,6 +102,7 @@ export function loadSettings(
     fingerprintKey: fingerprintKey(env, cwd),
     role: readChoice(env, 'ETCDSCOPE_ROLE', roles) ?? content?.role ?? 'all',
     ...database,
+    ...(isDemoApart && { databaseUrl: `file:${join(dataDir, 'demo.db')}` }),
   }
 }
 

@@ -49,6 +49,8 @@ export interface DiscoverySettings {
 export interface PrometheusSettings {
   /** The base URL, without credentials or a trailing slash. */
   readonly url: string
+  /** If set, `url` is a path of this API server's service proxy. */
+  readonly apiServer?: KubernetesSettings
   /** The labels that select this cluster's members. */
   readonly match: Readonly<Record<string, string>>
   readonly backfillMs: number
@@ -80,6 +82,12 @@ export interface ClusterSettings {
   } | null
   /** The base URLs of `/metrics`. If the list is empty, the members' client URLs are used. */
   readonly metricsUrls: readonly string[]
+  /** The Pods whose metrics port is scraped through a port forward, if there are no endpoints. */
+  readonly metricsPods?:
+    | { readonly namespace: string; readonly podSelector: string; readonly port?: number | undefined }
+    | undefined
+  /** True if `etcdscope connect` saved the cluster. */
+  readonly isSaved?: boolean
   readonly prometheus?: PrometheusSettings | undefined
   readonly statusIntervalMs: number
   readonly metricsIntervalMs: number
@@ -131,6 +139,11 @@ export const addressRules = ['whole', 'network', 'none'] as const
 export function sourceOf({ endpoints }: Pick<ClusterSettings, 'endpoints'>): 'etcd' | 'apiserver' {
   return endpoints.length > 0 ? 'etcd' : 'apiserver'
 }
+
+export const hasMetricsPorts = ({
+  metricsPods,
+  metricsUrls = [],
+}: Partial<Pick<ClusterSettings, 'metricsPods' | 'metricsUrls'>>) => metricsPods !== undefined || metricsUrls.length > 0
 
 /** The retention period of each class of changes, and the database size limit. Null means unlimited. */
 export interface RetentionSettings {

@@ -41,7 +41,7 @@ function observedHealth(cluster: Cluster, nowMs: number): HealthLabel {
   if (state === 'archived') return { tone: 'unknown', label: 'Archived', detail: 'history only, not recorded' }
   const [worst] = clusterProblems(cluster, nowMs)
   if (worst !== undefined) return { tone: worst.tone, label: worst.label, detail: worst.detail }
-  if (source === 'apiserver') {
+  if (source === 'apiserver' && quorum.voters === 0) {
     if (state === 'reconnecting') return { tone: 'unknown', label: 'API server not seen yet', detail: 'connecting' }
     const detail = [`Kubernetes ${cluster.version ?? 'version unknown'}`, error].filter(Boolean).join('. ')
     return { tone: error === null ? 'ok' : 'info', label: 'API server responding', detail }

@@ -1,6 +1,7 @@
 import { resolveSrv } from 'node:dns/promises'
 import { describeChanges, reloadedSettings, settingsNeedingRestart } from '../config/changedSettings'
 import { withDiscoveredEndpoints } from '../config/clusters/discovery'
+import { savedClustersPath } from '../config/clusters/savedClusters'
 import { readText } from '../config/environment'
 import { type FileContents, withFileContents } from '../config/file/namedFile'
 import { loadSettings } from '../config/loadSettings'
@@ -27,7 +28,7 @@ export interface Configuration {
   onReload(listener: Listener): void
   /** Never rejects. Calls that overlap run one after the other. */
   reload(): Promise<void>
-  /** Reloads when the configuration file, or a file that it names, changes. Resolves when `signal` aborts. */
+  /** Reloads when the configuration file, a file that it names, or the saved clusters change. */
   watch(signal: AbortSignal): Promise<void>
 }
 
@@ -64,10 +65,11 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
   }
 
   async function reloadNow(): Promise<void> {
-    if (file === null) log('There is no configuration file. Changes to environment variables need a restart.')
     const input: SettingsInput = { ...context, files: new Map(), srvRecords: new Map() }
     const read = await tryLoad(input)
     if (read === null) return
+    if (file === null && ![...settings.clusters, ...read.clusters].some(({ isSaved }) => isSaved))
+      log('There is no configuration file. Changes to environment variables need a restart.')
     const before = settings
     settings = reloadedSettings(before, read)
     reloaded = input
@@ -93,9 +95,9 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
   async function watch(signal: AbortSignal): Promise<void> {
     let previous: FileVersions | null = null
     let compared: FileVersions | null = null
-    while (file !== null && !signal.aborted) {
+    while (!signal.aborted) {
       await clock.sleep(pollMs + files.size * pollMsPerFile, signal)
-      const current = await readFileVersions([...files.keys()])
+      const current = await readFileVersions(file === null ? [savedClustersPath(settings.dataDir)] : [...files.keys()])
       // The reload waits until two polls agree, because a file may still be being written.
       const isSettled = current.id === previous?.id
       previous = current

@@ -1,8 +1,10 @@
 import { type DemoMessage, demoClusterName, demoHistoryMs } from '../config/clusters/demoCluster'
 import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
+import { errorMessage } from '../core/errors'
+import type { Log } from '../core/log'
 import { snapshotOf } from '../query/common/recordedSnapshot'
-import type { StoreReader } from '../store'
+import type { ServerStores, StoreReader } from '../store'
 import { loadFingerprintKey } from './dataFolder'
 
 /** Builds the demo's start message. It requests generated history, unless that would overlap an earlier run's data. */
@@ -33,5 +35,26 @@ export async function untilDemoIsRecorded(
     const snapshot = row && snapshotOf(row, clock.nowMs())
     if (snapshot && snapshot.atMs >= sinceMs && snapshot.document.state === 'live' && snapshot.document.healthy) return
     await clock.sleep(pollMs, signal)
+  }
+}
+
+/** Deletes the demo's generated history once a real cluster is saved. It waits for the demo's leases to be released. */
+export async function deleteDemoHistory(
+  { clusters }: Settings,
+  stores: ServerStores,
+  clock: Clock,
+  log: Log,
+  signal: AbortSignal,
+) {
+  if (!clusters.some(({ isSaved }) => isSaved)) return
+  for (let polls = 1; polls <= maxPolls && !signal.aborted; polls++) {
+    try {
+      const row = await stores.reader.cluster(demoClusterName)
+      if (row?.demo) await (await stores.openForWeb()).operator.as('etcdscope (connect)').deleteCluster(row)
+      return
+    } catch (error) {
+      if (polls === maxPolls) log(`The demo's history was not deleted: ${errorMessage(error)}`, 'warn')
+      await clock.sleep(3 * pollMs, signal)
+    }
   }
 }

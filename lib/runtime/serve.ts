@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { createAccess } from '../access/access'
 import { createSignInLink, hasAdmin } from '../access/signInLink'
 import { type DemoMessage, demoCluster, demoClusterName } from '../config/clusters/demoCluster'
+import { readFlag } from '../config/environment'
 import { displayDatabaseUrl } from '../config/server/databaseUrl'
 import type { ClusterSettings, Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
@@ -18,9 +19,11 @@ import { provideServerContext, updateServerContext } from '../query/service/serv
 import { announceCommit, openServerStores, openWriter, type ServerStores } from '../store'
 import { withAddressMasking } from './addressMasking'
 import type { Configuration } from './configuration'
+import { announceInstance } from './connect/runningInstance'
+import { webConnector } from './connect/webConnector'
 import { loadFingerprintKey, loadSecretKeys, prepareDataFolder } from './dataFolder'
 import { setDefaultRetention } from './defaultRetention'
-import { demoMessageFor, untilDemoIsRecorded } from './demoStart'
+import { deleteDemoHistory, demoMessageFor, untilDemoIsRecorded } from './demoStart'
 import { logRedactionWarnings } from './logRedactionWarnings'
 import type { AlertThreadData, ChildReport, ConfigureMessage } from './messages'
 import { reencryptSecrets } from './reencryptSecrets'
@@ -96,6 +99,9 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
     else log(dataLine(settings))
     const watching = new AbortController()
     void configuration.watch(watching.signal)
+    const dropDemo = (now: Settings) => void deleteDemoHistory(now, stores, clock, log, watching.signal)
+    dropDemo(settings)
+    configuration.onReload(dropDemo)
     closers.push(async () => watching.abort())
     return { stop, reload: () => void (stopped ?? configuration.reload()) }
   } catch (error) {
@@ -155,13 +161,27 @@ function startCollection(options: ServeOptions, running: Demo, onDemoReady: () =
       log,
     })
   }
-  const stopCollector = async () => collector?.stop()
+  let isStopped = false
+  const stopCollector = async () => {
+    isStopped = true
+    await collector?.stop()
+  }
+  configuration.onReload(async (next, before) => {
+    if (next.demo) return
+    if (!before.demo) {
+      for (const cluster of newClusters(next, before)) log(clusterLine(cluster))
+      return collector?.configure()
+    }
+    // The first real cluster replaces the demo.
+    await collector?.stop()
+    void demo.stop()
+    running.endpoints = null
+    if (isStopped) return
+    onDemoReady()
+    startCollector(next.clusters)
+  })
   if (!settings.demo) {
     startCollector(settings.clusters)
-    configuration.onReload((next, before) => {
-      for (const cluster of newClusters(next, before)) log(clusterLine(cluster))
-      collector?.configure()
-    })
     return [stopCollector]
   }
   const demoEnv = { ...options.env, ETCDSCOPE_DEMO_DIR: join(settings.dataDir, 'demo') }
@@ -172,7 +192,7 @@ function startCollection(options: ServeOptions, running: Demo, onDemoReady: () =
     message: (): DemoMessage => (running.endpoints === null ? running.message : {}),
     onReport: (report) => {
       handleReport('demo', report, options)
-      if (report.type === 'ready' && report.endpoints !== undefined) {
+      if (report.type === 'ready' && report.endpoints !== undefined && configuration.settings.demo) {
         // A restarted demo may have different ports, which requires a restart of the collector.
         const haveEndpointsChanged = running.endpoints !== null && running.endpoints.join() !== report.endpoints.join()
         running.endpoints = report.endpoints
@@ -198,15 +218,15 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
   const databaseUrl = isFile ? settings.databaseUrl : displayDatabaseUrl(settings.databaseUrl)
   let isDemoStarting = settings.demo && settings.role !== 'web'
   // Query caches are keyed by reader. Creating a reader on reload discards results that predate a new redaction rule.
-  const reloadable = ({ clusters, alerts }: Settings) => ({
+  const reloadable = ({ clusters, alerts, demo: isDemo }: Settings) => ({
     reader: maskedReader(reader, clusters, fingerprintKey),
     audit: withAddressMasking(clusters, auditStore),
     notify: { keys, settings: alerts.notify },
     settings: {
       databaseUrl,
-      clusters: settings.demo ? [{ name: demoClusterName, endpoints: [] }] : clusters,
+      clusters: isDemo ? [{ name: demoClusterName, endpoints: [] }] : clusters,
       groups: settings.access.groups,
-      isDemoStarting,
+      isDemoStarting: isDemo && isDemoStarting,
     },
   })
   const watched = () => (demo.endpoints === null ? configuration.settings.clusters : [demoCluster(demo.endpoints)])
@@ -227,6 +247,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
       users: async (...args) => (await liveEtcd()).users(...args),
       check: async (input) => (await liveEtcd()).check(input),
     },
+    connector: webConnector(configuration, options.env, reader, clock),
     version: options.version,
     startedAtMs: clock.nowMs(),
     names,
@@ -234,7 +255,12 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
   configuration.onReload((next) => updateServerContext(reloadable(next)))
   const stopped = new AbortController()
   if (isDemoStarting) {
-    void untilDemoIsRecorded(() => demo.endpoints !== null, reader, clock, stopped.signal).then(() => {
+    void untilDemoIsRecorded(
+      () => demo.endpoints !== null || !configuration.settings.demo,
+      reader,
+      clock,
+      stopped.signal,
+    ).then(() => {
       isDemoStarting = false
       // Replace the reader to discard query results that were cached while the demo's history was incomplete.
       if (!stopped.signal.aborted) updateServerContext(reloadable(configuration.settings))
@@ -264,7 +290,14 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
     }
     if (!settings.access.signIn && !isLoopback(settings.host)) log(openWarning(), 'warn')
     log(dataLine(settings))
-    return [stopServing, web.stop]
+    // With ETCDSCOPE_DEMO, this instance would ignore a cluster that `etcdscope connect` saves.
+    if (readFlag(options.env, 'ETCDSCOPE_DEMO')) return [stopServing, web.stop]
+    const withdrawInstance = announceInstance(settings.dataDir, {
+      url: listenerUrl({ ...settings, port: web.port }),
+      configFile: configuration.status.file,
+      fixedClusters: settings.clusters.flatMap(({ name, isSaved }) => (isSaved ? [] : name)),
+    })
+    return [stopServing, web.stop, withdrawInstance]
   } catch (error) {
     await stopServing()
     throw error

@@ -20,6 +20,10 @@ export function NodesScreen({ cluster }: { cluster: string }) {
   return (
     <div className="stack">
       <Nodes cluster={cluster} />
+      <p className="mid">
+        If etcd runs in Pods, connecting again adds its members. That needs get and create on pods/portforward. etcd's
+        log needs get on pods/log, and a Prometheus in the cluster needs get on services/proxy.
+      </p>
       {prometheus !== undefined && <PrometheusLeaders cluster={cluster} members={prometheus.members} />}
     </div>
   )

@@ -45,6 +45,12 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
     <div className="stack members">
       <MembersHeadline name={name} members={ordered} changes={changes.data} />
       <PrometheusNote cluster={name} always />
+      {cluster.source === 'apiserver' && (
+        <p className="recording-note mid">
+          The members are read from their metrics. A direct connection to etcd would add Raft terms, the type of each
+          leader change, consistency checks and leases.
+        </p>
+      )}
       {hasMembers ? (
         <WithSide
           wide

@@ -10,6 +10,7 @@ import { Deferred } from '@/app/_ui/Deferred'
 import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { Headline } from '@/app/_ui/Headline'
 import { LoadingState } from '@/app/_ui/States'
+import { hasMemberData } from '@/lib/contract/plain'
 import { overviewSummary } from '@/lib/format/overviewSummary'
 import { useApplications } from '../applications/useApplications'
 import { AuditLogNote, MissingMetricsNote } from '../managed/ManagedNotes'
@@ -55,9 +56,7 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
         <OverviewCharts
           cluster={name}
           hasStorage={isManaged && cluster.dbSizeBytes !== null}
-          hasMembers={
-            isManaged ? cluster.prometheus !== undefined : cluster.state !== 'archived' || cluster.quorum.voters > 0
-          }
+          hasMembers={isManaged ? hasMemberData(cluster) : cluster.state !== 'archived' || cluster.quorum.voters > 0}
         />
         <Deferred>
           <RecentChangesPanel clusters={[cluster]} isAllClusters={false} noise={facts.written?.noise ?? null} />

@@ -3,6 +3,7 @@
 import { useAlerts, useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
+import { useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Application, Cluster } from '@/lib/contract'
@@ -22,13 +23,14 @@ export function KeyFigures({
   applications: readonly Application[] | undefined
 }) {
   const { nowMs, params, isSettled } = useRange()
+  const isManaged = useIsManaged(cluster.name)
   const search = useSharedSearch()
   const mayReadMembers = useDenialReason('members') === null
   const pending = unsuppressed(useAlerts({ state: 'pending', cluster: cluster.name }).data?.items ?? [])
   // Fetch the leader changes in the page's range, because those in `facts` always cover the last day.
-  const enabled = useDenialReason('leaderChanges') === null && isSettled && cluster.source !== 'apiserver'
+  const enabled = useDenialReason('leaderChanges') === null && isSettled && !isManaged
   const leaderChanges = useLeaderChanges(cluster.name, params, { enabled }).data
-  const nodes = useNodes(cluster.name, 1, cluster.source === 'apiserver').data
+  const nodes = useNodes(cluster.name, 1, isManaged).data
   return (
     <section className="key-figures" aria-label="Key figures">
       {prepareKeyFigures(cluster, { ...facts, leaderChanges }, nowMs, applications, pending, nodes)

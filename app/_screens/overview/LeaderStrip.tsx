@@ -3,7 +3,7 @@ import { classificationCounts } from '@/app/_charts/leaderChangeLabels'
 import { formatClock, plural } from '@/app/_client/format'
 import { Panel } from '@/app/_ui/Panel'
 import type { Cluster, LeaderChange } from '@/lib/contract'
-import { screenHref } from '@/lib/contract/plain'
+import { hasMemberData, screenHref } from '@/lib/contract/plain'
 
 const DAY_MS = 86_400_000
 /** With more clusters than this, only those whose leader changed are listed. */
@@ -34,8 +34,8 @@ export const leaderChangeMarks = (changes: readonly LeaderChangeSummary[]) =>
 export function LeaderStrip({ clusters, changesOf, nowMs }: LeaderStripProps) {
   // Do not report "none" if the leader changes are unknown. That is the case for an API server source without
   // Prometheus, and for a cluster that has never responded.
-  const labelOf = ({ name, source, clusterId, prometheus }: Cluster) => {
-    if (source === 'apiserver' && prometheus === undefined) return 'not visible'
+  const labelOf = ({ name, clusterId, ...cluster }: Cluster) => {
+    if (!hasMemberData(cluster)) return 'not visible'
     return clusterId === null ? 'not known' : leaderChangeCountsLabel(changesOf(name))
   }
   const changed = clusters.filter(({ name }) => (changesOf(name) ?? []).length > 0)

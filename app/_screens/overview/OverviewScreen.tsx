@@ -10,6 +10,7 @@ import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { Headline } from '@/app/_ui/Headline'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import type { Cluster } from '@/lib/contract'
+import { hasMemberData } from '@/lib/contract/plain'
 import { attentionReasons, overviewSummary } from '@/lib/format/overviewSummary'
 import { ClusterBar } from './ClusterBar'
 import { ClusterTable } from './ClusterTable'
@@ -38,9 +39,7 @@ export function OverviewScreen() {
   if (query.data?.length === 0) {
     return (
       <section className="panel">
-        <EmptyState title="No cluster is watched">
-          Set ETCDCTL_ENDPOINTS or ETCDSCOPE_CONFIG and start again.
-        </EmptyState>
+        <EmptyState title="No cluster is watched">Run etcdscope connect to add one.</EmptyState>
       </section>
     )
   }
@@ -65,7 +64,7 @@ export function OverviewScreen() {
           </div>
           <div className="stack col-span-12 lg:col-span-4">
             <FiringNow clusters={clusters} />
-            {mayReadLeaderChanges && clusters.some(({ source, prometheus }) => source === 'etcd' || prometheus) && (
+            {mayReadLeaderChanges && clusters.some(hasMemberData) && (
               <LeaderStrip
                 clusters={clusters}
                 changesOf={(name) => factsOf(name).leaderChanges ?? undefined}

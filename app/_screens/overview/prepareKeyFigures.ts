@@ -30,7 +30,7 @@ export function prepareKeyFigures(
   const { tone, label, detail } = clusterHealth(cluster, nowMs)
   // If the history is unavailable, show only that. The other figures are unknown, and no rules are evaluated.
   if (cluster.historyUnavailable) return [{ title: 'Recording', screen: 'members', tone, value: label, detail }]
-  if (cluster.source === 'apiserver') {
+  if (cluster.source === 'apiserver' && cluster.quorum.voters === 0) {
     const nodesFigure = nodes === undefined ? loading : nodesStatus(nodes, cluster.state === 'live')
     // Omit values that cannot be read. If a missing permission is the reason, a separate note on the screen says so.
     return [

@@ -8,6 +8,8 @@ import { EmptyState } from '../States'
 
 const TourStop = dynamic(async () => (await import('./TourStop')).TourStop, { ssr: false })
 
+const ContextPicker = dynamic(async () => (await import('./ContextPicker')).ContextPicker, { ssr: false })
+
 /** Shows the tour stop that the `tour` URL parameter names, above the screen. */
 export function Tour({ cluster }: { cluster: string | null }) {
   const [at, setAt] = useUrlParam('tour')
@@ -34,6 +36,7 @@ export function DemoBanner({ cluster }: { cluster: string }) {
         <a href={screenHref(cluster, 'settings/connect')}>Connect your own cluster</a>
       )}
       <a href={screenHref(cluster, 'revisions', { tour: 'revision' })}>Take the tour</a>
+      <ContextPicker />
     </aside>
   )
 }

@@ -23,6 +23,17 @@ cluster:
     endpoints: []
     # A Secret with ca.crt, client.crt and client.key.
     existingSecret: ""
+  # etcd's data without its certificates. Each value also grants the permission that it needs.
+  etcdPods:
+    # Members, leader changes and incidents through a port forward, for the apiserver source.
+    metrics: false
+    logs: false
+    namespace: kube-system
+    podSelector: component=etcd
+    # Limits the permissions to these Pods, such as [etcd-cp1]. Otherwise, they cover the namespace.
+    names: []
+  # A Prometheus to query through the API server, such as monitoring/prometheus-operated:9090.
+  prometheusService: ""
   # Other keys of `clusters[]` in the configuration file, such as prometheus, metricsUrls, labels, auth and redact.
   settings: {}
 

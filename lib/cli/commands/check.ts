@@ -43,7 +43,7 @@ export const check = command(
         }
       }
     }
-    if (clusters.length === 0) await terminal.write('No cluster is configured. Set ETCDCTL_ENDPOINTS.\n')
+    if (clusters.length === 0) await terminal.write('No cluster is configured. Run etcdscope connect.\n')
     return failures === 0 && clusters.length > 0 ? 0 : 1
   },
 )

@@ -10,6 +10,7 @@ import { checkConfig } from './checkConfig'
 import { collector } from './collector'
 import { compare } from './compare'
 import { completeLine, completion } from './completion'
+import { connect, disconnect } from './connect'
 import { diff } from './diff'
 import { explain } from './explain'
 import { exportKeys } from './export'
@@ -34,6 +35,8 @@ import { workloads } from './workloads'
 /** Every command, in the order in which help and docs/reference/cli.md list them. */
 export const commands: readonly Command[] = [
   serve,
+  connect,
+  disconnect,
   collector,
   check,
   checkConfig,

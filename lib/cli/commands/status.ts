@@ -158,8 +158,8 @@ function indented(lines: string, by: number): string {
   return lines.replace(/^(?=.)/gm, ' '.repeat(by))
 }
 
-function formatLeader({ source, leader, raftTerm }: Cluster, nowMs: number): string {
-  if (source === 'apiserver') return 'not visible through an apiserver'
+function formatLeader({ source, quorum, leader, raftTerm }: Cluster, nowMs: number): string {
+  if (source === 'apiserver' && quorum.voters === 0) return 'not visible through an apiserver'
   if (leader === null) return 'unknown'
   const since = leader.since === null ? '' : ` for ${formatSpan(nowMs - Date.parse(leader.since))}`
   return `${leader.name}${since}, term ${raftTerm ?? 'unknown'}`

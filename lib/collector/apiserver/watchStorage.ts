@@ -1,5 +1,5 @@
 import { apiLimits, createApiClient } from '../../apiserver'
-import type { ClusterSettings, KubernetesSettings } from '../../config/settings'
+import { type ClusterSettings, hasMetricsPorts, type KubernetesSettings } from '../../config/settings'
 import { apiServerScrapeMs, type Restriction, storageMetricsMessage } from '../../contract'
 import type { Clock } from '../../core/clock'
 import { AppError, errorMessage } from '../../core/errors'
@@ -12,7 +12,7 @@ import { storageScrape } from './storageScrape'
 
 interface StorageContext {
   readonly kubernetes: KubernetesSettings
-  readonly settings: Pick<ClusterSettings, 'metricsIntervalMs' | 'prometheus'>
+  readonly settings: Pick<ClusterSettings, 'metricsIntervalMs' | 'prometheus'> & Parameters<typeof hasMetricsPorts>[0]
   readonly cluster: ClusterRef
   readonly view: Pick<ApiView, 'view' | 'setStorage'>
   readonly writer: Pick<StoreWriter, 'writeSamples'>
@@ -44,8 +44,11 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
     const { samples, storage } = sample(storageScrape(text, atMs), view.view()?.version ?? null)
     const noSize = { what: `${storageMetricsMessage}: the API server reports no database size`, remedy: null }
     view.setStorage(storage, storage === null ? [noSize] : [])
-    // If Prometheus is configured, it supplies each member's size and real quota, so the estimates are not stored.
-    const stored = settings.prometheus === undefined ? samples : samples.filter(({ labels }) => !('member' in labels))
+    // Prometheus and the metrics ports supply each member's size and real quota, so the estimates are not stored.
+    const stored =
+      settings.prometheus === undefined && !hasMetricsPorts(settings)
+        ? samples
+        : samples.filter(({ labels }) => !('member' in labels))
     await writer.writeSamples(cluster, atMs, stored)
   }
 

@@ -25,6 +25,8 @@ export interface EtcdPod {
   readonly pod: string
   readonly container: string
   readonly member: string
+  /** The plain HTTP port in `--listen-metrics-urls`. */
+  readonly metricsPort?: number
 }
 
 /** An etcd cluster never has this many members, so matching more Pods means that the selector is wrong. */
@@ -51,13 +53,21 @@ export async function findPods(
   }
   return items.map(({ metadata: { name }, spec: { nodeName, containers } }) => {
     const etcd = containers.find((one) => one.name === (wanted.container ?? 'etcd')) ?? containers[0]
+    const line = [...(etcd?.command ?? []), ...(etcd?.args ?? [])].join(' ')
+    const port = /--listen-metrics-urls[= ](?:\S*,)?http:[^\s,]*:(\d+)/.exec(line)?.[1]
     // Take the member name from `--name`. If that is unusable, as in `--name=$(POD_NAME)`, find a member that is named
     // after the Pod or its node. On RKE2, the member name is the node name plus a suffix.
-    const flag = /--name[= ]([\w.-]+)(?: |$)/.exec([...(etcd?.command ?? []), ...(etcd?.args ?? [])].join(' '))?.[1]
+    const flag = /--name[= ]([\w.-]+)(?: |$)/.exec(line)?.[1]
     const known =
       memberNames.find((one) => one === name) ??
       memberNames.find((one) => one === nodeName || one.replace(/-[0-9a-f]{8}$/, '') === nodeName)
-    return { namespace, pod: name, container: wanted.container ?? etcd?.name ?? '', member: flag ?? known ?? name }
+    return {
+      namespace,
+      pod: name,
+      container: wanted.container ?? etcd?.name ?? '',
+      member: flag ?? known ?? name,
+      ...(port && { metricsPort: Number(port) }),
+    }
   })
 }
 

@@ -29,7 +29,7 @@ const scrapeDeadlineMs = 3_000
 /** These errors are responses from the member, so the connection still works. */
 const authErrorCodes: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
 /** The metric families to parse: those that are stored, and those that show a member's current role (`Vitals`). */
-const scrapedFamilies: ReadonlySet<string> = new Set([...wantedFamilies, ...vitalFamilies])
+export const scrapedFamilies: ReadonlySet<string> = new Set([...wantedFamilies, ...vitalFamilies])
 
 export function etcdTransport(
   settings: ClusterSettings,

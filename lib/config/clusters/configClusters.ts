@@ -22,6 +22,7 @@ import { recordingScopeOf } from './scopeSettings'
 interface ConfigContext {
   /** Skips the check for a Pod's service account. It is set when the file is only being validated. */
   readonly runsElsewhere?: boolean
+  readonly isSaved?: boolean
   readonly env: Environment
   /** The directory of the configuration file, which is the base of relative paths. */
   readonly folder: string
@@ -62,7 +63,13 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     const why = endpoints.length === 0 ? 'without endpoints' : 'although the endpoints use http://'
     throw badSetting(where('tls'), `${where('tls')} is set ${why}.`)
   }
+  const { metricsPods } = cluster
+  if (metricsPods && (cluster.endpoints || discovery || cluster.metricsUrls)) {
+    throw badSetting(where('metricsPods'), `${where('metricsPods')} cannot be set with endpoints or metricsUrls.`)
+  }
   return {
+    ...(configContext.isSaved && { isSaved: true }),
+    ...(metricsPods && { metricsPods: { ...metricsPods, namespace: metricsPods.namespace ?? 'kube-system' } }),
     name: cluster.name,
     labels: cluster.labels,
     endpoints,
@@ -74,7 +81,8 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
       cluster.prometheus &&
       prometheusOf(cluster.prometheus, (key) => where('prometheus', key), {
         folder: configContext.folder,
-        hasEtcd: endpoints.length > 0 || discovery !== null,
+        hasEtcd: endpoints.length > 0 || discovery !== null || metricsPods !== undefined,
+        kubernetes,
       }),
     statusIntervalMs: interval(cluster, where, 'status') ?? clusterDefaults.statusIntervalMs,
     metricsIntervalMs: interval(cluster, where, 'metrics') ?? clusterDefaults.metricsIntervalMs,

@@ -36,7 +36,12 @@ const accountFolder = '/var/run/secrets/kubernetes.io/serviceaccount'
  */
 export function kubernetesSource(
   written: KubernetesInput,
-  configContext: { readonly env: Environment; readonly folder: string; readonly runsElsewhere?: boolean },
+  configContext: {
+    readonly env: Environment
+    readonly folder: string
+    readonly runsElsewhere?: boolean
+    readonly isSaved?: boolean
+  },
 ): KubernetesSettings {
   const { kubeconfig, inCluster, subject } = written
   if (kubeconfig !== null && inCluster) {
@@ -48,7 +53,10 @@ export function kubernetesSource(
   const quota = quotaOf(written)
   if (kubeconfig !== null)
     return {
-      kubeconfig: checkKubeconfig(written, kubeconfig, configContext.folder),
+      // Other tools remove contexts. That must stop only the recording of a saved cluster, not the startup.
+      kubeconfig: configContext.isSaved
+        ? localPath(kubeconfig, configContext.folder)
+        : checkKubeconfig(written, kubeconfig, configContext.folder),
       context: written.context,
       ...quota,
     }

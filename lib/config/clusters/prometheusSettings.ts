@@ -5,7 +5,7 @@ import { readSecretFile } from '../file/namedFile'
 import { reloading } from '../file/reloading'
 import { readTls } from '../file/tlsFiles'
 import { type ConfigPrometheus, prometheusLabelPattern } from '../schema/prometheusSchema'
-import type { PrometheusSettings } from '../settings'
+import type { KubernetesSettings, PrometheusSettings } from '../settings'
 
 const dayMs = 86_400_000
 const defaultBackfillMs = 7 * dayMs
@@ -19,11 +19,17 @@ type Where = (key: Key) => string
 export function prometheusOf(
   written: ConfigPrometheus,
   where: Where,
-  { folder, hasEtcd }: { folder: string; hasEtcd: boolean },
+  { folder, hasEtcd, kubernetes }: { folder: string; hasEtcd: boolean; kubernetes?: KubernetesSettings | null },
 ): PrometheusSettings {
   const invalid = (key: Key, rule: string) => badSetting(where(key), `${where(key)} ${rule}.`)
-  const { user, tenant, match = {} } = written
-  const url = baseUrlOf(written.url, (rule) => invalid('url', rule))
+  const { user, tenant, service, match = {} } = written
+  const direct = keys.find((key) => key !== 'match' && key !== 'backfill' && written[key] !== undefined)
+  if (service && direct) throw invalid(direct, 'cannot be set with service')
+  if (service && !kubernetes) throw invalid('service', "needs the cluster's kubernetes setting")
+  if (!service && written.url === undefined) throw invalid('url', 'is missing. Set url or service')
+  const url = service
+    ? `/api/v1/namespaces/${service.replace('/', '/services/')}/proxy`
+    : baseUrlOf(written.url ?? '', (rule) => invalid('url', rule))
   const [secretKey, second] = (['token', 'tokenFile', 'password', 'passwordFile'] as const).filter(
     (key) => written[key] !== undefined,
   )
@@ -57,6 +63,7 @@ export function prometheusOf(
   }
   return {
     url,
+    ...(service && kubernetes && { apiServer: kubernetes }),
     match,
     backfillMs: Math.round(backfill.value),
     headers: tenant === undefined ? {} : { [written.tenantHeader ?? 'X-Scope-OrgID']: tenant },

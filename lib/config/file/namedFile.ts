@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -57,6 +57,13 @@ function contentsOf(path: string): Buffer {
   const bytes = readFileSync(path)
   remembered?.set(path, bytes)
   return bytes
+}
+
+/** A missing file is remembered too, so that creating it causes a reload. */
+export function namedFileExists(path: string): boolean {
+  if (remembered?.has(path)) return remembered.get(path) !== null
+  remembered?.set(path, null)
+  return existsSync(path)
 }
 
 export function readNamedFile(file: NamedFile, folder: string): Buffer {

@@ -132,6 +132,12 @@ const logSource = z.strictObject({
   container: optionalKey(kubernetesName, 'Container that runs etcd.', 'etcd, or else the first'),
 })
 
+const metricsPods = z.strictObject({
+  podSelector: text.describe('Label selector for the Pods of all members, such as `component=etcd`.'),
+  namespace: optionalKey(kubernetesName, 'Namespace of the Pods.', 'kube-system'),
+  port: optionalKey(z.number().int().min(1).max(65_535), 'Plain HTTP metrics port.', "from etcd's flags, or else 2381"),
+})
+
 /** YAML parses many label values as numbers or booleans, so they are converted back to strings. */
 const labelValue = z.preprocess(
   (written) => (typeof written === 'number' || typeof written === 'boolean' ? String(written) : written),
@@ -165,6 +171,7 @@ export const configCluster = z.strictObject({
   auth: optionalKey(auth, 'Credentials for etcd authentication.'),
   labels: optionalKey(labels, 'Labels for grouping and filtering clusters, such as `environment: production`.'),
   metricsUrls: optionalKey(list, 'Base URLs at which the members serve `/metrics`.', 'the endpoints'),
+  metricsPods: optionalKey(metricsPods, "Scrapes etcd's Pods through a port forward. It needs `kubernetes`."),
   prometheus: optionalKey(
     configPrometheus,
     'Reads earlier history and missing metrics from [Prometheus](../operations/prometheus.md).',

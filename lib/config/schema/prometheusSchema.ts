@@ -7,7 +7,11 @@ export const prometheusLabelPattern = /^[a-zA-Z_]\w*$/
 const textOrNumber = quantity
 
 export const configPrometheus = z.strictObject({
-  url: text.describe('Base URL of Prometheus, or of a server with the same query API.'),
+  url: optionalKey(text, 'Base URL of Prometheus, or of a server with the same query API. Set this or `service`.'),
+  service: optionalKey(
+    z.string().regex(/^[a-z0-9-]+\/[a-z0-9-]+:[a-z0-9-]+$/, 'NAMESPACE/NAME:PORT'),
+    'A Service to query through the API server, such as `monitoring/prometheus-operated:9090`.',
+  ),
   match: optionalKey(
     z.record(z.string().regex(prometheusLabelPattern, 'a Prometheus label name'), textOrNumber),
     "Labels of this cluster's members, such as `job: kube-etcd`. Required without etcd endpoints.",

@@ -1,8 +1,10 @@
+import { isLoopback } from '../../core/system/loopback'
 import { isValidProxyEntry } from '../../http/forwardedHeaders'
 import { badSetting } from '../badSetting'
 import { parseBasePath } from '../basePathSetting'
 import { type Environment, readText } from '../environment'
 import type { ReadConfig } from '../file/configFile'
+import type { Settings } from '../settings'
 
 const urlVariable = 'ETCDSCOPE_EXTERNAL_URL'
 const proxiesVariable = 'ETCDSCOPE_TRUSTED_PROXIES'
@@ -50,4 +52,15 @@ function urlOf(input: string, subject: string): string {
     throw badSetting(subject, `${subject} must be a URL such as https://etcdscope.example.`)
   }
   return `${url.origin}${parseBasePath(url.pathname, subject)}`
+}
+
+/** A proxy on this machine makes even a loopback address reachable from other machines. */
+export function isRemotelyReachable({
+  host,
+  trustedProxies,
+  externalUrls,
+}: Pick<Settings, 'host' | 'trustedProxies' | 'externalUrls'>): boolean {
+  return (
+    !isLoopback(host) || trustedProxies.length > 0 || externalUrls.some((url) => !isLoopback(new URL(url).hostname))
+  )
 }

@@ -23,6 +23,8 @@ const transitions = {
   inconclusive: 'unknown',
   /** The change was derived from the samples in Prometheus, which do not show how it happened. */
   prometheus: 'unknown',
+  /** Like `prometheus`, for members whose metrics etcdscope scrapes without a connection to etcd. */
+  metrics: 'unknown',
 } as const satisfies Record<string, LeaderClassification>
 export type LeaderTransition = keyof typeof transitions
 

@@ -80,3 +80,23 @@ export const connectionResponse = z.object({
     .describe('The advertised client URLs of the members that no tested endpoint belongs to.'),
 })
 export type ConnectionResponse = z.infer<typeof connectionResponse>
+
+export const kubeContextsResponse = z.object({
+  items: z.array(z.object({ name: z.string(), isCurrent: z.boolean() })),
+  problem: z.string().nullable().describe('Why the kubeconfig was not read.'),
+})
+
+export const connectInput = z.strictObject({
+  name: z.string().max(100).optional().describe('Name of the new cluster. Required with `endpoints`.'),
+  context: z.string().max(1000).optional().describe('A context of the local kubeconfig. Set this or `endpoints`.'),
+  ...connectionInput.pick({ endpoints: true, user: true, password: true }).shape,
+})
+export type ConnectInput = z.infer<typeof connectInput>
+
+export const connectResponse = z.object({
+  name: z.string(),
+  summary: z.string(),
+  notes: z.array(z.string()).describe('What cannot be read, and how to change that.'),
+  snippet: z.string().nullable().describe('The lines to add to the configuration file. Null if the cluster was saved.'),
+})
+export type ConnectResponse = z.infer<typeof connectResponse>

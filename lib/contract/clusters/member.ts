@@ -93,11 +93,11 @@ export const leaderChange = z.object({
   term: int64.describe('The new Raft term. 0 if the change is imported, because no metric reports the term.'),
   imported: z
     .object({
-      source: z.literal('prometheus'),
+      source: z.enum(['prometheus', 'metrics']),
       earliestAt: time.describe('The change happened between this time and `at`.'),
     })
     .optional()
-    .describe('Present if etcdscope did not observe the change itself.'),
+    .describe('Present if the change was derived from metrics.'),
   fromMemberId: hexId.nullable(),
   fromName: z.string().nullable(),
   toMemberId: hexId,

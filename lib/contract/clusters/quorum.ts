@@ -27,6 +27,13 @@ export function roleOf(member: Member, isLeaderKnown: boolean): MemberRole {
 export const memberListDeniedMessage =
   'The number of members is unknown, because this etcd version requires the root role for the member list. Upgrade to etcd 3.5.29, 3.6.10 or later, or grant the role'
 
+/** Like {@link memberListDeniedMessage}, for members that are known only from their metrics. */
+export const unscrapedMembersMessage = 'The number of members is unknown, because some have never been scraped'
+
+/** False if only the API server is observed, which exposes no members, leader changes or incidents. */
+export const hasMemberData = ({ source, prometheus, quorum }: Pick<Cluster, 'source' | 'prometheus' | 'quorum'>) =>
+  source === 'etcd' || prometheus !== undefined || quorum.voters > 0
+
 /**
  * Counts the current voting members. Like etcd, it includes a member that was added but has not started. A degraded
  * member still votes, so it counts as healthy. `readOk` is the result of the latest linearizable reads, or null if none
@@ -65,11 +72,16 @@ export function quorumOf(
 }
 
 /** Whether the cluster has a leader. Returns null if there is no evidence either way. */
-export function hasLeader({ leader, quorum, dbSizeBytes }: Pick<Cluster, 'leader' | 'quorum' | 'dbSizeBytes'>) {
+export function hasLeader({
+  leader,
+  quorum,
+  dbSizeBytes,
+  source,
+}: Pick<Cluster, 'source' | 'leader' | 'quorum' | 'dbSizeBytes'>) {
   if (leader !== null) return true
   if (quorum.state === 'lost') return false
   // A known database size means that a member answered Status or /metrics. If the cluster had a leader, that response
-  // would have reported it.
-  if (dbSizeBytes !== null) return false
+  // would have reported it. A follower that is only scraped does not name its leader.
+  if (dbSizeBytes !== null && source !== 'apiserver') return false
   return quorum.state === 'available' ? true : null
 }

@@ -42,7 +42,7 @@ export function sendRequest(url: URL, { body, proxy, ...options }: OutboundReque
   })
 }
 
-function viaProxy(url: URL, proxy: OutboundProxy, { signal, servername, checkServerIdentity }: RequestOptions) {
+export function viaProxy(url: URL, proxy: OutboundProxy, { signal, servername, checkServerIdentity }: RequestOptions) {
   // The signal also closes the connection to a proxy that never responds.
   const options = {
     ...(signal && { signal }),

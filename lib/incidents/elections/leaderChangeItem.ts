@@ -7,8 +7,8 @@ export function leaderChangeItem(row: LeaderChangeInput): Omit<LeaderChange, 'ca
   return {
     at: timeOf(row.atMs),
     term: String(row.term),
-    ...(row.transition === 'prometheus' && {
-      imported: { source: 'prometheus', earliestAt: timeOf(row.atMs - row.leaderlessMs) },
+    ...((row.transition === 'prometheus' || row.transition === 'metrics') && {
+      imported: { source: row.transition, earliestAt: timeOf(row.atMs - row.leaderlessMs) },
     }),
     fromMemberId: row.fromMemberId,
     fromName: row.fromName,

@@ -1,6 +1,6 @@
 import type { Access, Caller } from '../../access'
 import type { NotifySettings } from '../../config/settings'
-import type { ConnectionInput, Grant, ResponseOf, RetentionPolicy } from '../../contract'
+import type { ConnectInput, ConnectionInput, Grant, ResponseOf, RetentionPolicy } from '../../contract'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { AppError } from '../../core/errors'
@@ -21,6 +21,7 @@ export interface Scope {
   /** The status of the audit webhook. Absent in a process that serves no HTTP. */
   readonly webhook?: AuditWebhook | undefined
   /** True until the demo has generated its history and is being recorded. */
+  readonly connector?: Connector | undefined
   readonly isDemoStarting?: boolean | undefined
 }
 
@@ -64,6 +65,12 @@ export interface LiveEtcd {
   users(cluster: string, signal?: AbortSignal): Promise<ResponseOf<'etcdUsers'>>
   /** Rejects with BAD_REQUEST if the input does not describe a valid connection. */
   check(input: ConnectionInput): Promise<ResponseOf<'checkConnection'>>
+}
+
+/** Adds clusters to the running instance. */
+export interface Connector {
+  contexts(): ResponseOf<'kubeContexts'>
+  connect(input: ConnectInput): Promise<ResponseOf<'connect'>>
 }
 
 /** Rejects with NOT_FOUND if the cluster does not exist. */

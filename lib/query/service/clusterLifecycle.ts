@@ -4,14 +4,17 @@ import type { ClusterRow } from '../../store'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type WriteScope } from '../common/scope'
 
-/** Renames, archives and deletes a cluster (ADR 0029). */
+/** Connects, renames, archives and deletes a cluster (ADR 0029). */
 
 const isConfigured = ({ configured }: WriteScope, name: string) => configured?.clusters.includes(name) ?? false
 const isArchived = ({ nowMs }: WriteScope, row: ClusterRow) => snapshotOf(row, nowMs)?.document.state === 'archived'
 
 function checkNotConfigured(scope: WriteScope, { name }: ClusterRow): void {
   if (!isConfigured(scope, name)) return
-  throw badRequest('cluster', `Cluster "${name}" is still configured. Remove it from the configuration first.`)
+  throw badRequest(
+    'cluster',
+    `Cluster "${name}" is still configured. Remove it from the configuration first, or run etcdscope disconnect.`,
+  )
 }
 
 export async function renameCluster(
@@ -44,4 +47,13 @@ export async function deleteCluster(
     throw badRequest('confirm', `confirm must be "${row.name}". Deleting cannot be undone.`)
   checkNotConfigured(scope, row)
   return { name: row.name, notes: await scope.operator.deleteCluster(row) }
+}
+
+export async function kubeContexts({ connector }: WriteScope): Promise<ResponseOf<'kubeContexts'>> {
+  return connector?.contexts() ?? { items: [], problem: null }
+}
+
+export async function connect({ connector }: WriteScope, { body }: InputOf<'connect'>): Promise<ResponseOf<'connect'>> {
+  if (connector === undefined) throw badRequest('context', 'This process cannot connect clusters.')
+  return await connector.connect(body)
 }

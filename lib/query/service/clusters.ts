@@ -5,6 +5,7 @@ import {
   memberListDeniedMessage,
   quorumOf,
   type ResponseOf,
+  unscrapedMembersMessage,
 } from '../../contract'
 import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { ClusterRow, EpochRow } from '../../store/store'
@@ -37,7 +38,9 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const lastSnapshot = snapshot?.document ?? null
   const members = membersOf(snapshot, staleness)
   const epoch = row.epochs.at(-1)
-  const isPartial = lastSnapshot?.restrictions.some(({ what }) => what === memberListDeniedMessage)
+  const isPartial = lastSnapshot?.restrictions.some(
+    ({ what }) => what === memberListDeniedMessage || what === unscrapedMembersMessage,
+  )
   const degraded = members.flatMap(({ id, name, isLearner, degraded: reason }) =>
     reason === null || isLearner ? [] : [{ memberId: id, name, reason }],
   )

@@ -10,7 +10,7 @@ import type { AuditStore } from '../../store'
 import type { OperatorWriter } from '../../store/interfaces/operator'
 import type { StoreReader } from '../../store/store'
 import type { ServerStores } from '../../store/threads/serverStores'
-import type { AuditWebhook, LiveEtcd, NotifyAccess, RedactedCluster, WriteScope } from '../common/scope'
+import type { AuditWebhook, Connector, LiveEtcd, NotifyAccess, RedactedCluster, WriteScope } from '../common/scope'
 import { RequestCounts } from './requestCounts'
 
 /**
@@ -28,6 +28,7 @@ export interface ServerContextInput {
   readonly webhook?: AuditWebhook
   readonly access: Access
   readonly etcd?: LiveEtcd
+  readonly connector?: Connector
   readonly version: string
   readonly startedAtMs: number
   readonly settings: {
@@ -149,6 +150,7 @@ export function scopeOf(context: RequestContext, signal?: AbortSignal): WriteSco
     redacted,
     configured: { clusters: Object.keys(redacted), groups: settings.groups ?? [] },
     webhook: context.webhook,
+    connector: context.connector,
     isDemoStarting: settings.isDemoStarting,
   }
 }

@@ -23,6 +23,8 @@ export interface StartEtcdOptions {
   /** `server` enables HTTPS. `mutual` also requires a client certificate. */
   readonly tls?: 'server' | 'mutual'
   readonly args?: readonly string[]
+  /** Further flags for each member. */
+  readonly memberArgs?: readonly (readonly string[])[]
   /** Routes peer traffic through proxies, so that tests can cut the links between members. */
   readonly peerLinks?: boolean
   /** Serves health and metrics of a single member at this plain HTTP URL instead of its client URL. */
@@ -69,14 +71,21 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
   const initialCluster = addresses.map((address) => `${address.name}=${address.peerUrlForOthers}`).join(',')
   const tlsArgs = certificates ? serverTlsArgs(certificates, options.tls === 'mutual') : []
   const members = addresses.map(
-    (address) =>
+    (address, index) =>
       new EtcdMember({
         ...address,
         binary: binaries.etcd,
         folder,
         certificates,
         httpUrl: options.httpUrl,
-        args: ['--initial-cluster', initialCluster, ...tlsArgs, ...cheapPasswordHashes, ...(options.args ?? [])],
+        args: [
+          '--initial-cluster',
+          initialCluster,
+          ...tlsArgs,
+          ...cheapPasswordHashes,
+          ...(options.args ?? []),
+          ...(options.memberArgs?.[index] ?? []),
+        ],
       }),
   )
   const endpoints = addresses.map((address) => address.endpoint)

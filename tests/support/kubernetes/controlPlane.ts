@@ -31,6 +31,8 @@ export interface KubectlResult {
 const token = 'token-of-the-test-administrator'
 
 export interface ControlPlaneOptions {
+  /** A running etcd with TLS, which stops with the control plane. */
+  readonly etcd?: EtcdCluster
   /** An etcd snapshot to restore. */
   readonly snapshot?: string
   /** Each name becomes an administrator with the token `token-of-NAME`. */
@@ -51,7 +53,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
     controllerManager: program('kube-controller-manager'),
     kubectl: program('kubectl'),
   }
-  const etcd = await startEtcd({ version: '3.5', tls: 'server' })
+  const etcd = options.etcd ?? (await startEtcd({ version: '3.5', tls: 'server' }))
   if (options.snapshot !== undefined) await etcd.restoreSnapshot(options.snapshot)
   const file = (name: string) => path.join(etcd.folder, name)
   const certificates = etcd.certificates

@@ -12,6 +12,7 @@ import { until } from '../until'
 const run = promisify(execFile)
 
 export interface PrometheusServer {
+  readonly port: number
   readonly version: string
   /** Returns the `instance` labels for which the rule is firing. */
   firing(rule: string): Promise<string[]>
@@ -27,7 +28,7 @@ export async function startPrometheus(options: {
 }): Promise<PrometheusServer> {
   const binary = program('prometheus')
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-prometheus-'))
-  const [port] = await freePorts(1)
+  const [port = 0] = await freePorts(1)
   const interval = `${options.intervalSeconds}s`
   await writeFile(
     path.join(folder, 'rules.yml'),
@@ -61,6 +62,7 @@ export async function startPrometheus(options: {
   const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
   const getJson = async (route: string) => (await fetch(`http://127.0.0.1:${port}${route}`)).json()
   const server: PrometheusServer = {
+    port,
     version: /version (\S+)/.exec((await run(binary, ['--version'])).stdout)?.[1] ?? 'unknown',
     async firing(rule) {
       const response = (await getJson('/api/v1/alerts')) as {

@@ -29,9 +29,10 @@ export function LeaderChangeFacts({ change }: { change: LeaderChange }) {
       </dl>
       {change.imported && (
         <p className="incident-none">
-          This change was derived from the samples in Prometheus. It happened between{' '}
-          <Time value={change.imported.earliestAt} as="clock" /> and <Time value={change.at} as="clock" />. The samples
-          do not show whether it was planned.
+          This change was derived from{' '}
+          {change.imported.source === 'metrics' ? "the members' metrics" : 'the samples in Prometheus'}. It happened
+          between <Time value={change.imported.earliestAt} as="clock" /> and <Time value={change.at} as="clock" />. The
+          samples do not show whether it was planned.
         </p>
       )}
       {change.classification === 'unknown' && !change.imported && (

@@ -71,7 +71,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       cell: (change) => (
         <span className="change-kind">
           <MarkTag kind={leaderChangeLabels[change.classification].mark} />
-          {change.imported ? 'Prometheus' : change.classification}
+          {change.imported?.source === 'prometheus' ? 'Prometheus' : change.classification}
         </span>
       ),
     },

@@ -7,8 +7,8 @@ import { problemMessage } from '@/app/_client/apiProblem'
 import { useClusters } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
 import { Button } from '@/app/_ui/Button'
-import { CopyButton } from '@/app/_ui/CopyButton'
 import { errorForField, FieldError } from '@/app/_ui/FormParts'
+import { ContextPicker } from '@/app/_ui/frame/ContextPicker'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { UnknownState } from '@/app/_ui/States'
@@ -20,15 +20,13 @@ import './connect.css'
 const fields = [
   { name: 'endpoints', label: 'Endpoints', hint: 'For example 10.0.0.5:2379, 10.0.0.6:2379' },
   { name: 'user', label: 'User', hint: 'Only if etcd requires it' },
-  { name: 'password', label: 'Password', hint: 'Used for this test and not stored' },
+  { name: 'password', label: 'Password', hint: 'Saved only if you record the cluster' },
   { name: 'caFile', label: 'CA certificate', hint: 'A path on the machine that runs etcdscope' },
   { name: 'certFile', label: 'Client certificate', hint: 'Only if etcd requires it' },
   { name: 'keyFile', label: 'Client key', hint: 'The key of the client certificate' },
 ] as const
 type Draft = Readonly<Record<(typeof fields)[number]['name'], string>>
 const empty: Draft = { endpoints: '', user: '', password: '', caFile: '', certFile: '', keyFile: '' }
-
-const kubeconfigCommand = 'ETCDSCOPE_KUBECONFIG=~/.kube/config npm start'
 
 /** Tests a connection step by step, and says how to fix the step that failed. */
 export function ConnectScreen() {
@@ -53,6 +51,13 @@ export function ConnectScreen() {
         sentence="Connect your own cluster"
         reasons="The test runs on the etcdscope server. Nothing is written to the cluster."
       />
+      <Panel title="Kubernetes" className="connect-kubeconfig">
+        <p className="mid">
+          A kubeconfig is enough for history and workloads. etcd's members, metrics and log are added if the API server
+          can reach them.
+        </p>
+        <ContextPicker explainsAbsence />
+      </Panel>
       <div className="grid-12">
         <Panel title="etcd connection" className="col-span-12 lg:col-span-5">
           <form className="form" onSubmit={submit}>
@@ -102,14 +107,6 @@ export function ConnectScreen() {
           )}
         </Panel>
       </div>
-      <Panel title="Without access to etcd" className="connect-kubeconfig">
-        <p className="mid">
-          For a managed Kubernetes cluster, start etcdscope with a kubeconfig. It records history, workloads and etcd's
-          size and latency through the API server, but not etcd's members.
-        </p>
-        <pre>{kubeconfigCommand}</pre>
-        <CopyButton label="Copy command" text={() => kubeconfigCommand} />
-      </Panel>
     </div>
   )
 }

@@ -1,9 +1,12 @@
+import { useState } from 'react'
 import { Button } from '@/app/_ui/Button'
 import { CopyButton } from '@/app/_ui/CopyButton'
+import { useConnect } from '@/app/_ui/frame/ContextPicker'
 import { StatusMark, type StatusTone } from '@/app/_ui/StatusMark'
+import { TextField } from '@/app/_ui/TextField'
 import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
 import { connectionStepLabels } from '@/lib/format/connectionStepLabels'
-import { startCommand, summarizeConnectionTest } from './prepareConnection'
+import { connectCommand, summarizeConnectionTest } from './prepareConnection'
 
 const tones: Readonly<Record<ConnectionResponse['endpoints'][number]['steps'][number]['outcome'], StatusTone>> = {
   passed: 'ok',
@@ -19,14 +22,20 @@ interface OutcomeProps {
   readonly onAdd?: (endpoints: readonly string[]) => void
 }
 
-/** Shows each step of a connection test, and how to fix the one that failed. */
+/** Shows the result of a connection test, and how to fix a step that failed. */
 export function ConnectionOutcome({ result, draft = null, onAdd }: OutcomeProps) {
+  const [showsAll, setShowsAll] = useState(false)
   const { works, sentence } = summarizeConnectionTest(result)
   return (
     <div className="connect-outcome">
       <p role="status">
         <b>{sentence}</b>
       </p>
+      {!showsAll && (
+        <div>
+          <Button onClick={() => setShowsAll(true)}>Show all steps</Button>
+        </div>
+      )}
       {draft !== null && result.discovered.length > 0 && (
         <section aria-label="Other members">
           <p>
@@ -38,30 +47,59 @@ export function ConnectionOutcome({ result, draft = null, onAdd }: OutcomeProps)
           </Button>
         </section>
       )}
-      {[...result.endpoints, ...(result.prometheus ? [result.prometheus] : [])].map(({ endpoint, steps }) => (
-        <section key={endpoint} aria-label={endpoint}>
-          <h3 className="mono">{endpoint}</h3>
-          <ol>
-            {steps.map(({ step, outcome, detail, remedy }) => (
-              <li key={step} data-outcome={outcome}>
-                <StatusMark tone={tones[outcome]} />
-                <b>{connectionStepLabels[step]}</b>
-                <span>
-                  {outcome === 'not-tried' ? 'skipped' : detail}
-                  {remedy !== null && <small>{remedy}</small>}
-                </span>
-              </li>
-            ))}
-          </ol>
-        </section>
-      ))}
-      {works && draft !== null && (
-        <section aria-label="Settings">
-          <h3>To record this cluster, stop etcdscope and start it with this command</h3>
-          <pre>{startCommand(draft)}</pre>
-          <CopyButton label="Copy" text={() => startCommand(draft)} />
-        </section>
-      )}
+      {[...result.endpoints, ...(result.prometheus ? [result.prometheus] : [])]
+        .map(({ endpoint, steps }) => ({
+          endpoint,
+          steps: steps.filter(({ outcome, remedy }) => outcome === 'failed' || remedy !== null || showsAll),
+        }))
+        .filter(({ steps }) => steps.length > 0)
+        .map(({ endpoint, steps }) => (
+          <section key={endpoint} aria-label={endpoint}>
+            <h3 className="mono">{endpoint}</h3>
+            <ol>
+              {steps.map(({ step, outcome, detail, remedy }) => (
+                <li key={step} data-outcome={outcome}>
+                  <StatusMark tone={tones[outcome]} />
+                  <b>{connectionStepLabels[step]}</b>
+                  <span>
+                    {outcome === 'not-tried' ? 'skipped' : detail}
+                    {remedy !== null && <small>{remedy}</small>}
+                  </span>
+                </li>
+              ))}
+            </ol>
+          </section>
+        ))}
+      {works && draft !== null && <RecordForm draft={draft} />}
     </div>
+  )
+}
+
+function RecordForm({ draft }: { draft: ConnectionInput }) {
+  const [name, setName] = useState('etcd')
+  const { connect, isPending, outcome } = useConnect()
+  const { endpoints, user, password, caFile, certFile, keyFile } = draft
+  return (
+    <section aria-label="Settings" className="form">
+      <TextField label="Cluster name" value={name} onText={setName} />
+      {caFile || certFile || keyFile ? (
+        <div>
+          <h3>Only the command line can save certificate paths. Run this on the machine of etcdscope.</h3>
+          <pre>{connectCommand(name, draft)}</pre>
+          <CopyButton label="Copy" text={() => connectCommand(name, draft)} />
+        </div>
+      ) : (
+        <div>
+          <Button
+            tone="ink"
+            disabled={isPending}
+            onClick={() => connect({ name: name.trim(), endpoints, user, password })}
+          >
+            Record this cluster
+          </Button>
+        </div>
+      )}
+      {outcome}
+    </section>
   )
 }

@@ -1,4 +1,5 @@
 import type { ConnectionInput, ConnectionResponse } from '@/lib/contract'
+import { shellQuote } from '@/lib/format/shellQuote'
 
 /** Summarizes a connection test. `works` is true if at least one endpoint passed. */
 export function summarizeConnectionTest({ endpoints, prometheus }: ConnectionResponse): {
@@ -16,23 +17,17 @@ export function summarizeConnectionTest({ endpoints, prometheus }: ConnectionRes
   return { works, sentence: `This cluster can be recorded, but ${members} not pass the test.` }
 }
 
-/** The command that starts etcdscope with these settings. The user fills in the password. */
-export function startCommand(draft: ConnectionInput): string {
-  const lines: readonly (readonly [string, string | undefined])[] = [
-    [
-      'ETCDCTL_ENDPOINTS',
-      draft.endpoints
-        ?.trim()
-        .split(/[\s,;]+/)
-        .join(','),
-    ],
-    ['ETCDCTL_USER', draft.user?.trim()],
-    ['ETCDCTL_PASSWORD', draft.password === '' || draft.password === undefined ? '' : '…'],
-    ['ETCDCTL_CACERT', draft.caFile?.trim()],
-    ['ETCDCTL_CERT', draft.certFile?.trim()],
-    ['ETCDCTL_KEY', draft.keyFile?.trim()],
-  ]
-  return [...lines.flatMap(([name, value]) => (value ? [`${name}=${quoted(value)}`] : [])), 'npm start'].join(' \\\n')
+/** The command that saves these settings. The user supplies the password file. */
+export function connectCommand(name: string, draft: ConnectionInput): string {
+  const flags = {
+    name,
+    endpoints: draft.endpoints?.trim().replace(/[\s,;]+/g, ','),
+    user: draft.user,
+    'password-file': draft.password && 'PASSWORD_FILE',
+    cacert: draft.caFile,
+    cert: draft.certFile,
+    key: draft.keyFile,
+  }
+  const words = Object.entries(flags).flatMap(([flag, value]) => (value ? `--${flag}=${shellQuote(value.trim())}` : []))
+  return ['etcdscope connect', ...words].join(' ')
 }
-
-const quoted = (value: string) => (/^[\w./:,@%+=…-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`)

@@ -42,6 +42,18 @@
     {{- $_ := set $cluster "tls" (dict "caFile" "/etcd/ca.crt" "certFile" "/etcd/client.crt" "keyFile" "/etcd/client.key") }}
   {{- end }}
 {{- end }}
+{{- with $values.etcdPods }}
+  {{- $pods := pick . "namespace" "podSelector" }}
+  {{- if .metrics }}
+    {{- $_ := set $cluster "metricsPods" $pods }}
+  {{- end }}
+  {{- if .logs }}
+    {{- $_ := set $cluster "logs" (list (deepCopy $pods)) }}
+  {{- end }}
+{{- end }}
+{{- with $values.prometheusService }}
+  {{- $_ := set $cluster "prometheus" (dict "service" . "match" (dict "job" "kube-etcd")) }}
+{{- end }}
 {{- with $values.namespaces }}
   {{- $_ := set $cluster "scope" (dict "namespaces" .) }}
 {{- end }}

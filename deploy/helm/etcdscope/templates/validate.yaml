@@ -16,6 +16,9 @@
 {{- if and (ne .cluster.source "etcd") (or .cluster.etcd.endpoints .cluster.etcd.existingSecret) }}
   {{- fail "cluster.etcd is set, but is not used. Set cluster.source to etcd." }}
 {{- end }}
+{{- if and (ne .cluster.source "apiserver") (.cluster.etcdPods).metrics }}
+  {{- fail "cluster.etcdPods.metrics needs cluster.source apiserver." }}
+{{- end }}
 {{- if and (eq .cluster.source "none") (not (hasKey .config "clusters")) }}
   {{- fail "cluster.source is none, but config.clusters is missing. To record nothing, set it to []." }}
 {{- end }}

@@ -1,4 +1,4 @@
-import { quorumOf } from '../../../contract'
+import { type Member, quorumOf } from '../../../contract'
 import type { SampleInput } from '../../../store'
 import { type ClusterObservation, healthFields } from '../polling/knownMembers'
 import { gauge } from './scrape'
@@ -8,7 +8,21 @@ export function quorumSamples(
   { members, foreign, clusterId, isPartial }: ClusterObservation,
   readOk: boolean | null,
 ): SampleInput[] {
-  const { state, voters, healthy, unknown, needed, tolerates } = quorumOf(members.map(healthFields), readOk, isPartial)
+  const health = members.map((one) => ({ id: one.id, name: one.name, ...healthFields(one) }))
+  return [
+    ...memberQuorumSamples(health, readOk, isPartial),
+    ...foreign.map(({ endpoint, clusterId: found }) =>
+      gauge('etcdscope_foreign_endpoint', 1, { endpoint, cluster_id: found, expected_cluster_id: clusterId ?? '' }),
+    ),
+  ]
+}
+
+export function memberQuorumSamples(
+  members: readonly Pick<Member, 'id' | 'name' | keyof ReturnType<typeof healthFields>>[],
+  readOk: boolean | null,
+  isPartial: boolean | undefined,
+): SampleInput[] {
+  const { state, voters, healthy, unknown, needed, tolerates } = quorumOf(members, readOk, isPartial)
   const isToleranceKnown = !isPartial && voters > 0 && (unknown === 0 || tolerates > 0 || healthy + unknown <= needed)
   return [
     ...(isPartial ? [] : [gauge('etcdscope_members', voters)]),
@@ -17,9 +31,6 @@ export function quorumSamples(
     ...(isToleranceKnown ? [gauge('etcdscope_failures_tolerated', tolerates)] : []),
     ...members.map(({ id, name, isLearner }) =>
       gauge('etcdscope_member_voting', !isLearner, { member: name || id, member_id: id }),
-    ),
-    ...foreign.map(({ endpoint, clusterId: found }) =>
-      gauge('etcdscope_foreign_endpoint', 1, { endpoint, cluster_id: found, expected_cluster_id: clusterId ?? '' }),
     ),
   ]
 }

@@ -41,7 +41,7 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
     recordLeaderChange(clusterId: number, c: LeaderChangeInput): void {
       const { planned, transition = null } = c
       // Leader changes are unique by term and leader. An imported one has no term, so `-atMs` is stored as its term.
-      const term = transition === 'prometheus' ? -c.atMs : c.term
+      const term = transition === 'prometheus' || transition === 'metrics' ? -c.atMs : c.term
       const { changes } = insertChange.save({ ...c, clusterId, term, planned: Number(planned), transition })
       if (changes > 0) counters.bump(clusterId, 'leader')
     },

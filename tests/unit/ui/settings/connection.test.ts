@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { findScreen } from '@/app/_screens/screenPaths'
-import { startCommand, summarizeConnectionTest } from '@/app/_screens/settings/connect/prepareConnection'
+import { connectCommand, summarizeConnectionTest } from '@/app/_screens/settings/connect/prepareConnection'
 import { tourLiveText, tourStops } from '@/app/_ui/frame/tourStops'
 
 const endpoint = (outcome: 'passed' | 'failed') => ({
@@ -19,20 +19,16 @@ describe('connection test', () => {
     expect(summary.sentence).toContain(expected)
   })
 
-  it('builds a shell-quoted start command without the password', () => {
-    const text = startCommand({
+  it('builds a shell-quoted command without the password', () => {
+    const text = connectCommand('db', {
       endpoints: '10.0.0.1:2379; 10.0.0.2:2379',
       user: "o'neil",
       password: 's3cret',
       caFile: '/my ca.crt',
     })
-    expect(text.split(' \\\n')).toEqual([
-      'ETCDCTL_ENDPOINTS=10.0.0.1:2379,10.0.0.2:2379',
-      "ETCDCTL_USER='o'\\''neil'",
-      'ETCDCTL_PASSWORD=…',
-      "ETCDCTL_CACERT='/my ca.crt'",
-      'npm start',
-    ])
+    expect(text).toBe(
+      "etcdscope connect --name=db --endpoints=10.0.0.1:2379,10.0.0.2:2379 --user='o'\\''neil' --password-file=PASSWORD_FILE --cacert='/my ca.crt'",
+    )
   })
 })
 

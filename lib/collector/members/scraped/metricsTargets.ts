@@ -1,0 +1,75 @@
+import { get, type IncomingMessage } from 'node:http'
+import type { Duplex } from 'node:stream'
+import { type ApiClient, readBody } from '../../../apiserver/apiClient'
+import type { PodPort } from '../../../apiserver/portForward'
+import type { ClusterSettings } from '../../../config/settings'
+import { AppError } from '../../../core/errors'
+import { metricsTextLimitBytes } from '../../../etcd/limits'
+import { parseMetricsText } from '../../../etcd/metrics/metricsText'
+import { scrapeMetrics } from '../../../etcd/metrics/scrapeMetrics'
+import { findPods } from '../../logs/podLogs'
+import type { ScrapedFamily } from '../memberTransport'
+import { sparseFamilies } from '../metrics/wantedMetrics'
+
+/** The metrics port of one member. Nothing is opened until the first scrape. */
+export interface MetricsTarget {
+  /** The member's name. */
+  readonly name: string
+  /** Changes if the target must be opened again. */
+  readonly address: string
+  scrape(wanted: ReadonlySet<string>, signal: AbortSignal): Promise<readonly ScrapedFamily[]>
+  close(): void
+}
+
+const deadlineMs = 5_000
+/** kubeadm, RKE2 and k3s all use this port. */
+const usualPort = 2381
+
+export async function findMetricsTargets(
+  { metricsPods, metricsUrls }: Pick<ClusterSettings, 'metricsPods' | 'metricsUrls'>,
+  client: ApiClient,
+  signal: AbortSignal,
+): Promise<MetricsTarget[]> {
+  if (metricsPods === undefined) {
+    return metricsUrls.map((url) => ({
+      ...{ name: new URL(url).host, address: url, close: () => undefined },
+      scrape: (wanted, stop) => scrapeMetrics(url, null, { wanted, sparse: sparseFamilies, signal: stop, deadlineMs }),
+    }))
+  }
+  const pods = await findPods(client, metricsPods, [], signal)
+  return pods.map((pod) =>
+    podTarget(client, pod.member, { ...pod, port: metricsPods.port ?? pod.metricsPort ?? usualPort }),
+  )
+}
+
+/** The port forward stays open, because the API server cannot open another one while etcd has no quorum. */
+function podTarget(client: ApiClient, name: string, target: PodPort): MetricsTarget {
+  let kept: Duplex | undefined
+  return {
+    name,
+    address: `${target.pod}:${target.port}`,
+    close: () => void kept?.destroy(),
+    async scrape(wanted, stop) {
+      const late = new AbortController()
+      const timer = setTimeout(() => late.abort(), deadlineMs)
+      const signal = AbortSignal.any([stop, late.signal])
+      try {
+        const stream = kept?.destroyed === false ? kept : await client.portForward(target, signal)
+        kept = stream
+        const response = await new Promise<IncomingMessage>((resolve, reject) => {
+          const headers = { connection: 'keep-alive', 'accept-encoding': 'gzip' }
+          get({ path: '/metrics', headers, signal, createConnection: () => stream }, resolve).on('error', reject)
+        })
+        if (response.statusCode !== 200)
+          throw new Error(`${target.pod} returned HTTP ${response.statusCode} for /metrics.`)
+        return parseMetricsText(await readBody(response, metricsTextLimitBytes), wanted, sparseFamilies)
+      } catch (error) {
+        kept?.destroy()
+        if (!late.signal.aborted) throw error
+        throw new AppError('UNREACHABLE', `No metrics from ${target.pod} within ${deadlineMs / 1000} s.`)
+      } finally {
+        clearTimeout(timer)
+      }
+    },
+  }
+}

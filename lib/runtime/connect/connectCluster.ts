@@ -1,0 +1,103 @@
+import { stringify } from 'yaml'
+import { checkApiServer } from '../../collector/apiserver/checkApiServer'
+import { clusterNamePattern, clusterNameRule } from '../../config/clusters/clusterDefaults'
+import { configClusters } from '../../config/clusters/configClusters'
+import { demoClusterName } from '../../config/clusters/demoCluster'
+import type { Environment } from '../../config/environment'
+import type { ConfigCluster } from '../../config/schema/clusterSchema'
+import type { ConnectResponse } from '../../contract'
+import { AppError, badRequest } from '../../core/errors'
+import { checkEndpoints } from '../../etcd'
+import { connectionStepLabels } from '../../format/connectionStepLabels'
+import { findEtcdSources } from './findEtcdSources'
+import { readSaved, writeSaved } from './savedFile'
+
+export interface ConnectOptions {
+  /** The default is derived from the context. */
+  readonly name: string | undefined
+  readonly dataDir: string
+  readonly env: Environment
+  /** True if a configuration file lists the clusters. It belongs to the user, so nothing is saved. */
+  readonly isManaged: boolean
+  /** The clusters that are already recorded. */
+  readonly taken: readonly string[]
+  readonly apiOnly?: boolean
+  /** Maps the key of a setting to the flag or field that set it, for errors. */
+  readonly subjectOf: (key: string) => string
+}
+
+/** Tests a connection and saves it. Rejects with the step that failed and its fix. */
+export async function connectCluster(
+  wanted: Omit<ConfigCluster, 'name'>,
+  options: ConnectOptions,
+): Promise<ConnectResponse> {
+  const { dataDir, env, isManaged } = options
+  const saved = isManaged ? [] : readSaved(dataDir)
+  const name = chooseName(wanted, saved, options)
+  const config = {
+    content: { clusters: [{ name, ...wanted }] },
+    where: (path: readonly PropertyKey[]) => options.subjectOf(path.findLast((key) => typeof key === 'string') ?? ''),
+  }
+  const [cluster] = configClusters(config, { env, folder: process.cwd() })
+  if (cluster === undefined) throw new AppError('INTERNAL', 'The settings define no cluster.')
+  const checked = (await Promise.all([checkEndpoints(cluster), checkApiServer(cluster)])).flat()
+  const failures = checked.flatMap(({ endpoint, steps }) => {
+    const { step, detail = '', remedy } = steps.find(({ outcome }) => outcome === 'failed') ?? {}
+    if (step === undefined) return []
+    return `${connectionStepLabels[step]} failed for ${endpoint}: ${detail.replace(/\.$/, '')}. ${remedy ?? ''}`.trim()
+  })
+  if (failures.length === checked.length) throw new AppError('UNREACHABLE', failures[0] ?? 'No endpoint was given.')
+
+  const { kubernetes, endpoints, metricsUrls } = cluster
+  const isDirect = endpoints.length > 0
+  const sources = kubernetes && !isDirect && !options.apiOnly ? await findEtcdSources(kubernetes, metricsUrls) : null
+  // Connecting again keeps what the user has added to the entry, such as redaction rules.
+  const { tls: _tls, auth: _auth, endpoints: _endpoints, ...kept } = saved.find((one) => one.name === name) ?? { name }
+  const entry: ConfigCluster = { ...{ name }, ...sources?.settings, ...kept, ...wanted }
+  if (kubernetes) entry.kubernetes = { ...kept.kubernetes, ...wanted.kubernetes }
+  if (isDirect || metricsUrls.length > 0) delete entry.metricsPods
+  if (options.apiOnly) for (const key of ['metricsPods', 'logs', 'prometheus'] as const) delete entry[key]
+  if (!isManaged) writeSaved(dataDir, name, entry)
+
+  const data = ['history', isDirect ? 'members' : 'workloads', ...(sources?.found ?? [])]
+  const auth = entry.auth?.password === undefined ? entry.auth : { user: entry.auth.user, passwordEnv: 'ETCD_PASSWORD' }
+  return {
+    name,
+    summary: `Connected to ${name} (${sources?.distribution ?? (isDirect ? 'etcd' : 'Kubernetes')}): ${data.join(', ')}.`,
+    notes: [...failures, ...(sources?.notes ?? [])],
+    snippet: isManaged ? stringify({ clusters: [{ ...entry, auth }] }) : null,
+  }
+}
+
+/** Only a name that the user chose can replace the connection of a saved cluster with a different one. */
+function chooseName(
+  { kubernetes }: Partial<ConfigCluster>,
+  saved: readonly ConfigCluster[],
+  { name, taken }: ConnectOptions,
+): string {
+  const used = new Set([demoClusterName, ...taken, ...saved.map((one) => one.name)])
+  if (name === undefined && kubernetes?.context !== undefined) {
+    const { context, kubeconfig } = kubernetes
+    const same = saved.find(
+      (one) => !one.endpoints && one.kubernetes?.context === context && one.kubernetes.kubeconfig === kubeconfig,
+    )
+    if (same !== undefined) return same.name
+    // kubeadm names a context `user@cluster`, and EKS uses an ARN that ends in `cluster/NAME`.
+    const base =
+      context
+        .replace(/^.*(@|:cluster\/)/, '')
+        .replace(/[^\w.-]+/g, '-')
+        .replace(/^[._-]+/, '')
+        .slice(0, 58) || 'kubernetes'
+    let free = base
+    for (let count = 2; used.has(free); count++) free = `${base}-${count}`
+    return free
+  }
+  if (name === undefined || !clusterNamePattern.test(name)) {
+    throw badRequest('name', `The cluster needs a name of ${clusterNameRule} characters.`)
+  }
+  if (used.has(name) && !saved.some((one) => one.name === name)) {
+    throw badRequest('name', `The name ${name} is already in use. Choose another one.`)
+  }
+  return name
+}

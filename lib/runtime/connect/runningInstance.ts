@@ -1,0 +1,36 @@
+import { once } from 'node:events'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { z } from 'zod'
+import { bareHost } from '../../core/outbound/proxyFor'
+
+/** What `etcdscope connect` needs to know about the dashboard that uses a data directory. */
+const instance = z.object({
+  url: z.string(),
+  configFile: z.string().nullable(),
+  /** The clusters that environment variables define. */
+  fixedClusters: z.array(z.string()),
+})
+type Instance = z.infer<typeof instance>
+
+const pathIn = (dataDir: string) => join(dataDir, 'instance.json')
+
+/** Returns a function that withdraws the announcement. */
+export function announceInstance(dataDir: string, own: Instance): () => Promise<void> {
+  writeFileSync(pathIn(dataDir), JSON.stringify({ ...own, pid: process.pid }), { mode: 0o600 })
+  return async () => rmSync(pathIn(dataDir), { force: true })
+}
+
+/** Returns null unless the process and its port still exist, because a crash leaves the file behind. */
+export async function runningInstance(dataDir: string): Promise<Instance | null> {
+  try {
+    const found = instance.extend({ pid: z.number() }).parse(JSON.parse(readFileSync(pathIn(dataDir), 'utf8')))
+    process.kill(found.pid, 0)
+    const socket = connect(Number(found.url.split(':').at(-1)), bareHost(new URL(found.url).hostname))
+    await once(socket, 'connect', { signal: AbortSignal.timeout(2_000) }).finally(() => socket.destroy())
+    return found
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,64 @@
+import { type Environment, readFlag } from '../../config/environment'
+import { isRemotelyReachable } from '../../config/server/externalAddress'
+import type { Clock } from '../../core/clock'
+import { AppError, badRequest, errorMessage } from '../../core/errors'
+import type { Connector } from '../../query/common/scope'
+import type { StoreReader } from '../../store'
+import type { Configuration } from '../configuration'
+import { localContexts } from './localContexts'
+
+const [pollMs, maxPolls] = [100, 100]
+
+/** Connects clusters for the web UI. A request can name a context, but never a file or a command. */
+export function webConnector(
+  configuration: Configuration,
+  env: Environment,
+  reader: StoreReader,
+  clock: Clock,
+): Connector {
+  function contexts() {
+    if (!isRemotelyReachable(configuration.settings)) return localContexts(env)
+    throw badRequest('context', 'Other machines can reach this dashboard, so it does not read the local kubeconfig.')
+  }
+  function kubernetesOf(context: string) {
+    const found = contexts().find((one) => one.context === context)
+    if (found === undefined) throw badRequest('context', 'The local kubeconfig has no such context.')
+    return { kubeconfig: found.kubeconfig, context }
+  }
+  return {
+    contexts() {
+      try {
+        return { items: contexts().map(({ context, isCurrent }) => ({ name: context, isCurrent })), problem: null }
+      } catch (error) {
+        return { items: [], problem: errorMessage(error) }
+      }
+    },
+    async connect({ name, context, endpoints, user, password }) {
+      const { dataDir, clusters, role } = configuration.settings
+      if (readFlag(env, 'ETCDSCOPE_DEMO'))
+        throw badRequest('context', 'Start etcdscope without ETCDSCOPE_DEMO to connect a cluster.')
+      if (!context === !endpoints) throw badRequest('endpoints', 'Set either a context or endpoints.')
+      if (clusters.some((one) => one.name === name)) throw badRequest('name', `The name ${name} is already in use.`)
+      const wanted = context
+        ? { kubernetes: kubernetesOf(context) }
+        : { endpoints: [endpoints ?? ''], ...(user && { auth: { user, password: password || undefined } }) }
+      const { connectCluster } = await import('./connectCluster')
+      const result = await connectCluster(wanted, {
+        ...{ name, dataDir, env, subjectOf: String },
+        taken: clusters.map((one) => one.name),
+        // In the web role, the collector may have another data directory.
+        isManaged: configuration.status.file !== null || role === 'web',
+      }).catch((error: unknown) => {
+        // A failed test is a problem with the request, not an outage of this server.
+        throw error instanceof AppError ? badRequest(error.subject ?? 'context', error.message) : error
+      })
+      if (result.snippet !== null) return result
+      await configuration.reload()
+      if (configuration.status.error !== null) throw badRequest('context', configuration.status.error)
+      // The page opens the cluster next, so wait until the collector has reported it.
+      for (let polls = 0; polls < maxPolls && !(await reader.cluster(result.name))?.snapshot; polls++)
+        await clock.sleep(pollMs)
+      return result
+    },
+  }
+}
