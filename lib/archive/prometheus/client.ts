@@ -2,7 +2,9 @@ import type { IncomingMessage } from 'node:http'
 import { pipeline, type Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { z } from 'zod'
+import { apiLimits, createApiClient } from '../../apiserver'
 import type { PrometheusSettings } from '../../config/settings'
+import { systemClock } from '../../core/clock'
 import { AppError, errorMessage, systemErrorCode } from '../../core/errors'
 import { ProxyFailure, proxyFor } from '../../core/outbound/proxyFor'
 import { sendRequest } from '../../core/outbound/sendRequest'
@@ -44,12 +46,19 @@ const statusAdvice: Readonly<Record<number, string>> = {
 }
 
 export function queryClient(settings: PrometheusSettings, signal: AbortSignal): InstantQuery {
-  const url = new URL(`${settings.url}/api/v1/query`)
+  const address = `${settings.url}/api/v1/query`
+  const limits = { ...apiLimits, responseTimeoutMs: timeoutMs }
+  const apiServer = settings.apiServer && createApiClient({ settings: settings.apiServer, clock: systemClock, limits })
   const failed = (what: string) => new AppError('UNREACHABLE', `Prometheus at ${settings.url} ${what}.`)
   return async (query, atMs) => {
     const { authorization, tls } = settings
     const deadline = AbortSignal.timeout(timeoutMs)
     const { status, body } = await (async () => {
+      // Without `nocache`, VictoriaMetrics evaluates functions 30 s in the past. Other servers ignore it.
+      const params = { query, time: (atMs / 1000).toFixed(3), nocache: '1' }
+      const stop = AbortSignal.any([signal, deadline])
+      if (apiServer) return { status: 200, body: await jsonOf(await apiServer.open(address, params, stop)) }
+      const url = new URL(address)
       const response = await sendRequest(url, {
         method: 'POST',
         headers: {
@@ -58,15 +67,18 @@ export function queryClient(settings: PrometheusSettings, signal: AbortSignal): 
           'content-type': 'application/x-www-form-urlencoded',
           'accept-encoding': 'gzip',
         },
-        // Without `nocache`, VictoriaMetrics evaluates functions 30 s in the past. Other servers ignore it.
-        body: String(new URLSearchParams({ query, time: (atMs / 1000).toFixed(3), nocache: '1' })),
+        body: String(new URLSearchParams(params)),
         ...(tls.ca && { ca: tls.ca }),
         ...(tls.cert && tls.key && { cert: tls.cert, key: tls.key }),
-        signal: AbortSignal.any([signal, deadline]),
+        signal: stop,
         proxy: proxyFor(url),
       })
       return { status: response.statusCode ?? 0, body: await jsonOf(response) }
     })().catch((error: unknown) => {
+      if (apiServer && error instanceof AppError) {
+        if (error.code !== 'PERMISSION_DENIED') throw error
+        throw new AppError(error.code, `Permission denied for ${settings.url} (403). Grant get on services/proxy.`)
+      }
       throw failed(deadline.aborted ? `did not respond within ${timeoutMs / 1000} s` : connectionProblem(error))
     })
     const quote = (text: string) => withoutCredentials(text, authorization).slice(0, maxQuoteChars)
