@@ -76,7 +76,10 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
     await (await openWriter({ databaseUrl: settings.databaseUrl, clock })).close()
     // The `web` role has no local collector to announce commits, so it polls the database more often.
     const pollMs = settings.role === 'web' ? 250 : 1_000
-    const stores = await openServerStores({ databaseUrl: settings.databaseUrl, pollMs })
+    const opening = openServerStores({ databaseUrl: settings.databaseUrl, pollMs })
+    // Next.js loads while the store threads start. The web server reports a failure to load it.
+    if (settings.role !== 'collector') import('next').catch(() => {})
+    const stores = await opening
     closers.push(stores.close)
     await setDefaultRetention(settings, stores, clock, log)
     await reencryptSecrets(stores, loadSecretKeys(settings), log)

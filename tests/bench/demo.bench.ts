@@ -1,10 +1,29 @@
-/** Measures how much generating the history adds to the demo's startup, compared with a restart that generates none. */
+/** Measures the package's startup with a real cluster, and how much generating the history adds to the demo's. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { assemblePackage } from '../../scripts/assemblePackage.mjs'
 import { etcdBinary } from '../support/etcd/etcdBinaries'
+import { startEtcd } from '../support/etcd/etcdServer'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 import { quantile, report } from './measure'
 
 const rounds = 5
+const checkout = mkdtempSync(path.join(tmpdir(), 'etcdscope-package-'))
+process.once('exit', () => rmSync(checkout, { recursive: true }))
+await assemblePackage(checkout)
+
+const etcd = await startEtcd({ version: '3.5' })
+const ready: number[] = []
+for (let round = 0; round < rounds; round++) {
+  const sinceMs = Date.now()
+  const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints.join() }, { checkout })
+  ready.push((Date.now() - sinceMs) / 1_000)
+  await product.dispose()
+}
+await etcd.stop()
+report('Start until /readyz', quantile(ready, 0.5), ' s', { bound: 2, sense: 'at most' }, 'with a new database')
 
 /** Waits until the demo has become live after `sinceMs`, and returns the seconds since then. */
 async function secondsUntilLive(product: Product, sinceMs: number): Promise<number> {
@@ -23,7 +42,7 @@ for (const [name, env] of Object.entries({
   const [first, again]: number[][] = [[], []]
   for (let round = 0; round < rounds; round++) {
     let sinceMs = Date.now()
-    const product = await startProduct({ ETCDSCOPE_DEMO: '1', ...env })
+    const product = await startProduct({ ETCDSCOPE_DEMO: '1', ...env }, { checkout })
     try {
       first.push(await secondsUntilLive(product, sinceMs))
       await product.stop()
