@@ -51,6 +51,7 @@ const may = {
     'logs',
   ],
   archive: [
+    'apiserver',
     'promql',
     'core',
     'config',

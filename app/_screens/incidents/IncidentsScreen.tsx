@@ -8,6 +8,7 @@ import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState, UnknownState } from '@/app/_ui/States'
+import { hasMemberData } from '@/lib/contract/plain'
 import { analyzingText } from '@/lib/format/incident'
 import { severityTone } from '@/lib/format/severity'
 import { IncidentRows } from './IncidentRows'
@@ -16,8 +17,8 @@ import { ReportMenu } from './ReportMenu'
 export function IncidentsScreen({ cluster }: ScreenProps) {
   const { params, nowMs } = useRange()
   const query = useIncidents(cluster, params)
-  const { source, prometheus } = useSteadyCluster(cluster) ?? {}
-  if (source === 'apiserver' && prometheus === undefined) {
+  const shown = useSteadyCluster(cluster)
+  if (shown !== undefined && !hasMemberData(shown)) {
     return (
       <div className="panel">
         <UnknownState title="Incidents are not visible through the API server">

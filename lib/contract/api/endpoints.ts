@@ -50,7 +50,15 @@ import {
 } from '../clusters/etcdLog'
 import { incidentDetail, incidentNoteInput, incidentsResponse, operationsResponse } from '../clusters/incidentRecord'
 import { clusterChanged, configurationStatus, deleteClusterQuery, renameClusterInput } from '../clusters/lifecycle'
-import { connectionInput, connectionResponse, etcdLeasesResponse, etcdUsersResponse } from '../clusters/liveEtcd'
+import {
+  connectInput,
+  connectionInput,
+  connectionResponse,
+  connectResponse,
+  etcdLeasesResponse,
+  etcdUsersResponse,
+  kubeContextsResponse,
+} from '../clusters/liveEtcd'
 import { leaderChange, member, memberState } from '../clusters/member'
 import {
   activityQuery,
@@ -748,6 +756,22 @@ export const endpoints = {
       none,
       connectionInput,
       connectionResponse,
+    ),
+    slotPool: 'costly',
+  },
+  kubeContexts: jsonEndpoint(
+    routes.kubeContexts,
+    'List the contexts of the local kubeconfig',
+    none,
+    kubeContextsResponse,
+  ),
+  connect: {
+    ...bodyEndpoint(
+      routes.connect,
+      'Test a connection, save it and start recording',
+      none,
+      connectInput,
+      connectResponse,
     ),
     slotPool: 'costly',
   },

@@ -139,6 +139,8 @@ export const routes = {
   createToken: { method: 'POST', path: '/api/v1/tokens', ...adminOfAll },
   deleteToken: { method: 'DELETE', path: '/api/v1/tokens/{id}', ...adminOfAll },
   checkConnection: { method: 'POST', path: '/api/v1/connection-check', ...adminOfAll },
+  kubeContexts: { path: '/api/v1/kube-contexts', ...adminOfAll },
+  connect: { method: 'POST', path: '/api/v1/connections', ...adminOfAll },
   configuration: { path: '/api/v1/configuration', ...adminOfAll },
   about: { path: '/api/v1/about', ...viewer },
 } as const satisfies Record<string, Route>
