@@ -1,5 +1,5 @@
 import { assemblePackage } from './assemblePackage.mjs'
-import { listLibrariesAs } from './packedManifest.mjs'
+import { adaptManifest } from './packedManifest.mjs'
 import { prepare } from './prepare.mjs'
 import { at } from './project.mjs'
 import { main } from './runStep.mjs'
@@ -9,5 +9,5 @@ await main(async () => {
   await prepare({ webUi: !process.argv.includes('--no-web-ui'), useBasePath: true })
   if (!process.argv.includes('--package')) return
   await assemblePackage(at('bundle'))
-  if (process.env.npm_command === 'pack') listLibrariesAs(at('package.json'), 'inlinedDependencies')
+  if (process.env.npm_command === 'pack') adaptManifest(at('package.json'), 'tarball')
 })

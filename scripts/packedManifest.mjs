@@ -1,14 +1,20 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 
+/** The tarball is built and contains its libraries, so npm must not act on these keys when it installs it. */
+const packedNames = { dependencies: 'inlinedDependencies', prepare: 'prepared' }
+
 /**
- * The tarball already contains its libraries, so npm must not install them again. npm cannot pack a different
- * package.json, so the field has another name while `npm pack` runs.
+ * npm cannot pack a different package.json, so the keys are renamed in place while `npm pack` runs.
  *
  * @param {string} manifest
- * @param {'dependencies' | 'inlinedDependencies'} field
+ * @param {'tarball' | 'checkout'} purpose
  */
-export function listLibrariesAs(manifest, field) {
+export function adaptManifest(manifest, purpose) {
   const before = readFileSync(manifest, 'utf8')
-  const after = before.replace(/"(dependencies|inlinedDependencies)":/, `"${field}":`)
+  let after = before
+  for (const names of Object.entries(packedNames)) {
+    const [from, to] = purpose === 'tarball' ? names : names.toReversed()
+    after = after.replace(`"${from}":`, `"${to}":`)
+  }
   if (after !== before) writeFileSync(manifest, after)
 }

@@ -4,7 +4,7 @@ import { requestedBasePath } from './basePath.mjs'
 import { nodeVersionError } from './checkNode.mjs'
 import { inputsHash, isFresh, writeStamp } from './inputsHash.mjs'
 import { ensureInstalled } from './install.mjs'
-import { listLibrariesAs } from './packedManifest.mjs'
+import { adaptManifest } from './packedManifest.mjs'
 import { at, bin, projectDir } from './project.mjs'
 import { printLine, quietEnv, runRequiredStep, ScriptError, seconds } from './runStep.mjs'
 import { serverBundle, serverBundleStamp } from './serverBundle.mjs'
@@ -21,7 +21,7 @@ export async function prepare({ webUi, useBasePath = false }) {
   const error = nodeVersionError()
   if (error !== null) throw new ScriptError(error)
   // This restores package.json after `npm pack`, even if that was interrupted.
-  listLibrariesAs(at('package.json'), 'dependencies')
+  adaptManifest(at('package.json'), 'checkout')
   await ensureInstalled()
   await ensurePrismaClient()
   await ensureServerBundle()

@@ -15,7 +15,7 @@ import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { openReader } from '@/lib/store'
 import { assemblePackage } from '../../scripts/assemblePackage.mjs'
-import { listLibrariesAs } from '../../scripts/packedManifest.mjs'
+import { adaptManifest } from '../../scripts/packedManifest.mjs'
 import { buildImage, runImage } from '../support/deploy/containerImage'
 import { startEtcd } from '../support/etcd/etcdServer'
 import { isLongRun, report } from '../support/longRun'
@@ -93,9 +93,8 @@ it('installs the package of the current build offline within its size budget, an
   await assemblePackage(path.join(source, 'bundle'))
   for (const name of ['package.json', 'scripts'])
     cpSync(path.join(projectDir, name), path.join(source, name), { recursive: true })
-  listLibrariesAs(path.join(source, 'package.json'), 'inlinedDependencies')
-  npm(['pkg', 'delete', 'scripts'], source, {})
-  const [packed] = JSON.parse(npm(['pack', '--json'], source, {})) as Packed[]
+  adaptManifest(path.join(source, 'package.json'), 'tarball')
+  const [packed] = JSON.parse(npm(['pack', '--json', '--ignore-scripts'], source, {})) as Packed[]
   npm(
     ['install', '--offline', '--no-audit', `--prefix=${unpacked}`, path.join(source, packed?.filename ?? '')],
     folder,
@@ -238,8 +237,6 @@ function newerVersion(packed: string): string {
   const next = path.join(folder, 'next')
   mkdirSync(next)
   execFileSync('tar', ['xzf', packed, '-C', next, '--strip-components=1'])
-  // `prepare` is deleted, because npm 10 runs it despite --ignore-scripts and the package lacks the build scripts.
-  npm(['pkg', 'delete', 'scripts.prepare'], next, {})
   for (const root of [next, path.join(next, 'bundle')]) npm(['pkg', 'set', 'version=99.0.0'], root, {})
   const [made] = JSON.parse(
     npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], next, {}),

@@ -152,4 +152,5 @@ it('reports a member as unknown while only its kubelet is unreachable, and as do
   await member.kill('SIGKILL')
   await until('the peers to lose it', async () => (await state())?.observed)
   expect((await get('clusters/test')).quorum).toMatchObject({ state: 'available', voters: 3, healthy: 2, unknown: 0 })
+  await until('an incident', async () => JSON.stringify(await items('clusters/test/incidents')).includes('member-down'))
 })
