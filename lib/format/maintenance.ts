@@ -176,7 +176,9 @@ const longTimeout = '--command-timeout=10m'
 const hasAlarm = ({ alarms }: Cluster, type: 'NOSPACE' | 'CORRUPT') => alarms.some((alarm) => alarm.type === type)
 
 /** Prefers a URL that also works from other hosts. */
-function clientUrl({ clientUrls }: Member): string | undefined {
+function clientUrl({ clientUrls, peerUrls, name }: Member): string | undefined {
+  // A member that is known only from its metrics has no URLs.
+  if (clientUrls.length === 0 && peerUrls.length === 0) return `CLIENT_URL_OF_${name}`
   return clientUrls.find((url) => !/^unix|\/\/(localhost:|127\.|0\.0\.0\.0|\[::1?\])/.test(url)) ?? clientUrls[0]
 }
 
