@@ -80,7 +80,7 @@ const may = {
     'live',
     'format',
   ],
-  api: ['contract', 'access', 'query', 'alerts'],
+  api: ['core', 'contract', 'format', 'incidents', 'access', 'query', 'alerts'],
   simulation: ['core', 'etcd'],
   demo: [
     'incidents',

@@ -60,6 +60,7 @@ export const handlers = {
   author: async () => (await import('../query/audit/author')).author,
   explain: async () => (await import('../query/explain/explain')).explain,
   effects: async () => (await import('../query/explain/effects')).effects,
+  triage: async () => (await import('./triage')).triage,
   problems: async () => (await import('../query/problems/problems')).problems,
   requests: async () => (await import('../query/audit/requests')).requests,
   clients: async () => (await import('../query/audit/requests')).clients,

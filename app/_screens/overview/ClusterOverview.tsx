@@ -1,8 +1,7 @@
 'use client'
 
 import { useEffect, useState } from 'react'
-import { useHasIncidents, useIncidents } from '@/app/_client/incidentQueries'
-import { useCluster, useFiringAlerts } from '@/app/_client/queries'
+import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useWorkloadCounts } from '@/app/_client/workloadQueries'
@@ -11,7 +10,7 @@ import { DemoBanner } from '@/app/_ui/frame/Tour'
 import { Headline } from '@/app/_ui/Headline'
 import { LoadingState } from '@/app/_ui/States'
 import { hasMemberData } from '@/lib/contract/plain'
-import { overviewSummary } from '@/lib/format/overviewSummary'
+import { awaitingCollector, overviewSummary } from '@/lib/format/overviewSummary'
 import { useApplications } from '../applications/useApplications'
 import { AuditLogNote, MissingMetricsNote } from '../managed/ManagedNotes'
 import { PrometheusNote } from '../PrometheusNote'
@@ -32,27 +31,29 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
   const factsOf = useClusterFacts()
   const applications = useApplications(name).data?.items
   const problems = useProblems(name, useHasKubernetes(name) && cluster?.state !== 'archived')
-  const isWaiting = useIsWaitingForProblems(name, problems.isLoading)
+  const isWaiting = useIsWaitingForProblems(problems.query.isLoading)
   // The sidebar uses the same query, so both show the same number at every moment.
   const counted = useWorkloadCounts(name).data
   if (cluster === undefined) return <LoadingState />
   const facts = { ...factsOf(name), ...(counted && { workloads: counted }) }
-  const otherProblems = problems.data?.items.filter(({ symptoms }) => symptoms[0]?.type !== 'workload').length
+  const otherProblems = problems.data?.otherProblems
   const { tone, sentence, reasons } =
     cluster.state === 'archived'
       ? ({ tone: 'unknown', sentence: `${name} is an archive`, reasons: '' } as const)
-      : overviewSummary([cluster], () => ({ ...facts, otherProblems }), nowMs)
+      : cluster.error === awaitingCollector
+        ? ({ tone: 'unknown', sentence: `Connecting to ${name}…`, reasons: awaitingCollector } as const)
+        : overviewSummary([cluster], () => ({ ...facts, otherProblems }), nowMs)
   const isManaged = cluster.source === 'apiserver'
   return (
     <>
       {cluster.demo && <DemoBanner cluster={name} />}
       <Headline reservesLine tone={tone} sentence={sentence} reasons={reasons === '' ? undefined : reasons} />
-      <RecordingNotes cluster={cluster} />
+      {cluster.error !== awaitingCollector && <RecordingNotes cluster={cluster} />}
       <PrometheusNote cluster={name} />
       {isManaged && <MissingMetricsNote cluster={cluster} />}
       <KeyFigures cluster={cluster} facts={facts} applications={applications} />
+      <ProblemsPanel cluster={name} {...problems} />
       <div className={isWaiting ? 'hidden' : 'stack'}>
-        <ProblemsPanel cluster={name} query={problems} />
         <OverviewCharts
           cluster={name}
           hasStorage={isManaged && cluster.dbSizeBytes !== null}
@@ -71,15 +72,11 @@ export function ClusterOverview({ cluster: name }: { cluster: string }) {
  * True during the first load of the Problems panel, for at most `MAX_WAIT_MS`. The number of its rows is unknown, so no
  * space can be reserved for them. The content below the panel is hidden instead, so that it does not jump.
  */
-function useIsWaitingForProblems(cluster: string, isLoading: boolean): boolean {
-  const { params, isSettled } = useRange()
-  const hasIncidents = useHasIncidents(cluster)
-  const incidents = useIncidents(cluster, params, hasIncidents && isSettled)
-  const alerts = useFiringAlerts(null)
+function useIsWaitingForProblems(isLoading: boolean): boolean {
   const [isOverdue, setOverdue] = useState(false)
   useEffect(() => {
     const timer = setTimeout(setOverdue, MAX_WAIT_MS, true)
     return () => clearTimeout(timer)
   }, [])
-  return !isOverdue && (isLoading || alerts.isLoading || (hasIncidents && incidents.isPending))
+  return !isOverdue && isLoading
 }

@@ -70,6 +70,7 @@ import {
   seriesResponse,
   topWritersQuery,
 } from '../clusters/series'
+import { triageQuery, triageResponse } from '../clusters/triage'
 import { blameQuery, blameResponse } from '../history/blame'
 import {
   changesQuery,
@@ -458,6 +459,7 @@ export const endpoints = {
     explainQuery,
     explainResponse,
   ),
+  triage: clusterEndpoint(routes.triage, 'Rank incidents, problems and alerts by impact', triageQuery, triageResponse),
   problems: clusterEndpoint(
     routes.problems,
     'List the problems of Kubernetes objects, grouped by cause',

@@ -75,6 +75,7 @@ export const routes = {
   author: { path: '/api/v1/clusters/{cluster}/author', ...viewer },
   explain: { path: '/api/v1/clusters/{cluster}/explain', ...viewer },
   effects: { path: '/api/v1/clusters/{cluster}/effects', ...viewer },
+  triage: { path: '/api/v1/clusters/{cluster}/triage', ...viewer },
   problems: { path: '/api/v1/clusters/{cluster}/problems', ...viewer },
   requests: { path: '/api/v1/clusters/{cluster}/requests', ...viewerOfAll },
   clients: { path: '/api/v1/clusters/{cluster}/clients', ...viewerOfAll },

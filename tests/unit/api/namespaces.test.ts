@@ -180,6 +180,8 @@ describe('a caller limited to one namespace', () => {
       'rollback',
       // This is tested in query/situations.test.ts.
       'problems',
+      // This is tested in query/triage.test.ts.
+      'triage',
       // These are tested in query/explain.test.ts.
       'explain',
       'effects',

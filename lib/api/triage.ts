@@ -1,0 +1,125 @@
+import { alerts } from '../alerts/handlers/alerts'
+import type { Incident, InputOf, KubernetesProblem, ProblemSymptom, ResponseOf, TriageItem } from '../contract'
+import {
+  alertHref,
+  alertsHref,
+  endpointDenialReason,
+  incidentHref,
+  objectHref,
+  routes,
+  screenHref,
+  workloadHref,
+} from '../contract/plain'
+import { groupBy } from '../core/groupBy'
+import { parseRange } from '../core/time/instant'
+import { objectName, stepText } from '../format/explanation'
+import { impactLabels, incidentDuration } from '../format/incident'
+import { severityRank, unsuppressed } from '../format/severity'
+import { plural } from '../format/units'
+import { findIncidents, openIncidents } from '../incidents/findIncidents'
+import { clusterOf, type WriteScope } from '../query/common/scope'
+import { problems } from '../query/problems/problems'
+
+/** All open incidents are listed. If there are fewer than this, ended incidents fill the remaining rows. */
+const minIncidents = 2
+
+/** Ranks a cluster's incidents, Kubernetes problems and firing alerts in one list. */
+export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promise<ResponseOf<'triage'>> {
+  const { cluster } = input
+  const row = await clusterOf(scope, cluster)
+  const range = parseRange(input, scope.nowMs)
+  const seesIncidents = endpointDenialReason(routes.incidents, scope.caller) === null
+  const [open, recent, found, firing] = await Promise.all([
+    seesIncidents ? openIncidents(scope, row) : [],
+    seesIncidents ? findIncidents(scope, row, range, 50) : [],
+    input.kubernetes === 'true'
+      ? problems(scope, { cluster, at: 'now' })
+      : { items: [], truncated: false, unfinished: false },
+    alerts(scope, { cluster, state: 'firing', silenced: 'false', limit: 1000 } as InputOf<'alerts'>),
+  ])
+  const ended = recent.filter(({ to, severity }) => to !== null && severity !== 'info')
+  const toItem = (incident: Incident) => incidentItem(cluster, incident, scope.nowMs)
+  // The sort is stable. At equal severity, etcd comes first, because everything else depends on it.
+  const items = [
+    ...open.map(toItem),
+    ...rankProblems(cluster, found.items),
+    ...alertItems(cluster, firing),
+    ...ended.slice(0, Math.max(0, minIncidents - open.length)).map(toItem),
+  ].sort(bySeverity)
+  const otherProblems = found.items.filter(({ symptoms }) => symptoms[0]?.type !== 'workload').length
+  return { ...found, items, otherProblems }
+}
+
+const bySeverity = <T extends Pick<TriageItem, 'severity'>>(a: T, b: T) =>
+  severityRank[b.severity] - severityRank[a.severity]
+
+function incidentItem(cluster: string, incident: Incident, nowMs: number): TriageItem {
+  const { id, title, severity, impact, from, to } = incident
+  const [cause] = incident.causes
+  const href = incidentHref(cluster, id)
+  const advice = to === null && { nextStep: cause?.nextStep }
+  return {
+    id,
+    type: 'incident',
+    severity: to === null ? severity : 'info',
+    since: from,
+    subject: { text: title, href },
+    symptom: `${to === null ? 'Open' : 'Ended'} incident: ${impactLabels[impact.level]}, ${incidentDuration(incident, nowMs)}`,
+    cause:
+      cause && cause.kind !== 'unknown'
+        ? { text: cause.summary, href, confirmed: cause.confidence === 'confirmed', ...advice }
+        : null,
+    related: [],
+  }
+}
+
+const isOutage = ({ type, unavailable }: ProblemSymptom) =>
+  unavailable ?? ['service', 'webhook', 'route'].includes(type)
+
+/** Sorts by the number of outages, then by the number of affected objects. Ties keep their order. */
+function rankProblems(cluster: string, found: readonly KubernetesProblem[]): TriageItem[] {
+  const outages = ({ symptoms }: KubernetesProblem) => symptoms.filter(isOutage).length
+  const link = ({ type, key, ...named }: ProblemSymptom) => {
+    const page = key === null ? screenHref(cluster, 'history/requests') : objectHref(cluster, { key }, {})
+    return {
+      text: objectName(named),
+      href: type === 'workload' ? workloadHref(cluster, { ...named, group: '' }) : page,
+    }
+  }
+  const ranked = found.toSorted((a, b) => outages(b) - outages(a) || b.symptoms.length - a.symptoms.length)
+  return ranked.flatMap(({ id, since, symptoms, causes, suspects }) => {
+    const worst = symptoms.find(isOutage) ?? symptoms[0]
+    if (worst === undefined) return []
+    const step = causes[0] ?? suspects[0] ?? null
+    // The subject already names the object and its namespace.
+    const symptom = worst.summary.replace(`${worst.kind} ${worst.name} `, '').replace(/ \(namespace \S+\)$/, '')
+    return {
+      id,
+      type: 'problem',
+      severity: isOutage(worst) ? 'critical' : 'warning',
+      since,
+      subject: link(worst),
+      symptom: worst.unavailable ? `Nothing available: ${symptom}` : symptom,
+      cause: step && {
+        text: stepText(step),
+        href: objectHref(cluster, step, { to: step.revision }),
+        confirmed: causes.length > 0,
+      },
+      related: symptoms.filter((one) => one !== worst).map(link),
+    }
+  })
+}
+
+/** All firing alerts share one item, because most of them repeat an incident or a problem. */
+function alertItems(cluster: string, { items, nextCursor }: ResponseOf<'alerts'>): TriageItem[] {
+  const firing = unsuppressed(items).toSorted(bySeverity)
+  const [worst] = firing
+  if (worst === undefined) return []
+  const href = alertsHref(cluster, 'firing')
+  const subject = { text: `${nextCursor === null ? '' : 'At least '}${plural(firing.length, 'alert')} firing`, href }
+  const related = [...groupBy(firing, ({ rule }) => rule)].map(([rule, [first = worst, ...others]]) =>
+    others.length === 0 ? { text: rule, href: alertHref(first) } : { text: `${rule} (${others.length + 1})`, href },
+  )
+  const since = firing.map(({ startsAt }) => startsAt).sort()[0] ?? worst.startsAt
+  return [{ id: 'alerts', type: 'alerts', severity: worst.severity, since, subject, symptom: '', cause: null, related }]
+}

@@ -1,0 +1,30 @@
+import { z } from 'zod'
+import { severity } from '../alerts/alertRule'
+import { instantParam, time } from '../api/common'
+
+export const triageQuery = z.object({
+  from: instantParam.default('-24h').describe('The start of the range for ended incidents.'),
+  to: instantParam.default('now'),
+  kubernetes: z.enum(['true', 'false']).default('true').describe('False skips the slower Kubernetes problems.'),
+})
+
+const link = z.object({ text: z.string(), href: z.string().describe('A page of the web UI.') })
+
+const triageItem = z.object({
+  id: z.string(),
+  type: z.enum(['incident', 'problem', 'alerts']),
+  severity: severity.describe('A problem is critical if a workload, Service or webhook has nothing available.'),
+  since: time,
+  subject: link,
+  symptom: z.string(),
+  cause: link.extend({ confirmed: z.boolean(), nextStep: z.string().optional() }).nullable(),
+  related: z.array(link).describe('The other affected objects, or the rules that fire.'),
+})
+export type TriageItem = z.infer<typeof triageItem>
+
+export const triageResponse = z.object({
+  items: z.array(triageItem).describe('The highest impact comes first.'),
+  truncated: z.boolean().describe('True if some objects that may have a problem were not examined.'),
+  unfinished: z.boolean().describe('True if another request would examine more objects.'),
+  otherProblems: z.number().int().describe('The number of problems that affect more than workloads.'),
+})
