@@ -4,6 +4,7 @@ import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { Lanes } from '@/app/_charts/Lanes'
+import { MarkLegend } from '@/app/_charts/MarkLegend'
 import type { Band } from '@/app/_charts/Overlays'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { Tracks } from '@/app/_charts/Tracks'
@@ -54,6 +55,7 @@ export function IncidentCharts({ cluster, incident }: { cluster: string; inciden
           ))}
         </ChartScope>
       </Tracks>
+      <MarkLegend />
     </Panel>
   )
 }

@@ -3,6 +3,7 @@
 import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
+import { MarkLegend } from '@/app/_charts/MarkLegend'
 import type { ChartGap } from '@/app/_charts/prepareSeries'
 import { dayOf, formatCount } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
@@ -17,7 +18,7 @@ import type { Change } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import { PrunedNote } from '../../PrunedNote'
 import { matchesChangeId, parseChangeId } from '../changeId'
-import { hidesNoise } from '../filters/historyFilters'
+import { hidesNoise, isClusterWide } from '../filters/historyFilters'
 import type { FilterActions } from '../filters/useHistoryFilters'
 import { changeColumns } from './changeColumns'
 import { EmptyLog } from './EmptyLog'
@@ -51,7 +52,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
   const { histogram, hiddenNoise, stepMs } = props.histogram
   const { query, readOlder, olderFailed } = log
   const search = useSharedSearch()
-  const rows = useLogRows(cluster, log)
+  const rows = useLogRows(cluster, log, isClusterWide(actions.filters))
   const id = parseChangeId(selected)
   const selectedKey =
     id === null
@@ -106,10 +107,12 @@ export function ChangesPanel(props: ChangesPanelProps) {
   )
 }
 
-function useLogRows(cluster: string, { query }: ChangeLogState): readonly LogRow[] {
+/** Leader changes would crowd out the matches of a filter, so only the chart shows them then. */
+function useLogRows(cluster: string, { query }: ChangeLogState, withLeaders: boolean): readonly LogRow[] {
   const { span, params } = useRange()
   const { gaps } = useChartScope()
-  const leaders = useLeaderChanges(cluster, params).data
+  const { data } = useLeaderChanges(cluster, params)
+  const leaders = withLeaders ? data : undefined
   const items = query.data?.items
   const last = items?.[items.length - 1]
   // Keep `fromMs` at 0 until a row falls out of the range. Otherwise every clock tick would invalidate the memo.
@@ -208,6 +211,7 @@ function Foot({ cluster, read, histogram, onRetry, hidden, onShow }: FootProps) 
           )}
         </span>
       )}
+      <MarkLegend />
       <PrunedNote cluster={cluster} />
     </>
   )
