@@ -1,6 +1,8 @@
 import { context, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
 import { ExportResultCode, W3CTraceContextPropagator } from '@opentelemetry/core'
+import { OTLPTraceExporter as JsonExporter } from '@opentelemetry/exporter-trace-otlp-http'
+import { OTLPTraceExporter as ProtobufExporter } from '@opentelemetry/exporter-trace-otlp-proto'
 import { detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
 import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace-base'
 import { AppError } from '../core/errors'
@@ -48,11 +50,11 @@ export async function startSpanExport(process: LoggingProcess, protocol: Protoco
 
 async function exporterFor(protocol: Protocol): Promise<SpanExporter> {
   if (protocol === 'grpc') {
-    const { otlpCredentials } = await import('./otlpCredentials')
-    return new (await import('@opentelemetry/exporter-trace-otlp-grpc')).OTLPTraceExporter(otlpCredentials(process.env))
+    const { GrpcExporter, otlpCredentials } = await import('./otlpCredentials')
+    return new GrpcExporter(otlpCredentials(process.env))
   }
-  if (protocol === 'http/json') return new (await import('@opentelemetry/exporter-trace-otlp-http')).OTLPTraceExporter()
-  return new (await import('@opentelemetry/exporter-trace-otlp-proto')).OTLPTraceExporter()
+  if (protocol === 'http/json') return new JsonExporter()
+  return new ProtobufExporter()
 }
 
 /** Logs export failures, which an exporter would otherwise ignore. */

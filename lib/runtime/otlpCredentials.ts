@@ -28,3 +28,6 @@ export function otlpCredentials(env: Environment): { credentials?: ChannelCreden
   const [ca, cert, key] = [read('CERTIFICATE'), read('CLIENT_CERTIFICATE'), read('CLIENT_KEY')]
   return { credentials: grpcCredentials(host, { ca, cert: key && cert, key: cert && key, rejectUnauthorized: true }) }
 }
+
+// It is exported here, because a dynamic import of a bundled CommonJS package has no named exports.
+export { OTLPTraceExporter as GrpcExporter } from '@opentelemetry/exporter-trace-otlp-grpc'

@@ -118,7 +118,11 @@ it('installs the package of the current build offline within its size budget, an
 
   const program = await start([path.join(unpacked, 'node_modules/.bin/etcdscope')], {
     cwd: newcomer.env.HOME,
-    env: { DATABASE_URL: 'file:./short/etcdscope.db' },
+    // Tracing is enabled, because its exporter is a library that loads on demand.
+    env: {
+      DATABASE_URL: 'file:./short/etcdscope.db',
+      OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${(await freePorts(1))[0]}`,
+    },
   })
   await until('the demo to be recorded', async () => {
     return Number((await liveCluster(program.address, 'demo')).storedRevision) > 100
