@@ -156,15 +156,13 @@ it('a restart is marked once, at its end, even if the member responded in betwee
     signal === 'processStart' && member === 'm2' && seconds > 60 ? at(63) / 1000 : undefined,
   )
   const edges = [0, 60, 61, 62, 64, 150]
-  const states = edges
-    .slice(1)
-    .map((to, i) => ({
-      memberId: 'm2',
-      name: 'm2',
-      state: i % 2 ? 'down' : 'follower',
-      fromMs: at(edges[i]),
-      toMs: at(to),
-    }))
+  const states = edges.slice(1).map((to, i) => ({
+    memberId: 'm2',
+    name: 'm2',
+    state: i % 2 ? 'down' : 'follower',
+    fromMs: at(edges[i]),
+    toMs: at(to),
+  }))
   const { operations } = await analyzed(cluster, undefined, { ...db.reader, memberStates: async () => states })
   expect(operations).toMatchObject([{ fromMs: at(64), summary: 'm2 restarted. It was down for 4 s.' }])
 })
