@@ -85,7 +85,10 @@ function StepRow({
     <li data-root={isRoot}>
       <p>
         {isRoot && <b>Root cause: </b>}
-        <a className="link" href={objectHref(cluster, step, change === null ? {} : { to: step.revision }, shared)}>
+        <a
+          className="link underline"
+          href={objectHref(cluster, step, change === null ? {} : { to: step.revision }, shared)}
+        >
           {objectName(step)}
         </a>
         {change === null ? ' ' : ': '}
