@@ -31,10 +31,11 @@ const levelOf = (name: unknown) => (typeof name === 'string' ? levels.get(name.t
 const slashTime = String.raw`(?<time>\d{4}/\d\d/\d\d [\d:.]{8,15})`
 /** The formats of capnslog, Raft, gRPC and Go's logger. Go's logger has no levels and logs only problems. */
 const textFormats = [
-  /^(?<time>\d{4}-\d\d-\d\d [\d:.]{8,18}) (?<level>[CEWNIDT]) \| (?:(?<caller>[\w/.-]{1,60}): )?/,
+  // With --debug, capnslog adds the source file. A Markdown table escapes the bar.
+  /^(?<time>\d{4}-\d\d-\d\d [\d:.]{8,18}) (?:\[\S{1,80}\] )?(?<level>[CEWNIDT]) \\?\| (?:(?<caller>[\w/.-]{1,60}): )?/,
   new RegExp(`^(?<caller>raft) ?${slashTime} (?<level>[A-Z]{4,7}): `),
   new RegExp(`^(?<level>[A-Z]{4,7}): ${slashTime} `),
-  new RegExp(`^${slashTime} (?:(?<level>[A-Z]{4,7}): )?`),
+  new RegExp(`^${slashTime} (?!\\[[A-Za-z]{4,7}\\] )(?:(?<level>[A-Z]{4,7}): )?`),
 ]
 
 export function recordOf(line: Unwrapped, context: LogTimeContext): LogRecord | null {
@@ -69,7 +70,8 @@ function zapRecord(json: JsonObject, line: Unwrapped, context: LogTimeContext): 
   return { atMs: readLogTime(ts, context, line.atMs), level, message, caller, fields, stamp: ts }
 }
 
-const recordStart = /\{ ?"|\d{4}-\d\d-\d\d(?: [\d:.]{8,18} [CEWNIDT] \| |T\S{8,24}\s+(?!std)[a-z]{4,6}\s)|raft ?\d{4}\//
+const recordStart =
+  /\{ ?"|\d{4}-\d\d-\d\d(?: [\d:.]{8,18} (?:\[\S{1,80}\] )?[CEWNIDT] \\?\| |T\S{8,24}\s+(?!std)[a-z]{4,6}\s)|raft ?\d{4}\//
 
 /** Reads a record that follows an unknown prefix. Text in quotes is not searched, because it is data. */
 export function recordAfterPrefix(line: Unwrapped, context: LogTimeContext): LogRecord | null {

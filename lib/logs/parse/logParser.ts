@@ -3,10 +3,11 @@ import type { LogFields } from '../../contract/clusters/etcdLog'
 import type { LogEntry } from '../../store'
 import { classify } from './classify'
 import { type LogRecord, recordAfterPrefix, recordOf } from './formats'
+import { usualLevel } from './messages'
 import { embedsEtcd, isEtcd, isEtcdExit, isEtcdTool, isFromClient, isFromServer } from './programs'
 import { scrub, withoutQuoted } from './scrub'
 import type { LogTimeContext } from './times'
-import { jsonObjectOf, type Unwrapped, unwrap } from './wrappers'
+import { joinRows, jsonObjectOf, type Unwrapped, unwrap } from './wrappers'
 
 export interface ParsedLines {
   readonly entries: LogEntry[]
@@ -114,6 +115,7 @@ export function createLogParser(options: LogParserOptions): LogParser {
       if (record !== null && !isFromServer(record) && !isFromClient(record)) record = null
     }
     if (isFromOtherProgram(line, record)) return 'skipped'
+    const hasLevel = record !== null || line.level !== undefined
     if (record === null) {
       if (text.trim() === '' || otherOutput.test(text)) return 'skipped'
       if (panicStart.test(text)) {
@@ -131,6 +133,7 @@ export function createLogParser(options: LogParserOptions): LogParser {
     }
     if (record.level === 'debug' && record.message !== 'request stats') return 'skipped'
     const parsed = classify(record)
+    if (!hasLevel) record = { ...record, level: usualLevel(parsed.kind) }
     if (record.level === 'debug' && (parsed.fields.tookMs ?? 0) < slowCallMs) return 'skipped'
     // Many programs log JSON with a level and a message. etcd adds the source file, and a crash must come from its code.
     const isDoubtful = record.level === 'fatal' || (record.caller === undefined && parsed.kind === 'other')
@@ -147,10 +150,13 @@ export function createLogParser(options: LogParserOptions): LogParser {
       const context = { nowMs, timeZone }
       const entries: LogEntry[] = []
       let unrecognized = 0
-      for (const raw of lines) {
+      for (let next = 0; next < lines.length; ) {
+        const raw = lines[next++] ?? ''
         const line = raw.length > maxLogLineLength ? undefined : join(unwrap(raw.replace(/^\ufeff|\r$/g, ''), context))
         if (line === null) continue
-        const result = line && read(line, context, isLive ? nowMs : (previous?.atMs ?? nowMs))
+        const joined = line && joinRows(line, lines, next, context)
+        next += joined?.addedRows ?? 0
+        const result = line && read(joined?.line ?? line, context, isLive ? nowMs : (previous?.atMs ?? nowMs))
         if (typeof result === 'object') entries.push(result)
         else if (result !== 'skipped') unrecognized++
       }

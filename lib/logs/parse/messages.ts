@@ -118,6 +118,12 @@ export const messageRules = [
   rule('other', 'name = <name>$', '(re)?starting member <memberId> in cluster'),
 ]
 
+/** The kinds that etcd 3.4 logs as warnings or errors. The text of syslog and journalctl omits the level. */
+const warningKind =
+  /^(slow-(apply|fsync|read-index)|(apply|snapshot|lease-revoke)-failed|peer-(unhealthy|stream-lost|buffer-full)|late-heartbeat|tick-missed|clock-drift|quota-exceeded|alarm|invalid-token|quorum-inactive)$/
+const errorKind = /^((publish|auth)-failed|cluster-mismatch|disk-full|too-many-files)$/
+export const usualLevel = (kind: LogKind) => (errorKind.test(kind) ? 'error' : warningKind.test(kind) ? 'warn' : 'info')
+
 /** Errors of the operating system, which can appear in any message. */
 export const errorRules: readonly (readonly [LogKind, RegExp])[] = [
   ['disk-full', /no space left on device|disk quota exceeded/],

@@ -1,6 +1,7 @@
 import { stripVTControlCharacters } from 'node:util'
 import type { EtcdLogLevel } from '../../contract/clusters/logKinds'
 import { isJsonObject, type JsonObject } from '../../core/json/jsonObject'
+import { unquote } from '../../core/parse/goText'
 import { type LogTimeContext, readLogTime, readSyslogTime } from './times'
 
 /** Removes the prefixes and JSON envelopes that container runtimes, journald and log shippers add to a line. */
@@ -39,6 +40,8 @@ const prefixes = [
   // talosctl logs.
   /^(?!panic:)(?<origin>[\da-z][\w.:-]{0,252}): (?=\{"|panic: |fatal error: |\d{4}-\d\d-\d\d )/,
 ]
+/** k0s quotes each line of the programs that it runs. */
+const k0s = /^time="[^"]{1,40}" level=\w+ msg="(.*)" component=etcd(?: stream=\w+)?$/
 const priorities: readonly EtcdLogLevel[] = ['fatal', 'fatal', 'fatal', 'error', 'warn', 'info', 'info', 'debug']
 /** Wrappers can nest: a log shipper's record can contain a container runtime's line, which contains a journald line. */
 const maxDepth = 4
@@ -64,12 +67,30 @@ export function unwrap(line: string, context: LogTimeContext): Unwrapped {
   return outer
 }
 
+const maxRows = 30
+const maxRowLength = 2_000
+
+/** Joins a JSON line that a terminal has wrapped. `start` is its first row, and `lines[from]` is the next one. */
+export function joinRows(start: Unwrapped, lines: readonly string[], from: number, context: LogTimeContext) {
+  let { text } = start
+  if (start.json !== undefined || !text.startsWith('{"level"')) return null
+  for (const [index, row] of lines.slice(from, from + maxRows).entries()) {
+    if (row.length > maxRowLength || row.startsWith('{"level"') || unwrapText(row, context) !== null) break
+    text += row.replace(/\r$/, '')
+    const json = text.endsWith('}') ? jsonObjectOf(text) : undefined
+    if (json !== undefined) return { line: { ...start, text, json }, addedRows: index + 1 }
+  }
+  return null
+}
+
 function unwrapText(line: string, context: LogTimeContext): Unwrapped | null {
   const match = cri.exec(line)
   if (match !== null) {
     const [prefix, time = '', stream, flag] = match
     return { text: line.slice(prefix.length), atMs: readLogTime(time, context), stream, isPartial: flag === 'P' }
   }
+  const quoted = k0s.exec(line)?.[1]
+  if (quoted !== undefined) return { text: unquote(quoted).toString(), container: 'etcd' }
   const header = journal.exec(line)
   const { iso, syslog, full, zone, unix, program = '', pid } = header?.groups ?? {}
   // After kubectl's timestamp, "fatal error:" looks like a host and a program without a process ID.

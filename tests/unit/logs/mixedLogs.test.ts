@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { parseLog, zapLine } from '../../support/history/recordedLogs'
+import { parseLog, recordedLog, zapLine } from '../../support/history/recordedLogs'
 
 const at = Date.parse('2026-12-26T16:00:00.123Z')
 const json = zapLine(at, 'slow fdatasync', { took: '1.5s' })
@@ -48,6 +48,9 @@ it.each([
   journal('k3s[7]: 2026/12/26 16:00:00 http: TLS handshake error'),
   journal(`web[7]: ${zapLine(at, 'rejected connection', { caller: 'web/main.go:1' })}`),
   journal(`etcd-backup[7]: ${json}`),
+  '2026/12/26 16:00:00 [INFO] Syncing catalog',
+  'time="2026-12-26 16:00:00" level=info msg="panic: boom" component=kubelet',
+  'time="2026-12-26 16:00:00" level=info msg="Starting to supervise" component=etcd',
   'web-1  | panic: boom',
   '[pod/etcd-cp1/etcd-metrics] panic: boom',
   JSON.stringify({ log: 'panic: boom', kubernetes: { container_name: 'coredns' } }),
@@ -77,3 +80,44 @@ it.each(['Detected compaction hash mismatch', 'same compact revision then hashes
     expect(kindsOf(zapLine(at, message))).toEqual(['corruption'])
   },
 )
+
+it.each([json, text])('reads %s when k0s has quoted it', (line) => {
+  const quoted = `time="2026-12-26 16:00:00" level=info msg=${JSON.stringify(line)} component=etcd`
+  for (const one of [quoted, journal(`k0s[7]: ${quoted} stream=stderr`)])
+    expect(parseLog([one])).toEqual(parseLog([line]))
+})
+
+it.each([text.replace(' W ', ' [logger.go:9] W '), `Sat, Dec 26 2026 5:00:00 pm | ${text.replace('|', '\\|')}`])(
+  'reads the text in %s',
+  (line) => {
+    expect(parseLog([line])).toEqual(parseLog([text]))
+  },
+)
+
+it.each([40, 80, 132])('joins lines that a terminal has wrapped at %i columns', (width) => {
+  const rows = journal(`k3s[7]: ${json}`).match(new RegExp(`.{1,${width}}`, 'g'))
+  expect(parseLog([...rows, ...rows])).toMatchObject({ entries: parseLog([json, json]).entries, unrecognized: 0 })
+})
+
+it('does not join a truncated line with the next line', () => {
+  const cut = json.slice(0, -4)
+  expect(parseLog([cut, journal('web[7]: x"}'), cut, json])).toMatchObject({
+    entries: parseLog([json]).entries,
+    unrecognized: 2,
+  })
+})
+
+it('gives known messages in syslog the level that etcd 3.4 gave them', () => {
+  const lines = ['m0', 'm1', 'm2']
+    .flatMap((member) => recordedLog(`3.4-capnslog-${member}`))
+    .filter((line) => / [IWE] \| /.test(line))
+  // The messages of these two kinds have several levels.
+  const levelsOf = (log: string[]) =>
+    new Set(
+      parseLog(log)
+        .entries.filter(({ kind }) => kind !== 'other' && kind !== 'peer-inactive')
+        .map(({ kind, level }) => `${kind} ${level}`),
+    )
+  expect(levelsOf(lines)).toContain('slow-apply warn')
+  expect(levelsOf(lines.map((line) => line.replace(/^.*? \| \S+ /, journal('etcd: '))))).toEqual(levelsOf(lines))
+})
