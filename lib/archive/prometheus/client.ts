@@ -24,7 +24,8 @@ export type InstantQuery = (promql: string, atMs: number) => Promise<RemoteSerie
 
 const timeoutMs = 30_000
 const maxResponseMiB = 32
-const maxQuoteChars = 200
+/** Mimir names the limit to raise at the end of a long error. */
+const maxQuoteChars = 600
 
 // The samples are checked while they are converted, because a schema is too slow for 100,000 of them.
 const points = z.custom<unknown[]>(Array.isArray)
@@ -40,7 +41,7 @@ const success = z.object({
 const failure = z.object({ error: z.string() })
 
 const statusAdvice: Readonly<Record<number, string>> = {
-  401: 'Check the token, or the user and password',
+  401: 'Check the token, or the user and password. Mimir also needs a tenant',
   403: 'The credentials or the tenant lack the permission to query',
   404: 'Check the path of the URL. For Mimir, it ends in /prometheus',
 }
@@ -81,7 +82,7 @@ export function queryClient(settings: PrometheusSettings, signal: AbortSignal): 
       }
       throw failed(deadline.aborted ? `did not respond within ${timeoutMs / 1000} s` : connectionProblem(error))
     })
-    const quote = (text: string) => withoutCredentials(text, authorization).slice(0, maxQuoteChars)
+    const quote = (text: string) => withoutCredentials(text, authorization).slice(0, maxQuoteChars).replace(/\.$/, '')
     if (status !== 200) {
       const stated = failure.safeParse(body).data?.error
       const redirect = status >= 300 && status < 400 ? 'Redirects are not followed, so set the final URL' : undefined

@@ -66,6 +66,8 @@ describe('the Prometheus client', () => {
   it.each([
     [400, JSON.stringify({ error: `bad header Bearer ${token}` }), 'HTTP 400. bad header Bearer [redacted].'],
     [502, `<html>${token}</html>`, 'returned HTTP 502.'],
+    [422, JSON.stringify({ error: `${'Too many chunks. '.repeat(25)}Raise -querier.limit.` }), 'Raise -querier.limit.'],
+    [401, 'no org id', 'needs a tenant'],
     [302, '', 'Redirects are not followed'],
     [200, '<html>Sign in</html>', 'did not return a query result'],
     [200, JSON.stringify({ data: { result: [] }, warnings: ['no store'] }), 'partial result: no store'],
