@@ -1,3 +1,4 @@
+import { unknownTemplateLabels } from '../alerts/rules/checkPromql'
 import { checkRule } from '../alerts/rules/checkRule'
 import type { Settings } from '../config/settings'
 import { AppError } from '../core/errors'
@@ -16,6 +17,8 @@ export function checkSettingsRules<T extends RuleSettings>(settings: T): T {
     }
     try {
       checkRule(rule, new Set(), demo ? [] : clusters)
+      for (const name of unknownTemplateLabels(rule, clusters))
+        notes.push(`$labels.${name} is empty unless the cluster has that label.`)
       return true
     } catch (error) {
       if (!(error instanceof AppError)) throw error
@@ -24,7 +27,7 @@ export function checkSettingsRules<T extends RuleSettings>(settings: T): T {
       return false
     }
   })
-  return { ...settings, alerts: { ...alerts, rules, notes } }
+  return { ...settings, alerts: { ...alerts, rules, notes: [...new Set(notes)] } }
 }
 
 /** Describes the parts of a valid configuration that were adapted or have no effect. */

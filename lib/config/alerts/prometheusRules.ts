@@ -13,6 +13,21 @@ const maxEmbedding = 2
 const maxEmbeddedLength = 4_000_000
 
 const isRule = (value: unknown) => isJsonObject(value) && typeof (value.alert ?? value.record) === 'string'
+/** Returns the product whose own format a rule has. Such a rule is reported, so that it is not lost unnoticed. */
+function otherFormatOf(rule: unknown): string | undefined {
+  if (typeof rule === 'string') return /^ {0,20}ALERT \w+\s+IF\s/m.test(rule) ? 'Prometheus 1' : undefined
+  if (!isJsonObject(rule)) return undefined
+  if ('prom_ql' in rule) return 'Nightingale'
+  return 'condition' in rule && Array.isArray(rule.data ?? rule.datas) ? 'Grafana' : undefined
+}
+
+function unsupportedRule(rule: unknown, where: Where): FoundRule | undefined {
+  const format = otherFormatOf(rule)
+  if (format === undefined) return undefined
+  const problem = `${where([])}: the rule format of ${format} is not supported. Write the rule with alert and expr.`
+  return { raw: { alert: isJsonObject(rule) ? (rule.title ?? rule.name) : null }, where, problem }
+}
+
 const within =
   (where: Where, ...outer: Path): Where =>
   (path) =>
@@ -23,7 +38,10 @@ export function rulesOfGroup(group: unknown, where: Where): FoundRule[] {
   const fault = error && problemOf(error, [])
   const problem = fault && `${where(fault.path)}: ${fault.reason}.`
   const rules: unknown[] = isJsonObject(group) && Array.isArray(group.rules) ? group.rules : fault ? [null] : []
-  return rules.map((raw, index) => ({ raw, groupLabels: data?.labels, where: within(where, 'rules', index), problem }))
+  return rules.map((raw, index) => {
+    const at = within(where, 'rules', index)
+    return unsupportedRule(raw, at) ?? { raw, groupLabels: data?.labels, where: at, problem }
+  })
 }
 
 /** Reads all YAML documents of a file. Returns null if it has neither rules nor a list of rule groups. */
@@ -54,11 +72,13 @@ export function rulesOfFile(fileName: string, fileText: string): FoundRule[] | n
       if (
         embeddedLength <= maxEmbeddedLength &&
         depth < maxEmbedding &&
-        /\b(alert|record)"?:/.test(value) &&
+        /\b(alert|record|datasourceUid)"?:/.test(value) &&
         /\bexpr"?:/.test(value)
       )
         readText(where([]), value, depth + 1)
     }
+    const unsupported = embeddedLength <= maxEmbeddedLength && unsupportedRule(value, where)
+    if (unsupported) return void found.push([unsupported])
     if (typeof value !== 'object' || value === null) return
     if (isRule(value) && 'expr' in value) return void found.push([{ raw: value, where }])
     if ('rules' in value && Array.isArray(value.rules) && value.rules.some(isRule))
@@ -68,6 +88,14 @@ export function rulesOfFile(fileName: string, fileText: string): FoundRule[] | n
       if (isRuleList) found.push([{ raw: part, where: within(where, key) }])
       else if (hasGroups && key === 'groups' && Array.isArray(part))
         found.push(part.flatMap((group, index) => rulesOfGroup(group, within(where, key, index))))
+      else if (
+        key === 'alert' &&
+        isJsonObject(part) &&
+        Object.values(part).some((one) => isJsonObject(one) && 'if' in one)
+      )
+        found.push(
+          Object.entries(part).map(([name, one]) => ({ raw: saltRule(name, one), where: within(where, key, name) })),
+        )
       // kubectl keeps a copy of the whole object in an annotation.
       else if (key !== 'metadata')
         search(part, within(where, key), depth, 'kind' in value && /Rules?$/.test(String(value.kind)))
@@ -77,6 +105,12 @@ export function rulesOfFile(fileName: string, fileText: string): FoundRule[] | n
   readText(fileName, fileText, 0)
   if (embeddedLength > maxEmbeddedLength) fail(`${fileName} has too much text to search for rules.`)
   return found.length === 0 ? null : found.flat()
+}
+
+/** Salt's formulas keep alerts in a map by name, with the expression in `if`. */
+function saltRule(alert: string, rule: unknown) {
+  const { if: expr, ...rest } = isJsonObject(rule) ? rule : { if: undefined }
+  return { alert, expr, ...rest }
 }
 
 export const templateAdvice = (text: string) =>

@@ -7,6 +7,7 @@ import { parseMetricsText } from '@/lib/etcd/metrics/metricsText'
 import { compileTemplate } from '@/lib/promql/goTemplate'
 import { convertRules } from '@/lib/promql/ruleGroups'
 import { translatePromql } from '@/lib/promql/translate'
+import { checkSettingsRules } from '@/lib/runtime/checkSettingsRules'
 
 const read = (document: unknown, options = {}) => convertRules(rulesOfFile('f', stringify(document)), options)
 const rule = { alert: 'Down', expr: 'up == 0', annotations: { summary: null } }
@@ -102,4 +103,33 @@ it.each([
 ])("replaces Grafana's variables in %s", (text, expected) => {
   expect(withoutGrafanaVariables(text, 3_600_000, 10_000).expr).toBe(expected)
   expect(translatePromql(expected).selectors).toHaveLength(1)
+})
+
+it("reads Salt's map of alerts", () => {
+  const { rules, skipped } = read({
+    server: { alert: { Busy: { if: 'etcd_server_proposals_pending > 7', for: '2m' }, Empty: null } },
+  })
+  expect(rules).toMatchObject([{ rule: { name: 'Busy', thresholds: [{ value: 7, forMs: 120_000 }] } }])
+  expect(skipped).toMatchObject([{ name: 'Empty' }])
+})
+
+const grafana = {
+  groups: [{ rules: [{ title: 'Lost', condition: 'A', data: [{ datasourceUid: 'p', model: { expr: 'up' } }] }] }],
+}
+it.each([
+  ['Grafana', 'Lost', grafana],
+  ['Grafana', 'Lost', stringify(grafana)],
+  ['Nightingale', 'Lost', [{ name: 'Lost', prom_ql: 'up == 0' }]],
+  ['Prometheus 1', null, 'ALERT Lost\n  IF up == 0\n'],
+])('reports a rule of %s next to a valid rule', (format, name, other) => {
+  const { rules, skipped } = read({ own: [{ alert: 'Down', expr: 'up == 0' }], other })
+  expect(rules).toHaveLength(1)
+  expect(skipped).toEqual([{ name, reason: expect.stringContaining(`format of ${format} is not supported`) }])
+})
+
+it('notes a template label that no result has, for a rule in the configuration file', () => {
+  const alerts = read([{ alert: 'Down', expr: 'up == 0', annotations: { summary: '{{ $labels.rack }}' } }])
+  const notesFor = (labels: object) => checkSettingsRules({ alerts, clusters: [{ name: 'a', labels }] }).alerts.notes
+  expect(notesFor({})).toEqual(['$labels.rack is empty unless the cluster has that label.'])
+  expect(notesFor({ rack: 'r1' })).toEqual([])
 })
