@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { parseMatch } from '../archive/metrics/importedSeries'
 import { importFiles } from '../archive/offline/importFiles'
 import { systemClock as clock } from '../core/clock'
 import { knownBugs } from '../etcd/knownBugs'
@@ -12,6 +13,7 @@ import { openAuditStore, openReader, openWriter } from '../store'
 
 interface Options {
   readonly timeZone: string | undefined
+  readonly match: string | undefined
   readonly mask: boolean
   readonly version: string
   readonly signal: AbortSignal
@@ -22,6 +24,7 @@ interface Options {
 /** Implements `etcdscope analyze` on a temporary database. It reads no configuration. */
 export async function analyzeFiles(paths: readonly string[], options: Options) {
   const { signal, version } = options
+  const match = parseMatch(options.match)
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-analyze-'))
   const database = { databaseUrl: `file:${path.join(folder, 'analyze.db')}`, clock }
   const opened: { close(): Promise<void> }[] = []
@@ -40,7 +43,7 @@ export async function analyzeFiles(paths: readonly string[], options: Options) {
       options.onFile({ name, result, isRead })
     }
     const target = { writer, reader, store, cluster, clock, scope: null, kubernetesPrefixes: [] }
-    const { members, span } = await importFiles(paths, { ...options, ...target, folder, report })
+    const { members, span } = await importFiles(paths, { ...options, ...target, match, folder, report })
     options.progress('Looking for incidents')
     // Analyze as of a time at which all data has settled, even if the members' clocks are ahead.
     const nowMs = Math.max(clock.nowMs(), (span?.toMs ?? 0) + 3_600_000)

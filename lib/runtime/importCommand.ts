@@ -4,7 +4,7 @@ import { importAudit } from '../archive/importAudit'
 import { importLog } from '../archive/importLog'
 import { importMetrics } from '../archive/importMetrics'
 import { importSnapshot } from '../archive/importSnapshot'
-import type { MetricReadOptions } from '../archive/metrics/importedSeries'
+import { type MetricReadOptions, parseMatch } from '../archive/metrics/importedSeries'
 import { clusterDefaults, clusterNamePattern, clusterNameRule } from '../config/clusters/clusterDefaults'
 import { combinedRedaction } from '../config/clusters/redactSettings'
 import type { Settings } from '../config/settings'
@@ -131,18 +131,9 @@ interface MetricsFlags {
   readonly time: string | undefined
 }
 
-function parseMetricsFlags({ match = '', instance, time }: MetricsFlags): MetricReadOptions {
-  const pairs = match.split(',').filter((pair) => pair.trim() !== '')
-  const labels = pairs.map((pair) => {
-    const [name = '', ...rest] = pair.split('=')
-    if (rest.length === 0) {
-      throw new AppError('BAD_SETTING', `--match: ${pair} must have the form NAME=VALUE.`, { subject: 'match' })
-    }
-    const value = rest.join('=').trim()
-    return [name.trim(), value.replace(/^"(.*)"$/, '$1')]
-  })
+function parseMetricsFlags({ match, instance, time }: MetricsFlags): MetricReadOptions {
   const atMs = time === undefined ? null : parseInstant(time, Date.now(), '--time')
-  return { match: Object.fromEntries(labels), instance: instance ?? null, atMs }
+  return { match: parseMatch(match), instance: instance ?? null, atMs }
 }
 
 interface ImportContext extends ReturnType<typeof readSettings> {

@@ -1,4 +1,5 @@
 import { type WantedMetric, wantedMetric } from '../../collector/members/metrics/wantedMetrics'
+import { AppError } from '../../core/errors'
 import { metricKind } from '../../promql/exposedMetrics'
 import { type ExposedSeries, InvalidLineError } from './expositionLine'
 
@@ -28,6 +29,19 @@ export interface MetricReadOptions {
 }
 
 export const defaultReadOptions: MetricReadOptions = { match: {}, instance: null, atMs: null }
+
+export function parseMatch(match = ''): MetricReadOptions['match'] {
+  const pairs = match.split(',').filter((pair) => pair.trim() !== '')
+  const labels = pairs.map((pair) => {
+    const [name = '', ...rest] = pair.split('=')
+    if (rest.length === 0) {
+      throw new AppError('BAD_SETTING', `--match: ${pair} must have the form NAME=VALUE.`, { subject: 'match' })
+    }
+    const value = rest.join('=').trim()
+    return [name.trim(), value.replace(/^"(.*)"$/, '$1')]
+  })
+  return Object.fromEntries(labels)
+}
 
 /** The labels that etcd itself sets, by metric name prefix. All other labels come from Prometheus. */
 const ownLabels: readonly (readonly [start: string, labels: readonly string[]])[] = [

@@ -3,7 +3,7 @@ import { createLogIngest, type LogTarget } from '../../logs/logIngest'
 import type { MemberStateInterval } from '../../store'
 import { badFile } from '../badFile'
 import { importMetrics, type MetricImportOptions } from '../importMetrics'
-import { defaultReadOptions } from '../metrics/importedSeries'
+import { defaultReadOptions, type MetricReadOptions } from '../metrics/importedSeries'
 import { leaderChangesOf } from '../prometheus/leaderChanges'
 import { attempt, type InputContext, inputFiles } from './inputFiles'
 import { type LoggedMember, loggedLeaderChanges, loggedStates } from './loggedStates'
@@ -11,6 +11,7 @@ import { logLinesOf, type MemberFacts, surveyFile } from './surveyFile'
 
 type Options = InputContext &
   LogTarget &
+  Pick<MetricReadOptions, 'match'> &
   Pick<MetricImportOptions, 'writer' | 'reader' | 'clock'> & { readonly timeZone: string | undefined }
 type Member = MemberFacts & LoggedMember & { readonly sources: readonly MemberFacts[] }
 
@@ -18,11 +19,11 @@ const maxLogAgeMs = 90 * 86_400_000
 
 /** Imports one cluster's files into an empty database. The span is null if no file has times. */
 export async function importFiles(paths: readonly string[], options: Options) {
-  const { writer, cluster, signal, timeZone, report } = options
+  const { writer, cluster, signal, timeZone, match, report } = options
   const nowMs = options.clock.nowMs()
   const surveys: Awaited<ReturnType<typeof surveyFile>>[] = []
   for (const file of await inputFiles(paths, options))
-    await attempt(options, file, async () => void surveys.push(await surveyFile(file, { signal, nowMs, timeZone })))
+    await attempt(options, file, async () => void surveys.push(await surveyFile(file, { ...options, nowMs })))
   const members = mergeFacts(surveys.flatMap((one) => one.members))
   if (members.length === 0) throw badFile('No etcd log, metrics or etcdctl output was found.')
   const all = hullOf(
@@ -45,7 +46,7 @@ export async function importFiles(paths: readonly string[], options: Options) {
       if (found.every(({ atMs }) => atMs === undefined))
         return report(file.name, 'The status at one unknown time.', true)
       if (kind === 'metrics') {
-        const reading = { ...defaultReadOptions, instance: file.name }
+        const reading = { ...defaultReadOptions, match, instance: file.name }
         const result = await importMetrics({
           ...options,
           file: file.path,
@@ -75,6 +76,8 @@ export async function importFiles(paths: readonly string[], options: Options) {
       }
     })
   }
+  if (spans.length === 0 && members.some(({ atMs }) => atMs !== undefined))
+    throw badFile('None of the logs or metrics over time could be read.')
   if (spans.length === 0) return { members, span: null }
   const span = hullOf(spans)
   // A member's own log is more precise than its metrics, which are more reliable than the logs of its peers.

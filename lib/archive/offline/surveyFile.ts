@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { createLogParser, maxLogLineLength } from '../../logs/parse/logParser'
 import { badFile } from '../badFile'
 import { LineReader } from '../metrics/expositionLine'
-import { defaultReadOptions, importedSeries } from '../metrics/importedSeries'
+import { defaultReadOptions, importedSeries, type MetricReadOptions } from '../metrics/importedSeries'
 import { metricLines } from '../metrics/metricLines'
 import { textChunks, textLines } from '../textLines'
 import type { InputFile } from './inputFiles'
@@ -26,7 +26,7 @@ export interface MemberFacts {
   log?: { origin: string | undefined; events: LogEvent[]; clusterIds: Set<string> }
 }
 
-interface Options {
+interface Options extends Pick<MetricReadOptions, 'match'> {
   readonly signal: AbortSignal
   readonly nowMs: number
   readonly timeZone: string | undefined
@@ -106,8 +106,8 @@ function etcdctlFacts(text: string): MemberFacts[] {
   }
 }
 
-async function metricFacts(file: InputFile, { signal }: Options): Promise<MemberFacts[]> {
-  const reading = { ...defaultReadOptions, instance: file.name }
+async function metricFacts(file: InputFile, { signal, match }: Options): Promise<MemberFacts[]> {
+  const reading = { ...defaultReadOptions, match, instance: file.name }
   const reader = new LineReader((series) => importedSeries(series, reading), 0, Number.POSITIVE_INFINITY)
   const [found, latest] = [new Map<string, MemberFacts>(), new Map<string, number>()]
   for await (const lines of metricLines(file.path, signal)) {
@@ -125,7 +125,8 @@ async function metricFacts(file: InputFile, { signal }: Options): Promise<Member
       if (metric === 'etcd_server_quota_backend_bytes') facts.quotaBytes = sample.value
     }
   }
-  if (found.size === 0) throw badFile('It contains no etcd member metrics.')
+  if (found.size === 0)
+    throw badFile(`It contains no etcd member metrics${Object.keys(match).length > 0 ? ' that --match selects' : ''}.`)
   return [...found.values()]
 }
 

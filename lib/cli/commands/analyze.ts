@@ -22,12 +22,13 @@ export const analyze = command(
         // This keeps `-o *.log` from overwriting a log.
         form: { pattern: /\.html?$/i, message: 'must end with .html' },
       },
+      match: { value: 'NAME=VALUE', help: 'read only series with this label, if the metrics cover several clusters' },
       mask: { help: 'replace names, addresses and keys with labels' },
       'time-zone': { value: 'ZONE', help: 'time zone of lines that state none, such as UTC (default: local)' },
     },
     examples: [{ line: 'etcdscope analyze etcd-1.log etcd-2.log etcd-3.log', description: 'explain a past incident' }],
   },
-  ({ paths, mask, output = 'etcdscope-report.html', 'time-zone': zone }, { terminal, abort }) =>
+  ({ paths, match, mask, output = 'etcdscope-report.html', 'time-zone': zone }, { terminal, abort }) =>
     runInterruptible(abort, async () => {
       // A second Ctrl+C, which npx sends by itself, or a closed terminal must not prevent the cleanup.
       for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(name, () => abort.abort())
@@ -36,7 +37,7 @@ export const analyze = command(
       const { data: timeZone, error } = (await import('../../contract')).logTimeZone.optional().safeParse(zone)
       if (error) throw badRequest('time-zone', `--time-zone must be ${error.issues[0]?.message}.`)
       const data = await analyzeFiles(paths, {
-        ...{ mask, timeZone, version: version(), signal: abort.signal },
+        ...{ match, mask, timeZone, version: version(), signal: abort.signal },
         progress: (text) => terminal.progress(visibleLines(text).slice(-78)),
         onFile({ name, result, isRead }) {
           terminal.progress(null)

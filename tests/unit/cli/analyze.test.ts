@@ -173,6 +173,24 @@ it('combines one metrics file per member, with or without their logs', async () 
   expect(both.leaderChanges).toMatchObject([{ toName: 'm0', classification: 'planned' }])
 })
 
+it('reports on metrics of several clusters only if --match selects one', async () => {
+  const lines = ['prod', 'test'].flatMap((name) =>
+    [0, 15_000].map(
+      (ms) => `etcd_server_is_leader{cluster="${name}",instance="${name}:2379"} 1 ${Date.UTC(2026, 0) + ms}\n`,
+    ),
+  )
+  const [folder, onFile] = [saved({ metrics: lines.join('') }), vi.fn()]
+  await expect(analyze(folder, { onFile })).rejects.toThrow('None of the logs or metrics')
+  const advice = /--match \w+=\w+/.exec(onFile.mock.lastCall[0].result)[0].split(' ')
+  const { match } = parseCommandLine(['analyze', folder, ...advice], [command]).given
+  expect(await analyze(folder, { match })).toMatchObject({
+    members: [{ name: 'prod:2379' }],
+    input: { hasTimes: true },
+  })
+  await expect(analyze(folder, { onFile, match: 'cluster=other' })).rejects.toThrow()
+  expect(onFile.mock.lastCall[0].result).toContain('that --match selects')
+})
+
 it('leaves nothing behind after a success, a failure or an interruption', async () => {
   const log = fixture('logs/3.5-m0.log.gz')
   const damaged = saved({ cut: readFileSync(log).subarray(0, 500), empty: '' })
