@@ -30,6 +30,7 @@ const requestBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 
 /** etcd measures the round trip to each peer this often. */
 const probeEveryMs = 30_000
 export const normalFsyncSeconds = 0.0018
+export const simulatedMaxFiles = 65_536
 const heartbeatBytesPerSecond = 700
 
 export const unaryCall = (service: string, method: string): Labels => ({
@@ -113,7 +114,7 @@ export class MetricModel {
     this.add('process_cpu_seconds_total', about(seconds * (isLeader ? 0.014 : 0.009) + writes * 0.0005))
     this.set('process_resident_memory_bytes', Math.round(48e6 + 3 * now.sizeBytes + about(2e6)))
     this.set('process_open_fds', 26 + 2 * Number(isLeader) + Number(now.isWatched))
-    this.set('process_max_fds', 65_536)
+    this.set('process_max_fds', simulatedMaxFiles)
     return { seconds, writes }
   }
 

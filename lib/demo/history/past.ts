@@ -11,6 +11,8 @@ export interface HistoryContext {
   readonly story: MemberStory
   /** The running members. The generated history uses their IDs and ends at their current database size. */
   readonly members: readonly { readonly id: string; readonly name: string; readonly dbSizeBytes: number }[]
+  /** The running members' file descriptor limit, which depends on the machine. */
+  readonly maxFiles: number
   readonly readings: readonly KeyspaceReading[]
   readonly random: () => number
 }

@@ -7,6 +7,7 @@ import { type DemoMessage, demoCluster, demoHistoryMs } from '../../config/clust
 import { type Clock, systemClock } from '../../core/clock'
 import { hexOfId } from '../../core/int64'
 import { ownerName } from '../../core/system/ownerName'
+import { scrapeMetrics } from '../../etcd'
 import { analyzeStored } from '../../incidents/record/analyzeStored'
 import { createLogIngest } from '../../logs/logIngest'
 import {
@@ -20,6 +21,7 @@ import {
 } from '../../store'
 import { findLeader, moveLeader } from '../etcd/leadership'
 import type { LocalCluster } from '../etcd/localCluster'
+import { simulatedMaxFiles } from '../etcd/metricModel'
 import { createRandom } from '../random'
 import { type GeneratedWrites, generateWrites } from './generateWrites'
 import { memberLog } from './memberLog'
@@ -72,6 +74,7 @@ export async function recordHistory(
     const [{ members, term }] = await Promise.all([fill(etcd, writes), storeWrites()]).finally(() =>
       writer.release(cluster, ownership),
     )
+    const live = await retried(() => scrapeMetrics(etcd.endpoints[0] ?? '', null))
     const story = memberStory(endMs, term)
     const random = createRandom(seed).next
     const past: HistoryContext = {
@@ -81,6 +84,7 @@ export async function recordHistory(
       toMs: clock.nowMs(),
       story,
       members,
+      maxFiles: live.find((one) => one.name === 'process_max_fds')?.series[0]?.value ?? simulatedMaxFiles,
       readings: writes.readings,
       random,
     }

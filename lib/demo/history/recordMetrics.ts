@@ -73,6 +73,7 @@ function advance(model: MetricModel, index: number, atMs: number, past: HistoryC
   const failures = elections.filter(({ kind }) => kind !== 'transfer').length
   const scaledBytes = Math.round((sizeBytes * dbSizeBytes) / readingAt(past, past.toMs).sizeBytes)
   const gauges = {
+    process_max_fds: past.maxFiles,
     etcd_server_has_leader: Number(leader !== null),
     etcd_server_is_leader: Number(leader === index),
     etcd_server_proposals_pending: isSlow ? Math.round(2 + 6 * random()) : 0,

@@ -78,3 +78,19 @@ it('generates a history in a new epoch, which the collector continues', async ()
   })
   expect(Math.max(...series.flatMap(({ points }) => points.map(([, count]) => count)))).toBeLessThan(400)
 })
+
+it('generates the file descriptor limit that the real members have', { tags: ['etcd'] }, async () => {
+  const harness = await createCollectorHarness({ endpoints: [] })
+  onTestFinished(() => harness.dispose())
+  const demo = await startDemo({
+    ...{ folder: join(temporaryFolder(), 'demo'), seed: 4711, env: process.env, log: () => {} },
+    signal: new AbortController().signal,
+    history: { databaseUrl: harness.databaseUrl, fingerprintKey: Buffer.alloc(32, 7) },
+  })
+  onTestFinished(() => demo.stop())
+  const [, live] = /^process_max_fds (.*)$/m.exec(await (await fetch(`${demo.endpoints[1]}/metrics`)).text())
+  const reader = await harness.reader()
+  const query = { metrics: ['process_max_fds'], afterMs: Date.now() - 3_600_000, toMs: Date.now() }
+  const found = await reader.samples(await recordedCluster(reader, 'demo'), query)
+  expect(new Set(found.map(({ value }) => value))).toEqual(new Set([Number(live)]))
+})
