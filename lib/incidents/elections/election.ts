@@ -29,6 +29,8 @@ export interface Election {
   /** The findings around the change that are not effects of others, most likely first. */
   readonly findings: readonly DetectorFinding[]
   readonly hasMetrics: boolean
+  /** True if only metrics showed the change, and the new leader logged that it was asked to take over. */
+  readonly isTransferLogged: boolean
 }
 
 export function leaderOf({ members, change }: Election): Voter | null {
@@ -48,7 +50,19 @@ export async function readElection(
   const timeline = await readTimeline(scope.reader, cluster, grid, scope.nowMs)
   const onset = widened(leaderless, scrapeLagMs, stepMs)
   const { findings } = await analyzer.analysisOf(onset, scope.nowMs)
+  const transfers =
+    (change.transition === 'metrics' || change.transition === 'prometheus') && change.elections === 1
+      ? await scope.reader.logEntries(cluster, {
+          ...widened(leaderless, stepMs),
+          kinds: ['leader-transfer'],
+          limit: 10,
+          order: 'desc',
+        })
+      : []
   return {
+    isTransferLogged: transfers.some(
+      ({ fields }) => fields.memberId === change.toMemberId && fields.peer === change.fromMemberId,
+    ),
     change,
     lastLedMs,
     members: votersOf(timeline, change),

@@ -62,6 +62,14 @@ export const eventRules: readonly EventRule[] = [
     },
   },
   {
+    kind: 'planned-move',
+    planned: false,
+    find: (election) => {
+      const evidence = `etcd's log shows that ${nameOf(election)} transferred leadership to ${election.change.toName}`
+      return election.isTransferLogged ? { score: 1, evidence } : null
+    },
+  },
+  {
     kind: 'quorum-lost',
     check: ({ findings }) =>
       findings.some(({ kind, isConfirmed }) => kind === 'quorum-lost' && isConfirmed)
