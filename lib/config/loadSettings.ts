@@ -139,7 +139,10 @@ function findClusters(
   // Require `clusters` unless the environment defines one. Otherwise, a truncated file would remove all clusters.
   if (listed === undefined && clusters.length === 0) {
     const at = config.where(['clusters'])
-    throw badSetting(at, `${at} is missing. List the clusters, or set ETCDCTL_ENDPOINTS.`)
+    throw badSetting(
+      at,
+      `${at} is missing. List the clusters, or set ETCDCTL_ENDPOINTS. If you used etcdscope connect, copy them from clusters.yaml in the data directory.`,
+    )
   }
   return withSharedSettings(clusters, config, context.folder)
 }

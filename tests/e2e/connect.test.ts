@@ -84,6 +84,10 @@ it('records a leader change over the port forwards that are already open', async
     (await items('clusters/test/leader-changes')).find(({ toMemberId }) => toMemberId === follower.id),
   )
   expect(change).toMatchObject({ fromName: leader.member.name, term: '0', imported: { source: 'metrics' } })
+  await until('the cause from the log', async () => {
+    const { causes } = (await items('clusters/test/leader-changes')).find(({ at }) => at === change.at)
+    return causes[0].kind === 'planned-move'
+  })
 })
 
 it('connects through metrics URLs, and archives a cluster that is disconnected', async () => {
@@ -96,7 +100,7 @@ it('connects through metrics URLs, and archives a cluster that is disconnected',
 
 it('names the step that failed and saves nothing, until the CA is given', async () => {
   const args = ['connect', '--name=direct', `--endpoints=${plane.etcd.endpoints.join()}`]
-  expect((await cli(...args)).err).toMatch(/^etcdscope: TLS failed for https:.*\n$/)
+  expect((await cli(...args)).err).toMatch(/^etcdscope: TLS failed for https:.* Set --cacert to .*\n$/)
   expect(readFileSync(savedFile(), 'utf8')).not.toContain('direct')
   expect(await cli(...args, `--cacert=${plane.etcd.certificates?.caFile}`)).toMatchObject({ code: 0, err: '' })
   await untilHealthy('direct')

@@ -83,6 +83,7 @@ export const connect = command(
       isManaged: configFile !== null,
       taken: running?.fixedClusters ?? [],
       subjectOf: (key) => `--${flags[key] ?? key}`,
+      nameOfVariable: (name) => name.replace('ETCDCTL_', '--').replace('PASSWORD', 'password-file').toLowerCase(),
     })
     terminal.progress(null)
     if (snippet !== null) terminal.note(`The connection works. To record it, add this cluster to ${configFile}:`)

@@ -24,6 +24,8 @@ export interface ConnectOptions {
   readonly apiOnly?: boolean
   /** Maps the key of a setting to the flag or field that set it, for errors. */
   readonly subjectOf: (key: string) => string
+  /** The test's advice names etcdctl's variables, which do not apply to a saved cluster. */
+  readonly nameOfVariable?: (variable: string) => string
 }
 
 /** Tests a connection and saves it. Rejects with the step that failed and its fix. */
@@ -44,7 +46,8 @@ export async function connectCluster(
   const failures = checked.flatMap(({ endpoint, steps }) => {
     const { step, detail = '', remedy } = steps.find(({ outcome }) => outcome === 'failed') ?? {}
     if (step === undefined) return []
-    return `${connectionStepLabels[step]} failed for ${endpoint}: ${detail.replace(/\.$/, '')}. ${remedy ?? ''}`.trim()
+    const text = `${connectionStepLabels[step]} failed for ${endpoint}: ${detail.replace(/\.$/, '')}. ${remedy ?? ''}`
+    return text.trim().replace(/ETCDCTL_[A-Z]+/g, options.nameOfVariable ?? String)
   })
   if (failures.length === checked.length) throw new AppError('UNREACHABLE', failures[0] ?? 'No endpoint was given.')
 

@@ -101,7 +101,9 @@ describe('a file without clusters', () => {
   })
 
   it('is rejected if the environment has no cluster either', () => {
-    expect(() => load(shared)).toThrow('scope.yaml, clusters is missing. List the clusters, or set ETCDCTL_ENDPOINTS.')
+    expect(() => load(shared)).toThrow(
+      /scope.yaml, clusters is missing. List the clusters, or set ETCDCTL_ENDPOINTS.*clusters.yaml/,
+    )
   })
 
   it('records nothing with an empty list, and does not start the demo', () => {
