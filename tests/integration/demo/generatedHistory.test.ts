@@ -92,5 +92,5 @@ it('generates the file descriptor limit that the real members have', { tags: ['e
   const reader = await harness.reader()
   const query = { metrics: ['process_max_fds'], afterMs: Date.now() - 3_600_000, toMs: Date.now() }
   const found = await reader.samples(await recordedCluster(reader, 'demo'), query)
-  expect(new Set(found.map(({ value }) => value))).toEqual(new Set([Number(live)]))
+  expect(new Set(found.flatMap(({ samples }) => samples.map(({ value }) => value)))).toEqual(new Set([Number(live)]))
 })
