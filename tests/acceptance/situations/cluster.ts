@@ -12,12 +12,14 @@ import { startWebhooks } from './webhooks'
 
 export const people = ['alice', 'bob', 'carol', 'dave']
 export const provisioner = 'system:serviceaccount:kube-system:csi-provisioner'
+export const operator = 'system:serviceaccount:operators:ledger-operator'
 export type Cluster = Awaited<ReturnType<typeof startCluster>>
 
 const manual = readFileSync(new URL('../../../docs/operations/audit-log.md', import.meta.url), 'utf8')
 const [documentedPolicy = ''] = manual.slice(manual.indexOf('    apiVersion: audit')).split('\n\n')
 
-const agentOf = (user: string) => (user.startsWith('system:node:') ? 'kubelet/v1.34.3' : 'kubectl/v1.34.3')
+const agentOf = (user: string) =>
+  user === operator ? 'ledger-operator/v1.0.0' : user.startsWith('system:node:') ? 'kubelet/v1.34.3' : 'kubectl/v1.34.3'
 
 export async function startCluster(nodes: readonly string[]) {
   const folder = mkdtempSync(path.join(tmpdir(), 'situations-'))
@@ -25,7 +27,7 @@ export async function startCluster(nodes: readonly string[]) {
   writeFileSync(file('policy.yaml'), documentedPolicy)
   const webhooks = await startWebhooks(folder)
   const plane = await startControlPlane({
-    users: [...people, 'ci', provisioner, ...nodes.map((name) => `system:node:${name}`)],
+    users: [...people, 'ci', provisioner, operator, ...nodes.map((name) => `system:node:${name}`)],
     withScheduler: true,
     apiserverFlags: [
       `--audit-policy-file=${file('policy.yaml')}`,
@@ -33,7 +35,7 @@ export async function startCluster(nodes: readonly string[]) {
       ...webhooks.apiserverFlags,
     ],
   })
-  const agent = new Agent({ ca: plane.etcd.certificates.ca, keepAlive: true })
+  const agent = new Agent({ ca: plane.etcd.certificates.ca, keepAlive: true, maxSockets: 24 })
   const stopping = new AbortController()
 
   function open(method: string, url: string, headers: Record<string, string>, body?: object) {
@@ -62,12 +64,22 @@ export async function startCluster(nodes: readonly string[]) {
   function mirror(url: string) {
     const objects = new Map()
     void (async () => {
-      const response = await open('GET', `${url}?watch=1&timeoutSeconds=3600`, headersOf(`system:node:${nodes[0]}`))
-      for await (const line of createInterface({ input: response })) {
-        const { type, object } = JSON.parse(line)
-        const id = `${object.metadata.namespace}/${object.metadata.name}`
-        if (type === 'DELETED') objects.delete(id)
-        else objects.set(id, object)
+      let version = ''
+      // The API server ends a watch whose client is slow.
+      while (!stopping.signal.aborted) {
+        const response = await open(
+          'GET',
+          `${url}?watch=1&resourceVersion=${version}`,
+          headersOf(`system:node:${nodes[0]}`),
+        )
+        for await (const line of createInterface({ input: response })) {
+          const { type, object } = JSON.parse(line)
+          if (type === 'ERROR') throw new Error(`The watch of ${url} failed: ${object.message}`)
+          version = object.metadata.resourceVersion
+          const id = `${object.metadata.namespace}/${object.metadata.name}`
+          if (type === 'DELETED') objects.delete(id)
+          else objects.set(id, object)
+        }
       }
     })().catch((error) => {
       if (!stopping.signal.aborted) throw error

@@ -50,7 +50,7 @@ export async function startKubelets(cluster: Cluster, nodes: readonly string[], 
     const status = statusOf(pod, outcome, last)
     await cluster.send(user, 'PATCH', `${url}/status`, { metadata: { uid }, status }, strategicMerge)
     if (deletionTimestamp) await cluster.send(user, 'DELETE', url, { gracePeriodSeconds: 0, preconditions: { uid } })
-    const fieldPath = `spec.containers{${containers[0].name}}`
+    const fieldPath = `spec.containers{${outcome.container ?? containers[0].name}}`
     for (const [reason, message] of outcome.warnings ?? []) {
       await cluster.send(user, 'POST', `/api/v1/namespaces/${namespace}/events`, {
         metadata: { name: `${name}.${process.hrtime.bigint().toString(16)}` },
@@ -73,8 +73,13 @@ export async function startKubelets(cluster: Cluster, nodes: readonly string[], 
 
 const stopped: Outcome = { reason: 'Completed' }
 
-function statusOf(pod, { reason, message, exit }: Outcome, { restarts, ip }: { restarts: number; ip: string }) {
-  const [{ name, image }] = pod.spec.containers
+function statusOf(
+  pod,
+  { reason, message, exit, container }: Outcome,
+  { restarts, ip }: { restarts: number; ip: string },
+) {
+  const { containers, initContainers } = pod.spec
+  const affected = container ? [container] : containers.map(({ name }) => name)
   const ready = reason === 'Ready'
   const started = ready || reason === 'NotReady'
   const times = { startedAt: now(), finishedAt: now() }
@@ -88,16 +93,34 @@ function statusOf(pod, { reason, message, exit }: Outcome, { restarts, ip }: { r
     return {
       ...{ type, status, lastTransitionTime: before?.lastTransitionTime ?? now() },
       reason: isTrue ? null : reason === 'Completed' ? 'PodCompleted' : 'ContainersNotReady',
-      message: isTrue || reason === 'Completed' ? null : `containers with unready status: [${name}]`,
+      message: isTrue || reason === 'Completed' ? null : `containers with unready status: [${affected.join(' ')}]`,
     }
   }
   const lastState = exit === undefined ? {} : { terminated: { ...exit, ...times } }
   const state = Object.fromEntries(Object.entries(states).filter(([, value]) => value !== null))
+  const running = ({ name, image }) => ({
+    name,
+    image,
+    imageID: '',
+    ready: true,
+    started: true,
+    restartCount: 0,
+    state: { running: { startedAt: pod.status.startTime ?? now() } },
+  })
+  const isInitializing = reason === 'PodInitializing'
   return {
     phase: reason === 'Completed' ? 'Succeeded' : started || exit !== undefined ? 'Running' : 'Pending',
     startTime: pod.status.startTime ?? now(),
     ...(reason !== 'ContainerCreating' && { podIP: ip, podIPs: [{ ip }] }),
-    conditions: [condition('Initialized', true), condition('Ready', ready), condition('ContainersReady', ready)],
-    containerStatuses: [{ name, image, imageID: '', ready, started, restartCount: restarts, state, lastState }],
+    conditions: [
+      condition('Initialized', !isInitializing),
+      condition('Ready', ready),
+      condition('ContainersReady', ready),
+    ],
+    ...(isInitializing && { initContainerStatuses: initContainers.map((one) => ({ ...running(one), ready: false })) }),
+    containerStatuses: containers.map((one) => ({
+      ...running(one),
+      ...(affected.includes(one.name) && { ready, started, restartCount: restarts, state, lastState }),
+    })),
   }
 }

@@ -5,7 +5,18 @@ import { type Ref, type Scene, type Situation, workloadSpec } from './scene'
 /** Situations with Nodes, Services, storage and permissions. */
 
 /** Each situation that changes a Node has its own Node pool. For example, only `cordon` uses `cordon-1`. */
-export const nodes = ['general-1', 'general-2', 'node-label-1', 'node-taint-1', 'cordon-1', 'drain-1', 'preemption-1']
+export const nodes = [
+  'general-1',
+  'general-2',
+  'node-label-1',
+  'node-taint-1',
+  'cordon-1',
+  'drain-1',
+  'preemption-1',
+  'general-shop-1',
+  'general-shop-2',
+  'ledger-1',
+]
 
 const nodeChange =
   (patch: object, evicts = false): Situation =>

@@ -7,6 +7,7 @@ import { startWatch } from '../../support/etcd/watchSession'
 import type { ExplainCase, SituationRecording, SourceRecording } from '../../support/history/situationRecording'
 import { until } from '../../support/until'
 import { admissionSituations } from './admissionSituations'
+import { benchmarkSituations } from './benchmarkSituations'
 import { type Cluster, people, startCluster } from './cluster'
 import { helmSituations } from './helmSituations'
 import { inferenceSituations } from './inferenceSituations'
@@ -23,6 +24,7 @@ export const allSituations = {
   ...platformSituations,
   ...podSituations,
   ...reportedSituations,
+  ...benchmarkSituations,
 }
 
 /** Runs situations concurrently on a new control plane. Returns what both sources delivered, and the ground truth. */

@@ -6,6 +6,8 @@ export interface Outcome {
   /** `Ready`, `NotReady`, `Completed`, or the reason why the container is waiting. */
   readonly reason: string
   readonly message?: string
+  /** If set, the other containers of the Pod are ready. */
+  readonly container?: string
   /** How the container last ended, if it keeps exiting. */
   readonly exit?: { readonly exitCode: number; readonly reason: string }
   readonly warnings?: readonly (readonly [reason: string, message: string])[]
@@ -135,11 +137,17 @@ export function pullFailure(image: string, why: string, ...warnings: [string, st
   }
 }
 
-export function crashLoop({ metadata, spec }, exitCode = 1, reason = 'Error'): Outcome {
-  const [container, pod] = [spec.containers[0].name, `${metadata.name}_${metadata.namespace}(${metadata.uid})`]
+export function crashLoop(
+  { metadata, spec },
+  exitCode = 1,
+  reason = 'Error',
+  container = spec.containers[0].name,
+): Outcome {
+  const pod = `${metadata.name}_${metadata.namespace}(${metadata.uid})`
   return {
     reason: 'CrashLoopBackOff',
     message: `back-off 10s restarting failed container=${container} pod=${pod}`,
+    container,
     exit: { exitCode, reason },
     warnings: [['BackOff', `Back-off restarting failed container ${container} in pod ${pod}`]],
   }

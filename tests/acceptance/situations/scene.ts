@@ -46,7 +46,7 @@ const groups = {
     'validatingadmissionpolicies',
     'validatingadmissionpolicybindings',
   ],
-  'shop.example': ['widgets'],
+  'shop.example': ['widgets', 'ledgers'],
 }
 const clusterScoped = /^(nodes|namespaces|persistentvolumes|.*classes|cluster.*|custom.*|validating.*|mutating.*)$/
 const keyPrefixes = {
@@ -54,6 +54,7 @@ const keyPrefixes = {
   ingresses: 'ingress',
   services: 'services/specs',
   customresourcedefinitions: 'apiextensions.k8s.io/customresourcedefinitions',
+  ledgers: 'shop.example/ledgers',
   widgets: 'shop.example/widgets',
 }
 
@@ -113,7 +114,7 @@ export class Scene {
 
   patch(ref: Ref, patch: object, user = this.other()) {
     const type = { 'content-type': 'application/strategic-merge-patch+json' }
-    return this.stage.cluster.call(user, 'PATCH', ref.url, patch, ref.url.includes('/widgets/') ? {} : type)
+    return this.stage.cluster.call(user, 'PATCH', ref.url, patch, ref.url.includes('/shop.example/') ? {} : type)
   }
 
   /** Creates a workload, and waits until it is ready. `pod` and `container` add to the Pod template. */

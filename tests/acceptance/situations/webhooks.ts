@@ -12,7 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
  * itself. Its egress proxy then hands every connection to this server, so nothing connects to a Pod's address.
  */
 
-const namespaces = ['podguard', 'injector', 'certs', 'ca-bundle']
+const namespaces = ['podguard', 'injector', 'certs', 'ca-bundle', 'guards']
 
 export async function startWebhooks(folder: string) {
   const [key, cert, socket, config] = ['hook.key', 'hook.crt', 'egress.sock', 'egress.json'].map((name) =>
@@ -22,8 +22,11 @@ export async function startWebhooks(folder: string) {
   const flags = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=admission'
   execFileSync('openssl', [...flags.split(' '), '-addext', names, '-keyout', key, '-out', cert], { stdio: 'ignore' })
 
+  /** Requests for these paths get no response, as if a NetworkPolicy dropped them. */
+  const unreachablePaths = new Set<string>()
   let stamps = 0
   const server = createServer({ key: readFileSync(key), cert: readFileSync(cert) }, async (request, response) => {
+    if (unreachablePaths.has(request.url.split('?')[0])) return
     const { apiVersion, kind, request: review } = await json(request)
     const verdict = { uid: review.uid, allowed: true }
     if (request.url.startsWith('/stamp')) {
@@ -45,6 +48,7 @@ export async function startWebhooks(folder: string) {
   const type = { apiVersion: 'apiserver.k8s.io/v1beta1', kind: 'EgressSelectorConfiguration' }
   writeFileSync(config, JSON.stringify({ ...type, egressSelections }))
   return {
+    unreachablePaths,
     caBundle: readFileSync(cert).toString('base64'),
     apiserverFlags: ['--enable-aggregator-routing', `--egress-selector-config-file=${config}`],
     stop: () => void proxy.close(),
