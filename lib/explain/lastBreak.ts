@@ -1,6 +1,7 @@
 import type { Significance } from '../contract'
 import { bytesOfText, prefixRange } from '../core/text/keyBytes'
 import type { JsonObject } from '../kubernetes/decode/decodeObject'
+import { isGone } from '../kubernetes/dependencies/paths'
 import type { ChangeRow } from '../store/store'
 import { keyTextOf, type ObjectHistory } from './objectHistory'
 import type { ObjectChange, ObjectVersion } from './version'
@@ -38,9 +39,23 @@ const maxScannedRevisions = 300_000n
 export const specOf = ({ key }: { readonly key: string }): KeySource => ({ key, isSpecOnly: true })
 export const specsUnder = (key: string): KeySource => ({ key, isPrefix: true, isSpecOnly: true })
 
+const replaceable = /^(deployments|statefulsets|daemonsets|cronjobs|services|ingresses|configmaps)$/
+const replaceMs = 300_000
+
+/** The version that a write replaced. Creating an object soon after its deletion counts as an edit of the old one. */
+async function versionBefore(history: ObjectHistory, row: ChangeRow): Promise<ObjectVersion | null> {
+  const key = keyTextOf(row)
+  if (row.op !== 'create' || !replaceable.test(row.resource ?? '')) return history.at(key, row.revision - 1n)
+  const deletion = await history.rowAt(key, row.revision - 1n)
+  if (deletion?.op !== 'delete' || row.atMs - deletion.atMs > replaceMs) return history.at(key, row.revision - 1n)
+  let version = await history.at(key, deletion.revision - 1n)
+  while (version !== null && isGone(version.object)) version = await history.at(key, version.revision - 1n)
+  return version
+}
+
 export async function readObjectChange(history: ObjectHistory, row: ChangeRow): Promise<ObjectChange> {
   const key = keyTextOf(row)
-  const [before, after] = await Promise.all([history.at(key, row.revision - 1n), history.at(key, row.revision)])
+  const [before, after] = await Promise.all([versionBefore(history, row), history.at(key, row.revision)])
   return { key, revision: row.revision, atMs: row.atMs, row, before, after }
 }
 
@@ -143,7 +158,7 @@ export async function firstSeen(
     if (row === undefined) return null
     if (row.revision < floor) break
     const key = keyTextOf(row)
-    const before = await history.at(key, row.revision - 1n)
+    const before = await (newest.source.isSpecOnly ? versionBefore(history, row) : history.at(key, row.revision - 1n))
     for (const [prefix, some] of [['', state] as const, ...byPrefix]) {
       if (before === null) some.delete(key)
       else if (key.startsWith(prefix)) some.set(key, before.object)

@@ -144,11 +144,13 @@ export async function isReverted(
   by = history.now.revision,
 ): Promise<boolean> {
   if (state !== undefined || by <= revision) return false
-  const versions = await Promise.all([revision - 1n, revision, by].map((at) => history.at(key, at)))
+  const change = await changeAt(history, { key, revision })
+  const replaced = change?.revision === revision ? change.before?.revision : undefined
+  const versions = await Promise.all([replaced ?? revision - 1n, revision, by].map((at) => history.at(key, at)))
   // A Pod that is created again under the same name does not undo the loss of the first.
   if (versions[0]?.resource === 'pods' && isGone(versions[1]?.object ?? null)) return false
   // Tools keep rewriting annotations, so they count only for a change that altered nothing but metadata.
-  const isMetadata = (await history.rowAt(key, revision))?.significance === 'metadata'
+  const isMetadata = change?.row.significance === 'metadata'
   const annotationsOf = ({ object }: ObjectVersion) =>
     isMetadata && {
       ...objectIn(object, 'metadata.annotations'),

@@ -17,7 +17,7 @@ import { type PodLifetime, podsOf, templateSourceOf } from '../ownership'
 import { netEdits, type Suspect } from '../suspects'
 import type { ObjectVersion } from '../version'
 import { type Failure, type Moment, timed } from './failure'
-import { fieldReasons, isDecisive } from './fieldEvidence'
+import { fieldReasons, isDecisive, limitsBelowRequest } from './fieldEvidence'
 
 /** Suspects the edits of a workload's template and configuration, but only those that reached a container. */
 
@@ -141,6 +141,7 @@ export async function exposedEdits(
       ...reasonIf(pod && hasWorked, -2, 'A container worked with it before the failure.'),
       ...reasonIf(isSetup, -3, 'It created the workload, so there is no earlier version to compare.'),
       ...reasonIf(inFailing.length === 0, -2, 'It changed only containers that do not fail.'),
+      ...reasonIf(limitsBelowRequest(change), 1, 'It set a limit below what the container had requested.'),
       ...fieldReasons(inFailing, message),
     ]
     const isProof = isTemplate && isUntested && inFailing.some((one) => isDecisive(message, one))

@@ -1,7 +1,8 @@
 import { objectIn } from '../../kubernetes/dependencies/paths'
-import { amountOf } from '../../kubernetes/dependencies/podSpec'
+import { amountOf, containersOf, podSpecOf } from '../../kubernetes/dependencies/podSpec'
 import type { Difference } from '../../kubernetes/describe/differences'
 import { type Reason, reasonIf, weightOf } from '../chain'
+import type { ObjectChange } from '../version'
 
 /** Weighs what an edit changed. No reason quotes a value, because a value can be a credential. */
 
@@ -63,6 +64,20 @@ function lowersLimit({ path, before, after }: Difference, resource: string): boo
     return amountOf(objectIn(container, 'resources.limits')[resource]) || Number.POSITIVE_INFINITY
   }
   return path[2] === 'resources' && limitIn(after) < limitIn(before)
+}
+
+/** Whether a container may now use less than it requested before. A request is the best record of what it needs. */
+export function limitsBelowRequest({ before, after }: ObjectChange): boolean {
+  const [old = [], fresh = []] = [before, after].map((one) => containersOf(podSpecOf(one?.object ?? null)))
+  return fresh.some((container) => {
+    const requests = objectIn(
+      old.find(({ name }) => name === container.name),
+      'resources.requests',
+    )
+    return Object.entries(objectIn(container, 'resources.limits')).some(
+      ([name, limit]) => amountOf(limit) < amountOf(requests[name]),
+    )
+  })
 }
 
 const matches = (table: typeof typicalFields, message: string, { path }: Difference) =>

@@ -42,7 +42,9 @@ export async function reportedSuspects(history: ObjectHistory, key: string, onse
           [3, `It changed ${subject.name} or an object that it names.`] as const,
           ...fieldReasons(found, ''),
         ]
-        if (change.before !== null) walk.suspects.push(timed(failure, change, reasons))
+        // A new Secret can bring a certificate that clients reject.
+        if (change.before !== null || target?.resource === 'secrets')
+          walk.suspects.push(timed(failure, change, reasons))
       }
     }
   }

@@ -2,7 +2,7 @@ import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { labelsOf, objectIn, textIn } from '../../kubernetes/dependencies/paths'
 import { podSpecOf, serviceAccountOf, templateOf } from '../../kubernetes/dependencies/podSpec'
 import { deniedRequestIn } from '../../kubernetes/dependencies/rbac'
-import { type Chain, leadingTo, noCause, stateOf } from '../chain'
+import { type Chain, leadingTo, noCause, stateOf, suspectsOf, unproven } from '../chain'
 import { deletionOf } from '../follow'
 import { specOf } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -15,7 +15,7 @@ import { quotaCause } from './quota'
 import { brokenReferenceCause } from './references'
 import type { PodRejection } from './rejection'
 import { webhookFailureCause } from './webhookFailure'
-import { interceptionStart, webhookEdits, webhooksOf, workloadParts } from './webhookMatch'
+import { interceptionStart, intercepts, webhookEdits, webhooksOf, workloadParts } from './webhookMatch'
 
 /** Explains why the API server rejects the objects that a workload creates. The error message selects the rule. */
 
@@ -41,6 +41,7 @@ const rules: readonly (readonly [RegExp, Rule])[] = [
   ],
   [/cannot \w+ resource/, forbidden],
   [/is invalid/, (history, rejection) => policyOrTemplate(history, rejection, {})],
+  [/request did not complete within/, slowWebhooks],
 ]
 
 /** Extracts the part of a rejection message that stays the same across retries, unlike Pod names and amounts. */
@@ -99,6 +100,19 @@ async function denyingWebhook(
     start: await interceptionStart(history, found, admitted, [], at),
     edits: (after) => webhookEdits(history, found, after, at, settings),
   })
+}
+
+/** The timeouts of webhooks can add up to that of the request, even if their failures are ignored. The error names none. */
+async function slowWebhooks(history: ObjectHistory, rejection: PodRejection): Promise<Chain> {
+  const { admitted } = await findWebhook(history, rejection, undefined)
+  const failure = { message: rejection.message, after: rejection.admitted ?? 0n, at: rejection.onset.revision }
+  const namespace = await history.get('namespaces', null, admitted.namespace ?? '', failure.at)
+  const chains = await Promise.all(
+    (await webhooksOf(history, ['mutating', 'validating'], failure.at))
+      .filter(({ webhook }) => intercepts(webhook, admitted, namespace?.object ?? null))
+      .map((found) => webhookFailureCause(history, found, admitted, failure)),
+  )
+  return unproven(chains.flatMap((chain) => suspectsOf(chain, 'It affects a webhook that the request waits for.')))
 }
 
 async function failingWebhook(

@@ -174,8 +174,7 @@ async function ownFinding(history: ObjectHistory, pod: ObjectVersion, at: bigint
         loss,
         async () => (/Multi-Attach/.test(warnings.join()) ? sharedClaimCause(history, since) : noCause),
         async () => (/volume/i.test(warnings.join()) ? volumeSuspects(history, since) : noCause),
-        async () =>
-          isInitializing && state === 'problem' ? programCause(history, pod, warnings.join(' '), false) : noCause,
+        async () => (isInitializing ? programCause(history, pod, warnings.join(' '), false) : noCause),
       )
     return { ...problem(pod, since.revision, 'PodsNotStarted', summary, cause), state }
   }

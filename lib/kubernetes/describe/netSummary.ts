@@ -54,11 +54,12 @@ export function describeNet(
   return { ...described, significance: routineSignificance(resource, name, null, null) ?? described.significance }
 }
 
-function describeObjects({ resource, name }: NetSubject, old: JsonObject, now: JsonObject): NetDescription {
+export function describeObjects({ resource, name }: NetSubject, old: JsonObject, now: JsonObject): NetDescription {
   const difference = changeOfObject(old, now)
   // Status changes usually result from other changes, so they are listed only if nothing else differs.
   const omitStatus = difference.desired.length + difference.metadata.length > 0
-  const reported = omitStatus ? { ...difference, status: [] } : difference
+  const metadata = difference.metadata.filter(({ path }) => path[1] !== 'uid' && path[1] !== 'creationTimestamp')
+  const reported = omitStatus ? { ...difference, metadata, status: [] } : difference
   const summary = updateSummary(kindOf(now), reported, now, old) ?? 'only what the apiserver keeps for itself'
   const recreatedPrefix = uidOf(old) === uidOf(now) ? '' : 'deleted and created again, '
   return {

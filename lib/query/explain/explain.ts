@@ -27,6 +27,7 @@ import { podsFinding } from '../../explain/rules/workload'
 import { isReverted, ranked } from '../../explain/suspects'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
 import { textIn } from '../../kubernetes/dependencies/paths'
+import { describeObjects } from '../../kubernetes/describe/netSummary'
 import type { AuditRequest } from '../../store'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
@@ -188,8 +189,11 @@ async function blamedItem(history: ObjectHistory, step: CausalStep, isFailing: b
   if (change === null) return item
   const writes = await operationOf(history, change)
   const retried = await history.revisionBefore(history.now, retryMs)
+  const { row, before, after } = change
+  const isReplacement = row.op === 'create' && row.fingerprint === null && before?.object.kind && after
   return {
     ...item,
+    ...(isReplacement ? { summary: describeObjects(after, before.object, after.object).summary } : {}),
     operation: writes.filter(({ revision }) => revision !== change.revision).map(({ row }) => changeItem(row)),
     reverted: isFailing && (await isReverted(history, step)) && !(await isReverted(history, step, retried)),
     canRollBack: await canRollBack(history, change),

@@ -64,7 +64,7 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
     const parts: RollbackResponse[] = []
     for (const write of firstWrites(writes).sort((a, b) => rankOf(a) - rankOf(b))) {
       const selection = write.key === change.key ? input : { cluster: input.cluster, at: input.at, key: write.key }
-      parts.push(await undoWrite(scope, cluster, selection, write.row))
+      parts.push(await undoWrite(scope, cluster, selection, write))
     }
     found = combined(parts, `rollback-r${revision}.yaml`)
   }
@@ -107,14 +107,14 @@ async function undoWrite(
   scope: Scope,
   cluster: ClusterRow,
   input: Input,
-  change: ChangeRow,
+  { row: change, before }: ObjectChange,
 ): Promise<RollbackResponse> {
   const { key, epoch } = change
   const latestUpTo = async (toRevision: bigint) =>
     (await scope.reader.changes(cluster, { key, epoch, toRevision }, { order: 'desc', limit: 1, after: null }))[0]
   // Restore the object from before its deletion was requested, because later versions are already terminating.
   const first = (await deletionRequestOf(scope.reader, cluster, change)) ?? change
-  const previous = await latestUpTo(first.revision - 1n)
+  const previous = await latestUpTo(change.op === 'create' && before !== null ? before.revision : first.revision - 1n)
   if (previous === undefined || previous.op === 'delete') {
     if (first.op === 'create' && first.origin === 'watch') return undoCreation(scope, cluster, first)
     throw new AppError('NOT_FOUND', 'The version before this change is not recorded.', { subject: 'undo' })

@@ -120,6 +120,19 @@ const badImage = (more = {}, answer = 'not found') => [
 ]
 
 describe('an explanation', () => {
+  it('does not blame whoever re-creates a Deployment that was already broken', async () => {
+    const broken = webWith(0, { container })
+    const history = await recorded([
+      ...healthyStart(),
+      badImage()[0],
+      [101, broken, { op: 'delete' }],
+      [102, broken, { op: 'create', createRevision: 102n }],
+      [103, replicaSetOf('web-2', broken), status],
+      [104, podOf('web-2-a', 'web-2', unpulled('not found'), container), status],
+    ])
+    expect((await history.explain(web)).causes[0].revision).toBe('100')
+  })
+
   it('names the image change, and not a Node that failed later', async () => {
     const history = await recorded([...healthyStart(), ...badImage(), [400, node('node-1', false), status]])
     expect(chainText(await history.explain(web))).toBe(
