@@ -5,19 +5,25 @@
 import { expect, it } from 'vitest'
 import { openSituations } from '../support/history/recordedSituations'
 import { scoreExplanations } from '../support/history/scoreExplanations'
-import { recordSituations } from './situations/recordSituations'
+import { allSituations, recordSituations } from './situations/recordSituations'
 
 const { ACCEPTANCE_SEED = '3' } = process.env
 
-it(`names the change that broke each object (seed ${ACCEPTANCE_SEED})`, { timeout: 900_000 }, async () => {
-  const recording = await recordSituations(Number(ACCEPTANCE_SEED))
-  expect(recording.failures).toEqual([])
-  for (const source of ['etcd', 'apiserver', 'backfill'] as const) {
-    const history = await openSituations(source, recording)
-    const score = await scoreExplanations(history).finally(() => history.close())
-    process.stdout.write(`${source}: ${score.report}\n`)
-    expect.soft(score.rightShare, source).toBeGreaterThanOrEqual(0.9)
-    expect.soft(score.wrongShare, source).toBeLessThanOrEqual(0.02)
-    expect.soft(score.blamedHealthy, source).toEqual([])
-  }
-})
+// Each group has its own control plane, because both have a fault that affects the whole cluster.
+it.each([/^(?!gym-)/, /^gym-/])(
+  `names the breaking changes in %s (seed ${ACCEPTANCE_SEED})`,
+  { timeout: 900_000 },
+  async (group) => {
+    const chosen = Object.entries(allSituations).filter(([name]) => group.test(name))
+    const recording = await recordSituations(Number(ACCEPTANCE_SEED), Object.fromEntries(chosen))
+    expect(recording.failures).toEqual([])
+    for (const source of ['etcd', 'apiserver', 'backfill'] as const) {
+      const history = await openSituations(source, recording)
+      const score = await scoreExplanations(history).finally(() => history.close())
+      process.stdout.write(`${source}: ${score.report}\n`)
+      expect.soft(score.rightShare, source).toBeGreaterThanOrEqual(0.9)
+      expect.soft(score.wrongShare, source).toBeLessThanOrEqual(0.02)
+      expect.soft(score.blamedHealthy, source).toEqual([])
+    }
+  },
+)

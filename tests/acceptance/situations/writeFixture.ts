@@ -6,7 +6,7 @@
 import { writeRecording } from '../../support/history/situationRecording'
 import { allSituations, recordSituations } from './recordSituations'
 
-const [seed = '1', file, pattern = ''] = process.argv.slice(2)
+const [seed = '1', file, pattern = '^(?!gym-)'] = process.argv.slice(2)
 const chosen = Object.entries(allSituations).filter(([name]) => new RegExp(pattern).test(name))
 const recording = await recordSituations(Number(seed), Object.fromEntries(chosen))
 writeRecording(recording, file)
