@@ -26,6 +26,10 @@ export const rivalsByKind: Partial<Record<CauseKind, Rivals>> = {
   ],
   'link-cut': peerLink,
   'member-isolated': peerLink,
+  'peer-tls': [
+    'a bad certificate on the host at the other end',
+    'The remote address of the rejected connections identifies that host.',
+  ],
   'quorum-lost': [
     'slow disks, or a fault between etcdscope and the cluster',
     "Run `etcdctl endpoint health` on a member's host.",
@@ -33,7 +37,7 @@ export const rivalsByKind: Partial<Record<CauseKind, Rivals>> = {
   'member-down': ['a deliberate stop, a paused process or a network outage', 'Its log tells them apart.'],
   'member-crash': ['a firewall or proxy that reset its connections', exitStatus],
   'member-stopped': ['a restart that fails or hangs', 'Its log shows whether it tried to start.'],
-  'failed-start': ['a long recovery of a large database', 'The last lines of its log show what it waits for.'],
+  'failed-start': ['a locked database file or a long recovery', 'The last lines of its log show what it waits for.'],
   'restart-loop': ['a failing liveness probe or an error in etcd', exitStatus],
   'expensive-reads': ['watches that receive many events', "etcd's log lists large reads with their prefix and client."],
   'write-flood': ['many lease operations or failed transactions', busiestPrefix],

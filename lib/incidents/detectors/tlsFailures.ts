@@ -2,7 +2,7 @@ import { hullOf, lengthOf, overlaps } from '../../core/time/timeSpan'
 import { plural } from '../../format/units'
 import { type Detector, listText, logClue, metricClue, stateClue } from '../finding'
 import { episodesOfLines, sustainedMs } from '../timeline/episodes'
-import { heaviest, linesIn, remoteHostOf, textOf } from '../timeline/logLines'
+import { heaviest, linesIn, remoteHostOf, type TimelineLogLine, textOf } from '../timeline/logLines'
 import { leaderlessSpans } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import type { Timeline } from '../timeline/timeline'
@@ -36,6 +36,17 @@ function failuresOf(timeline: Timeline) {
     })
 }
 
+/** Both ends log a failed handshake. Returns the only member that is an end of every failing link, if there is one. */
+function commonEndOf({ histories }: Timeline, lines: readonly TimelineLogLine[]): string[] {
+  const probes = lines.filter(({ fields }) => fields.peer !== undefined)
+  // With a single log, every known link ends at the member that wrote it.
+  if (probes.length === 0 || new Set(lines.map(({ member }) => member)).size < 2) return []
+  const ends = histories.filter(({ name, memberId }) =>
+    probes.every(({ member, fields }) => member === name || fields.peer === memberId),
+  )
+  return ends.length === 1 ? ends.map(({ name }) => name) : []
+}
+
 export const peerTls: Detector = {
   kind: 'peer-tls',
   isChronic: true,
@@ -46,11 +57,12 @@ export const peerTls: Detector = {
         const unreachable = timeline.histories
           .filter(({ down }) => down.some((span) => overlaps(span, episode) && lengthOf(span) >= sustainedMs))
           .map(({ name }) => name)
-        const members = [excluded, unreachable, episode.members].find(({ length }) => length > 0) ?? []
+        const affected = [commonEndOf(timeline, lines), excluded, unreachable].find(({ length }) => length > 0)
+        const members = affected ?? episode.members
         return {
           ...episode,
           members,
-          isConfirmed: true,
+          isConfirmed: affected !== undefined,
           title: `Peer TLS fails for ${listText(members)}`,
           summary: `Peer connections of ${listText(members)} fail in the TLS handshake: ${error}.`,
           nextStep: `Check the expiry date, the CA and the names of every member's peer certificate with \`openssl x509 -text\`, starting with ${listText(members)}. Do not restart another member before that. Open connections outlive an invalid certificate, so a restart can cost the quorum.`,

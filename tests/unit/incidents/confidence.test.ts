@@ -6,6 +6,7 @@ import { SampleGrid } from '@/lib/incidents/timeline/sampleGrid'
 import { readTimeline } from '@/lib/incidents/timeline/timeline'
 import { createLogParser } from '@/lib/logs/parse/logParser'
 import { type ClusterRef, openAuditStore } from '@/lib/store'
+import { faultFixtures } from '../../support/history/faultRecording'
 import { faultRecordings, replayFault } from '../../support/history/recordedFaults'
 import { at, type Model, openIncidentDatabase } from './modelCluster'
 
@@ -37,6 +38,31 @@ async function replay(name: string) {
   const [withLogs] = (await analyzed(cluster, truth)).incidents
   return { cluster, truth, withoutLogs, withLogs }
 }
+
+describe('peer TLS errors while no member is seen to be down or leaderless', () => {
+  const [recording] = faultRecordings('untrusted-peer-certificate', `${faultFixtures}/etcd-3.6`)
+  const { truth } = recording
+
+  async function causeFrom(scenario: string, keeps: (line: { member: string; kind: string }) => boolean) {
+    const states = recording.states.map((one) => ({ ...one, members: recording.states[0].members }))
+    const cluster = await replayFault(db.writer, { ...recording, truth: { ...truth, scenario }, states, changes: [] })
+    for (const [member, text] of Object.entries(recording.logs)) {
+      const { entries } = createLogParser({ member, timeZone: 'UTC' }).parse(text.split('\n'), truth.toMs)
+      await logStore.appendLog(cluster, entries.filter(keeps))
+    }
+    const { incidents } = await analyzed(cluster, truth)
+    return incidents.flatMap(({ causes }) => causes).find(({ kind }) => kind === 'peer-tls')
+  }
+
+  it('names the member that all failing links share', async () => {
+    expect(await causeFrom('all-logs', () => true)).toMatchObject({ members: truth.members, confidence: 'confirmed' })
+  })
+
+  it('does not confirm that the members that rejected a certificate are at fault', async () => {
+    const cause = await causeFrom('rejections', ({ kind }) => kind === 'connection-rejected')
+    expect(cause).toMatchObject({ confidence: 'possible' })
+  })
+})
 
 describe('on recordings of real etcd', () => {
   it('only the log tells a flapping network from a pause, and the incident stays open between the outages', async () => {
