@@ -8,7 +8,6 @@ import { kindConditions, needsKubernetes, stateCondition, templates } from '@/ap
 import { errorForField } from '@/app/_ui/FormParts'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { checkRule } from '@/lib/alerts/rules/checkRule'
-import { windowedStates } from '@/lib/alerts/rules/describeExpression'
 import { alertRuleInput, alertState, type Channel } from '@/lib/contract'
 
 const channel = (name: string, more: Partial<Channel> = {}) =>
@@ -60,7 +59,21 @@ describe('the rule editor', () => {
 
   it('offers a window for exactly the states that have one', () => {
     const offered = alertState.options.filter((state) => 'windowMs' in stateCondition(state).measure)
-    expect(new Set(offered)).toEqual(windowedStates)
+    expect(offered.sort()).toEqual([
+      'application-failovers',
+      'application-leader-changes',
+      'gap-revisions',
+      'leader-changes',
+      'outside-writes',
+      'rbac-widened',
+      'requests-refused',
+      'secrets-read',
+      'sessions-opened',
+      'unplanned-application-leader-changes',
+      'unplanned-leader-changes',
+      'writer-share',
+      'writers-fight',
+    ])
   })
 
   it('gives an unnamed rule a valid name that is not taken', () => {
