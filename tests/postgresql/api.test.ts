@@ -18,5 +18,6 @@ if (isLongRun) describe('namespaces', async () => void (await import('../unit/ap
 describe('notify', async () => void (await import('../unit/api/notify.test')))
 describe('provider', async () => void (await import('../unit/api/provider.test')))
 describe('retention', async () => void (await import('../unit/api/retention.test')))
+describe('search', async () => void (await import('../unit/api/search.test')))
 describe('signIn', async () => void (await import('../unit/api/signIn.test')))
 describe('storedText', async () => void (await import('../unit/api/storedText.test')))

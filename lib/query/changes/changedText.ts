@@ -1,3 +1,4 @@
+import { escapeRegExp } from '../../applications/keyPattern'
 import { createBoundedCache } from '../../core/boundedCache'
 import { changedLines } from '../../core/text/changedLines'
 import { isJsonObject } from '../../kubernetes/decode/decodeObject'
@@ -17,24 +18,31 @@ function listLines(path: string, before: unknown, after: unknown): string[] {
     if (typeof value === 'string') return listLines(path, '', value)
     if (Array.isArray(value)) return [path, ...value.flatMap((item) => listLines(path, undefined, item))]
     if (!isJsonObject(value)) return value === undefined ? [] : [`${path}: ${value}`]
-    return [
-      path,
-      ...Object.entries(value).flatMap(([name, item]) => listLines(path ? `${path}.${name}` : name, undefined, item)),
-    ]
+    const prefix = path ? `${path}.` : ''
+    return [path, ...Object.entries(value).flatMap(([name, item]) => listLines(prefix + name, undefined, item))]
   })
 }
 
 /** A search is repeated on every keystroke and live update, and decoding the values is its main cost. */
 const texts = perReader(() => createBoundedCache<string, string>(8 * 1024 * 1024))
 
-/** Whether a field or line that the change added, changed or removed contains `needle`, which is in lower case. */
-export async function changesText(reader: StoreReader, cluster: ClusterRef, row: ChangeRow, needle: string) {
+/** Matches text in lower case. Formats differ in punctuation, so `"a": 1`, `a = 1` and `a: 1` match each other. */
+export function patternOf(text: string): RegExp {
+  const parts = text.match(/[^\s"':=,[\]{}\\]+/g) ?? [text]
+  return new RegExp(parts.map((part) => escapeRegExp(part.toLowerCase())).join(/[ \t"':=,[\]{}\\]+/.source))
+}
+
+/** Whether each pattern matches the key, the summary, or a field or line that the change added, changed or removed. */
+export async function changesText(reader: StoreReader, cluster: ClusterRef, row: ChangeRow, patterns: RegExp[]) {
+  const heading = `${Buffer.from(row.key)}\n${row.resource ?? ''}\n${row.summary ?? ''}`.toLowerCase()
+  const matches = (text: string) => patterns.every((pattern) => pattern.test(heading) || pattern.test(text))
   const id = [cluster.id, row.epoch, row.revision, row.ordinal, row.atMs, row.fingerprint === null].join()
   // A cached match is checked again, because a new redaction rule or a purge may have hidden the text since.
-  if (texts(reader).get(id)?.includes(needle) === false) return false
+  const cached = texts(reader).get(id)
+  if (cached !== undefined && !matches(cached)) return false
   const { fields } = await changedFields(reader, cluster, row)
   const lines = new Set(fields.flatMap(({ path, before, after }) => listLines(path, before, after)))
   const text = [...lines].join('\n').toLowerCase()
   texts(reader).set(id, text, id.length + text.length)
-  return text.includes(needle)
+  return matches(text)
 }

@@ -2,7 +2,7 @@ import { timeOf } from '../../core/time/instant'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow, StoreReader } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
 import type { Scope } from '../common/scope'
-import { changesText } from './changedText'
+import { changesText, patternOf } from './changedText'
 
 type Page = Parameters<StoreReader['changes']>[2]
 
@@ -42,17 +42,26 @@ export async function findChanges(
     return isOneEpoch ? { ...others, [page.order === 'desc' ? 'fromRevision' : 'toRevision']: last.revision } : others
   }
   rows = merge([...rows, ...(await read({ ...withinPage(), author: text }))], page)
+  // A few plain words can match separately, as in "ben checkout". Other text is a phrase, such as "replicas: 3".
+  const words = /^\p{L}[^\s"':=]*( \p{L}[^\s"':=]*){1,4}$/u.test(text) ? text.split(' ') : []
+  const patterns = (words.length > 0 ? words : [text]).map(patternOf)
   let left = maxValues
   for (let { after } = page; ; ) {
     scope.signal?.throwIfAborted()
-    const batch = await read(configurationOnly(withinPage()), { ...page, after, limit: valuesPerRead })
+    const [wanted, part] = [configurationOnly(withinPage()), { ...page, after, limit: valuesPerRead }]
+    const batch = await read(wanted, part)
+    const revisions = batch.map(({ revision }) => revision).sort((a, b) => Number(a - b))
+    const inBatch = { ...wanted, fromRevision: revisions[0] ?? 0n, toRevision: revisions.at(-1) ?? 0n }
+    const byAuthor = await mapInBatches(words, (author) => read({ ...inBatch, author }, part))
+    const unmatched = (row: ChangeRow) =>
+      patterns.filter((_, at) => !byAuthor[at]?.some((other) => compare(row, other, page) === 0))
     const last = rows[page.limit - 1]
     const candidates = batch.filter((row) => last === undefined || compare(row, last, page) < 0)
     const searched = candidates.filter(({ valueBytes }) => {
       left -= Math.max(1, valueBytes / bytesPerValue)
       return left >= 0
     })
-    const matches = await mapInBatches(searched, (row) => changesText(scope.reader, cluster, row, text.toLowerCase()))
+    const matches = await mapInBatches(searched, (row) => changesText(scope.reader, cluster, row, unmatched(row)))
     rows = merge([...rows, ...searched.filter((_, at) => matches[at])], page)
     const skipped = candidates[searched.length]
     if (skipped !== undefined) return { rows, valuesSearchedUntil: timeOf(skipped.atMs) }
@@ -64,11 +73,8 @@ export async function findChanges(
 /** Most writes are status updates, Pods and Events. Their values are searched only if the filter selects them. */
 function configurationOnly(filter: ChangeFilter): ChangeFilter {
   const generated = (filter.resources ?? filter.key) ? [] : ['pods', 'events']
-  return {
-    significances: ['spec', 'metadata'],
-    ...filter,
-    notResources: [...(filter.notResources ?? []), ...generated],
-  }
+  const notResources = [...(filter.notResources ?? []), ...generated]
+  return { significances: ['spec', 'metadata'], ...filter, notResources }
 }
 
 function withNamespaceObjects(filter: ChangeFilter): ChangeFilter[] {

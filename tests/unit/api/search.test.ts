@@ -34,7 +34,7 @@ const subjects = [
   object('ConfigMap', 'shop', 'menu'),
   object('Role', 'legacy', 'shop'),
 ]
-const fields = ['timeout', 'limit', 'größe']
+const fields = ['timeout', 'limit', 'größe', 'app.io/tier']
 
 /** The summaries name no field, as in a history that an earlier release stored. `edited` is what the generator did. */
 const recording: (ChangeInput & { path: string; user: string; edited: string })[] = []
@@ -60,7 +60,7 @@ for (let revision = 2; revision < 260; revision++) {
       significance: pick(['spec', 'metadata']),
     }),
     path: key,
-    user: key.endsWith('menu') ? pick(['erin', 'otto']) : '',
+    user: key.endsWith('menu') ? pick(['erin', 'system:serviceaccount:ci:otto']) : '',
     edited: names.map((name) => [name, before?.[name], edits[name]]).join(),
   })
 }
@@ -112,7 +112,7 @@ const filters: Record<string, [values: string[], matches: (row: Row, value: stri
   ],
   name: [['shop', 'menu'], (row, name) => row.name === name],
   prefix: [['/app/t', '/registry/'], (row, prefix) => row.path.startsWith(prefix)],
-  user: [['erin', 'otto'], (row, user) => row.user === user],
+  user: [['erin', 'otto'], (row, user) => row.user.endsWith(user)],
   manager: [['helm'], (row, manager) => row.manager === manager],
   op: [['create', 'update', 'delete'], (row, op) => row.op === op],
   significance: [['spec', 'metadata'], (row, one) => row.significance === one],
@@ -149,7 +149,7 @@ it('returns what a plain scan of the recording returns, for any filters, order a
     if (expected.length > 0) withMatches++
   }
   expect(withMatches).toBeGreaterThan(50)
-}, 60_000)
+})
 
 const find = async (from: StoreReader, filter: object, maxValues?: number) =>
   findChanges(
@@ -165,6 +165,33 @@ it('finds a nested field by its path in YAML, TOML and JSON', async () => {
   expect(new Set(rows.map(({ key }) => Buffer.from(key).toString()))).toEqual(
     new Set(['/app/yaml', '/app/toml', '/app/json']),
   )
+})
+
+it.each(subjects.filter(({ key }) => key !== '/app/text'))('finds a line of $key in any notation', async ({ key }) => {
+  const { revision } = recording.findLast(
+    (row) => row.path === key && row.op === 'update' && row.edited.startsWith('app.io'),
+  ) as Row
+  const value = `x${revision}x`
+  for (const q of [`"app.io/tier": "${value}",`, `{"app.io/tier":"${value}"}`, `tier=${value}`, `tier:\t${value}`])
+    expect(await listed('changes', { q, op: 'update' }), q).toEqual([String(revision)])
+})
+
+it.each<[string, (row: Row) => boolean]>([
+  ['ci/otto', ({ user }) => user.endsWith('otto')],
+  ['serviceaccount:ci:otto', ({ user }) => user.endsWith('otto')],
+  ['helm', ({ manager }) => manager === 'helm'],
+  ['ConfigMap menu shop', ({ name }) => name === 'menu'],
+  ['Erin timeout', ({ user, edited }) => user === 'erin' && edited.includes('timeout')],
+  ['toml helm', ({ path, manager }) => path === '/app/toml' && manager === 'helm'],
+])('finds authors and objects as the list shows them: %s', async (q, matches) => {
+  const expected = recording.filter(matches).map(({ revision }) => String(revision))
+  expect(expected).not.toEqual([])
+  expect(await listed('changes', { q, order: 'asc', limit: '9' })).toEqual(expected)
+  expect(await listed('changes', { q })).toEqual(expected.reverse())
+})
+
+it.each(['"erin timeout"', 'erin absent', 'timeout: limit', '.*', '[[', '('])('finds nothing for %s', async (q) => {
+  expect(await listed('changes', { q })).toEqual([])
 })
 
 it('says where it stopped searching values', async () => {

@@ -66,6 +66,6 @@ export function authorText({ user, actingAs, agent, from }: AuditRequest): strin
   return [actingAs, user, agent, ...from].filter((part) => part !== '').join('\t')
 }
 
-/** Selects the IDs of `authorText` strings that contain the parameter. Slashes and spaces match each other. */
-export const matchingAuthorIdsSql = `SELECT id FROM audit_word
-  WHERE instr(text, '\n') = 0 AND instr(replace(lower(text), '/', ' '), replace(lower(?), '/', ' ')) > 0`
+/** Selects the IDs of `authorText` strings that contain the parameter. A slash or a space matches either, or a colon. */
+export const matchingAuthorIdsSql = `SELECT id FROM audit_word WHERE instr(text, '\n') = 0
+  AND instr(replace(lower(text || '\n' || replace(text, ':', ' ')), '/', ' '), replace(lower(?), '/', ' ')) > 0`
