@@ -31,11 +31,10 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
     setText('')
     goTo(href)
   }
-  const firstHref = first?.href
   useEffect(() => {
     if (!goesToFirst || isSearching) return
     setGoesToFirst(false)
-    if (firstHref !== undefined) go(firstHref)
+    if (first !== undefined) go(first.href)
   })
   return (
     <Command.Dialog
@@ -73,7 +72,6 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
         />
       </div>
       <Command.List>
-        <Command.Empty>{isSearching ? 'Searching …' : `Nothing found for “${text}”.`}</Command.Empty>
         {groups.map(({ heading, items }) => (
           <Command.Group key={heading} heading={heading}>
             {items.map((item) => (
@@ -86,6 +84,7 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
           </Command.Group>
         ))}
       </Command.List>
+      {isSearching ? <p role="status">Searching…</p> : first === undefined && <p>Nothing found for “{text}”.</p>}
     </Command.Dialog>
   )
 }

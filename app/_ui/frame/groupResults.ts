@@ -98,7 +98,6 @@ export function groupResults(
           href: workloadHref(cluster, item),
         })),
       ),
-      group('Objects and keys', objects(true)),
       group('Compare', ({ cluster, search }) =>
         (search?.objects ?? [])
           .filter(({ resource }) => resource === 'namespaces')
@@ -110,6 +109,7 @@ export function groupResults(
             href: screenHref(cluster, 'compare', { namespace: name, range: '1h' }),
           })),
       ),
+      group('Objects and keys', objects(true)),
     ],
     gone: group('Deleted', objects(false)),
   }

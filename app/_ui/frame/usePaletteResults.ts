@@ -29,8 +29,6 @@ export function usePaletteResults(
   )
   const isSearching = text !== debouncedText || (shouldSearch && found.isPending)
   const rules = useApiItems('alertRules', { cluster: first ?? undefined }, { enabled: open }).data ?? []
-  const hasKubernetes = useHasKubernetes(first)
-  const isManaged = useIsManaged(first)
   const lowerCaseText = text.toLowerCase()
 
   const pages = findPages({
@@ -38,8 +36,8 @@ export function usePaletteResults(
     who: user,
     clusters: clusters.map(({ name }) => name),
     cluster: first,
-    hasKubernetes,
-    isManaged,
+    hasKubernetes: useHasKubernetes(first),
+    isManaged: useIsManaged(first),
   }).map(
     ({ title, note, icon, href }): PaletteItem => ({
       id: `page ${title} ${href}`,
@@ -55,6 +53,13 @@ export function usePaletteResults(
   const several = cluster === null && clusters.length > 1
   const inClusters = (found.data?.items ?? []).map((item) => ({ ...item, search: item }))
   const { live, gone } = groupResults(inClusters, debouncedText, Date.now(), several)
+  const inHistory: PaletteItem = {
+    id: 'everywhere',
+    icon: 'search',
+    label: `Changes with “${debouncedText}”`,
+    note: several ? 'of all clusters' : 'author, key or what changed',
+    href: several ? allHistoryHref({ q: debouncedText }) : screenHref(first, 'history', { q: debouncedText }),
+  }
   const groups: readonly PaletteGroup[] = [
     ...live,
     goTo,
@@ -72,18 +77,7 @@ export function usePaletteResults(
         })),
     },
     gone,
-    {
-      heading: 'Search history',
-      items: [
-        {
-          id: 'everywhere',
-          icon: 'search',
-          label: `Changes with “${debouncedText}”`,
-          note: several ? 'of all clusters' : 'author, key or what changed',
-          href: several ? allHistoryHref({ q: debouncedText }) : screenHref(first, 'history', { q: debouncedText }),
-        },
-      ],
-    },
+    { heading: 'Search history', items: [inHistory] },
   ]
   return { groups: groups.filter(({ items }) => items.length > 0), isSearching }
 }

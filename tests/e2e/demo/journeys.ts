@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import type { Locator, Page } from 'playwright-core'
 import { describe, expect, it } from 'vitest'
 import { shortOrLong } from '../../support/longRun'
-import { showPage } from './fixture'
+import { openPage, showPage } from './fixture'
 
 /** Each common task must take at most three clicks from the overview. */
 
@@ -10,8 +10,8 @@ import { showPage } from './fixture'
 const changed = { recorded: 'feature-flags', demo: 'checkout-config' }
 
 /** Opens an overview and counts the clicks from there. Typing does not count. */
-async function visit(path = '/') {
-  const { page, errors } = await showPage(path)
+async function visit(path = '/', open = showPage) {
+  const { page, errors } = await open(path)
   // The application handles input only after it has rendered a screen.
   const rendered = path === '/' ? page.getByRole('link', { name: /not converged/ }) : page.locator('main .verdict')
   await rendered.first().waitFor()
@@ -163,6 +163,20 @@ describe('a user, within three clicks,', () => {
     await click(page.getByRole('button', { name: 'Today', exact: true }))
     expect(Number(new URL((await request).url()).searchParams.get('from')) % 86_400_000).toBe(0)
     await done()
+  })
+
+  it('sees that a search is still running', async () => {
+    const { page, click, search, done } = await visit('/c/demo/overview', openPage)
+    await page.route(/api\/v1.*q=unanswered/, () => {})
+    await search('unanswered')
+    const option = page.getByRole('option', { name: /^Changes with/ })
+    await option.waitFor()
+    await page.getByText('Searching…').waitFor()
+    await click(option)
+    await page.locator('.history-log').getByRole('status', { name: 'Loading' }).waitFor()
+    expect(await page.getByRole('group', { name: 'Changes over time by type' }).count()).toBe(0)
+    await done()
+    await page.close()
   })
 
   it('compares a namespace with an hour ago, and keeps it selected', async () => {

@@ -54,10 +54,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
   const search = useSharedSearch()
   const rows = useLogRows(cluster, log, isClusterWide(actions.filters))
   const id = parseChangeId(selected)
-  const selectedKey =
-    id === null
-      ? null
-      : (rows.find((row) => row.kind === 'change' && matchesChangeId(row.change, id, newestEpoch))?.id ?? null)
+  const selectedRow = id && rows.find((row) => row.kind === 'change' && matchesChangeId(row.change, id, newestEpoch))
   const membersHref = (term: string) => screenHref(cluster, 'members', { change: term }, search)
   const { span, nowMs } = useRange()
   const isToday = dayOf(span.fromMs) === dayOf(nowMs)
@@ -82,7 +79,9 @@ export function ChangesPanel(props: ChangesPanelProps) {
         )
       }
     >
-      <HistogramChart cluster={cluster} histogram={histogram} stepMs={stepMs} membersHref={membersHref} />
+      <div className="history-chart">
+        {histogram !== null && <HistogramChart {...{ cluster, histogram, stepMs, membersHref }} />}
+      </div>
       {queryState(query, { failed: 'The change log could not be loaded' }) ?? (
         <DataTable
           id="changes"
@@ -90,7 +89,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
           rows={rows}
           columns={hasAuthors ? columnsWithAuthor : hasKubernetes ? columnsWithoutAuthor : plainKeyColumns}
           rowKey={(row) => row.id}
-          selectedKey={selectedKey}
+          selectedKey={selectedRow?.id ?? null}
           onOpen={(row) => {
             if (row.kind === 'change') onOpen(row.change)
           }}
@@ -129,45 +128,39 @@ function useLogRows(cluster: string, { query }: ChangeLogState, withLeaders: boo
 
 interface HistogramChartProps {
   readonly cluster: string
-  readonly histogram: ChangeHistogram | null
+  readonly histogram: ChangeHistogram
   readonly stepMs: number
   readonly membersHref: (term: string) => string
 }
 
 const CHART_PX = 52
-const noSeries: ChangeHistogram['series'] = []
 
 function HistogramChart({ cluster, histogram, stepMs, membersHref }: HistogramChartProps) {
   const { gaps, marks } = useChartScope()
   const { span } = useRange()
   const shown = useMemo(() => {
-    if (histogram === null || histogram.complete) return gaps
+    if (histogram.complete) return gaps
     const reason = `Not counted: more than ${formatCount(histogram.total)} changes match`
     const uncounted: ChartGap = { fromMs: span.fromMs, toMs: histogram.fromMs, reason }
     return [uncounted, ...gaps.filter((gap) => gap.toMs > histogram.fromMs)]
   }, [histogram, gaps, span.fromMs])
   const hasKubernetes = useHasKubernetes(cluster)
-  const series = useMemo(
-    () => (histogram === null ? noSeries : hasKubernetes ? histogram.series : withPlainKeyLabels(histogram.series)),
-    [histogram, hasKubernetes],
-  )
+  const plainSeries = useMemo(() => withPlainKeyLabels(histogram.series), [histogram])
   return (
-    <div className="history-chart">
-      <ChartScope cluster={cluster} marks={marks} gaps={shown}>
-        <Chart
-          kind="bars"
-          unit="count"
-          label="Changes over time by type"
-          series={series}
-          stepMs={stepMs}
-          heightPx={CHART_PX}
-          markTags
-          onOpenMark={(mark) => {
-            if (mark.id.startsWith('leader-')) goTo(membersHref(mark.id.slice('leader-'.length)))
-          }}
-        />
-      </ChartScope>
-    </div>
+    <ChartScope cluster={cluster} marks={marks} gaps={shown}>
+      <Chart
+        kind="bars"
+        unit="count"
+        label="Changes over time by type"
+        series={hasKubernetes ? histogram.series : plainSeries}
+        stepMs={stepMs}
+        heightPx={CHART_PX}
+        markTags
+        onOpenMark={(mark) => {
+          if (mark.id.startsWith('leader-')) goTo(membersHref(mark.id.slice('leader-'.length)))
+        }}
+      />
+    </ChartScope>
   )
 }
 
