@@ -220,12 +220,16 @@ describe('the rule editor', () => {
     await page.getByRole('radio', { name: 'Expression' }).click()
     await page.getByRole('combobox', { name: 'Comparison' }).click()
     await page.getByRole('option', { name: 'above' }).click()
+    const backtest = page.waitForResponse(
+      (response) => response.url().endsWith('/backtest') && /app\/config/.test(response.request().postData()),
+    )
     await page
       .getByRole('textbox', { name: 'Expression, as JSON' })
       .fill('{"op":"changes","where":{"prefix":"/app/config/"},"windowMs":600000}')
     await page.getByRole('textbox', { name: 'Threshold', exact: true }).fill('0')
     await page.getByRole('textbox', { name: 'Pending period' }).fill('0')
     await page.getByRole('textbox', { name: 'Name', exact: true }).fill('Configuration touched')
+    expect((await backtest).status()).toBe(200)
     await page.getByRole('button', { name: 'Save rule' }).click()
     await page.waitForURL((url) => !url.pathname.endsWith('/new'))
     await page.goto(`${product.address}/c/default/alerts`)

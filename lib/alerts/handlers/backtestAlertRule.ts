@@ -26,7 +26,8 @@ export async function backtestAlertRule(
   const samples: Scope['reader']['samples'] = async (...query) =>
     (await ifAllowed(scope.reader.samples(...query))) ?? []
   return await backtest({
-    reader: isAboutKeys ? { ...scope.reader, samples } : scope.reader,
+    // A spread would lose the methods that the reader inherits.
+    reader: isAboutKeys ? Object.assign(Object.create(scope.reader), { samples }) : scope.reader,
     cluster,
     rule,
     ...parseRange(range, scope.nowMs),
