@@ -170,7 +170,7 @@ function RecentChange({ cluster, change }: { cluster: string; change: Change }) 
   const author = authorOrManager(change)
   return (
     <li>
-      <a className="link" href={objectHref(cluster, change, { to: change.revision }, shared)}>
+      <a className="link underline" href={objectHref(cluster, change, { to: change.revision }, shared)}>
         {objectTitle(change)}
       </a>
       : {change.summary}

@@ -22,6 +22,8 @@ describe('the workload list of the recorded cluster', () => {
     const rows = page.getByRole('grid', { name: 'Workloads' }).getByRole('row')
     await rows.filter({ hasText: 'Not converged 9' }).waitFor()
     await rowOf(page, 'Workloads', /shop-staging.*ProgressDeadlineExceeded/).waitFor()
+    // The recording ends between two crashes of this Pod, while it is ready.
+    await rowOf(page, 'Workloads', /policy-webhook.*keeps crashing/).waitFor()
     expect(errors).toEqual([])
   })
 
@@ -57,10 +59,10 @@ describe('the workload list of the recorded cluster', () => {
     await page.keyboard.press('Enter')
     await page.waitForURL(/kind=Deployment/)
     await page.keyboard.press('Escape')
-    await page.getByText('1 workload listed').waitFor()
+    await page.getByText('2 workloads listed').waitFor()
     const copied = new URL(page.url())
     const again = await openPage(`${copied.pathname}${copied.search}`)
-    await again.page.getByText('1 workload listed').waitFor()
+    await again.page.getByText('2 workloads listed').waitFor()
     await rowOf(again.page, 'Workloads', /ProgressDeadlineExceeded/).waitFor()
     await page.goBack()
     await page.waitForURL((url) => !url.search.includes('kind='))
