@@ -40,6 +40,7 @@ export const logKinds = [
   'starting',
   'ready',
   'publish-failed',
+  'database-locked',
   'signal',
   'stopped',
   'member-removed',

@@ -54,7 +54,9 @@ function hangingStart(timeline: Timeline, outage: MemberOutage): Suspicion[] {
   if (start === undefined) return []
   const waiting = { fromMs: start.atMs, toMs: start.atMs + readyWithinMs, members }
   if (linesIn(timeline, waiting, 'ready', 'signal').length > 0 || lacksQuorum(timeline, waiting.toMs)) return []
+  const [locked] = linesIn(timeline, waiting, 'database-locked')
   const error =
+    locked ??
     linesIn(timeline, waiting, 'cluster-mismatch')[0] ??
     linesIn(timeline, waiting, 'peer-unhealthy', 'peer-inactive', 'other').at(-1)
   const text = `${member} started, but did not become ready for ${formatDuration(toMs - start.atMs)}.`
@@ -65,6 +67,11 @@ function hangingStart(timeline: Timeline, outage: MemberOutage): Suspicion[] {
       title: `${member} cannot join the cluster`,
       summary: `${text} It may be unable to reach its peers.`,
       nextStep: `Compare the peer URLs and the cluster of ${member} with \`etcdctl member list\`, and check DNS and the firewall.`,
+      ...(locked && {
+        title: `${member} cannot open its database`,
+        summary: `${text} Another process may hold the lock on its database file.`,
+        nextStep: `Run \`fuser -v\` on member/snap/db in the data directory of ${member}, and stop the other process.`,
+      }),
       clues: [{ weight: 0.8, source: 'log', text }, logClue(0.05, error)],
     },
   ]

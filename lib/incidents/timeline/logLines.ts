@@ -23,7 +23,7 @@ const groups: readonly (readonly LogKind[])[] = [
   ['connection-rejected', 'peer-unhealthy', 'peer-inactive'],
   ['election-started', 'quorum-inactive', 'late-heartbeat', 'peer-active', 'leader-elected'],
   ['slow-apply', 'slow-call'],
-  ['alarm'],
+  ['alarm', 'database-locked'],
 ]
 export const linesPerGroup = 3_000
 const earlierLines = 50

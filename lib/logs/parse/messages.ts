@@ -97,6 +97,7 @@ export const messageRules = [
   rule('starting', 'starting an etcd server', 'etcd Version: <version>'),
   rule('ready', 'ready to serve client requests'),
   rule('publish-failed', 'failed to publish local member', 'publish error: <error>'),
+  rule('database-locked', 'db file is flocked by another process', 'another etcd process is using'),
   rule('signal', 'received signal; shutting down', 'received <signal> signal, shutting down'),
   rule('stopped', 'closed etcd server'),
   rule(

@@ -1,4 +1,5 @@
 import { afterAll, expect, it } from 'vitest'
+import { createLogParser } from '@/lib/logs/parse/logParser'
 import { type ClusterRef, openAuditStore } from '@/lib/store'
 import type { LogEntry } from '@/lib/store/interfaces/logs'
 import { at, type Model, openIncidentDatabase } from './modelCluster'
@@ -99,4 +100,33 @@ it('advises re-adding a member that lost its data, and lists only its successful
   expect((await operations({ ...scope, reader }, rangeOf(cluster))).items).toMatchObject([
     { from: '2027-01-05T12:02:00.000Z', summary: 'm2 started after failed attempts.' },
   ])
+})
+
+it('points to the lock on the database file if a member logs that it waits for it', async () => {
+  const cluster = await db.addModel(onM2({ processStart: null }))
+  const states = (await db.reader.memberStates(cluster, at(0), at(150))).flatMap((one) =>
+    one.name === 'm2'
+      ? [
+          { ...one, toMs: at(60) },
+          { ...one, state: 'down', fromMs: at(60) },
+        ]
+      : one,
+  )
+  const logged = {
+    level: 'info',
+    ts: '2027-01-05T12:01:12Z',
+    msg: 'db file is flocked by another process, or taking too long',
+  }
+  const { entries } = createLogParser({ member: 'm2' }).parse(
+    [JSON.stringify({ ...logged, caller: 'storage/backend.go:88' })],
+    at(150),
+  )
+  await logStore.appendLog(cluster, [line(59, 'm2', 'signal'), line(62, 'm2', 'starting'), ...entries])
+  const reader = { ...db.reader, memberStates: async () => states }
+  const [{ causes }] = (await incidents({ ...scope, reader }, rangeOf(cluster))).items
+  expect(causes[0]).toMatchObject({
+    kind: 'failed-start',
+    confidence: 'possible',
+    nextStep: expect.stringContaining('fuser'),
+  })
 })
