@@ -18,6 +18,23 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
   return timeline.namesOf('unstarted', 'member').flatMap((id) =>
     episodesOf(timeline, id, (step) => timeline.at('unstarted', id, step) > 0).map((episode) => {
       const isLost = quorumLossesOf(timeline).some((loss) => overlaps(loss, episode))
+      // Without a quorum of its own, such a member never reports its cluster ID to a client.
+      const mismatch = linesIn(timeline, { ...episode, members: timeline.members }, 'cluster-mismatch').find(
+        ({ fields }) => fields.peer === id,
+      )
+      if (mismatch !== undefined && !isLost) {
+        return {
+          ...episode,
+          kind: 'cluster-mismatch',
+          opens: episode.activeMs >= sustainedMs ? 'warning' : null,
+          isConfirmed: true,
+          title: 'An added member has another cluster ID',
+          summary: `Member ${id} cannot join, because the process at its peer URL belongs to another cluster.`,
+          nextStep:
+            'Check its peer URL. If the URL is right, start the member with an empty data directory and `--initial-cluster-state=existing`.',
+          clues: [logClue(0.96, mismatch)],
+        }
+      }
       return {
         ...episode,
         opens: episode.activeMs >= startWithinMs ? 'warning' : episode.activeMs >= sustainedMs ? 'info' : null,
