@@ -50,7 +50,10 @@ export const rivalsByKind: Partial<Record<CauseKind, Rivals>> = {
   compaction: ['other load at the same time', 'Check whether the problem returns with the next compaction.'],
   defragmentation: ['other load at the same time', 'Check whether the problem returns with the next defragmentation.'],
   'quota-exceeded': ['a large file that has not raised the alarm', 'Run `etcdctl alarm list`.'],
-  'snapshot-transfer': ['a slow disk or network', 'Check whether the problem ends with the transfer.'],
+  'snapshot-transfer': [
+    'a slow disk, a slow network or an earlier outage',
+    'Check whether the problem ends with the transfer.',
+  ],
   'auth-load': [
     'other requests that use the CPU',
     'A CPU profile from `--enable-pprof` shows bcrypt if logins are the cause.',

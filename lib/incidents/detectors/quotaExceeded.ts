@@ -18,8 +18,11 @@ export const quotaExceeded: Detector = {
         highest(episode.members.map((member) => timeline.peak(signal, member, episode))),
       ) as [number, number, number]
       const hasAlarm = episode.members.some((member) => timeline.peak('noSpaceAlarm', member, episode) > 0)
+      // A much smaller size was measured after the repair, so it does not explain the alarm.
       const sizes =
-        size > 0 && quota > 0 ? `The database has ${formatBytes(size)}, and the quota is ${formatBytes(quota)}.` : null
+        size >= quota / 2 && quota > 0
+          ? `The database has ${formatBytes(size)}, and the quota is ${formatBytes(quota)}.`
+          : null
       const isFragmented = inUse < 0.7 * size
       return {
         ...episode,

@@ -53,7 +53,6 @@ export const snapshotTransfer: Detector = {
       return {
         ...episode,
         opens: failures >= 2 ? 'warning' : 'info',
-        isConfirmed: failures === 0,
         title: `Snapshot transfer to ${receiver}`,
         summary: `${receiver} was too far behind to catch up from the Raft log, so ${sender} sent it ${what}.`,
         nextStep: `Wait until ${receiver} has caught up. If transfers repeat or fail, check its disk and its bandwidth.`,

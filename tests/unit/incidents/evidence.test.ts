@@ -130,3 +130,10 @@ it('points to the lock on the database file if a member logs that it waits for i
     nextStep: expect.stringContaining('fuser'),
   })
 })
+
+it('does not confirm a snapshot transfer, which can be the repair of another problem', async () => {
+  const cluster = await db.addModel((signal, member, seconds, peer) =>
+    signal === 'sentSnapshots' && member === 'm0' && peer === 'm2' && seconds === 90 ? 0.2 : undefined,
+  )
+  expect(await listOf(cluster)).toMatchObject([{ causes: [{ kind: 'snapshot-transfer', confidence: 'possible' }] }])
+})
