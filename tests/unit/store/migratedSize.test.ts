@@ -63,7 +63,10 @@ describe('a database from before spliced values and summary pages', () => {
       const read = (await reader.valueAt(cluster, 1, row.key, row.revision))?.value ?? null
       expect(read === null ? null : Buffer.compare(read, value ?? Buffer.of(0))).toBe(value === null ? null : 0)
     }
-    const described = await expectedSummaries(events)
+    // The fixture's summaries name an added label without its value.
+    const described = (await expectedSummaries(events)).map((summary, at) =>
+      at < stored && summary !== null ? summary.replace(/(label [^\s=]+)=\S* added/g, '$1 added') : summary,
+    )
     // Old RBAC summaries are skipped. The fixture predates their current wording, and stored summaries never change.
     const isCurrent = (_: unknown, at: number) => at >= stored || !/role/.test(rows[at]?.resource ?? '')
     expect(rows.map((row) => row.summary).filter(isCurrent)).toEqual(described.filter(isCurrent))
