@@ -138,6 +138,7 @@ describe('an API server with the captured cluster', () => {
     await page.goto(`${product.address}/c/default/settings/connect`)
     await main.getByRole('button', { name: 'Test default' }).click()
     await main.getByText('All checks passed').waitFor()
+    await main.getByRole('button', { name: 'Show all steps' }).click()
     await main.getByText('/metrics is readable').waitFor()
     expect(errors).toEqual([])
 
