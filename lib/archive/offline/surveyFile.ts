@@ -12,7 +12,7 @@ import { type LogEvent, stateKinds } from './loggedStates'
 export interface MemberFacts {
   ids: string[]
   name?: string | undefined
-  /** Stands in for the name if no file has it. */
+  /** It is used as the member's name if no file contains that name. */
   label: string
   /** Newer facts replace older ones. Files without times count as the newest. */
   atMs?: number

@@ -40,7 +40,7 @@ export function parsableString(read: (text: string) => ParseResult<unknown>) {
     })
 }
 
-/** A time entered by a user or script. lib/query/common/instant.ts converts it to milliseconds. */
+/** A time entered by a user or script. lib/core/time/instant.ts converts it to milliseconds. */
 export const instantParam = parsableString((text) => readTime(text, { nowMs: 0, zone: 'utc' })).describe(
   'An RFC 3339 time, a date, Unix seconds or milliseconds, "now", or a relative time such as "-1h". The ' +
     'default time zone is UTC.',
