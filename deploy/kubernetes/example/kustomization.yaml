@@ -11,7 +11,7 @@ components:
 images:
   - name: etcdscope
     newName: registry.example/etcdscope
-    newTag: 0.1.0
+    newTag: 1.0.0
 configMapGenerator:
   - name: etcdscope-file
     files: [etcdscope.yaml]
