@@ -110,7 +110,7 @@ export const configFile = z.strictObject({
   health: optionalKey(z.array(healthRule).max(500), 'Health rules for custom resources.'),
   argoHealthChecks: optionalKey(
     text,
-    "[Argo CD's health checks](../guides/argo-health-checks.md): a directory in the layout of `resource_customizations`, or a file with the `argocd-cm` ConfigMap.",
+    "[Argo CD's health checks](../guides/workloads.md#argo-cd-health-checks): a directory in the layout of `resource_customizations`, or a file with the `argocd-cm` ConfigMap.",
   ),
   profiles: optionalKey(
     z.array(profile).max(50),

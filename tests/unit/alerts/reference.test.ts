@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { builtInTopics } from '@/lib/alerts/builtin'
 import type { BuiltInRule } from '@/lib/alerts/builtin/build'
-import { describeExpression, windowedStates } from '@/lib/alerts/rules/describeExpression'
+import { windowedStates } from '@/lib/alerts/rules/describeExpression'
 import { durationText } from '@/lib/alerts/rules/durationText'
 import { expressionOf } from '@/lib/alerts/rules/expressionOf'
 import { printMeasure } from '@/lib/alerts/rules/promql'
@@ -13,7 +13,18 @@ const generated =
   '<!-- Generated from lib/alerts/builtin. To update: npx vitest run --project unit alerts/reference --update -->'
 const topics = Object.entries(builtInTopics)
 const page = (blocks: readonly string[]) => `${blocks.join('\n\n')}\n`
-const steps = (items: readonly string[]) => items.map((item, at) => `${at + 1}. ${item}`).join('\n')
+const allRules = topics.flatMap(([, ofTopic]) => ofTopic)
+const jobMatchers = 'job=~".*etcd.*", job!~".*etcdscope.*"'
+const steps = (title: string, items: readonly string[]) =>
+  items.length === 1
+    ? `**${title}.** ${items[0]}`
+    : `**${title}**\n\n${items.map((item, at) => `${at + 1}. ${item}`).join('\n')}`
+const advice = ({ runbook }: BuiltInRule) =>
+  [
+    `**Impact.** ${runbook.impact}`,
+    steps('Diagnosis', runbook.diagnosis),
+    steps('Mitigation', runbook.mitigation),
+  ].join('\n\n')
 
 function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
@@ -28,43 +39,49 @@ function ruleRow({ rule }: BuiltInRule): string[] {
   )
   const link = `[${rule.name}](../operations/runbooks.md#${rule.name.toLowerCase()})`
   const measure = expressionOf(rule.measure)
-  const derived = measure.op === 'state' ? `${describeExpression(measure)}<br>Exported as ` : ''
-  return [link, promql ? `${derived}\`${text}\`` : text, thresholds.join('<br>'), rule.enabled ? 'enabled' : 'disabled']
+  const shown = promql ? `\`${text.replaceAll(`{${jobMatchers}}`, '').replaceAll(`${jobMatchers}, `, '')}\`` : text
+  const state =
+    measure.op === 'state' &&
+    `\`${measure.state}\`${measure.windowMs ? ` within ${durationText(measure.windowMs)}` : ''}`
+  const exported = promql ? `<br>Exported as ${shown}` : ''
+  return [
+    rule.enabled ? link : `${link} (disabled by default)`,
+    state ? state + exported : shown,
+    thresholds.join('<br>'),
+  ]
 }
 
 test('the alert reference matches the built-in rules and states', async () => {
   const states = alertState.options.map((state) => [
-    `\`${state}\``,
+    `\`${state}\`${windowedStates.has(state) ? ' (windowed)' : ''}`,
     alertStateCatalogue[state].meaning,
     unitOf({ op: 'state', state }),
-    windowedStates.has(state) ? 'yes' : 'no',
   ])
   await expect(
     page([
       '# Built-in alerts',
       generated,
-      'Each rule name links to its runbook. Measures shown as PromQL can be exported to Prometheus. To change a rule or write your own, see [Alerting](../guides/alerting.md).',
+      `Each rule name links to its runbook. Most measures are a [state](#states) or PromQL. The export to Prometheus adds \`${jobMatchers}\` to each selector. To change a rule or write your own, see [Alerting](../guides/alerting.md).`,
       ...topics.flatMap(([topic, rules]) => [
         `## ${topic}`,
-        table(['Rule', 'Measure', 'Fires when', 'Default'], rules.map(ruleRow)),
+        table(['Rule', 'Measure', 'Fires when'], rules.map(ruleRow)),
       ]),
       '## States',
       'A state is a value that etcdscope derives from what it records. Thresholds use the unit shown here, and a ratio is between 0 and 1. A windowed state counts over `windowMs`, which defaults to 15 minutes.',
-      table(['State', 'Value', 'Unit', 'Windowed'], states),
+      table(['State', 'Value', 'Unit'], states),
     ]),
   ).toMatchFileSnapshot('../../../docs/reference/alerts.md')
 })
 
 test('the runbooks in the manual match those in the product', async () => {
-  const section = ({ rule, runbook }: BuiltInRule) => [
-    `### ${rule.name}`,
-    `**Meaning.** ${runbook.meaning}`,
-    `**Impact.** ${runbook.impact}`,
-    '**Diagnosis**',
-    steps(runbook.diagnosis),
-    '**Mitigation**',
-    steps(runbook.mitigation),
-  ]
+  const section = (builtIn: BuiltInRule) => {
+    const { name } = (allRules.find((other) => advice(other) === advice(builtIn)) ?? builtIn).rule
+    return [
+      `### ${builtIn.rule.name}`,
+      builtIn.runbook.meaning,
+      name === builtIn.rule.name ? advice(builtIn) : `Follow the runbook of [${name}](#${name.toLowerCase()}).`,
+    ]
+  }
   const text = page([
     '# Runbooks',
     generated,

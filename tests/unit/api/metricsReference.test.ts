@@ -77,12 +77,16 @@ it('every scraped metric is in the catalogue with the type that it is stored as'
   expect(mismatched).toEqual([])
 })
 
-function catalogueTable(includes: (name: string) => boolean): string {
+function catalogueList(includes: (name: string) => boolean): string {
   const metrics = [...metricCatalogue.values()].filter(({ name }) => includes(name))
-  return markdownTable(
-    ['Metric', 'Type', 'Unit', 'Description'],
-    metrics.map(({ name, kind, unit, help }) => [code(name), kind, unit, help]),
-  )
+  return [...new Set(metrics.map(({ kind }) => kind))]
+    .map((type) => {
+      const items = metrics
+        .filter(({ kind }) => kind === type)
+        .map(({ name, unit, help }) => `- ${code(name)} (${unit}): ${help}`)
+      return `These are ${type}s:\n\n${items.join('\n')}`
+    })
+    .join('\n\n')
 }
 
 it('docs/reference/metrics.md matches the exported and collected metrics', async () => {
@@ -100,9 +104,6 @@ it('docs/reference/metrics.md matches the exported and collected metrics', async
   const page = `# Metrics
 
 ${generatedNotice('metricsReference')}
-
-etcdscope [exports metrics](#exported-metrics) for Prometheus to scrape. It also [collects metrics](#collected-metrics)
-from etcd for its own charts and alert rules.
 
 ## Exported metrics
 
@@ -124,13 +125,13 @@ ${markdownTable(['Resolution', 'Retention in days'], retention)}
 
 ### Measured by etcdscope
 
-${catalogueTable(isMeasured)}
+${catalogueList(isMeasured)}
 
 ### Scraped from etcd
 
 Not every etcd version provides every metric. A few cumulative values that etcd exposes as gauges are stored as counters.
 
-${catalogueTable((name) => !isMeasured(name) && wantedMetric(name) !== undefined)}
+${catalogueList((name) => !isMeasured(name) && wantedMetric(name) !== undefined)}
 `
   await expect(page).toMatchFileSnapshot('../../../docs/reference/metrics.md')
 })

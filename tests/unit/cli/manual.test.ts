@@ -4,30 +4,42 @@ import { commands } from '@/lib/cli/commands'
 import { exitCodeDescriptions } from '@/lib/cli/exitCodes'
 import { formatOption } from '@/lib/cli/help'
 import { usageOf } from '@/lib/cli/parseCommandLine'
-import { formatOptions, sourceOptions } from '@/lib/cli/queryCommand'
 import { code, generatedNotice, markdownTable } from '../../support/generators/referencePage'
 
 const specs = commands.map(({ spec }) => spec).filter(({ hidden }) => hidden !== true)
-const commonOptions: Record<string, OptionSpec> = { ...sourceOptions, ...formatOptions }
+type Option = [string, OptionSpec]
 
-const optionRow = ([name, option]: [string, OptionSpec]) => [code(formatOption(name, option).trim()), option.help]
-const isCommon = ([name, option]: [string, OptionSpec]) => commonOptions[name] === option
+const optionItem = ([name, option]: Option) => `- ${code(formatOption(name, option).trim())}: ${option.help}`
+const allOptions = specs.flatMap(({ options = {} }) => Object.entries(options))
+const uses = (option: Option) => allOptions.filter((other) => optionItem(other) === optionItem(option)).length
+/** The most frequent meaning of each option that at least three commands share. */
+const commonOptions = new Map(
+  allOptions
+    .filter((option) => uses(option) >= 3)
+    .toSorted((a, b) => uses(a) - uses(b))
+    .map((option) => [option[0], optionItem(option)]),
+)
+const isCommon = (option: Option) => commonOptions.get(option[0]) === optionItem(option)
 
 function sectionOf(spec: CommandSpec): string {
   const { name, summary, about = '', examples } = spec
   const options = Object.entries(spec.options ?? {})
-  const rows = [
-    ...Object.values(spec.arguments ?? {}).map(({ placeholder: shown, help }) => [code(shown), help]),
-    ...options.filter((option) => !isCommon(option)).map(optionRow),
-  ]
   const common = options.filter(isCommon).map(([option]) => code(`--${option}`))
+  const items = [
+    ...Object.values(spec.arguments ?? {})
+      .filter(({ placeholder }) => placeholder !== 'KEY')
+      .map(({ placeholder, help }) => `- ${code(placeholder)}: ${help}`),
+    ...options.filter((option) => !isCommon(option)).map(optionItem),
+  ]
+  // An example without options only repeats the usage line.
+  const example = examples.find(({ line }) => line.includes(' -'))
   return [
     `### ${name}`,
     code(usageOf(spec)),
     `${summary.charAt(0).toUpperCase()}${summary.slice(1)}. ${about}`.trim(),
-    rows.length > 0 && markdownTable(['Argument or option', 'Description'], rows),
+    items.join('\n'),
     common.length > 0 && `[Common options](#common-options): ${common.join(', ')}.`,
-    ['```sh', ...examples.flatMap(({ line, description: does }) => [`# ${does}`, line]), '```'].join('\n'),
+    example && `\`\`\`sh\n# ${example.description}\n${example.line}\n\`\`\``,
   ]
     .filter(Boolean)
     .join('\n\n')
@@ -37,7 +49,7 @@ const exitCodeRows = (command: string, codes: CommandSpec['exitCodes'] = {}) =>
   Object.entries(codes).map((row) => [command, ...row])
 
 it('docs/reference/cli.md matches the command definitions', async () => {
-  const index = specs.map(({ name, summary }) => [`[${code(name)}](#${name})`, summary])
+  const index = specs.map(({ name }) => `[${code(name)}](#${name})`)
   const exitCodes = [
     ...exitCodeRows('Default', exitCodeDescriptions),
     ...specs.flatMap((spec) => exitCodeRows(code(spec.name), spec.exitCodes)),
@@ -46,9 +58,9 @@ it('docs/reference/cli.md matches the command definitions', async () => {
 
 ${generatedNotice('cli/manual')}
 
-Run \`etcdscope COMMAND --help\` to see the options and examples for a command in the terminal.
+Run \`etcdscope COMMAND --help\` for more examples.
 
-${markdownTable(['Command', 'Description'], index)}
+The commands are ${index.join(', ')}.
 
 ## Common options
 
@@ -58,7 +70,7 @@ query a running etcdscope instead, set its URL and, if it requires authenticatio
     export ETCDSCOPE_URL=https://etcdscope.example ETCDSCOPE_TOKEN=…
     etcdscope status
 
-${markdownTable(['Option', 'Description'], Object.entries(commonOptions).map(optionRow))}
+${[...commonOptions.values()].join('\n')}
 
 ## Keys and times
 

@@ -63,15 +63,23 @@ function defaultOf({ path, kind, required, schema: { default: value } }: Key): s
 
 function rowOf(key: Key): string[] {
   const { path, kind, schema } = key
-  const choices = (schema.items ?? schema).enum?.map(code).join(', ')
+  const choices =
+    path === 'measure.state' ? 'see [States](alerts.md#states)' : (schema.items ?? schema).enum?.map(code).join(', ')
   return [
     kind === undefined ? code(path) : `${code(path)} (${kind})`,
-    `${schema.description}${choices === undefined ? '' : ` Values: ${choices}.`}`,
+    `${schema.description}${choices === undefined ? '' : ` Values: ${choices}.`}${path in sameAs ? ` It has the same keys as ${code(sameAs[path])}.` : ''}`,
     defaultOf(key),
   ]
 }
 
-const table = (keys: readonly Key[]) => markdownTable(['Key', 'Description', 'Default'], keys.map(rowOf))
+/** These keys have the same children as another key. */
+const sameAs: Readonly<Record<string, string>> = {
+  'clusters[].retention': 'retention',
+  'profiles[].checks[].actual': 'desired',
+}
+const isRepeated = ({ path }: Key) => Object.keys(sameAs).some((parent) => path.startsWith(`${parent}.`))
+const table = (keys: readonly Key[]) =>
+  markdownTable(['Key', 'Description', 'Default'], keys.filter((key) => !isRepeated(key)).map(rowOf))
 
 const fileKeys = allKeys(configFile).filter(({ path }) => !/^alerts\.(rules|channels)\[\]/.test(path))
 const ruleKeys = allKeys(alertRuleInput).filter(({ path }) => !path.includes('.expression.'))

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { z } from 'zod'
 import { type ApiEndpoint, endpoints } from '@/lib/contract'
 import { endpointDenialReason } from '@/lib/contract/access/permissions'
-import { code, generatedNotice, markdownTable } from '../../support/generators/referencePage'
+import { code, generatedNotice } from '../../support/generators/referencePage'
 
 type AnyEndpoint = ApiEndpoint<z.ZodObject, z.ZodObject, unknown>
 
@@ -14,36 +14,41 @@ const headings: Record<AnyEndpoint['needs'], string> = {
   sender: 'Sender token or admin',
 }
 
-/** Builds a row with the server's own permission check, so the reference page cannot disagree with the server. */
-function rowOf(endpoint: AnyEndpoint): string[] {
-  const { method = 'GET', path, summary } = endpoint
-  const scopes = [
-    { clusters: ['prod'], namespaces: null },
-    { clusters: null, namespaces: ['shop'] },
-  ]
-  const access = scopes.map((scope) =>
-    endpointDenialReason(endpoint, { role: 'admin', ...scope }) === null ? 'Allowed' : 'Denied',
-  )
-  return [code(`${method} ${path}`), summary, ...access]
+const limits = {
+  clusters: { clusters: ['prod'], namespaces: null },
+  namespaces: { clusters: null, namespaces: ['shop'] },
 }
 
+/** Uses the server's own permission check, so the reference page cannot disagree with the server. */
+function restriction(endpoint: AnyEndpoint): string {
+  const denied = Object.entries(limits)
+    .filter(([, limit]) => endpointDenialReason(endpoint, { role: 'admin', ...limit }) !== null)
+    .map(([name]) => name)
+  return denied.length === 0
+    ? 'A limited caller can also make these requests:'
+    : `These requests are denied to a caller who is limited to ${denied.join(' or ')}:`
+}
+
+const item = ({ method = 'GET', path, summary }: AnyEndpoint) => `- ${code(`${method} ${path}`)}: ${summary}`
+
 it('docs/reference/permissions.md matches the permissions of each endpoint', async () => {
-  const sections = Object.entries(headings).map(([role, heading]) => {
-    const rows = Object.values<AnyEndpoint>(endpoints)
-      .filter(({ needs }) => needs === role)
-      .map(rowOf)
-    return `## ${heading}\n\n${markdownTable(['Request', 'Description', 'Limited to clusters', 'Limited to namespaces'], rows)}`
+  const sections = Object.entries(headings).flatMap(([role, heading]) => {
+    const ofRole = Object.values<AnyEndpoint>(endpoints).filter(({ needs }) => needs === role)
+    const groups = [...new Set(ofRole.map(restriction))].flatMap((text) => [
+      text,
+      ofRole
+        .filter((endpoint) => restriction(endpoint) === text)
+        .map(item)
+        .join('\n'),
+    ])
+    return [`## ${heading}`, ...groups]
   })
   const page = `# Permissions
 
 ${generatedNotice('permissionsReference')}
 
-An editor has all the permissions of a viewer, and an admin has all the permissions of an editor. The sender role is
-separate. It is for API tokens that only send audit events and etcd's log.
-
-A user or token can also be limited to specific clusters or namespaces. The last two columns show whether such a caller
-can make the request. An allowed request covers only the caller's clusters and namespaces. See
-[Authentication](../operations/authentication.md) for how to assign roles and limits.
+This page lists every endpoint under the [role](../operations/authentication.md#roles) that it needs. If a caller is limited to
+clusters or namespaces, an allowed request covers only those.
 
 ${sections.join('\n\n')}
 `

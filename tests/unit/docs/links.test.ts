@@ -38,7 +38,9 @@ it('every link points to an existing file and heading', () => {
   expect(broken).toEqual([])
 })
 
-it('the README links to every page of the manual, or to its directory', () => {
-  const linked = new Set(localLinks('README.md').map(({ file }) => file))
-  expect(manual.filter((page) => !linked.has(page) && !linked.has(path.dirname(page)))).toEqual([])
+it('every page of the manual is in an index that the README links to', () => {
+  const indexes = ['docs/README.md', 'docs/adr/README.md']
+  expect(localLinks('README.md').map(({ file }) => file)).toEqual(expect.arrayContaining(indexes))
+  const linked = new Set([...indexes, ...indexes.flatMap(localLinks).map(({ file }) => file)])
+  expect(manual.filter((page) => !linked.has(page))).toEqual([])
 })

@@ -13,6 +13,6 @@ it('accepts the minimum of each range in `engines`, and rejects the versions out
 
 it('states the same range in the error message and in the manual', () => {
   const [oldest, middle, newest] = minimums.map((version) => `${version.replace(/\.0$/, '')}+`)
-  for (const text of [nodeVersionError('18.0.0'), read('README.md'), read('docs/getting-started/concepts.md')])
+  for (const text of [nodeVersionError('18.0.0'), read('README.md'), read('docs/reference/compatibility.md')])
     expect(text).toContain(`${oldest}, ${middle} or ${newest}`)
 })

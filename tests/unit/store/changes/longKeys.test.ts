@@ -75,7 +75,10 @@ describe('keys that exceed the size of an index entry', () => {
     const { reader, writer, cluster, append, databaseUrl } = await testDatabase()
     const tables = openTables(databaseUrl)
     tables.close()
-    test.skip(tables.hasClusterSchemas, 'Citus times out on this many long keys. See docs/operations/citus.md.')
+    test.skip(
+      tables.hasClusterSchemas,
+      'Citus times out on this many long keys. See docs/operations/postgresql.md#citus.',
+    )
     const many = Array.from({ length: 4_500 }, (_, at) => join(shared, String(at).padStart(4, '0')))
     await append(many.map((key, at) => change({ revision: BigInt(at + 1), key })))
     const expected = many.map(nameOf)
