@@ -35,6 +35,16 @@ async function moveLeader() {
   await etcd.etcdctl('move-leader', BigInt(follower.Status.header.member_id).toString(16))
 }
 
+/** Waits until etcd has served the reads of several polls. A poll reads at most twice from a member. */
+async function untilPolled() {
+  const reads = async () => {
+    const texts = await Promise.all(etcd.endpoints.map(async (url) => (await fetch(`${url}/metrics`)).text()))
+    return texts.reduce((sum, text) => sum + Number(/started_total\{grpc_method="Range".*} (\d+)/.exec(text)[1]), 0)
+  }
+  const before = await reads()
+  await until('polls of the members', async () => (await reads()) >= before + 18)
+}
+
 beforeAll(async () => {
   ;[etcd, server] = await Promise.all([startEtcd({ version: '3.5', members: 3 }), startPostgres('fsync=off')])
   proxy = await startTcpProxy(server.port)
@@ -128,6 +138,8 @@ it('reports a frozen database, and afterwards records what happened during the f
 
   await moveLeader()
   await etcd.etcdctl('put', '/during', 'x')
+  // The notification may already have arrived, if the previous test's outage counted toward it.
+  await untilPolled()
   await until('a notification', () => notified().length > 0)
   expect(notified()[0]).toContain('The database is not responding.')
 
