@@ -1,12 +1,10 @@
-import { spawn } from 'node:child_process'
-import { createInterface } from 'node:readline'
 import { openReader } from '../../lib/store'
-import { etcdBinary } from '../support/etcd/etcdBinaries'
 import { headRevision } from '../support/etcd/etcdOracle'
 import { startEtcd } from '../support/etcd/etcdServer'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 import { discardLoad, prepareLoad, runLoad } from './benchProcess'
+import { drainWithEtcdctl } from './etcdctlWatch'
 import { report, storedRevision, watchMemory } from './measure'
 import { size } from './size'
 
@@ -21,7 +19,6 @@ const goal = {
 
 await prepareLoad()
 const version = '3.5'
-const { etcdctl } = await etcdBinary(version)
 const etcd = await startEtcd({ version, members: 1, args: ['--quota-backend-bytes=4294967296'] })
 let product: Product | undefined
 try {
@@ -29,7 +26,7 @@ try {
   await runLoad(endpoint, ...size.catchUp)
   const head = Number(await headRevision(etcd))
 
-  const peerSeconds = await drainWithEtcdctl(endpoint)
+  const peerSeconds = await drainWithEtcdctl(endpoint, events)
   const startedMs = performance.now()
   product = await startProduct({ ETCDCTL_ENDPOINTS: endpoint })
   const collectorPid = await until('the collector process', product.collectorPid)
@@ -69,24 +66,4 @@ try {
   await product?.dispose()
   await etcd.stop()
   await discardLoad()
-}
-
-/** Returns the seconds from etcdctl's first output to its last event. Startup is excluded, as it is for etcdscope. */
-async function drainWithEtcdctl(endpoint: string): Promise<number> {
-  const child = spawn(etcdctl, [`--endpoints=${endpoint}`, 'watch', '', '--prefix', '--rev=1'], {
-    env: { ...process.env, ETCDCTL_API: '3' },
-    stdio: ['ignore', 'pipe', 'ignore'],
-  })
-  let firstMs: number | null = null
-  let puts = 0
-  try {
-    for await (const line of createInterface({ input: child.stdout })) {
-      firstMs ??= performance.now()
-      if (line === 'PUT') puts++
-      if (puts === events) return (performance.now() - firstMs) / 1000
-    }
-    throw new Error(`etcdctl ended after ${puts} events`)
-  } finally {
-    child.kill('SIGKILL')
-  }
 }

@@ -1,4 +1,5 @@
 import { startEtcd } from '../../support/etcd/etcdServer'
+import { drainWithEtcdctl } from '../etcdctlWatch'
 import { cpuSeconds, processesUnder } from '../measure'
 import { alternate, type Figure, pick, type Version, waitUntilStored, withCleanup } from './versions'
 import { seededBytes, writeValues } from './writeValues'
@@ -14,6 +15,9 @@ export const catchUp = (versions: readonly Version[]): Promise<Figure[]> =>
       `/app/items/${index % 5_000}`,
       `${index}${text}`,
     ])
+    const peerFromMs = performance.now()
+    await drainWithEtcdctl(endpoint, 100_000)
+    const peerSeconds = (performance.now() - peerFromMs) / 1000
     const results = await alternate(versions, 3, async (version) => {
       const startedMs = performance.now()
       const product = await version.start({ ETCDCTL_ENDPOINTS: endpoint })
@@ -26,6 +30,7 @@ export const catchUp = (versions: readonly Version[]): Promise<Figure[]> =>
     })
     return [
       { name: 'Catch-up of 100,000 base64 values, from process start, s', rounds: pick(results, (r) => r.seconds) },
+      { name: '  Speed over etcdctl watch --rev=1', rounds: pick(results, (r) => peerSeconds / r.seconds), atLeast: 2 },
       { name: '  CPU time, s', rounds: pick(results, (r) => r.cpu) },
     ]
   })

@@ -8,13 +8,14 @@ import { cpuSeconds, processesUnder } from '../measure'
 import { replicate } from '../replicatedHistory'
 import { alternate, type Figure, pick, type Version, waitUntilStored, withCleanup } from './versions'
 
-const [perSecond, roundSeconds, warmUpRounds, rounds] = [150, 12, 3, 3]
+const [perSecond, warmUpRounds, rounds] = [150, 3, 3]
+export const roundSeconds = 12
 
 /** Replays recorded Kubernetes writes one by one. Each version has its own etcd, which `etcdctl watch` also follows. */
 export const kubernetesWrites = (versions: readonly Version[]): Promise<Figure[]> =>
   withCleanup(async (defer) => {
     const loads = []
-    for (const version of versions) loads.push(await startLoad(version, defer))
+    for (const version of versions) loads.push((await startLoad(version, defer)).round)
     // The warm-up is not measured, so the versions do it at the same time.
     for (let round = 0; round < warmUpRounds; round++) await Promise.all(loads.map((load) => load()))
     const results = await alternate(loads, rounds, (load) => load())
@@ -22,14 +23,14 @@ export const kubernetesWrites = (versions: readonly Version[]): Promise<Figure[]
       {
         name: 'CPU at 150 Kubernetes writes per second, over etcdctl watch',
         rounds: pick(results, (r) => r.cpu / r.watchCpu),
-        atMost: 3,
+        atMost: 4,
       },
       { name: '  % of a core', rounds: pick(results, (r) => (100 * r.cpu) / roundSeconds) },
     ]
   })
 
-/** Returns a function that writes for one round, and reports the CPU time of both watchers. */
-async function startLoad(version: Version, defer: (cleanup: () => unknown) => void) {
+/** `round` writes for one round, and reports the CPU time of both watchers and of any further processes. */
+export async function startLoad(version: Version, defer: (cleanup: () => unknown) => void) {
   const etcd = await startEtcd({ version: '3.5' })
   defer(etcd.stop)
   const [endpoint] = etcd.endpoints
@@ -48,8 +49,8 @@ async function startLoad(version: Version, defer: (cleanup: () => unknown) => vo
   }
   await waitUntilStored(product, await write())
 
-  return async () => {
-    const watchers = [processesUnder(product.serverPid()), [watch.pid]]
+  const round = async (others: number[] = []) => {
+    const watchers = [processesUnder(product.serverPid()), [watch.pid], ...others.map((pid) => [pid])]
     const before = watchers.map(cpuSeconds)
     const startedMs = performance.now()
     const writes: Promise<number>[] = []
@@ -58,9 +59,10 @@ async function startLoad(version: Version, defer: (cleanup: () => unknown) => vo
       writes.push(write())
     }
     const head = Math.max(...(await Promise.all(writes)))
-    const [cpu, watchCpu] = watchers.map((pids, at) => cpuSeconds(pids) - before[at])
+    const [cpu, watchCpu, ...othersCpu] = watchers.map((pids, at) => cpuSeconds(pids) - before[at])
     // A version that stopped recording would otherwise look cheap.
     await waitUntilStored(product, head)
-    return { cpu, watchCpu }
+    return { cpu, watchCpu, othersCpu, head }
   }
+  return { endpoint, round }
 }

@@ -22,6 +22,7 @@ export interface StartEtcdOptions {
   readonly auth?: { readonly password: string }
   /** `server` enables HTTPS. `mutual` also requires a client certificate. */
   readonly tls?: 'server' | 'mutual'
+  readonly certificateDays?: number
   readonly args?: readonly string[]
   /** Further flags for each member. */
   readonly memberArgs?: readonly (readonly string[])[]
@@ -56,7 +57,7 @@ export interface EtcdCluster {
 export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster> {
   const binaries = await etcdBinary(options.version)
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-etcd-'))
-  const certificates = options.tls ? await makeCertificates(folder) : null
+  const certificates = options.tls ? await makeCertificates(folder, options.certificateDays) : null
   const count = options.members ?? 1
   const ports = await freePorts(count * 2)
   const scheme = certificates ? 'https' : 'http'

@@ -20,13 +20,13 @@ export interface Certificates {
 }
 
 /** Creates a CA, a server certificate for 127.0.0.1 and `etcd.test`, and a client certificate with `CN=root`. */
-export async function makeCertificates(folder: string): Promise<Certificates> {
+export async function makeCertificates(folder: string, days = 2): Promise<Certificates> {
   const file = (name: string) => path.join(folder, name)
-  await createCa(file('ca'), 'test CA')
-  await createCa(file('other-ca'), 'another CA')
+  await createCa(file('ca'), 'test CA', days)
+  await createCa(file('other-ca'), 'another CA', days)
   // etcd's gRPC gateway uses the server certificate to connect to etcd, so that certificate also needs `clientAuth`.
-  await issueCertificate(file('server'), file('ca'), 'etcd server', 'serverAuth,clientAuth')
-  await issueCertificate(file('client'), file('ca'), 'root', 'clientAuth')
+  await issueCertificate(file('server'), file('ca'), 'etcd server', 'serverAuth,clientAuth', days)
+  await issueCertificate(file('client'), file('ca'), 'root', 'clientAuth', days)
   return {
     caFile: file('ca.crt'),
     serverCertFile: file('server.crt'),
@@ -43,7 +43,7 @@ export async function makeCertificates(folder: string): Promise<Certificates> {
 
 const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
 
-async function createCa(base: string, name: string): Promise<void> {
+async function createCa(base: string, name: string, days: number): Promise<void> {
   await run('openssl', [
     'req',
     '-x509',
@@ -53,13 +53,19 @@ async function createCa(base: string, name: string): Promise<void> {
     '-out',
     `${base}.crt`,
     '-days',
-    '2',
+    String(days),
     '-subj',
     `/CN=${name}`,
   ])
 }
 
-async function issueCertificate(base: string, caBase: string, name: string, usage: string): Promise<void> {
+async function issueCertificate(
+  base: string,
+  caBase: string,
+  name: string,
+  usage: string,
+  days: number,
+): Promise<void> {
   await run('openssl', ['req', ...newKey, '-keyout', `${base}.key`, '-out', `${base}.csr`, '-subj', `/CN=${name}`])
   await writeFile(`${base}.ext`, `subjectAltName=IP:127.0.0.1,DNS:etcd.test\nextendedKeyUsage=${usage}\n`)
   await run('openssl', [
@@ -75,7 +81,7 @@ async function issueCertificate(base: string, caBase: string, name: string, usag
     '-out',
     `${base}.crt`,
     '-days',
-    '2',
+    String(days),
     '-extfile',
     `${base}.ext`,
   ])
