@@ -5,7 +5,7 @@ export interface Clock {
   /** True while this clock is ignoring a jump of the system clock (see time/steadyClock.ts). Other clocks omit it. */
   hasPendingJump?(): boolean
   /** Resolves after `ms`, or as soon as the signal aborts. It never rejects, so the caller must check the signal. */
-  sleep(ms: number, signal?: AbortSignal): Promise<void>
+  sleep(this: void, ms: number, signal?: AbortSignal): Promise<void>
 }
 
 export const systemClock: Clock = {
@@ -21,4 +21,16 @@ export const systemClock: Clock = {
       const timer = setTimeout(done, Math.max(0, ms))
       signal?.addEventListener('abort', done, { once: true })
     }),
+}
+
+/** Calls `onTime` after `ms`, unless the returned function is called first. */
+export function startTimer(clock: Pick<Clock, 'sleep'>, ms: number, onTime: () => void): () => void {
+  // Most timers are deadlines that are cancelled. Aborting a signal costs many times more than clearing a timeout.
+  if (clock.sleep === systemClock.sleep) {
+    const timer = setTimeout(onTime, Math.max(0, ms))
+    return () => clearTimeout(timer)
+  }
+  const cancelled = new AbortController()
+  void clock.sleep(ms, cancelled.signal).then(() => cancelled.signal.aborted || onTime())
+  return () => cancelled.abort(null)
 }

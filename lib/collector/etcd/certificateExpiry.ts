@@ -53,7 +53,7 @@ export function createCertificateSampler(context: Context): () => SampleInput[] 
   }
 
   // Parsing a CA bundle and verifying signatures is too slow to repeat for every sample.
-  let cached = { inputs: '', samples: [] as SampleInput[] }
+  let cached = { inputs: [] as unknown[], samples: [] as SampleInput[] }
   return () => {
     const tls = settings.tls ?? { ca: null, cert: null, key: null, serverName: null }
     const targets = targetsOf(context)
@@ -64,9 +64,13 @@ export function createCertificateSampler(context: Context): () => SampleInput[] 
       if (clock.nowMs() >= check.nextMs) void refresh(url, check, tls)
       return { labels, chain: check.chain ?? [] }
     })
-    // An X509Certificate serializes to JSON as its PEM text, so a new certificate invalidates the cache.
-    const inputs = `${tls.ca}${tls.cert}${JSON.stringify(seen)}`
-    if (inputs !== cached.inputs) cached = { inputs, samples: samplesOf(seen, tls) }
+    const inputs = [
+      seen.length,
+      tls.ca,
+      tls.cert,
+      ...seen.flatMap(({ labels, chain }) => [JSON.stringify(labels), chain[0]]),
+    ]
+    if (inputs.some((input, at) => input !== cached.inputs[at])) cached = { inputs, samples: samplesOf(seen, tls) }
     return cached.samples
   }
 }

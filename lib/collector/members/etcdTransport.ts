@@ -15,7 +15,9 @@ import { connectionEnd } from '../../etcd/connection/connectionEnd'
 import type { ResponseHeader } from '../../etcd/wire/header'
 import type { MemberSource, MemberStatus, MemberTransport, ScrapedFamily } from './memberTransport'
 import { clockOffset } from './metrics/derivedSeries'
+import { scrapedMemberId } from './metrics/memberScrape'
 import { noNamedMetrics } from './metrics/namedMetrics'
+import { createScrapeConnections } from './metrics/scrapeConnections'
 import { sparseFamilies, wantedFamilies } from './metrics/wantedMetrics'
 import { vitalFamilies } from './polling/vitals'
 
@@ -35,9 +37,12 @@ export function etcdTransport(
   settings: ClusterSettings,
   clock: Clock,
   namedMetrics = () => noNamedMetrics,
+  isOverloaded = () => false,
 ): MemberTransport {
+  const connections = createScrapeConnections()
   return {
-    connect: (endpoint) => new EtcdMemberSource(endpoint, settings, clock),
+    close: connections.close,
+    connect: (endpoint) => new EtcdMemberSource(endpoint, settings, clock, isOverloaded),
     connectionEnd: (endpoint, signal) => connectionEnd(endpoint, settings.tls, signal),
     version: (baseUrl, signal) => readServerVersion(baseUrl, settings.tls, signal),
     async scrape(baseUrl, signal) {
@@ -47,9 +52,10 @@ export function etcdTransport(
       const offset: ScrapedFamily[] = []
       const families = await scrapeMetrics(baseUrl, settings.tls, {
         ...{ signal, clock, deadlineMs: scrapeDeadlineMs },
-        ...{ wanted, sparse: sparseFamilies },
+        ...{ wanted, sparse: sparseFamilies, agent: connections.agentFor(baseUrl) },
         onDate: (dateMs) => offset.push(clockOffset(dateMs, sentMs, clock.nowMs())),
       })
+      connections.noteMember(baseUrl, scrapedMemberId(families))
       return [...families, ...offset]
     },
   }
@@ -61,7 +67,12 @@ class EtcdMemberSource implements MemberSource {
   readonly #clock: Clock
   #connection: MemberConnection | null = null
 
-  constructor(endpoint: string, settings: ClusterSettings, clock: Clock) {
+  constructor(
+    endpoint: string,
+    settings: ClusterSettings,
+    clock: Clock,
+    private readonly isOverloaded: () => boolean,
+  ) {
     this.#clock = clock
     this.#endpoint = endpoint
     this.#settings = settings
@@ -105,6 +116,8 @@ class EtcdMemberSource implements MemberSource {
       // These calls involve no other member, so any error except an auth error means that the connection failed.
       // Replace the connection: a new one has no backoff, so the next request reaches a member that has recovered.
       if (error instanceof AppError && authErrorCodes.has(error.code)) throw error
+      // Under overload, the collector may have caused the failure, and new handshakes would prolong the overload.
+      if (this.isOverloaded()) throw error
       if (this.#connection === connection) this.#connection = null
       connection.close()
       throw error

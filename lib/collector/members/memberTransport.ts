@@ -50,6 +50,8 @@ export type ScrapedFamily = Pick<MetricFamily, 'name' | 'series'>
 export type ScrapedPoint = MetricSeries
 
 export interface MemberTransport {
+  /** Closes the connections that scrapes keep open. */
+  close?(): void
   connect(endpoint: string): MemberSource
   /** Holds an idle connection and reports how it ended. */
   connectionEnd?(endpoint: string, signal: AbortSignal): Promise<ConnectionEnd>

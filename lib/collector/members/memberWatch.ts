@@ -107,14 +107,14 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   const stallDetector = new StallDetector(clock)
   const timing: Timing = {
     nowMs: () => clock.nowMs(),
-    sleep: (ms, signal) => clock.sleep(ms, signal),
+    sleep: clock.sleep,
     elapsedMs: options.elapsedMs ?? (() => performance.now()),
     awakeMs: () => stallDetector.awakeMs(),
     stallCount: () => stallDetector.stallCount(),
     stalledMs: () => stallDetector.stalledMs(),
     isOverloaded: () => slowdown() > 1,
   }
-  const transport = options.transport ?? etcdTransport(settings, clock, namedMetrics)
+  const transport = options.transport ?? etcdTransport(settings, clock, namedMetrics, timing.isOverloaded)
   const routes = new MemberRoutes(settings.endpoints, transport)
   const pausedAfterMs = () => slowdown() * Math.max(pausedAfterMinMs, settings.statusIntervalMs * pausedAfterIntervals)
   const recorder = new MemberRecorder(cluster, writer, { pausedAfterMs, intervalFactor }, failureLog)
@@ -417,6 +417,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
         await Promise.all([recorder.settle(), ...storing])
         leaderConnection.close()
         routes.close()
+        transport.close?.()
       })()
       return stopped
     },

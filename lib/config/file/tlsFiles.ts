@@ -15,7 +15,15 @@ export interface TlsFiles {
 
 /** Validates the files immediately, so that an invalid one fails startup instead of the first connection. */
 export function readTls(files: TlsFiles, folder: string): TlsSettings {
-  const current = reloading(() => readPems(files, folder))
+  // Parsing costs far more than reading. Unchanged files also keep their buffers, so that callers can cache by identity.
+  let last: { text: string; pems: ReturnType<typeof readPems> } | undefined
+  const current = reloading(() => {
+    const text = [files.ca, files.cert, files.key]
+      .map((file) => file && readNamedFile(file, folder).toString('latin1'))
+      .join()
+    if (text !== last?.text) last = { text, pems: readPems(files, folder) }
+    return last.pems
+  })
   return {
     get ca() {
       return current().value.ca

@@ -1,4 +1,4 @@
-import type { Clock } from '../clock'
+import { type Clock, startTimer } from '../clock'
 
 /**
  * Schedules background jobs on aligned ticks. A tick is a multiple of the job's interval on the clock, so a job with an
@@ -84,12 +84,7 @@ export class Waker {
   }
 
   sleep(ms: number): Promise<void> {
-    return this.#wait((done) => {
-      const timer = new AbortController()
-      void this.clock.sleep(ms, timer.signal).then(done)
-      // Pass null as the reason. By default, `abort` creates an error with a stack trace.
-      return () => timer.abort(null)
-    })
+    return this.#wait((done) => startTimer(this.clock, ms, done))
   }
 
   /** Waits until the next multiple of `intervalMs`, or until `wake` is called. */
@@ -97,13 +92,13 @@ export class Waker {
     return this.#wait((done) => joinTick(this.clock, intervalMs, done))
   }
 
-  async #wait(startTimer: (done: () => void) => () => void): Promise<void> {
+  async #wait(start: (done: () => void) => () => void): Promise<void> {
     if (!this.#isWoken && !this.signal.aborted) {
       let cancelTimer = () => {}
       this.signal.addEventListener('abort', this.wake)
       await new Promise<void>((resolve) => {
         this.#wake = resolve
-        cancelTimer = startTimer(resolve)
+        cancelTimer = start(resolve)
       })
       this.signal.removeEventListener('abort', this.wake)
       this.#wake = null

@@ -3,6 +3,7 @@ import { isIP } from 'node:net'
 import { connect, type DetailedPeerCertificate } from 'node:tls'
 import type { TlsSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
+import { secureContextOf } from '../../core/outbound/secureContext'
 import { probeDeadlineMs } from '../limits'
 import { parseEndpoint } from './endpoint'
 
@@ -48,7 +49,7 @@ export async function readCertificateChain(
     rejectUnauthorized: false,
     ...(isIP(name) ? {} : { servername: name }),
     // The client certificate is sent because etcd logs a warning for each handshake without an accepted one.
-    ...(tls.cert && tls.key ? { cert: tls.cert, key: tls.key } : {}),
+    ...(tls.cert && tls.key ? { secureContext: secureContextOf(tls) } : {}),
   })
   const chain = new Set<DetailedPeerCertificate>()
   const readChain = () => {

@@ -3,6 +3,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls'
 import type { TlsSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
+import { secureContextOf } from '../../core/outbound/secureContext'
 import { tlsIdentity } from '../../core/outbound/tlsIdentity'
 import { probeDeadlineMs } from '../limits'
 import { expiryMs, parseCertificates } from './certificates'
@@ -87,9 +88,7 @@ function tlsFailure(endpoint: Endpoint, tls: TlsSettings | null, clock: Clock): 
       ALPNProtocols: ['h2'],
       rejectUnauthorized: tls?.insecureSkipVerify !== true,
       ...tlsIdentity(tls?.serverName ?? endpoint.host),
-      ...(tls?.ca ? { ca: tls.ca } : {}),
-      ...(tls?.cert ? { cert: tls.cert } : {}),
-      ...(tls?.key ? { key: tls.key } : {}),
+      ...(tls && { secureContext: secureContextOf(tls) }),
     })
     const done = (error: Error | null) => {
       socket.destroy()

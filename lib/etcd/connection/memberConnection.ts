@@ -1,7 +1,7 @@
 import { Client, status as grpcStatus, Metadata, type ServiceError } from '@grpc/grpc-js'
 import type { Etcd3 } from 'etcd3'
 import type { ClusterSettings } from '../../config/settings'
-import { type Clock, systemClock } from '../../core/clock'
+import { type Clock, startTimer, systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { callDeadlineMs } from '../limits'
 import { type KeyRanges, rangesOf } from '../reads/keyRanges'
@@ -134,20 +134,16 @@ export function connectMember(
     { deadlineMs = callDeadlineMs, signal }: CallOptions,
   ): Promise<Response> {
     if (signal?.aborted) throw cancelled()
-    const finished = new AbortController()
     const attempt = new AbortController()
     const cancel = () => attempt.abort(cancelled())
     signal?.addEventListener('abort', cancel, { once: true })
-    void clock.sleep(deadlineMs, finished.signal).then(() => {
-      if (!finished.signal.aborted) attempt.abort(noResponseError(endpoint, deadlineMs))
-    })
+    const cancelDeadline = startTimer(clock, deadlineMs, () => attempt.abort(noResponseError(endpoint, deadlineMs)))
     try {
       return await send(token, attempt.signal)
     } catch (error) {
       throw attempt.signal.reason ?? error
     } finally {
-      // Pass null as the reason. Otherwise `abort` would create an error with a stack trace for every call.
-      finished.abort(null)
+      cancelDeadline()
       signal?.removeEventListener('abort', cancel)
     }
   }

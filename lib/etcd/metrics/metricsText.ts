@@ -1,3 +1,5 @@
+import { createBoundedCache } from '../../core/boundedCache'
+
 /**
  * Parses the Prometheus text format that members serve at `/metrics`. A family is all series of one metric. Most of the
  * 1,500 to 2,500 lines are not needed, so unwanted families are skipped as a block.
@@ -68,6 +70,8 @@ export function parseMetricsText(
     if (type === 'summary')
       for (const own of [`${name}_sum`, `${name}_count`]) if (wanted?.has(own)) register(own, 'counter')
   }
+  /** The start of the lines of the sparse family that is being read. Most lines of a scrape are such zeros. */
+  let sparsePrefix: string | null = null
   for (let start = 0; start < text.length; ) {
     const newline = text.indexOf('\n', start)
     const end = newline === -1 ? text.length : newline
@@ -78,10 +82,14 @@ export function parseMetricsText(
         continue
       }
       if (type && !families.has(type.name)) register(type.name, type.type)
-    } else if (end > start) {
+    } else if (
+      end > start &&
+      !(sparsePrefix && text.endsWith(' 0', end) && text.slice(start, start + sparsePrefix.length) === sparsePrefix)
+    ) {
       const nameEnd = endOfName(text, start, end)
       const name = text.slice(start, nameEnd)
       if (!parts.has(name) && (wanted ? wanted.has(name) : true) && !families.has(name)) register(name, 'untyped')
+      sparsePrefix = sparse.has(name) ? `${name}{` : null
       const target = parts.get(name)
       if (target && !(sparse.has(name) && text.endsWith(' 0', end)))
         addSample(text, nameEnd, end, target.family, target.part)
@@ -124,18 +132,13 @@ function endOfName(text: string, start: number, end: number): number {
 }
 
 function addSample(text: string, from: number, end: number, family: FamilyBuilder, part: Part): void {
-  const labels: Record<string, string> = {}
-  const valueAt = text.charCodeAt(from) === 0x7b ? readLabels(text, from + 1, end, labels) : from
-  if (valueAt === -1) return
+  const valueAt = text.charCodeAt(from) === 0x7b ? from + text.slice(from, end).lastIndexOf('}') + 1 : from
+  const parsed = labelSetOf(text.slice(from, valueAt), part === 'bucket')
   // The format allows a timestamp after the value, although etcd writes none.
-  const value = numberOf(text.slice(valueAt, end).trim().split(' ')[0])
-  if (value === null) return
-  const bound = part === 'bucket' ? numberOf(labels.le) : null
-  if (part === 'bucket') {
-    if (bound === null) return
-    delete labels.le
-  }
-  const id = JSON.stringify(labels)
+  const rest = text.slice(valueAt, end).trim()
+  const value = numberOf(rest) ?? numberOf(rest.split(' ')[0])
+  if (parsed === null || value === null) return
+  const { labels, bound, id } = parsed
   let series = family.series.get(id)
   if (!series) {
     series = { labels, value: Number.NaN, bounds: [], cumulative: [], sum: Number.NaN }
@@ -146,6 +149,33 @@ function addSample(text: string, from: number, end: number, family: FamilyBuilde
     series.cumulative.push(value)
   } else if (part === 'sum') series.sum = value
   else series.value = value
+}
+
+interface LabelSet {
+  readonly labels: Record<string, string>
+  readonly bound: number | null
+  readonly id: string
+}
+
+/** The same label texts recur in every scrape. Their series then share one object, which callers can cache by. */
+const labelSets = createBoundedCache<string, LabelSet>(16 * 1024 * 1024)
+
+/** A slice would keep the text of its whole scrape in memory. */
+const copyOf = (slice: string) => Buffer.from(slice).toString()
+
+function labelSetOf(slice: string, isBucket: boolean): LabelSet | null {
+  const known = labelSets.get(slice)
+  if (known !== undefined && isBucket === (known.bound !== null)) return known
+  const text = copyOf(slice)
+  const labels: Record<string, string> = {}
+  if (text !== '' && readLabels(text, 1, text.length, labels) === -1) return null
+  const { le, ...others } = labels
+  const bound = isBucket ? numberOf(le) : null
+  if (isBucket && bound === null) return null
+  const own = isBucket ? others : labels
+  const parsed = { labels: own, bound, id: JSON.stringify(own) }
+  labelSets.set(text, parsed, 3 * text.length)
+  return parsed
 }
 
 /** Fills `labels`. Returns the offset of the value, or -1 if the line is malformed. */
@@ -180,5 +210,5 @@ function buildFamily({ name, type, series }: FamilyBuilder): MetricFamily {
   const points = [...series.values()].map(({ labels, value, bounds, cumulative, sum }) =>
     type === 'histogram' ? { labels, value, histogram: { bounds, cumulative, sum } } : { labels, value },
   )
-  return { name, type, series: points }
+  return { name: copyOf(name), type, series: points }
 }

@@ -1,10 +1,11 @@
-import { request as requestHttp } from 'node:http'
+import { type Agent, request as requestHttp } from 'node:http'
 import { request as requestHttps } from 'node:https'
 import { isIP } from 'node:net'
 import { checkServerIdentity, type PeerCertificate, type SecureContextOptions } from 'node:tls'
 import type { TlsSettings } from '../../config/settings'
-import { type Clock, systemClock } from '../../core/clock'
+import { type Clock, startTimer, systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
+import { secureContextOf } from '../../core/outbound/secureContext'
 import { type Endpoint, parseEndpoint } from '../connection/endpoint'
 import { codeOf, probeFailure, socketError } from '../connection/failureProbe'
 import { callDeadlineMs, metricsTextLimitBytes } from '../limits'
@@ -18,6 +19,8 @@ export interface ScrapeOptions {
   /** In these families, series with the value 0 are omitted. */
   readonly sparse?: ReadonlySet<string>
   readonly clock?: Clock
+  /** Keeps the connection open. Without it, the scrape uses a new connection. */
+  readonly agent?: Agent | undefined
   /** Receives the time in the response's Date header, which is rounded down to a second. */
   readonly onDate?: (dateMs: number) => void
 }
@@ -26,17 +29,14 @@ export interface ScrapeOptions {
 export async function scrapeMetrics(
   baseUrl: string,
   tls: TlsSettings | null,
-  { deadlineMs = callDeadlineMs, signal, wanted = null, sparse, clock = systemClock, onDate }: ScrapeOptions = {},
+  { deadlineMs = callDeadlineMs, signal, wanted = null, sparse, clock = systemClock, ...request }: ScrapeOptions = {},
 ): Promise<MetricFamily[]> {
   const endpoint = parseEndpoint(baseUrl)
-  const done = new AbortController()
   const late = new AbortController()
-  void clock.sleep(deadlineMs, done.signal).then(() => {
-    if (!done.signal.aborted) late.abort()
-  })
+  const cancelDeadline = startTimer(clock, deadlineMs, () => late.abort())
   const stop = signal ? AbortSignal.any([signal, late.signal]) : late.signal
   try {
-    return parseMetricsText(await fetchText(endpoint, '/metrics', tls, stop, onDate), wanted, sparse)
+    return parseMetricsText(await fetchText(endpoint, '/metrics', tls, stop, request), wanted, sparse)
   } catch (error) {
     if (error instanceof AppError && !(error instanceof HttpStatusError)) throw error
     if (signal?.aborted) throw new AppError('UNREACHABLE', `The scrape of ${endpoint.authority} was cancelled.`)
@@ -46,7 +46,7 @@ export async function scrapeMetrics(
     }
     throw await explain(endpoint, tls, error, clock)
   } finally {
-    done.abort(null)
+    cancelDeadline()
   }
 }
 
@@ -93,13 +93,18 @@ function fetchText(
   path: string,
   tls: TlsSettings | null,
   signal: AbortSignal,
-  onDate?: ScrapeOptions['onDate'],
+  { onDate, agent }: Pick<ScrapeOptions, 'onDate' | 'agent'> = {},
 ): Promise<string> {
   const { host, port, authority } = endpoint
-  const options = { host, port, path, signal, agent: false }
+  const options = { host, port, path, signal, agent: agent ?? false }
   return new Promise((resolve, reject) => {
     const request = endpoint.secure ? requestHttps({ ...options, ...secureOptions(tls) }) : requestHttp(options)
-    request.once('error', reject)
+    // The server or a firewall may have closed the idle connection, which is no evidence about the member.
+    request.on('error', (error) =>
+      request.reusedSocket && /^(ECONNRESET|EPIPE)$/.test(codeOf(error))
+        ? resolve(fetchText(endpoint, path, tls, signal, onDate && { onDate }))
+        : reject(error),
+    )
     request.once('response', (response) => {
       const dateMs = Date.parse(response.headers.date ?? '')
       if (Number.isFinite(dateMs)) onDate?.(dateMs)
@@ -132,7 +137,9 @@ export function secureOptions(tls: TlsSettings | null) {
   }
   const name = tls?.serverName ?? null
   return {
+    // An agent pools connections by these PEM texts, so rotated files get a new connection.
     ...options,
+    ...(tls && { secureContext: secureContextOf(tls) }),
     rejectUnauthorized: tls?.insecureSkipVerify !== true,
     ...(name === null || isIP(name) ? {} : { servername: name }),
     ...(name === null

@@ -11,7 +11,7 @@ export class FakeClock implements Clock {
 
   readonly nowMs = (): number => this.#nowMs
 
-  sleep(ms: number, signal?: AbortSignal): Promise<void> {
+  sleep = (ms: number, signal?: AbortSignal): Promise<void> => {
     return new Promise((resolve) => {
       if (signal?.aborted) return resolve()
       const entry = { untilMs: this.#nowMs + ms, wake: () => done() }

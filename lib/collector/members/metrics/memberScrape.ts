@@ -11,6 +11,8 @@ import { processStartMetric, serverIdMetric, type WantedMetric, wantedMetric } f
 /** A member of a three-member etcd 3.6 has about 200 series, or 500 with extensive metrics and authentication. */
 export const seriesPerMemberLimit = 1_000
 
+type Labels = ScrapedSeries['labels']
+
 export interface ScrapedMember {
   readonly id: string
   readonly name: string
@@ -25,6 +27,8 @@ export interface MemberScrape extends Scrape {
   /** Null if the member has no leader, or has applied nothing since it started. */
   readonly indexReading: IndexReading | null
   readonly alarms: readonly MemberAlarm[]
+  /** The stored labels for each set of parsed labels. The next scrape reuses them, unless a name has changed. */
+  readonly relabelled: { readonly names: string; readonly labels: WeakMap<Labels, Labels> }
 }
 
 /** Returns the ID of the member that served the metrics. Null before etcd 3.4, which does not expose it. */
@@ -43,7 +47,20 @@ export function memberScrape(
   names: ReadonlyMap<string, string>,
   atMs: number,
   named = noNamedMetrics,
+  previous?: MemberScrape,
 ): MemberScrape {
+  const allNames = JSON.stringify([member.name, ...names])
+  const relabelled =
+    previous?.relabelled.names === allNames
+      ? previous.relabelled
+      : { names: allNames, labels: new WeakMap<Labels, Labels>() }
+  const relabel = (parsed: Labels) => {
+    const labels =
+      relabelled.labels.get(parsed) ??
+      sortedLabels({ ...renamePeerLabels(parsed, names), member: member.name, member_id: member.id })
+    relabelled.labels.set(parsed, labels)
+    return labels
+  }
   const series = new Map<string, ScrapedSeries>()
   for (const derived of derivedSeries(families)) {
     const labels = sortedLabels({ ...derived.labels, member: member.name, member_id: member.id })
@@ -54,7 +71,7 @@ export function memberScrape(
     const wanted = wantedMetric(family.name) ?? named.families.get(family.name)
     if (wanted === undefined) continue
     for (const point of family.series) {
-      const kept = keep(family.name, wanted, point, member, names)
+      const kept = keep(family.name, wanted, point, relabel)
       if (kept === null) continue
       for (const one of [kept, ...namedTotalOf(kept, named)]) {
         if (series.size >= seriesPerMemberLimit) overLimit++
@@ -69,6 +86,7 @@ export function memberScrape(
     processStart: processStartOf(families),
     series,
     overLimit,
+    relabelled,
     quotaBytes: quota === 0 ? null : quota,
     // etcd reports -1 until the first compaction.
     compactRevision: compacted === null ? null : BigInt(Math.max(0, Math.round(compacted))),
@@ -89,8 +107,7 @@ function keep(
   metric: string,
   wanted: WantedMetric,
   point: ScrapedPoint,
-  member: ScrapedMember,
-  names: ReadonlyMap<string, string>,
+  relabel: (parsed: Labels) => Labels,
 ): ScrapedSeries | null {
   // A sparse series is omitted while it is 0. No increase is lost, because a new series counts from 0.
   if (wanted.sparse === true && point.value === 0) return null
@@ -101,7 +118,7 @@ function keep(
   return {
     metric,
     kind: wanted.kind,
-    labels: sortedLabels({ ...renamePeerLabels(point.labels, names), member: member.name, member_id: member.id }),
+    labels: relabel(point.labels),
     value: point.value,
     ...(wanted.kind === 'histogram' && point.histogram !== undefined ? { histogram: point.histogram } : {}),
     ...(wanted.zeroIsUnset === true ? { zeroIsUnset: true } : {}),

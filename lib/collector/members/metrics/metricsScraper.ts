@@ -8,7 +8,6 @@ import { restartWindowMs } from '../polling/degradation'
 import { samplesBetween } from './counterRates'
 import { type MemberScrape, memberScrape, type ScrapedMember, scrapedMemberId } from './memberScrape'
 import { noNamedMetrics } from './namedMetrics'
-import type { Scrape } from './scrape'
 
 /** Scrapes all members concurrently, and computes samples from each member's previous and current scrape. */
 
@@ -27,7 +26,7 @@ export class MetricsScraper {
   readonly #metricsUrls: readonly string[]
   readonly #nowMs: () => number
   readonly #log: Log
-  readonly #previous = new Map<string, Scrape>()
+  readonly #previous = new Map<string, MemberScrape>()
   /** The URLs and member names whose problem has been logged, so that it is not logged at every scrape. */
   readonly #logged = new Set<string>()
   /** Addresses that serve no metrics with the current configuration, and the reason for each. */
@@ -121,7 +120,10 @@ export class MetricsScraper {
           return []
         }
         this.#logged.delete(`${url}/metrics`)
-        return this.#samplesOf(memberScrape(families, source, names, atMs, named), source)
+        return this.#samplesOf(
+          memberScrape(families, source, names, atMs, named, this.#previous.get(source.id)),
+          source,
+        )
       }),
     )
     this.#retainOnly(members)

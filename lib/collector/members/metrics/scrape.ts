@@ -28,8 +28,11 @@ export interface Scrape {
   readonly series: ReadonlyMap<string, ScrapedSeries>
 }
 
+const labelTexts = new WeakMap<object, string>()
+
 export function seriesKey(metric: string, labels: Readonly<Record<string, string>>): string {
-  return JSON.stringify([metric, ...Object.entries(labels).flat()])
+  if (!labelTexts.has(labels)) labelTexts.set(labels, JSON.stringify(labels))
+  return `${metric}${labelTexts.get(labels)}`
 }
 
 export function sortedLabels(labels: Readonly<Record<string, string>>): Record<string, string> {

@@ -1,4 +1,5 @@
 import { readFailuresMetric, readLatencyMetric, readProbesMetric } from '../../../contract'
+import { startTimer } from '../../../core/clock'
 import { AppError } from '../../../core/errors'
 import type { ResponseHeader } from '../../../etcd/wire/header'
 import type { SampleInput } from '../../../store'
@@ -75,11 +76,10 @@ export class ReadProbes {
   async readHeader(member: KnownMember): Promise<ResponseHeader | null> {
     const [probe, route] = [this.#probes.get(member.id), this.#routeOf(member)]
     if (probe === undefined || probe.isPending || route === null) return null
-    const done = new AbortController()
-    const late = this.#timing.sleep(slowReadMs + expectedLatencyMs(route.latenciesMs), done.signal)
-    const header = await Promise.race([this.#read(probe, route), late])
-    done.abort(null)
-    return header ?? null
+    return new Promise((resolve, reject) => {
+      const cancel = startTimer(this.#timing, slowReadMs + expectedLatencyMs(route.latenciesMs), () => resolve(null))
+      void this.#read(probe, route).then(resolve, reject).finally(cancel)
+    })
   }
 
   async #read(probe: MemberProbe, route: MemberRoute): Promise<ResponseHeader | null> {
@@ -163,7 +163,6 @@ async function timedRead(route: MemberRoute, timing: Timing): Promise<ProbedRead
 
 /** Measures elapsed time, minus the periods in which this process was busy or paused and could not read a response. */
 function startStopwatch(timing: Timing) {
-  const stopped = new AbortController()
   const fromMs = timing.elapsedMs()
   let lastTickMs = fromMs
   let pausedMs = 0
@@ -172,13 +171,14 @@ function startStopwatch(timing: Timing) {
     if (nowMs - lastTickMs > 2 * tickMs) pausedMs += nowMs - lastTickMs - tickMs
     lastTickMs = nowMs
   }
-  void (async () => {
-    while (!stopped.signal.aborted) await timing.sleep(tickMs, stopped.signal).then(tick)
-  })()
+  let cancel = startTimer(timing, tickMs, function again() {
+    tick()
+    cancel = startTimer(timing, tickMs, again)
+  })
   return {
     stop() {
       tick()
-      stopped.abort(null)
+      cancel()
       return { runningMs: lastTickMs - fromMs - pausedMs, pausedMs }
     },
   }

@@ -1,4 +1,5 @@
 import type { Clock } from '../../../core/clock'
+import { nextTick } from '../../../core/time/scheduler'
 import type { TimeSpan } from '../../../core/time/timeSpan'
 
 /**
@@ -40,7 +41,7 @@ export class StallDetector {
   async run(signal: AbortSignal, onStall: (stall: TimeSpan) => void): Promise<void> {
     this.#lastTickMs = this.#clock.nowMs()
     while (!signal.aborted) {
-      await this.#clock.sleep(tickMs, signal)
+      await nextTick(this.#clock, tickMs, signal)
       const fromMs = this.#lastTickMs
       const toMs = this.#clock.nowMs()
       const hasStalled = this.#isLate()
