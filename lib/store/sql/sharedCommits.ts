@@ -1,4 +1,5 @@
 import type { ClusterRef } from '../store'
+import { batchCalls } from './engine/batchCalls'
 import type { Database } from './engine/database'
 
 /**
@@ -43,4 +44,21 @@ export function createSharedCommits(engine: Database['engine'], write: Write) {
       if (queue.length === 0) setImmediate(commitQueued)
       queue.push({ cluster, work, done: (result) => resolve(result as T), failed: reject })
     })
+}
+
+/** Defines a method whose calls of one tick also share their statements. `writeAll` may return a result for each. */
+export function sharingStatements<Call extends [ClusterRef, ...unknown[]], Result = void>(
+  writeShared: ReturnType<typeof createSharedCommits>,
+  writeAll: (calls: readonly Call[]) => readonly Result[] | undefined,
+): (...call: Call) => Promise<Result> {
+  const write = (calls: readonly Call[]) => writeShared(() => writeAll(calls) ?? [], calls[0]?.[0])
+  const batched = batchCalls<Call, Promise<Result | undefined>>((calls) => {
+    const together = write(calls)
+    return (at, ...call) =>
+      together.then(
+        (results) => results[at],
+        async (error) => (calls.length === 1 ? Promise.reject(error) : (await write([call]))[0]),
+      )
+  })
+  return async (...call) => (await batched(...call)) as Result
 }

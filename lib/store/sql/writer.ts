@@ -23,6 +23,7 @@ import { eraseDeletedClusters } from './clusters/eraseClusters'
 import { createLabelReader, createLabelWriter } from './clusters/labels'
 import { createOwnershipTable } from './clusters/ownership'
 import { createResourceCursorTable } from './clusters/resourceCursors'
+import { batchCalls } from './engine/batchCalls'
 import { int, json, text } from './engine/columns'
 import { type Database, HEARTBEAT_SCOPE, statusScope } from './engine/database'
 import { databaseErrorKindOf } from './engine/databaseError'
@@ -42,7 +43,7 @@ import { createMemberWriter } from './samples/memberWriter'
 import { createMetricImporter } from './samples/metricImport'
 import { createSampleMaintenance } from './samples/rollups'
 import { createSampleWriter } from './samples/sampleWriter'
-import { createSharedCommits } from './sharedCommits'
+import { createSharedCommits, sharingStatements } from './sharedCommits'
 import { addFilters } from './summaries/summaryFilters'
 import { createSummaryWriter } from './summaries/summaryWriter'
 import { createValueReader } from './values/valueReader'
@@ -120,6 +121,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     if (sweep.purges !== purges) summaries.forgetAll()
     purges = sweep.purges
   })
+  const upsertStatus = statements.upsert('snapshot', 'cluster_id', 'state, document, at_ms')
   const tokens = new Map<number, bigint>()
   const resources = createResourceCursorTable(statements, epochs, owners)
   const members = createMemberWriter(statements, counters)
@@ -200,8 +202,12 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         { pause, signal },
       ),
     ensureCluster: async (name, source, demo) => write(() => ({ id: ensureCluster(name, source, demo), name })),
-    renew: (cluster, ownership, ttlMs, nowMs) =>
-      writeStatus(() => owners.renew(cluster.id, ownership, toServerTime(nowMs) + ttlMs), cluster),
+    renew: sharingStatements(writeStatus, (calls) =>
+      owners.renew(
+        calls.map(([{ id }, held]) => [id, held]),
+        toServerTime(Math.min(...calls.map(([, , ttlMs, nowMs]) => nowMs + ttlMs))),
+      ),
+    ),
     async acquire(cluster, owner, ttlMs, nowMs, isGone = isOwnerGone) {
       // Check before starting a transaction, so that a standby collector does not wait for the active one's writes.
       if (!owners.isAvailable(cluster.id, owner, toServerTime(nowMs), isGone)) return null
@@ -242,7 +248,10 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
       )
     },
     release: async (cluster, ownership) => write(() => owners.release(cluster.id, ownership), cluster),
-    cursor: async (cluster) => cursorOf(epochs.newest(cluster.id)),
+    cursor: batchCalls((calls) => {
+      const newestOf = epochs.newestOfEach(calls.map(([{ id }]) => id))
+      return (_, { id }) => cursorOf(newestOf(id))
+    }),
 
     setEpochClusterId: async (cluster, ownership, etcdClusterId) =>
       write(() => {
@@ -306,12 +315,10 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
         putApiResources(statements, cluster.id, rows)
       }, cluster),
 
-    observeMembers: (cluster, states, atMs, pausedAfterMs) =>
-      writeStatus(() => members.observe(cluster.id, states, atMs, pausedAfterMs), cluster),
+    observeMembers: sharingStatements(writeStatus, members.observe),
     recordLeaderChange: (cluster, change) => writeStatus(() => members.recordLeaderChange(cluster.id, change), cluster),
     newestLeader: async (cluster) => members.newestLeader(cluster.id),
-    writeSamples: (cluster, atMs, scraped, shouldNotify) =>
-      writeStatus(() => samples.write(cluster.id, atMs, scraped, shouldNotify), cluster),
+    writeSamples: sharingStatements(writeStatus, samples.write),
     ...createMetricImporter({ statements, clock, samples, upkeep: maintenance, counters, write }),
     ruleDocuments: async () => statements.select(json('document')).from('alert_rule ORDER BY id').all(),
     snapshotDocument: async (cluster) =>
@@ -368,9 +375,7 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
   }
 
   function writeStatusDocument(cluster: ClusterRef, snapshot: StatusDocumentInput): void {
-    statements
-      .upsert('snapshot', 'cluster_id', 'state, document, at_ms')
-      .run(cluster.id, snapshot.state, JSON.stringify(snapshot.document), snapshot.atMs)
+    upsertStatus.run(cluster.id, snapshot.state, JSON.stringify(snapshot.document), snapshot.atMs)
     if (snapshot.shouldNotify !== false) counters.bump(cluster.id, 'state')
   }
 }

@@ -1,4 +1,5 @@
-import { isPostgres } from '../sql/engine/postgresql/openPostgres'
+import { availableParallelism } from 'node:os'
+import { type DriverName, isPostgres } from '../sql/engine/postgresql/openPostgres'
 import type { StoreWriter } from '../store'
 import {
   auditMethods,
@@ -12,15 +13,16 @@ import { type Dispatch, remoteStore, withThreads } from './remoteStore'
 import { StoreThread } from './storeThread'
 
 /** Clusters beyond this number share threads. Each thread has its own caches and connection. */
-const maxHistoryThreads = 4
+const maxHistoryThreads = Math.min(4, Math.max(2, availableParallelism()))
 
 /** The stores of the collector, which run in threads (ADR 0025). */
 export function openCollectorStores(databaseUrl: string) {
-  const general = new StoreThread(databaseUrl, 'writer.js')
+  const general = new StoreThread(databaseUrl, 'writer.js', 'bulk')
   // SQLite has one writer at a time, so more threads would only wait for each other.
-  const another = () => (isPostgres(databaseUrl) ? new StoreThread(databaseUrl, 'writer.js') : general)
-  const threads = { general, prisma: general, lease: another(), status: another() }
-  const history = Array.from({ length: maxHistoryThreads }, another)
+  const another = (driver: DriverName) =>
+    isPostgres(databaseUrl) ? new StoreThread(databaseUrl, 'writer.js', driver) : general
+  const threads = { general, prisma: general, lease: another('general'), status: another('general') }
+  const history = Array.from({ length: maxHistoryThreads }, () => another('bulk'))
   const assigned = new Map<number, StoreThread>()
 
   function threadOfCluster(first: ClusterArgument): StoreThread {

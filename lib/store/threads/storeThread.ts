@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { bundleFile } from '../sql/engine/bundleFile'
-import { isPostgres, sharePostgresDriver } from '../sql/engine/postgresql/openPostgres'
+import { type DriverName, isPostgres, sharePostgresDriver } from '../sql/engine/postgresql/openPostgres'
 import { batched, type CallTarget, errorOf, type Reply, type Request, type ThreadData } from './messages'
 
 const closeWithinMs = 1_000
@@ -29,6 +29,7 @@ export class StoreThread {
   constructor(
     private readonly databaseUrl: string,
     private readonly program: string | MessagePort = 'store.js',
+    private readonly driver: DriverName = 'general',
   ) {}
 
   call(target: CallTarget, args: readonly unknown[] = []): Promise<unknown> {
@@ -114,8 +115,7 @@ export class StoreThread {
 
   #startWorker(program: string): Worker {
     const { databaseUrl } = this
-    // Each of the collector's threads has its own driver, so that a large batch cannot delay a lease renewal.
-    const postgresDriver = program === 'store.js' && isPostgres(databaseUrl) ? sharePostgresDriver() : undefined
+    const postgresDriver = isPostgres(databaseUrl) ? sharePostgresDriver(this.driver) : undefined
     // V8's young generation can grow to 48 MiB per thread. Only the writer allocates enough to need a large one.
     const resourceLimits = { maxYoungGenerationSizeMb: program === 'writer.js' ? 24 : 6 }
     const workerData: ThreadData = { databaseUrl, cancelled: this.#cancelled, postgresDriver }

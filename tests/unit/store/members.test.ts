@@ -114,3 +114,32 @@ describe('change counters', () => {
     expect(await reader.changeCounters()).toEqual(before)
   })
 })
+
+describe('calls that share a statement', () => {
+  it('keeps the polls of each cluster apart and in order', async () => {
+    const { writer, reader, cluster } = await testDatabase()
+    const other = await writer.ensureCluster('other', 'etcd', false)
+    const observe = (...polls) =>
+      Promise.all(polls.map(([of, state, atMs]) => writer.observeMembers(of, [member('1', state)], atMs, 5000)))
+    await observe([cluster, 'leader', 1000], [other, 'follower', 1100])
+    await observe([cluster, 'leader', 2000], [other, 'follower', 2100])
+    await observe([cluster, 'down', 3000], [cluster, 'down', 4000])
+    const lanes = await Promise.all([cluster, other].map((one) => reader.memberStates(one, 0, 9000)))
+    expect(lanes.map((lane) => lane.map(({ state, fromMs, toMs }) => `${state} ${fromMs} ${toMs}`))).toEqual([
+      ['leader 1000 2000', 'down 3000 4000'],
+      ['follower 1100 2100'],
+    ])
+  })
+
+  it('renews only the leases that are still held', async () => {
+    const { writer } = await testDatabase()
+    const [kept, lost] = await Promise.all(['kept', 'lost'].map((name) => writer.ensureCluster(name, 'etcd', false)))
+    const hourMs = 3_600_000
+    const acquire = (cluster, owner, hours) => writer.acquire(cluster, owner, hourMs, hours * hourMs, () => false)
+    const held = [await acquire(kept, 'one', 0), await acquire(lost, 'one', 0)]
+    await acquire(lost, 'two', 2)
+    const renewed = await Promise.all([kept, lost].map((one, at) => writer.renew(one, held[at], 9 * hourMs, 0)))
+    expect(renewed).toEqual([true, false])
+    expect([await acquire(kept, 'three', 5), (await acquire(lost, 'three', 5))?.owner]).toEqual([null, 'three'])
+  })
+})

@@ -111,16 +111,16 @@ export function createClusterReader(statements: Statements, statementsOf?: (id: 
     clusters: async () => read(null),
     cluster: async (name) => read(name)[0] ?? null,
     async memberStates(cluster, fromMs, toMs) {
-      return statements
+      const select = statements
         .select(memberStateColumns)
         .from('member_state WHERE cluster_id = ? AND to_ms >= ? AND from_ms <= ? ORDER BY member_id, from_ms, id')
-        .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs))
+      return statements.together(select, cluster.id, Math.floor(fromMs), Math.ceil(toMs))
     },
     async leaderChanges(cluster, fromMs, toMs) {
-      return statements
+      const select = statements
         .select(leaderChangeColumns)
         .from('leader_change WHERE cluster_id = ? AND at_ms >= ? AND at_ms <= ? ORDER BY at_ms, id')
-        .all(cluster.id, Math.floor(fromMs), Math.ceil(toMs))
+      return statements.together(select, cluster.id, Math.floor(fromMs), Math.ceil(toMs))
     },
   }
 }

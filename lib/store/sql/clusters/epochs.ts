@@ -25,6 +25,9 @@ export type EpochTable = ReturnType<typeof createEpochTable>
 
 export function createEpochTable(statements: Statements) {
   const select = statements.select(stateColumns).from('epoch WHERE cluster_id = ? ORDER BY epoch DESC LIMIT 1')
+  const ofClusters = statements
+    .select({ clusterId: int, state: stateColumns })
+    .from(`epoch WHERE cluster_id ${statements.dialect.inIntegers} ORDER BY epoch`)
   const move = statements.run(
     `UPDATE epoch SET cursor_revision = ?, first_revision = coalesce(first_revision, ?),
        first_ms = coalesce(first_ms, ?), last_ms = coalesce(?, last_ms), resync_open = false WHERE id = ?`,
@@ -38,6 +41,11 @@ export function createEpochTable(statements: Statements) {
 
   return {
     newest,
+    /** Reads with one statement, and returns a lookup by cluster ID. */
+    newestOfEach(clusterIds: readonly number[]): (clusterId: number) => EpochState {
+      const found = new Map(ofClusters.all(JSON.stringify(clusterIds)).map((row) => [row.clusterId, [row.state]]))
+      return (clusterId) => newest(clusterId, found.get(clusterId) ?? [])
+    },
     /** The query that `current` runs, for callers that batch it with other queries. */
     query: (clusterId: number): BoundSelect<EpochState> => [select, clusterId],
     /** Returns the newest epoch, and throws unless it is `epoch`. Writing to an earlier one would mix two histories. */

@@ -9,6 +9,7 @@ export type OwnershipTable = ReturnType<typeof createOwnershipTable>
 /** The owner of a released lease. The row is kept so that its token keeps increasing. */
 const NO_OWNER = ''
 
+const leaseId = `(CAST(cluster_id AS TEXT) || ' ' || CAST(token AS TEXT) || ' ' || owner)`
 const leaseColumns = { owner: text, token: int64, expiresMs: int, sweep: sweepState }
 type Lease = RowOf<typeof leaseColumns>
 const noLease: Lease = { owner: NO_OWNER, token: 0n, expiresMs: 0, sweep: { sweepId: 0, through: 0, purges: 0 } }
@@ -29,12 +30,19 @@ export function createOwnershipTable(statements: Statements, onSweep: (sweep: Sw
     const current = read(clusterId)
     return current.owner === owner || current.owner === NO_OWNER || current.expiresMs <= nowMs || isGone(current.owner)
   }
-  const extend = statements.run('UPDATE lease SET expires_ms = ? WHERE cluster_id = ? AND owner = ? AND token = ?')
+  const extend = statements.returning(
+    text(leaseId),
+    `UPDATE lease SET expires_ms = ? WHERE ${leaseId} ${statements.dialect.inTexts}`,
+  )
 
   return {
     isAvailable,
-    renew: (clusterId: number, { owner, token }: Ownership, expiresMs: number) =>
-      extend.run(expiresMs, clusterId, owner, token).changes > 0,
+    /** Extends leases with one statement, and returns whether each is still held. */
+    renew(leases: readonly (readonly [clusterId: number, held: Ownership])[], expiresMs: number): boolean[] {
+      const ids = leases.map(([clusterId, { token, owner }]) => `${clusterId} ${token} ${owner}`)
+      const renewed = new Set(extend.all(expiresMs, JSON.stringify(ids)))
+      return ids.map((id) => renewed.has(id))
+    },
     acquire(
       clusterId: number,
       owner: string,

@@ -1,4 +1,5 @@
 import { type BoundedCache, createBoundedCache } from '@/lib/core/boundedCache'
+import { batchCalls } from './batchCalls'
 import { columnOf, type RowOf, type RowShape, sqlOf } from './columns'
 import type { Database, Row, Statement } from './database'
 import { type Dialect, postgresDialect, sqliteDialect } from './dialect'
@@ -43,6 +44,8 @@ export interface Statements {
   stream<T>(queries: readonly BoundSelect<T>[]): Iterable<T[]>
   /** Runs a query for each item, in one round trip or under one file lock. */
   each<Item, T>(items: readonly Item[], queryOf: (item: Item) => BoundSelect<T>): T[][]
+  /** Runs the queries that are started in one tick, such as one for each cluster, in one round trip. */
+  together<T>(...query: BoundSelect<T>): Promise<T[]>
   /** Like {@link each}, for two lists of queries that have different row types. */
   batchPair<A, B>(first: readonly BoundSelect<A>[], second: readonly BoundSelect<B>[]): [A[][], B[][]]
   /** For statements that return no rows. */
@@ -116,6 +119,10 @@ export function createStatements(db: Database): Statements {
     batch: (queries) => [...stream(queries)] as Results<typeof queries>,
     stream,
     each: (items, queryOf) => db.readTransaction(() => [...stream(items.map(queryOf))]),
+    together: batchCalls((queries: readonly [...BoundSelect<unknown>][]) => {
+      const found = [...stream(queries)]
+      return (at) => found[at] as never
+    }),
     batchPair<A, B>(first: readonly BoundSelect<A>[], second: readonly BoundSelect<B>[]) {
       const found = db.readTransaction(() => [...stream<unknown>([...first, ...second])])
       return [found.slice(0, first.length) as A[][], found.slice(first.length) as B[][]]

@@ -21,10 +21,15 @@ export function createIncidentReader(statements: Statements): IncidentReader {
   const inState = 'SELECT id, from_ms, document FROM incident WHERE cluster_id = ? AND state ='
   return {
     incidents: async ({ id }, { fromMs, toMs }, limit) =>
-      select(record)
-        .from(`(${inState} 'open' UNION ALL ${inState} 'ended' AND to_ms >= ?) AS found
-          WHERE from_ms <= ? ORDER BY from_ms DESC, id DESC LIMIT ?`)
-        .all(id, id, Math.ceil(fromMs), Math.floor(toMs), limit),
+      statements.together(
+        select(record).from(`(${inState} 'open' UNION ALL ${inState} 'ended' AND to_ms >= ?) AS found
+          WHERE from_ms <= ? ORDER BY from_ms DESC, id DESC LIMIT ?`),
+        id,
+        id,
+        Math.ceil(fromMs),
+        Math.floor(toMs),
+        limit,
+      ),
     incident: async (cluster, id) =>
       select({ record, metrics }).from('incident WHERE cluster_id = ? AND id = ?').get(cluster.id, id) ?? null,
     incidentNotes: async (cluster, ids) =>

@@ -1,17 +1,27 @@
-import type { LeaderChangeInput, MemberStateInput } from '../../store'
+import type { LeaderChangeInput, StoreWriter } from '../../store'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
 import { int, int64, ofTable, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-const stateColumns = ofTable('s', { id: int, memberId: text, state: text, term: int64.orNull, name: text, toMs: int })
+const stateColumns = ofTable('s', {
+  id: int,
+  clusterId: int,
+  memberId: text,
+  state: text,
+  term: int64.orNull,
+  name: text,
+  toMs: int,
+})
 
 /** Writes member state intervals and leader changes, in the caller's transaction. */
 export function createMemberWriter(statements: Statements, counters: ChangeCounterWriter) {
-  const { jsonItems, lookupJoin, inIntegers } = statements.dialect
-  const isNewest = `s.id = (SELECT id FROM member_state WHERE cluster_id = ? AND member_id = m.value
-    ORDER BY from_ms DESC, id DESC LIMIT 1)`
+  const { jsonItems, jsonField, lookupJoin } = statements.dialect
+  const field = (name: string) => `CAST(${jsonField('m.value', name)} AS BIGINT)`
+  const isNewest = `s.id = (SELECT id FROM member_state WHERE cluster_id = ${field('id')}
+    AND member_id = ${jsonField('m.value', 'memberId')} ORDER BY from_ms DESC, id DESC LIMIT 1)`
   const open = statements.select(stateColumns).from(`${jsonItems} AS m ${lookupJoin('member_state', 's', isNewest)}`)
-  const extend = statements.run(`UPDATE member_state SET to_ms = max(to_ms, ?) WHERE id ${inIntegers}`)
+  const extend = statements.run(`UPDATE member_state SET to_ms = max(to_ms, ${field('atMs')})
+    FROM ${jsonItems} AS m WHERE member_state.id = ${field('id')}`)
   const begin = statements.insert('member_state', 'cluster_id, member_id, name, state, term, from_ms, to_ms')
   const insertChange = statements.insert(
     'leader_change',
@@ -24,20 +34,30 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
   const newestSeen = statements.select({ term: int64, memberId: text, lastSeenMs: int('to_ms') }).from(`member_state
      WHERE cluster_id = ? AND state = 'leader' AND term IS NOT NULL ORDER BY term DESC, to_ms DESC LIMIT 1`)
 
-  return {
-    /** Extends each member's newest interval, or starts a new one. */
-    observe(clusterId: number, members: readonly MemberStateInput[], atMs: number, pausedAfterMs: number): void {
-      const newest = open.all(JSON.stringify(members.map(({ memberId }) => memberId)), clusterId)
-      const unchanged: number[] = []
+  /** Extends each member's newest interval, or starts a new one. */
+  function observe(polls: readonly Parameters<StoreWriter['observeMembers']>[]): undefined {
+    // A cluster's second poll must see the rows of its first.
+    if (new Set(polls.map(([{ id }]) => id)).size < polls.length) return void polls.map((poll) => observe([poll]))
+    const wanted = polls.flatMap(([{ id }, members]) => members.map(({ memberId }) => ({ id, memberId })))
+    const newest = new Map(open.all(JSON.stringify(wanted)).map((row) => [`${row.clusterId} ${row.memberId}`, row]))
+    const [unchanged, changed] = [[] as { id: number; atMs: number }[], new Set<number>()]
+    for (const [cluster, members, atMs, pausedAfterMs] of polls) {
       for (const { memberId, name, state, term } of members) {
-        const row = newest.find((one) => one.memberId === memberId)
+        const row = newest.get(`${cluster.id} ${memberId}`)
         const isSame = row?.state === state && row.term === term && row.name === name
-        if (isSame && atMs - row.toMs <= pausedAfterMs) unchanged.push(row.id)
-        else begin.run(clusterId, memberId, name, state, term, atMs, atMs)
+        if (isSame && atMs - row.toMs <= pausedAfterMs) unchanged.push({ id: row.id, atMs })
+        else {
+          begin.run(cluster.id, memberId, name, state, term, atMs, atMs)
+          changed.add(cluster.id)
+        }
       }
-      if (unchanged.length > 0) extend.run(atMs, JSON.stringify(unchanged))
-      if (unchanged.length < members.length) counters.bump(clusterId, 'members')
-    },
+    }
+    if (unchanged.length > 0) extend.run(JSON.stringify(unchanged))
+    for (const id of changed) counters.bump(id, 'members')
+  }
+
+  return {
+    observe,
     recordLeaderChange(clusterId: number, c: LeaderChangeInput): void {
       const { planned, transition = null } = c
       // Leader changes are unique by term and leader. An imported one has no term, so `-atMs` is stored as its term.

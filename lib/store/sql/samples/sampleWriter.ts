@@ -1,21 +1,23 @@
 import { codeOf, kindCodes } from '../../codes'
 import { encodeHistogram } from '../../samples/histogram'
-import type { SampleInput } from '../../store'
+import type { SampleInput, StoreWriter } from '../../store'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
-import { int, numberOf } from '../engine/columns'
+import { int, numberOf, text } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
 import { createSamplePages, type RawSample } from './samplePages'
 
 export type SampleWriter = ReturnType<typeof createSampleWriter>
 
 /** Bounds the cache, so that a hostile /metrics endpoint cannot exhaust memory with endless new series. */
-const maxCachedSeries = 50_000
+const maxCachedSeries = 200_000
 
 const sampleRows: Insert = {
   table: 'sample',
   columns: ['series_id', 't_ms', 'value', 'span_ms', 'histogram'],
   update: 'value = excluded.value, span_ms = excluded.span_ms, histogram = excluded.histogram',
 }
+
+const seriesRows: Insert = { table: 'series', columns: ['cluster_id', 'metric', 'labels', 'kind', 'bounds'] }
 
 function rawOf(tMs: number, { value, spanMs, histogram }: SampleInput): RawSample {
   return { tMs, value, spanMs, histogram: histogram === undefined ? null : encodeHistogram(histogram) }
@@ -25,12 +27,9 @@ function rawOf(tMs: number, { value, spanMs, histogram }: SampleInput): RawSampl
 export function createSampleWriter(statements: Statements, counters: ChangeCounterWriter) {
   const ids = new Map<string, number>()
   const select = statements
-    .select(int('id'))
-    .from('series WHERE cluster_id = ? AND metric = ? AND labels = ? AND kind = ? AND bounds = ?')
-  const insert = statements.returning(
-    int('id'),
-    'INSERT INTO series (cluster_id, metric, labels, kind, bounds) VALUES (?, ?, ?, ?, ?)',
-  )
+    .select({ id: int, metric: text, labels: text, kind: int, bounds: text })
+    .from(`series WHERE cluster_id = ? AND metric ${statements.dialect.inTexts}`)
+  const insertSeries = statements.inserter(seriesRows)
   const insertSample = statements.inserter(sampleRows)
   const pages = createSamplePages(statements)
 
@@ -44,22 +43,25 @@ export function createSampleWriter(statements: Statements, counters: ChangeCount
         const identity = [clusterId, sample.metric, labelsText(sample.labels), codeOf(kindCodes, sample.kind), bounds]
         return { sample, identity, name: identity.join('\n') }
       })
-    for (const statement of [select, insert]) {
-      const missing = [...new Map(named.filter(({ name }) => !ids.has(name)).map((one) => [one.name, one.identity]))]
-      const found = statements.each(missing, ([, identity]) => [statement, ...identity])
-      for (const [at, [name]] of missing.entries()) {
-        for (const id of found[at] ?? []) ids.set(name, id)
-      }
+    for (const isNew of [false, true]) {
+      const missing = [...new Map(named.filter(({ name }) => !ids.has(name)).map((one) => [one.name, one])).values()]
+      if (missing.length === 0) break
+      if (isNew) for (const { identity } of missing) insertSeries(identity)
+      const metrics = JSON.stringify([...new Set(missing.map(({ sample }) => sample.metric))])
+      for (const { id, metric, labels, kind, bounds } of select.all(clusterId, metrics))
+        ids.set([clusterId, metric, labels, kind, bounds].join('\n'), id)
     }
     return new Map(named.map(({ name, sample }) => [numberOf(ids.get(name)), sample]))
   }
 
   return {
-    write(clusterId: number, atMs: number, samples: readonly SampleInput[], shouldNotify = true): void {
-      for (const [id, sample] of bySeriesId(clusterId, samples)) {
-        insertSample([id, atMs, sample.value, sample.spanMs, rawOf(atMs, sample).histogram])
+    write(scrapes: readonly Parameters<StoreWriter['writeSamples']>[]): undefined {
+      for (const [cluster, atMs, samples] of scrapes) {
+        for (const [id, sample] of bySeriesId(cluster.id, samples))
+          insertSample([id, atMs, sample.value, sample.spanMs, rawOf(atMs, sample).histogram])
       }
-      if (samples.length > 0 && shouldNotify) counters.bump(clusterId, 'metrics')
+      for (const [{ id }, , samples, shouldNotify = true] of scrapes)
+        if (samples.length > 0 && shouldNotify) counters.bump(id, 'metrics')
     },
     /** Writes many historical scrapes, which must be in ascending order. */
     writeAll(clusterId: number, scrapes: readonly { atMs: number; samples: readonly SampleInput[] }[]): void {

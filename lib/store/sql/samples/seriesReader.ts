@@ -58,12 +58,14 @@ export function createSeriesReader(statements: Statements): SeriesReader {
    * Splits a time range into segments, oldest first. Each uses the coarsest level whose bucket width divides `stepMs`.
    * Where that level is not rolled up yet, a finer one is used. Where it has expired, a coarser one is used.
    */
-  function segmentsOf(clusterId: number, fromMs: number, toMs: number, stepMs: number): Segment[] {
+  async function segmentsOf(clusterId: number, fromMs: number, toMs: number, stepMs: number): Promise<Segment[]> {
     const names = [
       keptRawMark(clusterId),
       ...sampleLevels.flatMap(({ level }) => [`dropped:${level}`, `rolled:${level}`]),
     ]
-    const marks = new Map(marked.all(JSON.stringify(names)).map((row) => [row.name, row.value]))
+    const marks = new Map(
+      (await statements.together(marked, JSON.stringify(names))).map((row) => [row.name, row.value]),
+    )
     const ranges = rangesByLevel(marks)
     const keptRawMs = marks.get(keptRawMark(clusterId)) ?? Number.NEGATIVE_INFINITY
     const best = sampleLevels.findLastIndex((level) => level.widthMs === 0 || stepMs % level.widthMs === 0)
@@ -135,7 +137,10 @@ export function createSeriesReader(statements: Statements): SeriesReader {
     async series(cluster, { metric, labels: wanted = {}, matches = [], byMember = false, fromMs, toMs, stepMs, agg }) {
       const start = Math.floor(fromMs / stepMs) * stepMs
       const end = Math.ceil(toMs / stepMs) * stepMs
-      const segments = segmentsOf(cluster.id, start, end, stepMs)
+      const [segments, all] = await Promise.all([
+        segmentsOf(cluster.id, start, end, stepMs),
+        statements.together(ofMetric, cluster.id, metric),
+      ])
       const isMatch = (row: Series) => {
         const labels = knownLabels(row.labels)
         return (
@@ -143,9 +148,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
           Object.entries(wanted).every(([name, value]) => labels[name] === value)
         )
       }
-      const read = ofMetric
-        .all(cluster.id, metric)
-        .filter((row) => isMatch(row) || (byMember && row.kind === 'counter'))
+      const read = all.filter((row) => isMatch(row) || (byMember && row.kind === 'counter'))
       const groups = new Map<
         string,
         { labels: string; kind: SampleKind; bounds: string; buckets: Map<number, Bucket> }
@@ -180,16 +183,17 @@ export function createSeriesReader(statements: Statements): SeriesReader {
     async samples(cluster, { metrics, afterMs, toMs, held, rollupMs }, signal) {
       // Starts one bucket early, because a rollup that begins before `afterMs` is reported at the end of its bucket.
       const range = [cluster.id, afterMs - widestMs, toMs + 1] as const
-      const segments = rollupMs === undefined ? segmentsOf(...range, 1) : rolledSegmentsOf(...range, rollupMs)
+      const [segments, series] = await Promise.all([
+        rollupMs === undefined ? segmentsOf(...range, 1) : rolledSegmentsOf(...range, rollupMs),
+        statements.together(ofMetrics, cluster.id, JSON.stringify(metrics)),
+      ])
       const found: StoredSeries[] = []
       const beyondMs = (id: number) => Math.max(afterMs, held?.get(id) ?? afterMs)
       const unread = (id: number) =>
         segments
           .map((one) => ({ ...one, fromMs: Math.max(one.fromMs, beyondMs(id) + 1 - one.level.widthMs) }))
           .filter((one) => one.fromMs < one.toMs)
-      const series = ofMetrics
-        .all(cluster.id, JSON.stringify(metrics))
-        .sort((a, b) => metrics.indexOf(a.metric) - metrics.indexOf(b.metric))
+      series.sort((a, b) => metrics.indexOf(a.metric) - metrics.indexOf(b.metric))
       for await (const { row, parts } of withRows(series, unread)) {
         signal?.throwIfAborted()
         const { id, kind } = row

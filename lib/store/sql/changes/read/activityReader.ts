@@ -52,9 +52,12 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       .from(`activity WHERE cluster_id = ? AND width = ? AND dimension = ? AND bucket >= ? AND bucket < ?
        GROUP BY label_id, start_ms`)
     const end = Math.ceil(range.toMs / widthMs)
+    const start = Math.floor(range.fromMs / widthMs)
+    if (end - start <= bucketsPerBatch)
+      return yield* await statements.together(select, cluster.id, width, dimension, start, end)
     const bounds = rollupBounds(cluster, width, dimension)
     if (bounds === null) return
-    for (let at = Math.max(bounds.first, Math.floor(range.fromMs / widthMs)); at < Math.min(end, bounds.last + 1); ) {
+    for (let at = Math.max(bounds.first, start); at < Math.min(end, bounds.last + 1); ) {
       const next = Math.min(end, at + bucketsPerBatch)
       yield* select.all(cluster.id, width, dimension, at, next)
       at = next
@@ -117,6 +120,7 @@ export function createActivityReader({ statements, epochs, labels }: ReadParts):
       // The first pass ranks the labels. The second fills buckets only for the top labels, which bounds memory use.
       const totals = new Map<number, number>()
       for await (const row of tallies(singleBucketMs)) addTo(totals, row.label, row[metric])
+      if (totals.size === 0) return { series: [], labels: 0 }
       const ranked = [...totals].sort(([a, x], [b, y]) => y - x || a - b).map(([label]) => label)
       const points = new Map(ranked.slice(0, top).map((label) => [label, new Map<number, number>()]))
       const other = new Map<number, number>()

@@ -39,19 +39,22 @@ const rowsPerMessage = 256
 /** After this many pipelined statements and rows, the caller waits for the server, so that memory stays bounded. */
 const maxPipelined = 5_000
 
-let driver: Worker | MessagePort | undefined = workerData?.postgresDriver
+/** The driver threads. Bulk writes have their own, so that a large batch cannot delay a lease renewal. */
+const drivers: { general?: Worker | MessagePort; bulk?: Worker | MessagePort } = { general: workerData?.postgresDriver }
+export type DriverName = keyof typeof drivers
 
-function sendToDriver(message: DriverSettings | MessagePort, transferred: MessagePort): void {
-  driver ??= new Worker(bundleFile('postgresql.js'))
+function sendToDriver(message: DriverSettings | MessagePort, transferred: MessagePort, name: DriverName = 'general') {
+  drivers[name] ??= new Worker(bundleFile('postgresql.js'), { resourceLimits: { maxYoungGenerationSizeMb: 12 } })
+  const driver = drivers[name]
   // The driver must not keep the process alive.
   driver.unref()
   driver.postMessage(message, [transferred])
 }
 
 /** Returns a port to the driver thread. A worker that gets it as `workerData.postgresDriver` shares that driver. */
-export function sharePostgresDriver(): MessagePort {
+export function sharePostgresDriver(name: DriverName): MessagePort {
   const { port1, port2 } = new MessageChannel()
-  sendToDriver(port1, port1)
+  sendToDriver(port1, port1, name)
   return port2
 }
 
@@ -67,6 +70,7 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
   let server = 0
   let isOpen = true
   let inTransaction = false
+  const heldLocks = new Set<string>()
   /** Set during a call to a database that `ofCluster` returned. */
   let clusterId: number | null = null
   let waiting: PipelinedStatement[] = []
@@ -272,10 +276,15 @@ export function openPostgres(url: string, { readOnly = false, busyTimeoutMs }: O
           throw error
         } finally {
           inTransaction = false
+          heldLocks.clear()
         }
       }),
     readTransaction: (work) => work(),
-    lock: (part) => void begin(lockPart(part, clusterId)),
+    lock(part) {
+      const text = lockPart(part, clusterId)
+      if (!heldLocks.has(text)) begin(text)
+      if (inTransaction) heldLocks.add(text)
+    },
     hasTable: (name) => rows('SELECT to_regclass($1) IS NOT NULL', [`"${name}"`])[0]?.[0] === 1,
     tables: () => [...allShapes()].map(([table, { columns, primaryKey }]) => ({ table, columns, primaryKey })),
     syncSequences() {
