@@ -1,5 +1,6 @@
 import type { AlertStateName, ChangeSelector } from '../../contract'
 import { AppError } from '../../core/errors'
+import { contentsOf } from '../../query/applications/contents'
 import type { ClusterRef, StoreReader } from '../../store'
 import { ChangeFeed, type FedTally } from './changeFeed'
 import { changedPath } from './changeInspection'
@@ -30,6 +31,8 @@ const liveStateMs = 1_000
 const quietAfterMs = 60_000
 /** Replaces `liveStateMs` on a quiet cluster, for a `RecordedState` whose last result was empty or all zeros. */
 const quietStateMs = 30_000
+/** Replaces `quietStateMs` without Kubernetes objects or applications. Only those can fail by the passing of time. */
+const plainStateMs = 300_000
 
 interface StateReader {
   readonly readMs: number
@@ -51,11 +54,16 @@ export function openClusterView(
   let changeFeed = new ChangeFeed(reader, cluster, [], needs.reads)
   let tallies = new Map<string, ChangeTally>()
   const stateReaders = new Map<string, StateReader>()
+  let reuseMs = quietStateMs
   let unchanged = { counters: '', sinceMs: 0 }
   // Most states start by reading the cluster's row. In live mode, they share one read per evaluation.
   let row: ReturnType<StoreReader['cluster']> | null = null
   const readRow: StoreReader['cluster'] = (name) => (row ??= reader.cluster(name))
-  const stateSource: StoreReader = aheadMs > 0 ? reader : Object.assign(Object.create(reader), { cluster: readRow })
+  let rebuilding: Record<number, Promise<boolean>> = {}
+  const isRebuilding: StoreReader['isRebuilding'] = (_, epoch) =>
+    (rebuilding[epoch] ??= reader.isRebuilding(cluster, epoch))
+  const stateSource: StoreReader =
+    aheadMs > 0 ? reader : Object.assign(Object.create(reader), { cluster: readRow, isRebuilding })
 
   function isQuiet(nowMs: number, { metrics, alerts, ...others }: ChangeCounters): boolean {
     const counters = JSON.stringify(others)
@@ -65,17 +73,22 @@ export function openClusterView(
 
   async function readStates(nowMs: number, isQuietNow: boolean): Promise<void> {
     row = null
+    rebuilding = {}
     for (const { state, windowMs } of needs.states.values()) {
       const source = stateTable[state]
       const id = stateId(state, windowMs)
       const known = stateReaders.get(id)
       if (source.kind !== 'record' || (known !== undefined && nowMs <= known.untilMs)) continue
-      if (isQuietNow && !source.changesWhenQuiet && known?.isAllZero && nowMs < known.readMs + quietStateMs) continue
+      if (isQuietNow && !source.changesWhenQuiet && known?.isAllZero && nowMs < known.readMs + reuseMs) continue
       const toMs = nowMs + Math.max(aheadMs, liveStateMs - 1)
       const range = { fromMs: nowMs, toMs, windowMs, isNow: aheadMs === 0 }
       const read = await source.read(stateSource, cluster, range)
       stateReaders.set(id, { readMs: nowMs, untilMs: range.toMs, read, isAllZero: false })
     }
+    const read = aheadMs === 0 && (await row)
+    if (!read) return
+    const { kubernetes, applications } = await contentsOf(stateSource, read, nowMs)
+    reuseMs = kubernetes || applications ? quietStateMs : plainStateMs
   }
 
   return {

@@ -23,12 +23,12 @@ export async function overview(scope: Scope, input: InputOf<'overview'>): Promis
   for (let from = 0; from < clusters.length; from += clustersPerBatch) {
     scope.signal?.throwIfAborted()
     const batch = clusters.slice(from, from + clustersPerBatch)
-    const [incidents, written, leaderChanges, workloads] = await Promise.all([
-      Promise.all(batch.map((cluster) => ifAllowed(openIncidents(scope, cluster)))),
-      Promise.all(batch.map((cluster) => ifKnown(ifAllowed(writeActivityOf(scope, cluster, input))))),
-      Promise.all(batch.map((cluster) => ifAllowed(leaderChangesOf(scope, cluster)))),
-      Promise.all(batch.map((cluster) => ifKnown(ifAllowed(workloadCounts(scope, cluster))))),
-    ])
+    // One kind is read at a time. Otherwise the database pool would start threads, which costs more than these reads.
+    const ofEach = <T>(read: (cluster: ClusterRow) => Promise<T>) => Promise.all(batch.map(read))
+    const incidents = await ofEach((cluster) => ifAllowed(openIncidents(scope, cluster)))
+    const written = await ofEach((cluster) => ifKnown(ifAllowed(writeActivityOf(scope, cluster, input))))
+    const leaderChanges = await ofEach((cluster) => ifAllowed(leaderChangesOf(scope, cluster)))
+    const workloads = await ofEach((cluster) => ifKnown(ifAllowed(workloadCounts(scope, cluster))))
     for (const [at, cluster] of batch.entries()) {
       items.push({
         cluster: cluster.name,

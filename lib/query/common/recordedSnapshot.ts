@@ -34,9 +34,13 @@ export function snapshotOf(row: ClusterRow, nowMs: number): RecordedSnapshot | n
  */
 const rolloutMs = 15 * 60_000
 
+/** A request or a rule evaluation uses one row many times. */
+const validated = new WeakMap<object, ReturnType<typeof clusterSnapshot.safeParse>>()
+
 function storedSnapshot(row: ClusterRow, nowMs: number): RecordedSnapshot | null {
   if (!row.snapshot) return null
-  const parsed = clusterSnapshot.safeParse(row.snapshot.document)
+  const parsed = validated.get(row.snapshot) ?? clusterSnapshot.safeParse(row.snapshot.document)
+  validated.set(row.snapshot, parsed)
   if (!parsed.success) return null
   const { state, overloaded, intervalFactor = 1 } = parsed.data
   const limitMs = overloaded && state !== 'stopped' ? overloadedStaleAfterMs : staleAfterMs * intervalFactor

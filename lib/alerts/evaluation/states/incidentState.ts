@@ -12,7 +12,6 @@ const maxIncidents = 500
  */
 export const incidentSeverity: RecordedState = {
   kind: 'record',
-  changesWhenQuiet: true,
   metrics: () => ({}),
   async read(reader, cluster, { fromMs, toMs, isNow = false }) {
     const nowMs = isNow ? fromMs : toMs
