@@ -47,7 +47,12 @@ async function followTutorial(page: Page): Promise<void> {
   // The one-hour range keeps the period before the demo's history out of the screenshot.
   await page.goto(`${product.address}/?range=1h`)
   await main.getByText('Slow disk on demo-1').first().waitFor()
+  await main.getByText('PAYMENTS_URL').first().waitFor()
+  await main.locator('.recharts-curve').first().waitFor({ state: 'attached' })
+  await page.getByText('Recording', { exact: true }).first().waitFor()
+  await page.setViewportSize({ width: 1440, height: 1080 })
   await screenshot('overview')
+  await page.setViewportSize({ width: 1440, height: 900 })
   await page.goto(product.address)
 
   await navigate('Main', 'Members')
@@ -80,7 +85,7 @@ async function followTutorial(page: Page): Promise<void> {
   await page.waitForTimeout(settleMs)
   await main
     .getByRole('row', { name: label('ConfigMap') })
-    .filter({ hasText: 'checkout-config' })
+    .filter({ hasText: 'ben@shop.example' })
     .first()
     .click()
   await page.getByRole('term').getByText(label('Request'), { exact: true }).waitFor()
