@@ -51,6 +51,8 @@ async function followTutorial(page: Page): Promise<void> {
   await main.locator('.recharts-curve').first().waitFor({ state: 'attached' })
   await page.getByText('Recording', { exact: true }).first().waitFor()
   await page.setViewportSize({ width: 1440, height: 1080 })
+  // A busy machine can slow the demo's members while it starts.
+  await main.getByText('3 of 3 members healthy').first().waitFor()
   await screenshot('overview')
   await page.setViewportSize({ width: 1440, height: 900 })
   await page.goto(product.address)
