@@ -1,6 +1,7 @@
 import { maxBigInt } from '../../core/int64'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { controllerOf } from '../../kubernetes/decode/identity'
+import { withRuntimeClass } from '../../kubernetes/dependencies/nodeFit'
 import { demandOf, podSpecOf, replicasOf } from '../../kubernetes/dependencies/podSpec'
 import { editsOf, readObjectChange } from '../lastBreak'
 import type { ObjectHistory } from '../objectHistory'
@@ -39,9 +40,12 @@ export async function largestGrowth(
   },
 ): Promise<ObjectChange[]> {
   const { onset, namespaces, competes } = within
+  const classes = await history.all('runtimeclasses', null, onset.revision)
   const total = (version: ObjectVersion | null) => {
     const object: JsonObject | null = version?.object ?? null
-    return replicasOf(object) * demandOf(podSpecOf(object), resource)
+    const spec = podSpecOf(object)
+    const runtime = classes.find(({ name }) => name === spec.runtimeClassName)?.object ?? null
+    return replicasOf(object) * demandOf(withRuntimeClass(spec, runtime), resource)
   }
   const growthOf = ({ before, after }: ObjectChange) => total(after) - total(before)
   const created = await createdAt(history, workload)

@@ -1,6 +1,7 @@
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { violatesLimits, withDefaults } from '../../kubernetes/dependencies/limitRange'
-import { objectIn, objectsIn } from '../../kubernetes/dependencies/paths'
+import { withRuntimeClass } from '../../kubernetes/dependencies/nodeFit'
+import { objectIn, objectsIn, textIn } from '../../kubernetes/dependencies/paths'
 import { containersOf, podSpecOf } from '../../kubernetes/dependencies/podSpec'
 import type { Chain } from '../chain'
 import { originOf } from '../follow'
@@ -19,7 +20,7 @@ interface Admission {
   readonly quota: JsonObject | null
 }
 
-/** Finds the change to the template, a LimitRange or the named quota that caused Pods to be rejected. */
+/** Finds the change to the template, a LimitRange, a RuntimeClass or the named quota that caused Pods to be rejected. */
 export async function resourceBreak(
   history: ObjectHistory,
   { workload, onset, admitted }: PodRejection,
@@ -28,14 +29,20 @@ export async function resourceBreak(
 ): Promise<ObjectChange | null> {
   const ranges = history.keyOf('limitranges', workload.namespace)
   const quota = quotaName === null ? null : history.keyOf('resourcequotas', workload.namespace, quotaName)
-  const sources = [specOf(workload), specsUnder(ranges), ...(quota === null ? [] : [specOf({ key: quota })])]
-  const change = await lastBreak(history, sources, onset.revision, ({ get, under }) =>
-    isRejected({
-      spec: podSpecOf(get(workload.key) ?? workload.object),
+  const classes = history.keyOf('runtimeclasses', null)
+  const sources = [
+    specOf(workload),
+    specsUnder(ranges),
+    ...(quota === null ? [] : [specOf({ key: quota }), specsUnder(classes)]),
+  ]
+  const change = await lastBreak(history, sources, onset.revision, ({ get, under }) => {
+    const spec = podSpecOf(get(workload.key) ?? workload.object)
+    return isRejected({
+      spec: withRuntimeClass(spec, get(classes + textIn(spec, 'runtimeClassName'))),
       ranges: under(ranges),
       quota: quota === null ? null : get(quota),
-    }),
-  )
+    })
+  })
   // If a Pod was admitted after the change, the change did not cause the rejection.
   return change !== null && change.revision > (admitted ?? 0n) ? change : null
 }

@@ -17,7 +17,7 @@ import type { PodRejection } from './rejection'
 /** Sums of fractional CPUs are not exact. */
 const tolerance = 1e-9
 
-/** Explains an exceeded quota: its limit was tightened, a default request was raised, or a workload grew into it. */
+/** Explains an exceeded quota: its limit was tightened, a default or overhead was raised, or a workload grew into it. */
 export async function quotaCause(
   history: ObjectHistory,
   rejection: PodRejection,
@@ -41,7 +41,8 @@ export async function quotaCause(
     name,
     (one) => !fitsUnder(one.quota, demandOf(withDefaults(one.spec, one.ranges), resource)),
   )
-  if (enlarged?.row.resource === 'limitranges') return leadingTo(await originOf(history, enlarged), full)
+  if (enlarged?.row.resource === 'limitranges' || enlarged?.row.resource === 'runtimeclasses')
+    return leadingTo(await originOf(history, enlarged), full)
   // Lowering the quota counts only if the Pod would have fit under the previous limit.
   const tightening = await lastBreakOf(
     history,

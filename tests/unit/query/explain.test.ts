@@ -281,6 +281,29 @@ describe('a rejected Pod', () => {
     expect(await rejected(failure, [[4, quota('2')], [5, defaults('100m')], ...cut, [100, defaults('3')]])).toBe(100)
   })
 
+  describe('whose RuntimeClass has an overhead', () => {
+    const runtime = (name, cpu) => object('RuntimeClass', name, { overhead: { podFixed: { cpu } } })
+    const container = { resources: { requests: { cpu: '1' } } }
+    const options = { container, spec: { runtimeClassName: 'kata' } }
+    const failure = 'exceeded quota: q, requested: requests.cpu=3, used: requests.cpu=0, limited: requests.cpu=2'
+
+    it('is explained by the increase that exceeds the quota', async () => {
+      const classes = [
+        [5, runtime('kata', '100m')],
+        [100, runtime('kata', '2')],
+        [110, runtime('other', '5')],
+      ]
+      expect(await rejected(failure, [[4, quota('2')], ...classes], options)).toBe(100)
+    })
+
+    it('is explained by the edit that selected the class', async () => {
+      const before = [[4, quota('2')], [5, runtime('kata', '2')], ...healthyStart({ container })]
+      expect(
+        await blamed([...before, [100, webWith(0, options)], [200, webWith(0, { ...options, failure }), status]]),
+      ).toBe(100)
+    })
+  })
+
   it.each([
     ['runAsNonRoot != true', 110],
     ['host namespaces (hostNetwork=true), runAsNonRoot != true', 100],
