@@ -2,6 +2,7 @@ import { byteText } from '@/lib/core/text/byteText'
 import type { ChangeInput } from '../../store'
 import type { LabelReader, LabelWriter } from '../clusters/labels'
 import { blob, int, ofTable, type RowOf, text } from '../engine/columns'
+import type { Dialect } from '../engine/dialect'
 import { createIdAllocator } from '../engine/idAllocator'
 import type { Insert, Statements } from '../engine/statements'
 
@@ -151,3 +152,15 @@ export function describeKey(row: RowOf<typeof keyColumns>, labels: LabelReader) 
   const name = nameTail === null ? row.name : key.subarray(key.length - nameTail).toString('utf8')
   return { key, resource: labels.textOf(row.resourceId), namespace: labels.textOf(row.namespaceId), name }
 }
+
+/** The object name of the key `k`. Reading it as text is much faster than reading the key's bytes. */
+export const nameSql = ({ textOf }: Dialect): string =>
+  `CASE WHEN k.name_tail IS NULL THEN k.name ELSE ${textOf('substr(k.key, length(k.key) - k.name_tail + 1)')} END`
+
+/** Lists a cluster's resource IDs and a final null in `found`, with one index seek each. Binds the cluster twice. */
+export const selectWithResources = `WITH RECURSIVE found (id) AS (
+  SELECT min(resource_id) FROM key WHERE cluster_id = ?
+  UNION ALL
+  SELECT (SELECT min(resource_id) FROM key WHERE cluster_id = ? AND resource_id > found.id)
+  FROM found WHERE found.id IS NOT NULL
+) SELECT`

@@ -10,7 +10,7 @@ import type {
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { code, int, mapped, ofTable, type RowOf, type RowShape } from '../engine/columns'
-import { healthColumns, isRolloutSql, keyNameColumns, needsAttentionSql, rolloutColumns } from './workloadColumns'
+import { healthColumns, isRolloutSql, nameColumns, needsAttentionSql, rolloutColumns } from './workloadColumns'
 
 /** Reads what happened to all tracked objects during a range of revisions (ADR 0044). */
 
@@ -64,7 +64,7 @@ export function createRangeReader(
       const columns = {
         ...state,
         kind,
-        keyName: keyNameColumns(labels),
+        keyName: nameColumns(labels, dialect),
         sinceMs: int('s.at_ms - s.since'),
         reason: labels.column('s.reason_id'),
         ...healthColumns(labels),

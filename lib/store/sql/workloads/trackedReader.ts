@@ -12,6 +12,7 @@ import {
   insightsAt,
   isRolloutSql,
   keyNameColumns,
+  nameColumns,
   needsAttentionSql,
   stepColumns,
 } from './workloadColumns'
@@ -72,7 +73,7 @@ export function createTrackedReader(
       `s.key_id = w.key_id AND s.epoch_id = w.epoch_id AND s.revision = (SELECT revision FROM workload_step
          WHERE key_id = w.key_id AND epoch_id = w.epoch_id AND revision <= point.revision ORDER BY revision DESC LIMIT 1)`,
     )
-    const needsKey = namespaces !== undefined || columnOf(columns).expressions.includes('k.key')
+    const needsKey = namespaces !== undefined || columnOf(columns).expressions.includes('k.namespace_id')
     const key = needsKey ? dialect.lookupJoin('key', 'k', 'k.id = w.key_id') : ''
     const idOfKey = statements.select(int('id')).from(`key WHERE cluster_id = ? AND ${dialect.keyEquals}`)
     const where = [
@@ -81,9 +82,10 @@ export function createTrackedReader(
       ['AND w.key_id', keys ? statements.each(keys, (one) => [idOfKey, cluster.id, one]).flat() : keyIds],
     ].filter(([, ids]) => ids !== undefined)
     // With a namespace filter, `key` is joined first, so that rows are rejected before their transition is looked up.
+    // `w` must be the outer table. Otherwise, SQLite reads and sorts all remaining objects for each batch.
     const select = statements
       .select({ after: int('w.key_id'), row: columns })
-      .from(`(SELECT CAST(? AS BIGINT) AS revision) AS point CROSS JOIN workload AS w
+      .from(`workload AS w CROSS JOIN (SELECT CAST(? AS BIGINT) AS revision) AS point
          ${namespaces === undefined ? `${step} ${key}` : `${key} ${step}`}
          WHERE w.epoch_id = ? AND w.role = ? AND w.key_id > ? AND s.status < ${FIRST_NO_STATUS}
            AND (w.ended_revision IS NULL OR w.ended_revision > point.revision)
@@ -101,11 +103,19 @@ export function createTrackedReader(
   }
 
   const trackedAt: WorkloadReader['trackedAt'] = async (cluster, epoch, revision, role, filter = {}) => {
-    const { newest = Number.POSITIVE_INFINITY } = filter
+    if (filter.newest !== undefined) {
+      // Rank the objects first, because reading all columns of a row costs more than finding it.
+      const columns = { keyId: int('w.key_id'), revision: trackedColumns.step.revision }
+      const ranked: RowOf<typeof columns>[] = []
+      for await (const rows of scan({ cluster, epoch, revision, role }, filter, columns)) ranked.push(...rows)
+      const keyIds = ranked.sort((a, b) => Number(b.revision - a.revision)).map(({ keyId }) => keyId)
+      return keyIds.length === 0
+        ? []
+        : trackedAt(cluster, epoch, revision, role, { keyIds: keyIds.slice(0, filter.newest) })
+    }
     const found: TrackedRow[] = []
     for await (const rows of scan({ cluster, epoch, revision, role }, filter, trackedColumns)) {
       for (const { keyName, ...rest } of rows) found.push(Object.assign(keyName, rest))
-      if (found.length > newest) found.sort((a, b) => Number(b.step.revision - a.step.revision)).length = newest
     }
     return found
   }
@@ -118,7 +128,7 @@ export function createTrackedReader(
       const columns = {
         keyId: int('w.key_id'),
         ...kindColumns,
-        keyName: needsName ? trackedColumns.keyName : constant({ namespace: null, name: null }),
+        keyName: needsName ? nameColumns(labels, dialect) : constant({ namespace: null, name: null }),
         status: code(stepStatusCodes)('s.status'),
         health,
         desired: replicaColumns.desired,

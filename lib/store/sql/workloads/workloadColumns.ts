@@ -10,9 +10,10 @@ import {
   stepStatusCodes,
 } from '../../codes'
 import type { RolloutFailure, StoredInsight, StoredKeyName } from '../../interfaces/workloads'
-import { describeKey, keyColumns } from '../changes/keys'
+import { describeKey, keyColumns, nameSql } from '../changes/keys'
 import type { LabelReader } from '../clusters/labels'
 import { code, int, int64, mapped, ofTable, type SqlColumn, text } from '../engine/columns'
+import type { Dialect } from '../engine/dialect'
 
 /** The columns of the derived tables, and the text formats that they store. */
 
@@ -23,6 +24,11 @@ export const keyNameColumns = (labels: LabelReader) =>
     { keyId: int('k.id'), ...keyColumns },
     (row): StoredKeyName => Object.assign(describeKey(row, labels), { keyId: row.keyId }),
   )
+
+export const nameColumns = (labels: LabelReader, dialect: Dialect) => ({
+  namespace: labels.column('k.namespace_id'),
+  name: text.orNull(nameSql(dialect)),
+})
 
 export const insightsColumn = mapped(text.orNull, insightsOfText)
 const noInsights: SqlColumn<readonly StoredInsight[]> = { expressions: [], isBig: false, read: () => none }

@@ -6,6 +6,7 @@ import type { LabelReader } from '../../clusters/labels'
 import { int } from '../../engine/columns'
 import type { Dialect } from '../../engine/dialect'
 import type { Statements } from '../../engine/statements'
+import { nameSql } from '../keys'
 
 /** A filter as SQL over `change c JOIN key k`. It is `impossible` if it requires a label that was never stored. */
 export interface FilterSql {
@@ -95,8 +96,7 @@ export function filterSql(
   if (excluded !== null) key.add(`(k.resource_id IS NULL OR NOT ${excluded.sql})`, ...excluded.values)
   else if (without.length > 0) key.add(`(k.resource_id IS NULL OR k.resource_id NOT IN (${without.join(', ')}))`)
   labelled(key, 'k.namespace_id', filter.namespaces)
-  const tail = dialect.textOf('substr(k.key, length(k.key) - k.name_tail + 1)')
-  if (filter.name !== undefined) key.add(`CASE WHEN k.name_tail IS NULL THEN k.name ELSE ${tail} END = ?`, filter.name)
+  if (filter.name !== undefined) key.add(`${nameSql(dialect)} = ?`, filter.name)
 
   labelled(change, 'c.manager_id', filter.managers)
   if (filter.user !== undefined) change.add(isByUser, filter.user)

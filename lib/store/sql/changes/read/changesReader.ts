@@ -6,6 +6,7 @@ import { createYielder } from '../../engine/yielder'
 import type { ReadParts } from '../changeColumns'
 import { changeColumns, changeOfRow, type StoredChange, withSummaries } from '../changeColumns'
 import { type KeyRangeSql, keyBatches, NO_END } from '../keyRange'
+import { selectWithResources } from '../keys'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
 import { searchChanges } from './textSearch'
 
@@ -64,7 +65,13 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
     const isQuick = filter.name === undefined || filter.resources?.join() === 'namespaces'
     const isIndexed = filter.key !== undefined || (filter.resources?.[0] !== undefined && isQuick)
     if (isIndexed) return selectKeys(sql, { sql: 'true', values: [] })
-    const narrowed = [filter.keyRange, filter.name, filter.resources?.[0], filter.namespaces?.[0]]
+    if (filter.namespaces?.[0] !== undefined && filter.keyRange === undefined) {
+      // The index has the resource before the namespace, so it is used only if the resources are listed.
+      const resourceIds = statements.select(int('id'), selectWithResources).from('found WHERE id IS NOT NULL')
+      const resources = statements.dialect.inLiterals(resourceIds.all(cluster.id, cluster.id))
+      return selectKeys(sql, { sql: `k.resource_id ${resources}`, values: [] })
+    }
+    const narrowed = [filter.keyRange, filter.name, filter.resources?.[0]]
     if (narrowed.every((one) => one === undefined)) return null
     const ids: number[] = []
     const { from, to } = filter.keyRange ?? { from: NO_END, to: NO_END }

@@ -4,6 +4,7 @@ import { blob, flag, int, text } from '../../engine/columns'
 import { createYielder } from '../../engine/yielder'
 import type { ReadParts } from '../changeColumns'
 import { keyPages, prefixEnd } from '../keyRange'
+import { selectWithResources } from '../keys'
 
 const keysPerBatch = 2_000
 const maxKeys = 50_000
@@ -15,15 +16,7 @@ const maxExamples = 100
 export function createRedactionReader({ statements, labels, epochs }: ReadParts): RedactionReader {
   const { dialect } = statements
   const resources = statements
-    .select(
-      text('text'),
-      `WITH RECURSIVE found (id) AS (
-       SELECT min(resource_id) FROM key WHERE cluster_id = ?
-       UNION ALL
-       SELECT (SELECT min(resource_id) FROM key WHERE cluster_id = ? AND resource_id > found.id)
-       FROM found WHERE found.id IS NOT NULL
-     ) SELECT`,
-    )
+    .select(text('text'), selectWithResources)
     .from('found JOIN label ON label.id = found.id ORDER BY text')
   const ofResource = statements
     .select({ id: int, key: blob })
