@@ -6,6 +6,7 @@ import type {
   DerivationGap,
   DerivationResumeState,
   DerivedBatch,
+  DerivedRewind,
   InsightRow,
   ObjectRow,
   OwnedRow,
@@ -16,6 +17,7 @@ import type {
   TrackedRole,
   WorkloadStepRow,
 } from '../store'
+import type { Checkpoint } from './checkpoint'
 import { gapAffects } from './gaps'
 import { flapWindowMs, insightsOf } from './insights'
 import { type Entry, type EntryIdentity, WorkloadModel } from './model'
@@ -33,7 +35,7 @@ import { departuresIn, emptyStep, leavesCurrent, podStepOf, sameInsights, samePo
 /** How many recent Job durations are kept, to detect a Job that runs unusually long. */
 const maxRuns = 20
 
-export type Derived = Omit<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
+export type Derived = Omit<DerivedBatch, keyof DerivedRewind | 'checkpoint'>
 
 type TrackedIdentity = Pick<TrackedInput, 'keyId' | 'role' | 'kind' | 'group' | 'firstRevision'>
 
@@ -60,13 +62,16 @@ export class Derivation {
   #nextDueMs = Number.POSITIVE_INFINITY
   #out = emptyOutput()
 
-  constructor(private readonly healthRules: readonly HealthRule[] = []) {}
+  constructor(
+    private readonly healthRules: readonly HealthRule[],
+    readonly checkpoint: Checkpoint,
+  ) {}
 
   /** Loads the objects at the starting revision. Call {@link restore} or {@link begin} next. */
   load(objects: readonly ObjectRow[]): void {
     const ignored = new Set<Entry>()
     for (const row of objects) {
-      const facts = readFacts(row, null, this.healthRules)
+      const facts = this.checkpoint.factsOf(row, () => readFacts(row, null, this.healthRules))
       if (facts !== null) this.#model.put(identityOf(row), facts, ignored)
     }
     this.#model.adopted.clear()
@@ -214,7 +219,7 @@ export class Derivation {
   #applyChange(row: ObjectRow, at: RevisionTime, touched: Set<Entry>): void {
     const before = this.#model.entries.get(row.keyId) ?? null
     const factsBefore = before?.facts ?? null
-    const facts = row.op === 'delete' ? null : readFacts(row, factsBefore, this.healthRules)
+    const facts = this.checkpoint.factsOf(row, () => readFacts(row, factsBefore, this.healthRules))
     // A different UID means that the object was re-created, during a gap or within one transaction.
     const replaced = before !== null && facts !== null && factsBefore?.uid !== facts.uid
     if (before !== null && (facts === null || replaced)) this.#remove(before, at, touched)

@@ -16,6 +16,7 @@ import type {
   Ownership,
   StoreWriter,
 } from '../store'
+import { Checkpoint } from './checkpoint'
 import { Derivation } from './derivation'
 import { PartialGaps } from './gaps'
 import { flapWindowMs } from './insights'
@@ -70,8 +71,9 @@ const minRewindIntervalMs = 5_000
 /** The minimum interval between cursor writes that have no derived rows. */
 const idleWriteMs = 1_000
 /** New changes wake the deriver. Polling is needed only to notice what retention removes. */
-const pollIntervalMs = 10_000
+const pollIntervalMs = 60_000
 const retryMs = 5_000
+const minCheckpointIntervalMs = 300_000
 
 /** Raise this when the built-in rules or conventions change. Every stored history is then derived again. */
 const healthVersion = 4
@@ -98,6 +100,7 @@ export function createDeriver(context: DeriverContext): Deriver {
   let current: Position | null = null
   let writtenAtMs = Number.NEGATIVE_INFINITY
   let rewoundAtMs = Number.NEGATIVE_INFINITY
+  let checkpointAtMs = Number.NEGATIVE_INFINITY
   let idleSleep = new AbortController()
   let woken = true
   let isRewindDue = false
@@ -110,6 +113,7 @@ export function createDeriver(context: DeriverContext): Deriver {
   async function catchUp(): Promise<void> {
     try {
       await followAll()
+      if (current !== null) await writeCheckpoint(current)
     } catch (error) {
       current = null
       if (error !== signal.reason) throw error
@@ -165,7 +169,7 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   async function resume(epoch: DerivationEpoch): Promise<Position> {
-    const derivation = new Derivation(healthRules)
+    const derivation = new Derivation(healthRules, new Checkpoint(epoch.epoch, rules, epoch.purges))
     const through = epoch.derivedThrough ?? 0n
     const isAtGap = (gap: DerivationGap) =>
       gap.resources === null && gap.fromRevision - 1n <= through && through < gap.toRevision
@@ -188,7 +192,7 @@ export function createDeriver(context: DeriverContext): Deriver {
     partial: PartialGaps,
     before: bigint,
   ): Promise<Position> {
-    const derivation = new Derivation(healthRules)
+    const derivation = new Derivation(healthRules, new Checkpoint(epoch.epoch, rules, epoch.purges))
     const saved = await writer.derivationResumeState(cluster, epoch.epoch, 0)
     const revision = gap.toRevision
     await loadObjects(derivation, epoch.epoch, revision)
@@ -205,9 +209,28 @@ export function createDeriver(context: DeriverContext): Deriver {
   }
 
   async function loadObjects(derivation: Derivation, epoch: number, revision: bigint): Promise<void> {
-    for await (const page of writer.objectsAt(cluster, epoch, revision, filter)) {
+    const { checkpoint } = derivation
+    for (let page = 0; !signal.aborted; page++) {
+      const bytes = await writer.checkpointPage(cluster, page)
+      if (bytes === null) break
+      checkpoint.addPage(bytes)
+      await new Promise(setImmediate)
+    }
+    for await (const page of writer.objectsAt(cluster, epoch, revision, filter, checkpoint.has)) {
       signal.throwIfAborted()
       derivation.load(await withScripts(page))
+    }
+    checkpoint.releasePages()
+  }
+
+  async function writeCheckpoint({ derivation, epoch, through, chainSeq }: Position): Promise<void> {
+    if (!derivation.checkpoint.isOutdated || clock.nowMs() < checkpointAtMs + minCheckpointIntervalMs) return
+    checkpointAtMs = clock.nowMs()
+    for (const checkpoint of derivation.checkpoint.pages()) {
+      if (signal.aborted) return
+      const cursor = { cluster, epoch, ownership: context.ownership(), through, chainSeq, rules }
+      await writer.writeDerived({ ...cursor, ...derivation.take(), checkpoint })
+      await new Promise(setImmediate)
     }
   }
 

@@ -190,6 +190,8 @@ export interface DerivationEpoch {
   readonly isOutdated: boolean
   /** The number of the newest hash chain link. `lateFrom` covers the late changes recorded up to that link. */
   readonly chainSeq: number
+  /** Increases whenever a purge changes stored values. */
+  readonly purges: number
 }
 
 /** The state from which the derivation of a live object resumes. */
@@ -227,9 +229,18 @@ export interface DerivedBatch {
   /** A rollout that changed replaces its earlier row. */
   readonly rollouts: readonly RolloutRow[]
   readonly owned: readonly OwnedRow[]
+  readonly checkpoint?: CheckpointPage
 }
 
 export type DerivedRewind = Pick<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
+
+export interface CheckpointPage {
+  /** The page is dropped if this count is outdated, because it could then contain purged text. */
+  readonly purges: number
+  readonly page: number
+  readonly pageCount: number
+  readonly bytes: Uint8Array
+}
 
 export interface WorkloadWriter {
   /** The clusters that have stored changes that are not derived yet. */
@@ -245,13 +256,15 @@ export interface WorkloadWriter {
   ): Promise<DerivationEpoch[]>
   /** Loads the state to resume from. Transitions go back `recentMs` from the newest derived change. */
   derivationResumeState(cluster: ClusterRef, epoch: number, recentMs: number): Promise<DerivationResumeState>
-  /** The objects that exist at the revision, in pages. */
+  /** The objects that exist at the revision, in pages. The value is null if `skipsValue` returns true. */
   objectsAt(
     cluster: ClusterRef,
     epoch: number,
     revision: bigint,
     filter: ObjectFilter,
+    skipsValue: (version: Pick<ObjectRow, 'keyId' | 'revision'>) => boolean,
   ): AsyncIterable<readonly ObjectRow[]>
+  checkpointPage(cluster: ClusterRef, page: number): Promise<Uint8Array | null>
   /** About `limit` versions in (after, through], as complete revisions. Also returns the last revision covered. */
   objectChanges(
     cluster: ClusterRef,

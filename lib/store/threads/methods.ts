@@ -87,6 +87,7 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
     'lastChanged', 'newest', 'resourceCursors', 'saveResourceCursors', 'saveApiResources', 'retain', 'oldestOfClasses',
     'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
+    'checkpointPage',
   ],
   general: [
     'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'matchesFingerprintKey', 'sweepValues', 'uiPolicies',

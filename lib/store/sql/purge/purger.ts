@@ -121,6 +121,7 @@ function createPurger(db: Database, path: string, clock: Clock): Purger {
       )
     }
     countPurge(statements)
+    statements.run('DELETE FROM workload_checkpoint WHERE cluster_id = ?').run(cluster.id)
     counters.bump(cluster.id, 'state')
   }
 

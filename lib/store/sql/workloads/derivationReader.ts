@@ -16,8 +16,9 @@ import { newestSeq } from '../chain/historyHead'
 import { prefixEnd } from '../changes/keyRange'
 import { gapWithTimes } from '../clusters/clusterReader'
 import type { LabelReader } from '../clusters/labels'
-import { code, int, int64, lazy, ofTable, type RowOf, text } from '../engine/columns'
+import { blob, code, int, int64, lazy, ofTable, type RowOf, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { sweepState } from '../retention/sweepLease'
 import type { ValueReader } from '../values/valueReader'
 import { epochIdOf } from './derivedWriter'
 import { insightsColumn, keyNameColumns, ownedColumns, rolloutColumns, stepColumns } from './workloadColumns'
@@ -44,6 +45,7 @@ export function createDerivationReader(parts: {
   const resourceOfPrefix = new Map<string, string>()
   const objectColumns = {
     ...ofTable('c', {
+      keyId: int,
       revision: int64,
       ordinal: int,
       op: code(opCodes),
@@ -230,6 +232,7 @@ export function createDerivationReader(parts: {
           derivedThrough: int64.orNull('d.through'),
           rules: text.orNull('d.rules'),
           lateSeq: int('coalesce(d.late_seq, 0)'),
+          purges: sweepState.purges,
         })
         .from('epoch AS e LEFT JOIN derivation AS d ON d.epoch_id = e.id WHERE e.cluster_id = ? ORDER BY e.epoch')
         .all(cluster.id)
@@ -307,7 +310,13 @@ export function createDerivationReader(parts: {
       return { tracked, owned }
     },
 
-    async *objectsAt(cluster, epoch, revision, filter) {
+    checkpointPage: async (cluster, page) =>
+      statements
+        .select(blob('bytes'))
+        .from('workload_checkpoint WHERE cluster_id = ? AND page = ?')
+        .get(cluster.id, page) ?? null,
+
+    async *objectsAt(cluster, epoch, revision, filter, skipsValue) {
       const epochId = epochIdOf(statements, cluster.id, epoch)
       const keys = statements.select(int('id')).from('key WHERE cluster_id = ? AND resource_id = ?')
       const newest = statements
@@ -318,7 +327,9 @@ export function createDerivationReader(parts: {
         const ids = keys.all(cluster.id, id)
         for (let at = 0; at < ids.length; at += keysPerPage) {
           const found = statements.each(ids.slice(at, at + keysPerPage), (keyId) => [newest, keyId, epochId, revision])
-          yield objectsOf(found.flat().filter(({ op }) => op !== 'delete'))
+          const rows = found.flat().filter(({ op }) => op !== 'delete')
+          for (const row of rows) if (skipsValue(row)) row.valueId = null
+          yield objectsOf(rows)
           await new Promise(setImmediate)
         }
       }

@@ -7,6 +7,7 @@ import type { LabelWriter } from '../clusters/labels'
 import type { OwnershipTable } from '../clusters/ownership'
 import { text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
+import { sweepState } from '../retention/sweepLease'
 import { textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
 
 /** The primary key of the tables that have a row per object and revision. */
@@ -92,6 +93,13 @@ export function writeDerivedInTransaction(
   statements
     .upsert('derivation', 'epoch_id', 'through, late_seq, rules')
     .run(epochId, batch.through, batch.chainSeq, batch.rules)
+  if (batch.checkpoint && batch.checkpoint.purges === statements.selectExpressions(sweepState.purges).get()) {
+    const { page, pageCount, bytes } = batch.checkpoint
+    statements
+      .run('DELETE FROM workload_checkpoint WHERE cluster_id = ? AND page >= ?')
+      .run(batch.cluster.id, pageCount)
+    statements.upsert('workload_checkpoint', 'cluster_id, page', 'bytes').run(batch.cluster.id, page, bytes)
+  }
   const rows = [batch.tracked, batch.steps, batch.insights, batch.podSteps, batch.rollouts, batch.owned]
   if (rows.some((list) => list.length > 0))
     counters.bump(batch.cluster.id, 'workloads', `${batch.epoch}:${batch.through}`)
