@@ -31,7 +31,7 @@ const deadlineMs = 3_600_000
 
 const cluster = '/api/v1/clusters/default'
 const [deploymentKey, deployment] = applicationOf(0)[0]
-const requestSeconds = isLargest ? 2 : 1
+const requestSeconds = isLargest ? 1.5 : 1
 
 await withCleanup(async (defer) => {
   const folder = path.resolve(process.env.LARGE_DIR ?? (await mkdtemp(path.join(tmpdir(), 'etcdscope-large-'))))
@@ -105,7 +105,7 @@ await withCleanup(async (defer) => {
   memory.takePeak()
   await product.start()
   await changeWorkload()
-  console.log(`      A change was derived ${(seconds() - stoppedAfter).toFixed(1)} s after a restart, with ${cpu()}.`)
+  report('From a restart to the first derived change', seconds() - stoppedAfter, ' s', atMost(20), `with ${cpu()}`)
   reportPeak('after a restart')
   await product.stop()
   await reportAlerts(databaseUrl, 'SQLite', requestSeconds)

@@ -53,6 +53,7 @@ function pageRequests(from: number): string[] {
   const [[key], , [podKey]] = applicationOf(0)
   const ofCluster = [
     'problems',
+    'triage?kubernetes=true',
     'workloads?limit=1',
     'workloads?limit=200&from=-1h',
     'workloads?limit=200&from=-1h&q=api',
