@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { classificationOf } from '../../../lib/contract/clusters/leaderTransition'
 import { causesOf } from '../../../lib/incidents/elections/causesOf'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../lib/store'
 import { type RunningAlerts, startAlerts, testRule } from '../../support/alerts/alertEngine'
@@ -173,25 +174,12 @@ async function moveLeader(toName: string) {
   return change
 }
 
-/**
- * Transfers leadership away from a member, and returns the new term. It retries until the change is recorded as a
- * `transfer`, because on a busy machine a transfer can take as long as an election and be classified differently.
- */
-async function transferFrom(name: string): Promise<bigint> {
-  const other = cluster.members.find((member) => member.name !== name)?.name ?? ''
-  for (let attempt = 0; attempt < 10; attempt++) {
-    const { term, transition } = await moveLeader(other)
-    if (transition === 'transfer') return term
-    await moveLeader(name)
-  }
-  throw new Error('No transfer was recorded as one.')
-}
-
 describe('alerts on a real cluster', () => {
   it('reports no leader churn for a rolling restart that transfers leadership first', async () => {
-    const movedTerms: bigint[] = []
+    const moves: LeaderChangeInput[] = []
     for (const member of cluster.members) {
-      if ((await leaderName()) === member.name) movedTerms.push(await transferFrom(member.name))
+      const [other] = cluster.members.filter((one) => one !== member)
+      if ((await leaderName()) === member.name) moves.push(await moveLeader(other.name))
       await member.stop()
       await until('the member to be recorded as down', async () => (await upOf(member.name)) === 0)
       await member.start()
@@ -199,8 +187,12 @@ describe('alerts on a real cluster', () => {
     }
     // Only the terms of the transfers are checked, because an overloaded machine can also cause a real election.
     const reportedTerms = (await alerts.steps()).map(({ alert }) => alert.leaderChangeTerm)
-    expect(movedTerms).not.toEqual([])
-    expect(movedTerms.filter((term) => reportedTerms.includes(term))).toEqual([])
+    expect(moves).not.toEqual([])
+    // A transfer is `unknown` if the collector could not poll in time, and the rule may then count it.
+    for (const move of moves.filter((one) => classificationOf(one) !== 'unknown')) {
+      expect(move).toMatchObject({ transition: 'transfer' })
+      expect(reportedTerms).not.toContain(move.term)
+    }
   })
 
   it('reports a killed leader as down with quorum at risk, and ranks a crash as the cause', async () => {

@@ -1,5 +1,7 @@
 // @module-tag etcd
 
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
 import { Client, credentials, Metadata } from '@grpc/grpc-js'
 import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -60,12 +62,40 @@ describeEachEtcd('shutdown of an etcd %s member', (version) => {
 })
 
 it('reports a planned handover when another client delays the shutdown', { tags: ['etcd-3-5'] }, async () => {
-  const { members, leader } = await watchedCluster('3.5')
+  const { cluster, members, leader: first } = await watchedCluster('3.5')
+  const [leader] = cluster.members.filter((member) => member !== first)
+  // With this election timeout, the member waits 105 s for open streams, so the test decides when the delay ends.
+  await leader.stop()
+  await leader.start(['--election-timeout=50000'])
+  await cluster.etcdctl('move-leader', members.member(leader.name).id, `--endpoints=${first.endpoint}`)
+  await until('the transfer', () => members.writer.changes.at(-1)?.toName === leader.name)
+  await members.settled()
+  async function waitForPolls(count: number) {
+    const total = members.views.length + count
+    await until(`${count} more polls`, () => members.views.length >= total)
+  }
+  // The connection that detects a shutdown is opened after a poll has found the leader.
+  await waitForPolls(2)
+  const earlier = members.writer.changes.length
+  const logStart = (await readFile(leader.logFile, 'utf8')).length
+  const log = async () => (await readFile(leader.logFile, 'utf8')).slice(logStart)
+
   const client = new Etcd3({ hosts: leader.endpoint })
   onTestFinished(() => client.close())
-  const watcher = await client.watch().key('held').create()
-  watcher.on('error', () => undefined)
-  await leader.stop()
-  const change = await until('the leader change', () => members.writer.changes[0])
+  const call = await client.watchClient.watch()
+  call.on('error', () => undefined)
+  call.write({ create_request: { key: Buffer.from('held') } })
+  await once(call, 'data')
+  const stopped = leader.stop()
+  await expect.poll(log).toContain('received signal; shutting down')
+  // Even at the fastest rate, these polls last longer than an election would.
+  await waitForPolls(20)
+  expect(await log()).not.toContain('leadership transfer starting')
+  expect(members.writer.changes).toHaveLength(earlier)
+
+  call.cancel()
+  await stopped
+  expect(await log()).toContain('leadership transfer starting')
+  const change = await until('the leader change', () => members.writer.changes[earlier])
   expect(change).toMatchObject({ fromName: leader.name, planned: true, transition: 'shutdown' })
 })
