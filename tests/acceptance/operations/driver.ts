@@ -1,7 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { EtcdVersion } from '../../support/etcd/etcdBinaries'
 import { seededRandom } from '../../support/generators/seededRandom'
-import { report, shortOrLong } from '../../support/longRun'
+import { report } from '../../support/longRun'
+import { startDeadline } from './deadline'
 import { type Observer, startObserver } from './observer'
 import { hexId, type Node, TestCluster } from './testCluster'
 import { startWriter, type Writer } from './writer'
@@ -13,12 +14,9 @@ export interface Operation {
   readonly run: (driver: Driver) => Promise<void>
 }
 
-/** Returns `ms` in the long run, which tests reaction times. The short run allows 2 minutes, only to catch a hang. */
-export const timeLimit = (ms: number) => shortOrLong(120_000, ms)
-
 /** The product must stop reporting a failed member as healthy within this time. */
-const detectionMs = timeLimit(10_000)
-const recoveryMs = timeLimit(30_000)
+const detectionMs = 10_000
+const recoveryMs = 30_000
 const sampleMs = 250
 
 /** Runs operations, logs what it did, and checks what the product reports while a fault lasts. */
@@ -27,6 +25,7 @@ export class Driver {
   readonly log: { operation: Operation; fromMs: number; toMs: number }[] = []
   /** Maps a Raft term to the expected cause of the election that ends it. */
   readonly causes = new Map<number, string>()
+  readonly stops: { name: string; atMs: number }[] = []
   readonly detectionsMs: number[] = []
   readonly failures: Record<'falseHealthy' | 'missedQuorumLoss' | 'missedForeignMember' | 'notRecovered', string[]> = {
     falseHealthy: [],
@@ -111,8 +110,12 @@ export class Driver {
     withinMs: number,
     check: () => boolean | Promise<boolean>,
   ): Promise<void> {
-    for (const endMs = Date.now() + withinMs; !(await check()); await sleep(sampleMs)) {
-      if (Date.now() < endMs) continue
+    const hasExpired = startDeadline(
+      withinMs,
+      kind.startsWith('missed') ? this.observer.evaluations : this.observer.polls,
+    )
+    for (; !(await check()); await sleep(sampleMs)) {
+      if (!(await hasExpired())) continue
       if (this.failures[kind].at(-1)?.startsWith(this.#current)) return
       const { state, error, quorum } = await this.observer.cluster()
       const failure = `${this.#current}, after ${withinMs} ms: ${JSON.stringify({ state, error, quorum })}`

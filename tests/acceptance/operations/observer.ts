@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { onTestFinished } from 'vitest'
-import type { AlertRule, Cluster, LeaderChange, Member } from '@/lib/contract'
+import type { AlertRule, Cluster, LeaderChange, Member, MemberState } from '@/lib/contract'
 import { startHttpReceiver } from '../../support/alerts/httpReceiver'
 import { startProduct } from '../../support/product/product'
 import { until } from '../../support/until'
@@ -20,6 +20,8 @@ export interface ReceivedAlert {
   readonly labels: { readonly alertname: string; readonly severity: string }
   readonly annotations: { readonly summary: string }
 }
+
+const newestMs = (times: (string | null)[]) => Math.max(0, ...times.map((time) => (time ? Date.parse(time) : 0)))
 
 export type Observer = Awaited<ReturnType<typeof startObserver>>
 
@@ -49,6 +51,7 @@ export async function startObserver({ nodes, pki }: TestCluster) {
   }
   const items = async <T>(route: string) => (await api<{ items: T[] }>(route)).items
   const cluster = () => api<Cluster>('clusters/prod')
+  const members = () => items<Member>('clusters/prod/members')
 
   for (const rule of [quorumRule, foreignRule]) {
     const findRule = async () => (await items<AlertRule>('alert-rules')).find(({ name }) => name === rule)
@@ -69,12 +72,21 @@ export async function startObserver({ nodes, pki }: TestCluster) {
     product,
     api,
     cluster,
-    members: () => items<Member>('clusters/prod/members'),
+    members,
+    polls: { intervalMs: 1_000, lastRunMs: async () => newestMs((await members()).map(({ seenAt }) => seenAt)) },
+    evaluations: {
+      intervalMs: 5_000,
+      lastRunMs: async () => newestMs((await items<AlertRule>('alert-rules')).map(({ evaluatedAt }) => evaluatedAt)),
+    },
+    memberStates: (fromMs: number) => items<MemberState>(`clusters/prod/member-states?from=${fromMs}`),
     leaderChanges: (fromMs: number) => items<LeaderChange>(`clusters/prod/leader-changes?from=${fromMs}`),
     pages(): ReceivedAlert[] {
       const alerts = receiver.requests.flatMap(({ body }) => (JSON.parse(body) as { alerts: ReceivedAlert[] }).alerts)
       const firing = alerts.filter(({ status }) => status === 'firing')
-      return [...new Map(firing.map((page) => [`${page.id} ${page.labels.severity}`, page])).values()]
+      // The first notification is kept, because the title of an incident can change.
+      return [
+        ...new Map(firing.toReversed().map((page) => [`${page.id} ${page.labels.severity}`, page])).values(),
+      ].reverse()
     },
   }
 }

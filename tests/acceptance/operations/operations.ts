@@ -1,11 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { seededRandom } from '../../support/generators/seededRandom'
-import { type Driver, type Operation, timeLimit } from './driver'
+import type { Driver, Operation } from './driver'
 import { foreignRule, quorumRule } from './observer'
 import { hexId, type Node } from './testCluster'
 
 type Role = 'leader' | 'follower'
-const pageWithinMs = timeLimit(30_000)
+const pageWithinMs = 30_000
 const scrapeIntervalMs = 5_000
 
 const routine = (name: string, run: Operation['run']): Operation => ({ name, routine: true, run })
@@ -13,6 +13,7 @@ const fault = (name: string, run: Operation['run']): Operation => ({ name, routi
 
 async function stop(driver: Driver, node: Node, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
   await driver.expectCause(signal === 'SIGTERM' ? 'graceful-stop' : 'crash', node)
+  driver.stops.push({ name: node.name, atMs: Date.now() })
   await node.process?.kill(signal)
 }
 
@@ -100,11 +101,7 @@ export const restartProduct = routine('etcdscope restart', async (driver) => {
   await observer.product.stop()
   await observer.product.start()
   const written = Number(writer.acknowledged.at(-1)?.revision)
-  await driver.expect(
-    'notRecovered',
-    timeLimit(60_000),
-    async () => Number((await observer.cluster()).storedRevision) >= written,
-  )
+  await driver.expect('notRecovered', 60_000, async () => Number((await observer.cluster()).storedRevision) >= written)
 })
 
 const hasPaged = ({ observer }: Driver, rule: string, sinceMs: number) =>
@@ -141,6 +138,11 @@ export const loseQuorum = fault('quorum loss', async (driver) => {
   const isReported = async () =>
     (await observer.cluster()).quorum.state === 'lost' && hasPaged(driver, quorumRule, fromMs)
   await driver.expectUnhealthy(victims, () => driver.expect('missedQuorumLoss', pageWithinMs, isReported))
+  // An overloaded collector waits longer before it records a frozen member as down, and the cause needs that record.
+  await driver.expect('missedQuorumLoss', 2 * pageWithinMs, async () => {
+    const down = (await observer.memberStates(fromMs)).filter(({ state, from, to }) => state === 'down' && from < to)
+    return victims.every((node) => down.some(({ memberId }) => memberId === hexId(node)))
+  })
   if (writer.acknowledged.some(({ sentMs }) => sentMs > fromMs)) throw new Error('The driver failed to break quorum.')
   for (const node of victims) await (signal === 'SIGKILL' ? cluster.spawn(node) : node.process?.kill('SIGCONT'))
 })
@@ -168,7 +170,7 @@ export const shortSchedule = [moveLeader, upgrade, restart('SIGKILL', 'leader'),
 
 /**
  * Builds a schedule from shuffled copies of the weighted list, so that a long run includes every operation. The first
- * fifth has only routine operations, so any alert that fires during that part is a false alert. The upgrade runs
+ * fifth has only routine operations, so only a restart loop justifies an alert during that part. The upgrade runs
  * halfway through.
  */
 export function randomSchedule(count: number, seed: number): Operation[] {

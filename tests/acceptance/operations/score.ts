@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 import type { Change, LeaderChange } from '@/lib/contract'
-import { report, shortOrLong } from '../../support/longRun'
-import { type Driver, timeLimit } from './driver'
+import { report } from '../../support/longRun'
+import type { Driver } from './driver'
 import { quorumRule, type ReceivedAlert } from './observer'
 import { loseQuorum } from './operations'
 
-/** Compares the product's reports with the ground truth, as docs/development/acceptance-operations.md describes. */
+/** Compares the product's reports with the ground truth, as docs/development/testing.md describes. */
 
 interface Election {
   readonly term: number
@@ -16,19 +16,17 @@ interface Election {
 }
 
 const churnWindowMs = 15 * 60_000
-/**
- * An alert is still justified if it starts within this time (one evaluation interval) after a fault has ended. The
- * short run needs no limit, because its routine operations come before all faults. An alert during a routine operation
- * therefore has no earlier fault that could justify it.
- */
-const evaluationMs = shortOrLong(Number.POSITIVE_INFINITY, 5_000)
+/** An alert is still justified if it starts within this time (one evaluation interval) after a fault has ended. */
+const evaluationMs = 5_000
+/** An incident is notified even if it has ended, after the scrape that shows it and the rule's pending period. */
+const incidentDelayMs = 60_000
 
 export async function score(driver: Driver) {
   const lostRevisions = await compareRevisions(driver)
   const elections = readElections(driver)
   // The product stores a leader change only after a second poll confirms it, so this waits for the last change.
   const lastTerm = elections.at(-1)?.term ?? 0
-  await driver.expect('notRecovered', timeLimit(30_000), async () => {
+  await driver.expect('notRecovered', 30_000, async () => {
     const stored = await driver.observer.leaderChanges(driver.startedMs)
     return lastTerm === 0 || stored.some(({ term }) => Number(term) >= lastTerm)
   })
@@ -116,8 +114,8 @@ function confusionMatrix(pairs: readonly { actual: string; reported: string }[])
 }
 
 function isJustified(
-  { labels, startsAt, threshold }: ReceivedAlert,
-  { log }: Driver,
+  { labels, annotations, startsAt, threshold }: ReceivedAlert,
+  { log, stops }: Driver,
   elections: readonly Election[],
 ): boolean {
   const atMs = Date.parse(startsAt)
@@ -129,8 +127,13 @@ function isJustified(
       threshold
     )
   }
+  // The driver restarts members far more often than an operator would, so even routine restarts can form a real loop.
+  const looping = /(\w+) keeps restarting/.exec(annotations.summary)?.[1]
+  const recentStops = stops.filter((one) => one.name === looping && one.atMs <= atMs && one.atMs > atMs - churnWindowMs)
+  if (recentStops.length >= 3) return true
+  const delayMs = labels.alertname === 'etcdIncident' ? incidentDelayMs : evaluationMs
   return log
-    .filter(({ fromMs, toMs }) => atMs >= fromMs && atMs <= toMs + evaluationMs)
+    .filter(({ fromMs, toMs }) => atMs >= fromMs && atMs <= toMs + delayMs)
     .some(({ operation }) => (labels.alertname === quorumRule ? operation === loseQuorum : !operation.routine))
 }
 
@@ -144,11 +147,7 @@ async function compareRevisions(driver: Driver): Promise<string[]> {
   const head = Number(
     (await cluster.retry(await driver.pick('leader'), 'kv/put', { key: btoa('/load/end') })).header.revision,
   )
-  await driver.expect(
-    'notRecovered',
-    timeLimit(30_000),
-    async () => Number((await observer.cluster()).storedRevision) >= head,
-  )
+  await driver.expect('notRecovered', 30_000, async () => Number((await observer.cluster()).storedRevision) >= head)
   const stored: Change[] = []
   for (let cursor: string | null = ''; cursor !== null; ) {
     const page: { items: Change[]; nextCursor: string | null } = await observer.api(
