@@ -8,6 +8,7 @@ import { parse } from 'yaml'
 import { launchBrowser } from '../support/browser/browser'
 import { renderChart } from '../support/deploy/helmChart'
 import { startKubeadmCluster } from '../support/kubernetes/kubeadmCluster'
+import { isInstalled } from '../support/processes/programs'
 import { type Product, startProduct } from '../support/product/product'
 import { runCli } from '../support/product/runCli'
 import { startPrometheus } from '../support/prometheus/prometheusServer'
@@ -17,13 +18,18 @@ import { until } from '../support/until'
 
 let plane: Awaited<ReturnType<typeof startKubeadmCluster>>
 let product: Product
+let prometheus: Awaited<ReturnType<typeof startPrometheus>>
 
 beforeAll(async () => {
   plane = await startKubeadmCluster()
+  // Prometheus starts early, because etcdscope reads only samples that are 15 s old. It has no Service yet.
+  const targets = plane.metricsPorts.map((port) => `127.0.0.1:${port}`)
+  if (isInstalled('prometheus', 'promtool')) prometheus = await startPrometheus({ targets, intervalSeconds: 2 })
   product = await startProduct({ KUBECONFIG: plane.kubeconfig })
 })
 afterAll(async () => {
   await product?.dispose()
+  await prometheus?.stop()
   await plane?.stop()
 })
 
@@ -108,10 +114,6 @@ it('names the step that failed and saves nothing, until the CA is given', async 
 })
 
 it('finds Prometheus and reads it through the service proxy', { tags: ['prometheus'] }, async () => {
-  const prometheus = await startPrometheus({
-    targets: plane.metricsPorts.map((port) => `127.0.0.1:${port}`),
-    intervalSeconds: 2,
-  })
   onTestFinished(() => prometheus.stop())
   await plane.addPrometheusService(prometheus.port)
   await until('the scrapes', async () => (await prometheus.query('etcd_server_id', Date.now())).size === 3)
