@@ -6,13 +6,15 @@ import { requirementTags } from './tests/support/requirements.ts'
 prepareEnvironment(process.env)
 
 const isLongRun = process.env.ETCDSCOPE_TEST_LONG === '1'
+/** `.ci/install` does not provide Citus, so its test runs only on request. */
+const optionalFiles = process.env.ETCDSCOPE_TEST_CITUS === '1' ? [] : ['**/citus.long.test.ts']
 
 const suite = (name: string, options: TestUserConfig) => ({
   extends: true as const,
   test: {
     name,
     include: [`tests/${name}/**/*.test.{ts,tsx}`],
-    exclude: isLongRun ? [] : ['**/*.long.test.ts'],
+    exclude: isLongRun ? optionalFiles : ['**/*.long.test.ts'],
     ...options,
   },
 })
@@ -53,6 +55,7 @@ export default defineConfig({
       suite('postgresql', withBusyProcesses),
       suite('integration', withProcesses),
       suite('e2e', withBusyProcesses),
+      suite('systems', withBusyProcesses),
       suite('acceptance', isLongRun ? { fileParallelism: false } : withProcesses),
     ],
   },

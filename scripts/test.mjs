@@ -1,7 +1,5 @@
-import { readdirSync, readFileSync } from 'node:fs'
 import { checks, runCheck } from './checks.mjs'
 import { prepare } from './prepare.mjs'
-import { at } from './project.mjs'
 import { main, printLine, seconds } from './runStep.mjs'
 import { runSuites } from './suites.mjs'
 import { summarize } from './testResults.mjs'
@@ -23,10 +21,13 @@ const scripts = {
   typecheck: () => Promise.all(checks.typecheck.map(runCheck)),
   unit: async () => [await runSuites(['unit'], { args })],
   verify: async () => [...(await Promise.all(allChecks.map(runCheck))), await runSuites(['unit'], { args })],
+  async systems() {
+    await prepare({ webUi: true })
+    return [await runSuites(['systems'], { args })]
+  },
   async acceptance() {
     await prepare({ webUi: true })
-    const files = args.length > 0 ? args : scalableTests()
-    return [await runSuites(allSuites, { args: files, env: { ETCDSCOPE_TEST_LONG: '1' } })]
+    return [await runSuites(allSuites, { args, env: { ETCDSCOPE_TEST_LONG: '1' } })]
   },
   async test() {
     if (args.length > 0) {
@@ -41,17 +42,7 @@ const scripts = {
 }
 /** These need the built product or an external program. */
 const productSuites = ['postgresql', 'integration', 'e2e', 'acceptance']
-const allSuites = ['unit', 'simulation', ...productSuites]
-
-/** Lists the test files that have a long version, or that only `npm run test:acceptance` runs. */
-const scalableTests = () =>
-  readdirSync(at('tests'), { recursive: true, encoding: 'utf8' })
-    .map((file) => at('tests', file))
-    .filter((file) => file.endsWith('.test.ts'))
-    .filter(
-      (file) =>
-        file.endsWith('.long.test.ts') || /support\/longRun|describeNewestEtcd/.test(readFileSync(file, 'utf8')),
-    )
+const allSuites = ['unit', 'simulation', ...productSuites, 'systems']
 
 await main(async () => {
   const run = scripts[script]

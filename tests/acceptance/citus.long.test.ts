@@ -1,22 +1,27 @@
 // @module-tag etcd
+// @module-tag postgresql
 
-import { execSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
 import { startFleetOn } from '../support/collector/fleet'
 import { headRevision } from '../support/etcd/etcdOracle'
 import { report } from '../support/longRun'
-import { callWithNode, createDatabase, runSql, withDatabase, workersOf } from '../support/postgresql/postgresServer'
+import { callWithNode, createDatabase, runSql, startPostgres, withDatabase } from '../support/postgresql/postgresServer'
 import { until } from '../support/until'
 
-/** This test needs running Citus servers. docs/development/technology-choices.md describes these variables. */
-const {
-  POSTGRESQL_UNDER_TEST: coordinator = '',
-  CITUS_SPARE_WORKER: spare = '',
-  CITUS_KILL_WORKER: killCommand = '',
-  CITUS_START_WORKER: startCommand = '',
-} = process.env
+/** This test runs only with ETCDSCOPE_TEST_CITUS=1. The installed PostgreSQL must have the Citus extension. */
+
+/** Starts a server with the settings from the manual. */
+async function startCitus() {
+  const manual = readFileSync(new URL('../../docs/operations/postgresql.md', import.meta.url), 'utf8')
+  const settings = [...manual.matchAll(/^ +([a-z_.]+) = '?(.+?)'?$/gm)].map(([, name, value]) => `${name}=${value}`)
+  const server = await startPostgres(...settings)
+  onTestFinished(() => server.dispose())
+  await runSql(server.url, 'CREATE EXTENSION citus')
+  return server
+}
 
 const names = Array.from({ length: 20 }, (_, at) => `cluster-${at}`)
 const patienceMs = 300_000
@@ -38,11 +43,14 @@ function writeSteadily(name: string, endpoints: readonly string[]): () => Promis
   }
 }
 
-it('records twenty clusters exactly through a killed worker and a rebalance', { timeout: 1_200_000 }, async (test) => {
-  test.skip([coordinator, spare, killCommand, startCommand].includes(''), 'The Citus variables are not set.')
+it('records twenty clusters exactly through a killed worker and a rebalance', { timeout: 1_200_000 }, async () => {
+  const servers = [await startCitus(), await startCitus(), await startCitus(), await startCitus()]
+  const [coordinator, spare, ...workers] = servers.map(({ url }) => url)
+  const firstWorker = servers[2]
+  const addWorkers = workers.map((worker) => callWithNode('citus_add_node', worker))
+  await runSql(coordinator, callWithNode('citus_set_coordinator_host', coordinator), ...addWorkers)
   const databaseUrl = await createDatabase(coordinator)
   const database = new URL(databaseUrl).pathname.slice(1)
-  const workers = await workersOf(coordinator)
   const fleet = await startFleetOn(databaseUrl, names)
   const stops = [...fleet.clusters].map(([name, { endpoints }]) => writeSteadily(name, endpoints))
   const stopWriting = () => Promise.all(stops.splice(0).map((stop) => stop()))
@@ -77,7 +85,7 @@ it('records twenty clusters exactly through a killed worker and a rebalance', { 
   await waitForNewRevisions(names)
   expect((await twoPhaseCommits()).filter((gid) => !earlier.includes(gid))).toEqual([])
 
-  execSync(killCommand)
+  await firstWorker.kill()
   try {
     const unavailable = /The Citus worker that stores this cluster's history is unavailable/
     await expect(reader.cluster(lost[0])).rejects.toThrow(unavailable)
@@ -93,7 +101,7 @@ it('records twenty clusters exactly through a killed worker and a rebalance', { 
     while ((await runSql(databaseUrl, hasLeaseEnded)).length === 0)
     report('The other clusters kept recording while a worker was down.')
   } finally {
-    execSync(startCommand)
+    await firstWorker.start()
   }
   await waitForNewRevisions(names)
 

@@ -16,7 +16,7 @@ import { readConfig } from '@/lib/config/file/configFile'
 import { chart, helm, renderChart } from '../../support/deploy/helmChart'
 import { find, type Manifest, renderOverlay } from '../../support/deploy/kubernetesManifests'
 
-/** Tests the manifests that the chart renders. helmInstall.long.test.ts installs and runs them. */
+/** Tests the manifests that the chart renders. systems/helmInstall.test.ts installs and runs them. */
 
 const postgresql = { postgresql: { existingSecret: 'database' }, keys: { existingSecret: 'keys' } }
 const etcd = { source: 'etcd', etcd: { endpoints: ['https://10.0.0.1:2379'], existingSecret: 'etcdscope-etcd' } }

@@ -13,14 +13,15 @@ import { promisify } from 'node:util'
 import type { V1Deployment, V1Pod } from '@kubernetes/client-node'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { openReader } from '@/lib/store'
-import { chart, helm } from '../../support/deploy/helmChart'
-import { allChanges } from '../../support/history/readHistory'
-import { type ControlPlane, startControlPlane } from '../../support/kubernetes/controlPlane'
-import { type LocalPod, runPod } from '../../support/kubernetes/localPod'
-import { startPostgres } from '../../support/postgresql/postgresServer'
-import { program } from '../../support/processes/programs'
-import { type Product, startProduct } from '../../support/product/product'
-import { until } from '../../support/until'
+import { chart, helm } from '../support/deploy/helmChart'
+import { allChanges } from '../support/history/readHistory'
+import { type ControlPlane, startControlPlane } from '../support/kubernetes/controlPlane'
+import { type LocalPod, runPod } from '../support/kubernetes/localPod'
+import { isLongRun, shortOrLong } from '../support/longRun'
+import { startPostgres } from '../support/postgresql/postgresServer'
+import { program } from '../support/processes/programs'
+import { type Product, startProduct } from '../support/product/product'
+import { until } from '../support/until'
 
 /**
  * Runs Helm on one real control plane. The first suite records the releases of a small chart. The second installs the
@@ -252,7 +253,7 @@ describe('the etcdscope chart', { tags: ['mount'] }, () => {
     expect(await namespace.helm('install', {})).toContain('STATUS: deployed')
   })
 
-  for (const [name, rbac] of Object.entries({ role: {}, view: { existingClusterRole: 'view' } }))
+  for (const [name, rbac] of Object.entries(shortOrLong({}, { role: {}, view: { existingClusterRole: 'view' } })))
     it(`records one namespace without cluster-wide permissions (${name})`, async () => {
       const [namespace, team] = await Promise.all([createNamespace(name), createNamespace(`${name}-team`)])
       await namespace.helm('install', { cluster: { namespaces: [`${name}-team`] }, rbac })
@@ -271,40 +272,41 @@ describe('the etcdscope chart', { tags: ['mount'] }, () => {
     await expect(namespace.helm('install', values)).rejects.toThrow(/would violate PodSecurity/)
   })
 
-  it('records from etcd into PostgreSQL with two replicas that serve HTTPS', { tags: ['postgresql'] }, async () => {
-    const namespace = await createNamespace('replicated')
-    const database = await startPostgres('fsync=off')
-    onTestFinished(() => database.dispose())
-    const { caFile, clientCertFile, clientKeyFile, serverCertFile, serverKeyFile } = plane.etcd.certificates ?? {}
-    const secret = (...args: string[]) => namespace.kubectl('create', 'secret', ...args)
-    const key = (name: string) => `--from-literal=${name}=${randomBytes(32).toString('base64')}`
-    const files = [`ca.crt=${caFile}`, `client.crt=${clientCertFile}`, `client.key=${clientKeyFile}`]
-    await secret('generic', 'etcd', ...files.map((file) => `--from-file=${file}`))
-    await secret('generic', 'database', `--from-literal=url=${database.url}`)
-    await secret('generic', 'keys', key('fingerprint.key'), key('channels.key'))
-    await secret('generic', 'pagerduty', '--from-literal=key=0123456789abcdef0123456789abcdef')
-    await secret('tls', 'certificate', `--cert=${serverCertFile}`, `--key=${serverKeyFile}`)
-    const channel = { name: 'on call', target: { kind: 'pagerduty', routingKeyFile: '/secrets/pagerduty/key' } }
-    const values = {
-      replicaCount: 2,
-      cluster: { source: 'etcd', etcd: { endpoints: plane.etcd.endpoints, existingSecret: 'etcd' } },
-      postgresql: { existingSecret: 'database' },
-      keys: { existingSecret: 'keys' },
-      tls: { existingSecret: 'certificate' },
-      existingSecrets: ['pagerduty'],
-      config: { access: { openMetrics: true }, alerts: { channels: [{ ...channel, enabled: false }] } },
-    }
-    await namespace.helm('install', { ...values, updateStrategy: 'RollingUpdate' })
-    await namespace.helm('upgrade', values)
-    const pods = await namespace.pods()
-    const replicas = await Promise.all(pods.map(start))
-    for (const [index, replica] of replicas.entries()) await passesProbes(pods[index], replica)
-    await recordedKeys(database.url, 'kubernetes', '/registry/poddisruptionbudgets/replicated/etcdscope')
+  if (isLongRun)
+    it('records from etcd into PostgreSQL with two replicas that serve HTTPS', { tags: ['postgresql'] }, async () => {
+      const namespace = await createNamespace('replicated')
+      const database = await startPostgres('fsync=off')
+      onTestFinished(() => database.dispose())
+      const { caFile, clientCertFile, clientKeyFile, serverCertFile, serverKeyFile } = plane.etcd.certificates ?? {}
+      const secret = (...args: string[]) => namespace.kubectl('create', 'secret', ...args)
+      const key = (name: string) => `--from-literal=${name}=${randomBytes(32).toString('base64')}`
+      const files = [`ca.crt=${caFile}`, `client.crt=${clientCertFile}`, `client.key=${clientKeyFile}`]
+      await secret('generic', 'etcd', ...files.map((file) => `--from-file=${file}`))
+      await secret('generic', 'database', `--from-literal=url=${database.url}`)
+      await secret('generic', 'keys', key('fingerprint.key'), key('channels.key'))
+      await secret('generic', 'pagerduty', '--from-literal=key=0123456789abcdef0123456789abcdef')
+      await secret('tls', 'certificate', `--cert=${serverCertFile}`, `--key=${serverKeyFile}`)
+      const channel = { name: 'on call', target: { kind: 'pagerduty', routingKeyFile: '/secrets/pagerduty/key' } }
+      const values = {
+        replicaCount: 2,
+        cluster: { source: 'etcd', etcd: { endpoints: plane.etcd.endpoints, existingSecret: 'etcd' } },
+        postgresql: { existingSecret: 'database' },
+        keys: { existingSecret: 'keys' },
+        tls: { existingSecret: 'certificate' },
+        existingSecrets: ['pagerduty'],
+        config: { access: { openMetrics: true }, alerts: { channels: [{ ...channel, enabled: false }] } },
+      }
+      await namespace.helm('install', { ...values, updateStrategy: 'RollingUpdate' })
+      await namespace.helm('upgrade', values)
+      const pods = await namespace.pods()
+      const replicas = await Promise.all(pods.map(start))
+      for (const [index, replica] of replicas.entries()) await passesProbes(pods[index], replica)
+      await recordedKeys(database.url, 'kubernetes', '/registry/poddisruptionbudgets/replicated/etcdscope')
 
-    expect(await replicas[0]?.stop()).toBe(0)
-    await namespace.kubectl('create', 'configmap', 'after-failover')
-    await recordedKeys(database.url, 'kubernetes', '/registry/configmaps/replicated/after-failover')
-    const { body } = await request(replicas[1] as LocalPod, '/metrics', 'HTTPS')
-    expect(body).toContain('etcdscope_members{cluster="kubernetes"} 1')
-  })
+      expect(await replicas[0]?.stop()).toBe(0)
+      await namespace.kubectl('create', 'configmap', 'after-failover')
+      await recordedKeys(database.url, 'kubernetes', '/registry/configmaps/replicated/after-failover')
+      const { body } = await request(replicas[1] as LocalPod, '/metrics', 'HTTPS')
+      expect(body).toContain('etcdscope_members{cluster="kubernetes"} 1')
+    })
 })

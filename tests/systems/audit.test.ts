@@ -4,13 +4,16 @@
 
 import { chmodSync, readdirSync, statSync } from 'node:fs'
 import { expect, it, vi } from 'vitest'
+import { isLongRun, report, shortOrLong } from '../support/longRun'
 import { until } from '../support/until'
 import { clusters, startAuditedCluster } from './audit/auditedCluster'
 import { Driver } from './audit/driver'
 import { missingFrom, parseExport, score } from './audit/score'
 
 const { ACCEPTANCE_SEED = '1', ACCEPTANCE_AUDIT_LEVEL = 'Metadata' } = process.env
-const [writes, rounds] = [2_000, 2]
+const writes = shortOrLong(150, 2_000)
+/** The shares of wrong and of unattributed writes. The short run has too few writes to measure 1 %. */
+const [maxWrong, maxUnattributed] = shortOrLong([0.05, 0.1], [0.01, 0.01])
 
 it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`, { timeout: 1_200_000 }, async () => {
   const cluster = await startAuditedCluster(ACCEPTANCE_AUDIT_LEVEL)
@@ -31,9 +34,8 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
 
   const driver = new Driver(cluster, Number(ACCEPTANCE_SEED))
   await driver.start()
-  const disturbances = [
-    () => driver.addDefinition(),
-    () => driver.runHelm(),
+  const installations = [() => driver.addDefinition(), () => driver.runHelm()]
+  const outages = [
     async () => {
       const pid = await until('the collector', () => product.collectorPid())
       process.kill(pid, 'SIGSTOP')
@@ -46,7 +48,7 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
     },
     cluster.restartApiserver,
   ]
-  const steps = Array.from({ length: rounds }, () => disturbances).flat()
+  const steps = shortOrLong(installations, [installations, outages, installations, outages].flat())
   for (const [index, disturb] of steps.entries()) {
     await driver.write((writes - driver.truth.size) / (steps.length - index + 1))
     await disturb()
@@ -65,12 +67,11 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
 
   for (const [name, history] of Object.entries({ etcd, apiserver })) {
     const { counts, wrong, uncontended, unattributed } = score(history, driver)
-    const report = { ...counts, wrong, uncontended, unattributed, gaps: history.gaps }
-    process.stdout.write(`${name}: ${JSON.stringify(report, null, 1)}\n`)
+    report(`${name}: ${JSON.stringify({ ...counts, wrong, uncontended, unattributed, gaps: history.gaps }, null, 1)}`)
     expect.soft(wrong.exact, name).toEqual([])
-    expect.soft(wrong.likely.length + wrong.oneOf.length, name).toBeLessThan(counts.likely / 100)
-    expect.soft(uncontended, name).toBeGreaterThan(writes / 2)
-    expect.soft(1 - unattributed.length / uncontended, name).toBeGreaterThanOrEqual(0.99)
+    expect.soft(wrong.likely.length + wrong.oneOf.length, name).toBeLessThan(counts.likely * maxWrong)
+    expect.soft(uncontended, name).toBeGreaterThan(writes / shortOrLong(4, 2))
+    expect.soft(unattributed.length / uncontended, name).toBeLessThanOrEqual(maxUnattributed)
   }
   expect([missingFrom(etcd, apiserver), missingFrom(apiserver, etcd), etcd.gaps]).toEqual([[], [], []])
   expect((await read('clusters/etcd/clients')).webhook.rejected).toEqual([])
@@ -78,6 +79,7 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
     'grants ClusterRole view to User eve',
   )
   expect(await api('clusters/etcd/changes/export?preset=secrets')).not.toMatch(/c4n4ry|YzRuNHJ5/)
+  if (!isLongRun) return
   // The manual states that the log's read permission survives a rotation.
   expect(readdirSync(plane.etcd.folder).some((name) => name.endsWith('.log.gz'))).toBe(true)
   expect(statSync(file('audit.log')).mode & 0o777).toBe(0o640)

@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { type CollectorHarness, createCollectorHarness } from '../../support/collector/collectorHarness'
-import { type ControlPlane, startControlPlane } from '../../support/kubernetes/controlPlane'
-import { runCli } from '../../support/product/runCli'
+import { type CollectorHarness, createCollectorHarness } from '../support/collector/collectorHarness'
+import { type ControlPlane, startControlPlane } from '../support/kubernetes/controlPlane'
+import { runCli } from '../support/product/runCli'
 
 /** Runs the commands that `etcdscope rollback` prints against a real API server. */
 

@@ -6,22 +6,18 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { presentValue } from '../../../lib/kubernetes'
-import { isJsonObject, type JsonObject } from '../../../lib/kubernetes/decode/decodeObject'
-import { outsideWritePrefix } from '../../../lib/kubernetes/describe/outsideWrite'
-import { toServedVersion } from '../../../lib/kubernetes/restore/toServedVersion'
-import { encryption } from '../../../lib/query/values/encryption'
-import type { StoreReader } from '../../../lib/store'
-import { type ApiRecording, createApiRecording } from '../../support/apiserver/apiRecording'
-import {
-  type CollectorHarness,
-  createCollectorHarness,
-  testClusterName,
-} from '../../support/collector/collectorHarness'
-import { allChanges, recordedCluster, recordedState } from '../../support/history/readHistory'
-import { type ControlPlane, startControlPlane } from '../../support/kubernetes/controlPlane'
-import { runCli } from '../../support/product/runCli'
-import { until } from '../../support/until'
+import { presentValue } from '../../lib/kubernetes'
+import { isJsonObject, type JsonObject } from '../../lib/kubernetes/decode/decodeObject'
+import { outsideWritePrefix } from '../../lib/kubernetes/describe/outsideWrite'
+import { toServedVersion } from '../../lib/kubernetes/restore/toServedVersion'
+import { encryption } from '../../lib/query/values/encryption'
+import type { StoreReader } from '../../lib/store'
+import { type ApiRecording, createApiRecording } from '../support/apiserver/apiRecording'
+import { type CollectorHarness, createCollectorHarness, testClusterName } from '../support/collector/collectorHarness'
+import { allChanges, recordedCluster, recordedState } from '../support/history/readHistory'
+import { type ControlPlane, startControlPlane } from '../support/kubernetes/controlPlane'
+import { runCli } from '../support/product/runCli'
+import { until } from '../support/until'
 
 /** Records a real Kubernetes control plane through both sources, and applies exported rollback manifests to it. */
 
