@@ -13,6 +13,7 @@ import type {
 } from '../../interfaces/workloads'
 import type { ClusterRef } from '../../store'
 import { newestSeq } from '../chain/historyHead'
+import { changeOfKeyAt } from '../changes/changeColumns'
 import { prefixEnd } from '../changes/keyRange'
 import { gapWithTimes } from '../clusters/clusterReader'
 import type { LabelReader } from '../clusters/labels'
@@ -321,13 +322,12 @@ export function createDerivationReader(parts: {
       const keys = statements.select(int('id')).from('key WHERE cluster_id = ? AND resource_id = ?')
       const newest = statements
         .select(objectColumns)
-        .from(`change AS c ${dialect.indexedBy('change_key')} ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
-         WHERE c.key_id = ? AND c.epoch_id = ? AND c.revision <= ? ORDER BY c.revision DESC LIMIT 1`)
+        .from(`key AS k ${dialect.lookupJoin('change', 'c', changeOfKeyAt(dialect), 'change_key')}
+         WHERE k.id ${dialect.inIntegers} AND c.op <> ${OP_DELETE} ORDER BY k.id`)
       for (const { id } of resources.of(filter)) {
         const ids = keys.all(cluster.id, id)
         for (let at = 0; at < ids.length; at += keysPerPage) {
-          const found = statements.each(ids.slice(at, at + keysPerPage), (keyId) => [newest, keyId, epochId, revision])
-          const rows = found.flat().filter(({ op }) => op !== 'delete')
+          const rows = newest.all(epochId, epochId, revision, JSON.stringify(ids.slice(at, at + keysPerPage)))
           for (const row of rows) if (skipsValue(row)) row.valueId = null
           yield objectsOf(rows)
           await new Promise(setImmediate)
