@@ -99,7 +99,7 @@ export async function openSituations(source: SituationSource, recording = readRe
     writer,
     cluster,
     databaseUrl,
-    questions: recording.questions,
+    questions: source === 'backfill' ? backfillQuestions(recording) : recording.questions,
     endMs: recording.endMs,
     quietUntilMs,
     async close() {
@@ -108,6 +108,18 @@ export async function openSituations(source: SituationSource, recording = readRe
       rmSync(folder, { recursive: true, force: true })
     },
   }
+}
+
+/**
+ * Asks about healthy objects by revision. Backfilled times are lower bounds, so a fault that follows within seconds can
+ * be dated before the question.
+ */
+function backfillQuestions({ questions, sources }: SituationRecording) {
+  return questions.map((question) => {
+    if (!question.isHealthy) return question
+    const { events } = sources.etcd.items.findLast(({ receivedAtMs }) => receivedAtMs <= question.atMs)
+    return { ...question, revision: String(events.at(-1).modRevision) }
+  })
 }
 
 function itemsOf({ sources, endMs }: SituationRecording, source: SituationSource): SessionItem[] {

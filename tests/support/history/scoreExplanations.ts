@@ -18,7 +18,7 @@ export async function scoreExplanations({ reader, cluster, questions, quietUntil
     const input = {
       cluster: cluster.name,
       key,
-      at: new Date(atMs).toISOString(),
+      at: question.revision ?? new Date(atMs).toISOString(),
       since: sinceMs && new Date(sinceMs).toISOString(),
     }
     const { state, symptom, causes, suspects } = await explain({ reader, nowMs, version: '' }, input)

@@ -10,6 +10,8 @@ export interface ExplainCase {
   readonly situation: string
   readonly key: string
   readonly atMs: number
+  /** If present, the query uses this revision instead of `atMs`. */
+  readonly revision?: string
   /** Set if a user reports a failure that began at this time. */
   readonly sinceMs?: number
   readonly isHealthy: boolean
