@@ -3,10 +3,10 @@ import { CLASS_EVENTS, classCodes, classOfSignificance, codeOf, eventsResource }
 import { int, int64, mapped } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 
-/**
- * The revision up to which one class of changes is pruned. `visitedSeq` is the last hash chain link that ends at or
- * before that revision. `revisitSeq` is the previous pass's `visitedSeq`. The next pass scans from after `revisitSeq`.
- */
+/** Earlier releases stored another `revisitSeq`. They missed some changes, so their history is scanned again once. */
+export const nothingToRevisit = -1
+
+/** The revision up to which one class of changes is pruned. The next pass starts after hash chain link `visitedSeq`. */
 export interface Horizon {
   readonly class: RetentionClass
   readonly revision: bigint

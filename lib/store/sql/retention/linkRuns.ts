@@ -125,6 +125,7 @@ export function createLinkRuns(statements: Statements) {
 
   return {
     next,
+    reachedBefore,
     /** The epoch's last link that ends at or before revision `limit`, or 0 if there is none. */
     lastSeq(clusterId: number, epochId: number, limit: bigint): number {
       let low = 0

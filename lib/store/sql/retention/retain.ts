@@ -12,10 +12,11 @@ import { unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { dropIncidents } from '../incidents/incidentWriter'
 import { choosePrunable, type PrunableChange } from './choosePrunable'
-import { type Horizon, horizonBody, readHorizons, writeHorizon } from './horizons'
+import { type Horizon, horizonBody, nothingToRevisit, readHorizons, writeHorizon } from './horizons'
 import { createLinkRuns } from './linkRuns'
 import { emptyRangesSum, sumOf } from './prunedRanges'
 import { pruneRun } from './pruneRun'
+import { replacedChanges, type ScanRange } from './replacedChanges'
 import { readRetentionEntry } from './retentionEntry'
 import { RunMismatch, verifyRun } from './verifyRun'
 
@@ -65,7 +66,6 @@ function declareHorizons(
   { ownership, cutoffs, nowMs }: RetainOptions,
   revisionAt: (atMs: number) => bigint | null,
 ): Horizon[] {
-  const runs = createLinkRuns(statements)
   const before = readHorizons(statements, epoch.id)
   const known = new Map<RetentionClass, Horizon>(before.map((each) => [each.class, each]))
   let moved = false
@@ -83,8 +83,8 @@ function declareHorizons(
         class: name,
         revision: next,
         atMs: next === old?.revision ? old.atMs : atMs,
-        visitedSeq: runs.lastSeq(cluster.id, epoch.id, next),
-        revisitSeq: old?.visitedSeq ?? 0,
+        visitedSeq: old?.revisitSeq === nothingToRevisit ? old.visitedSeq : 0,
+        revisitSeq: nothingToRevisit,
       },
     ]
   })
@@ -95,9 +95,7 @@ function declareHorizons(
     chain.recordAction(cluster.id, epoch, 'horizon', horizonBody(now))
     counters.bump(cluster.id, 'state')
   })
-  // The previous pass kept each key's newest change, but a later change may have made that change prunable.
-  // Returning the old `revisitSeq` makes this pass scan the hash chain links of the previous pass again.
-  return now.map((each) => ({ ...each, revisitSeq: known.get(each.class)?.revisitSeq ?? 0 }))
+  return now
 }
 
 async function pruneEpoch(
@@ -116,12 +114,16 @@ async function pruneEpoch(
   const pruned = horizons.filter((each) => options.cutoffs[each.class] !== null)
   const limits = classCodes.map((name) => pruned.find((each) => each.class === name)?.revision ?? null)
   const sum = { value: newestSum(statements, cluster.id, target.epoch) }
-  for (const { from, limit } of scanRangesOf(pruned)) {
-    for (let seq = from; !options.signal.aborted; ) {
+  let [seq, reached] = [0, -1n]
+  for (const { after, limit } of await scanRangesOf(statements, cluster.id, epoch.id, pruned)) {
+    if (after > reached) seq = Math.max(seq, runs.lastSeq(cluster.id, epoch.id, after))
+    while (reached < limit) {
       await options.pause()
+      if (options.signal.aborted) return
       const run = runs.next(cluster.id, epoch.id, seq, limit)
       if (run === null) break
       seq = run.links.at(-1)?.seq ?? seq
+      reached = run.through.revision
       const removed = choosePrunable(statements, run, limits)
       if (removed.length === 0) continue
       const isPruned = membership(removed)
@@ -143,20 +145,24 @@ async function pruneEpoch(
       }
     }
   }
+  // Progress is saved last, so that the next pass repeats an interrupted one.
+  write(() => {
+    owners.check(cluster.id, options.ownership())
+    for (const each of pruned)
+      writeHorizon(statements, epoch.id, { ...each, visitedSeq: runs.lastSeq(cluster.id, epoch.id, each.revision) })
+  })
 }
 
-/** Merges the link ranges of all classes in order, so that each link is scanned once. */
-function scanRangesOf(horizons: readonly Horizon[]): { from: number; limit: bigint }[] {
-  const ranges: { from: number; to: number; limit: bigint }[] = []
-  for (const { revisitSeq, visitedSeq, revision } of [...horizons].sort((a, b) => a.revisitSeq - b.revisitSeq)) {
-    const last = ranges.at(-1)
-    if (last === undefined || revisitSeq > last.to) ranges.push({ from: revisitSeq, to: visitedSeq, limit: revision })
-    else {
-      last.to = Math.max(last.to, visitedSeq)
-      if (revision > last.limit) last.limit = revision
-    }
+/** Lists the ranges in which changes can have expired since the last complete pass, in ascending order. */
+async function scanRangesOf(statements: Statements, clusterId: number, epochId: number, horizons: readonly Horizon[]) {
+  const ranges: ScanRange[][] = []
+  for (const { visitedSeq, revision: limit, class: name } of horizons) {
+    const range = { after: createLinkRuns(statements).reachedBefore(clusterId, epochId, visitedSeq + 1), limit }
+    if (range.after >= limit) continue
+    ranges.push([range])
+    if (range.after > 0n) ranges.push(await replacedChanges(statements, epochId, codeOf(classCodes, name), range))
   }
-  return ranges
+  return ranges.flat().sort((a, b) => Number(a.after - b.after))
 }
 
 function membership(removed: readonly PrunableChange[]): (position: ChainPosition) => boolean {

@@ -213,6 +213,60 @@ describe('retention', () => {
     expect(row?.revision).toBe(7n)
   })
 
+  describe('after many passes', () => {
+    const model = historyModel(21, 200)
+    const cutoffsAt = (share: number) => {
+      const timeAt = (part: number) => model.changes[Math.floor(part * share * (model.changes.length - 1))].atMs
+      return { heartbeats: timeAt(1), status: timeAt(0.8), configuration: timeAt(0.8) }
+    }
+    async function slowHistory(onRevision: (record: TestDatabase, share: number) => unknown) {
+      const record = await testDatabase()
+      const revisions = [...new Set(model.changes.map(({ revision }) => revision))]
+      for (const [at, revision] of revisions.entries()) {
+        await record.append(model.changes.filter((one) => one.revision === revision))
+        await onRevision(record, at / revisions.length)
+      }
+      return record
+    }
+    async function expectNoExpiredChange(record: TestDatabase) {
+      await retain(record, cutoffsAt(1))
+      const rows = await record.reader.changes(record.cluster, {}, { order: 'asc', limit: 10_000, after: null })
+      const expired = rows.filter((row) => {
+        const next = model.changes.find(({ revision, key }) => revision > row.revision && text(key) === text(row.key))
+        return next !== undefined && next.atMs < cutoffsAt(1)[classOf(row)]
+      })
+      expect(expired.map(({ revision }) => revision)).toEqual([])
+      expect((await verified(record)).firstBad).toBeNull()
+    }
+
+    it('has removed the changes that were replaced long after they were written', async () => {
+      await expectNoExpiredChange(await slowHistory((record, share) => retain(record, cutoffsAt(share))))
+    })
+
+    it('removes what interrupted passes left', async () => {
+      const record = await storeHistory(model)
+      for (const share of [0.8, 0.9]) {
+        await record.writer
+          .retain(record.cluster, {
+            ownership: () => record.ownership,
+            cutoffs: { ...keepAll, ...cutoffsAt(share) },
+            nowMs: () => 1_900_000_000_000,
+            pause: () => Promise.reject(new Error('The disk is full.')),
+            signal: new AbortController().signal,
+          })
+          .catch(() => {})
+      }
+      await expectNoExpiredChange(record)
+    })
+
+    it('removes what an earlier release skipped', async () => {
+      const record = await storeHistory(model)
+      await retain(record, cutoffsAt(0.1))
+      opened(record).run('UPDATE horizon SET visited_seq = 1000, revisit_seq = 1000')
+      await expectNoExpiredChange(record)
+    })
+  })
+
   it('prunes nothing if the changes were tampered with', async () => {
     const model = historyModel(31, 200)
     const record = await storeHistory(model)

@@ -1,0 +1,49 @@
+import { int, int64, ofTable } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+import { classCodeOf, eventsLabel } from './horizons'
+
+/** Excludes revision `after` and includes revision `limit`. */
+export interface ScanRange {
+  readonly after: bigint
+  readonly limit: bigint
+}
+
+/** The change that replaced an earlier one is either stored, or the first of a pruned range. */
+const successors = [
+  { table: 'change', revision: 'revision', order: 'revision' },
+  { table: 'removed', revision: 'first_revision', order: 'key_id' },
+]
+const rowsPerRead = 5_000
+
+/**
+ * Finds the changes of one class that precede `range` and were replaced within it. An earlier pass kept them, because
+ * they were still current at its horizon. Returns a range around each.
+ */
+export async function replacedChanges(statements: Statements, epochId: number, classCode: number, range: ScanRange) {
+  const { lookupJoin, indexedBy } = statements.dialect
+  const events = eventsLabel(statements)
+  const found: ScanRange[] = []
+  for (const { table, revision, order } of successors) {
+    const pageEnd = statements
+      .select(int64(order))
+      .from(`${table} WHERE epoch_id = ? AND ${order} > ? ORDER BY ${order} LIMIT 1 OFFSET ${rowsPerRead}`)
+    const previous = `p.key_id = s.key_id AND p.epoch_id = s.epoch_id AND p.revision = (SELECT max(revision)
+      FROM change ${indexedBy('change_key')} WHERE key_id = s.key_id AND epoch_id = s.epoch_id AND revision < s.${revision})`
+    // `+ 0` keeps the planner from choosing these wider bounds for its index scans.
+    const page = statements
+      .select({ ...ofTable('p', { revision: int64, significance: int }), resourceId: int.orNull('k.resource_id') })
+      .from(`${table} AS s ${lookupJoin('change', 'p', previous, 'change_key')} ${lookupJoin('key', 'k', 'k.id = p.key_id')}
+        WHERE s.epoch_id = ? AND s.${order} > ? AND s.${order} <= ? AND s.${revision} + 0 BETWEEN ? AND ? AND p.revision + 0 <= ?`)
+    const [start, end] = table === 'change' ? [range.after, range.limit] : [0n, BigInt(Number.MAX_SAFE_INTEGER)]
+    for (let from = start; from < end; await new Promise(setImmediate)) {
+      const to = pageEnd.get(epochId, from) ?? end
+      for (const row of page.all(epochId, from, to, range.after + 1n, range.limit, range.after)) {
+        // The range ends after the revision, because one revision can be split over several hash chain links.
+        if (classCodeOf(row.significance, row.resourceId === events) === classCode)
+          found.push({ after: row.revision - 1n, limit: row.revision + 1n })
+      }
+      from = to
+    }
+  }
+  return found
+}
