@@ -6,6 +6,9 @@ import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 import { perReader } from '../common/readerCache'
 import { changedFields } from '../evidence/changedFields'
 
+/** Marks a parsed number, whose notation is lost. `1.50` must find the number 1.5, but not the version `1.5`. */
+const endOfNumber = '\0'
+
 /** Lists the changed lines of one field, each with its path. An object stands for all of its fields. */
 function listLines(path: string, before: unknown, after: unknown): string[] {
   // `base64` holds a binary value. kubectl's annotation repeats the whole object, including what did not change.
@@ -17,6 +20,7 @@ function listLines(path: string, before: unknown, after: unknown): string[] {
   return [before, after].flatMap((value) => {
     if (typeof value === 'string') return listLines(path, '', value)
     if (Array.isArray(value)) return [path, ...value.flatMap((item) => listLines(path, undefined, item))]
+    if (typeof value === 'number') return [`${path}: ${value}${endOfNumber}`]
     if (!isJsonObject(value)) return value === undefined ? [] : [`${path}: ${value}`]
     const prefix = path ? `${path}.` : ''
     return [path, ...Object.entries(value).flatMap(([name, item]) => listLines(prefix + name, undefined, item))]
@@ -29,7 +33,10 @@ const texts = perReader(() => createBoundedCache<string, string>(8 * 1024 * 1024
 /** Matches text in lower case. Formats differ in punctuation, so `"a": 1`, `a = 1` and `a: 1` match each other. */
 export function patternOf(text: string): RegExp {
   const parts = text.match(/[^\s"':=,[\]{}\\]+/g) ?? [text]
-  return new RegExp(parts.map((part) => escapeRegExp(part.toLowerCase())).join(/[ \t"':=,[\]{}\\]+/.source))
+  const asNumber = (part: string) =>
+    /^-?\d+[.e][\de+-]+$/i.test(part) ? `|(?<= )${escapeRegExp(`${Number(part)}`)}${endOfNumber}` : ''
+  const patterns = parts.map((part) => `(?:${escapeRegExp(part.toLowerCase())}${asNumber(part)})`)
+  return new RegExp(patterns.join(/[ \t"':=,[\]{}\\]+/.source))
 }
 
 /** Whether each pattern matches the key, the summary, or a field or line that the change added, changed or removed. */

@@ -1,4 +1,5 @@
 import { timeOf } from '../../core/time/instant'
+import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow, StoreReader } from '../../store/store'
 import { mapInBatches } from '../common/mapInBatches'
 import type { Scope } from '../common/scope'
@@ -42,6 +43,19 @@ export async function findChanges(
     return isOneEpoch ? { ...others, [page.order === 'desc' ? 'fromRevision' : 'toRevision']: last.revision } : others
   }
   rows = merge([...rows, ...(await read({ ...withinPage(), author: text }))], page)
+  // kubectl names an object as KIND/NAME, which is not a part of its key. The CLI also accepts KIND/NAMESPACE/NAME.
+  const [, kind, namespace, name] = /^([\w.-]+)\/(?:([\w-]+)\/)?([^\s/]+)$/.exec(text) ?? []
+  if (
+    kind &&
+    name &&
+    name === (filter.name ?? name) &&
+    !(namespace && filter.namespaces?.includes(namespace) === false)
+  ) {
+    const known = filter.resources ?? (await scope.reader.resourcesOf(cluster))
+    const resources = resolveTypedResource(kind, known).filter((one) => known.includes(one))
+    const object = { ...withinPage(), resources, name, ...(namespace && { namespaces: [namespace] }) }
+    if (resources.length > 0) rows = merge([...rows, ...(await read(object))], page)
+  }
   // A few plain words can match separately, as in "ben checkout". Other text is a phrase, such as "replicas: 3".
   const words = /^\p{L}[^\s"':=]*( \p{L}[^\s"':=]*){1,4}$/u.test(text) ? text.split(' ') : []
   const patterns = (words.length > 0 ? words : [text]).map(patternOf)

@@ -77,7 +77,12 @@ beforeAll(async () => {
     return cluster
   }
   const cluster = await write('prod', recording)
-  await write('stage', [put(2, '/other', '')])
+  await write('stage', [
+    put(2, '/other', ''),
+    ...['{"ratio":1.50}', '{"ratio":11.5}', '{"ratio":1.55}', '{"tag":"1.5"}', '{"limit":1e3}'].map((value, at) =>
+      put(3 + at, `/n${at}`, value, { op: 'create', summary: null }),
+    ),
+  ])
   const store = await openAuditStore({ databaseUrl, clock: systemClock })
   await store.append(
     cluster,
@@ -181,6 +186,9 @@ it.each<[string, (row: Row) => boolean]>([
   ['serviceaccount:ci:otto', ({ user }) => user.endsWith('otto')],
   ['helm', ({ manager }) => manager === 'helm'],
   ['ConfigMap menu shop', ({ name }) => name === 'menu'],
+  ['configmap/menu', ({ name }) => name === 'menu'],
+  ['cm/shop/menu', ({ name }) => name === 'menu'],
+  ['Role.rbac.authorization.k8s.io/shop', ({ resource }) => resource === 'roles'],
   ['Erin timeout', ({ user, edited }) => user === 'erin' && edited.includes('timeout')],
   ['toml helm', ({ path, manager }) => path === '/app/toml' && manager === 'helm'],
 ])('finds authors and objects as the list shows them: %s', async (q, matches) => {
@@ -192,6 +200,21 @@ it.each<[string, (row: Row) => boolean]>([
 
 it.each(['"erin timeout"', 'erin absent', 'timeout: limit', '.*', '[[', '('])('finds nothing for %s', async (q) => {
   expect(await listed('changes', { q })).toEqual([])
+})
+
+it.each([{ q: 'cm/legacy/menu' }, { resource: 'roles' }, { name: 'shop' }, { namespace: 'legacy' }])(
+  'applies %j to a search for KIND/NAME',
+  async (query) => {
+    expect(await listed('changes', { q: 'cm/shop/menu', ...query })).toEqual([])
+  },
+)
+
+it.each([
+  ['1.50', '3'],
+  ['"ratio": 1.50', '3'],
+  ['1e3', '7'],
+])('finds the number %s as it was written', async (q, revision) => {
+  expect(await listed('allChanges', { q, cluster: 'stage' })).toEqual([revision])
 })
 
 it('says where it stopped searching values', async () => {
