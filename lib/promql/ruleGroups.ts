@@ -26,6 +26,8 @@ export interface FoundRule {
   readonly where: (path: Path) => string
   /** Set if the rule's group or document is invalid. It is a sentence with the location. */
   readonly problem?: string | undefined
+  /** Set if the problem is that the file could not be read, so that any number of rules can be missing. */
+  readonly isUnreadable?: boolean
 }
 
 export interface ReadRules {

@@ -44,6 +44,8 @@ function prometheusRulesOf(config: ReadConfig, folder: string) {
   const inFiles = ruleFiles.flatMap((path, index) => {
     const subject = config.where(['alerts', 'ruleFiles', index])
     const found = rulesOfFile(path, readTextFile({ subject, path }, folder))
+    const unreadable = found?.find((one) => one.isUnreadable)?.problem
+    if (unreadable !== undefined) throw badSetting(subject, unreadable)
     if (found !== null) return found
     throw badSetting(subject, `${subject} points to ${path}, which contains no Prometheus rules.`)
   })

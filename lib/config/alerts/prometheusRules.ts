@@ -47,7 +47,8 @@ export function rulesOfGroup(group: unknown, where: Where): FoundRule[] {
 /** Reads all YAML documents of a file. Returns null if it has neither rules nor a list of rule groups. */
 export function rulesOfFile(fileName: string, fileText: string): FoundRule[] | null {
   const found: FoundRule[][] = []
-  const fail = (problem: string) => void found.push([{ raw: null, where: () => fileName, problem }])
+  const fail = (problem: string, isUnreadable = true) =>
+    void found.push([{ raw: null, where: () => fileName, problem, isUnreadable }])
   let embeddedLength = 0
 
   function readText(name: string, text: string, depth: number): undefined {
@@ -60,7 +61,8 @@ export function rulesOfFile(fileName: string, fileText: string): FoundRule[] | n
       const { document, value, lines, fault } = parseYaml(source)
       const inFile = (at: string) => at.replace(/^ ?line (\d+)/, (_text, line) => ` line ${Number(line) + linesBefore}`)
       if (fault === null) search(value, (path) => name + inFile(formatLocation('', document, lines, path)), depth, true)
-      else fail(`${name}${inFile(fault.at)} is not valid YAML: ${fault.reason}.${templateAdvice(source)}`)
+      // Embedded text is only suspected of being a rule file.
+      else fail(`${name}${inFile(fault.at)} is not valid YAML: ${fault.reason}.${templateAdvice(source)}`, depth === 0)
     }
   }
 

@@ -190,6 +190,8 @@ items:
       ['Inline'],
       ['Inline', 'InFile'],
     ])
+    writeFileSync(join(cwd, 'rules.yml'), `${fileOf({ alert: 'InFile', expr: 'up' })}\n---\ngroups: [`)
+    expect(() => loadSettings({ ETCDSCOPE_CONFIG: 'c.yaml' }, { cwd })).toThrow(/^rules.yml line \d+.* not valid YAML/)
   })
 })
 
