@@ -112,6 +112,9 @@ async function prepareNext(options: WebServerOptions, httpServer: Server, port: 
   // The import is lazy because the collector role does not need Next.js.
   const { default: next } = await import('next')
   const app = next({ dev, dir, hostname, port, httpServer, quiet: true })
+  // Next.js prints how long it took to load its configuration, even with `quiet`.
+  const { log } = console
+  console.log = (...parts: unknown[]) => /Running next\.config/.test(String(parts[0])) || log(...parts)
   await app.prepare()
   return app.getRequestHandler()
 }

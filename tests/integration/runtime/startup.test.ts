@@ -144,6 +144,7 @@ describe('the running program', () => {
     expect(error).toContain(unreachable)
     const page = await fetch(product.address)
     expect(page.status).toBe(200)
+    expect(output()).not.toContain('next.config')
     expect(page.headers.get('x-frame-options')).toBe('DENY')
     expect(page.headers.get('content-security-policy')).toContain("frame-ancestors 'none'")
     for (const target of ['/', '/livez', '/api/v1/clusters', '/_next/static/x.js', '/metrics']) {
