@@ -1,7 +1,9 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { builtInRules } from '@/lib/alerts/builtin'
 import { loadChannels } from '@/lib/alerts/notify/channels/loadChannels'
+import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
 import { redactOf } from '@/lib/config/clusters/redactSettings'
 import { incidentDetail } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
@@ -77,6 +79,9 @@ const known = {
   9: sixth,
 }
 
+/** A new installation enables only the first. An upgrade must not disable the others. */
+const leaderRules = ['etcdUnexplainedLeaderChurn', 'etcdHighNumberOfLeaderChanges', 'etcdUnplannedLeaderChange']
+
 describe('databases written by released versions', () => {
   it('has a fixture for each format version', () => {
     expect(readdirSync(releasedDatabases).filter((name) => name !== 'README.md')).toEqual(Object.keys(known))
@@ -119,6 +124,8 @@ describe('databases written by released versions', () => {
         .filter(({ source }) => source === 'database')
         .map(({ name }) => name)
       expect(ruleNames).toEqual(expected.rules)
+      const enabled = effectiveRules(builtInRules, await reader.alertRules()).filter(({ rule }) => rule.enabled)
+      expect(enabled.map(({ rule }) => rule.name)).toEqual(expect.arrayContaining(leaderRules))
       expect((await reader.silences(0)).map(({ reason }) => reason)).toEqual(expected.silences)
       const key = readFileSync(path.join(folder, 'channels.key'))
       expect(await loadChannels(reader, [key], [])).toMatchObject(expected.channels)
