@@ -3,6 +3,7 @@ import type { Settings } from '../config/settings'
 import { systemClock } from '../core/clock'
 import { AppError } from '../core/errors'
 import { byteText } from '../core/text/byteText'
+import { withoutCredentials } from '../kubernetes/redact/credentials'
 import { maxTextLength, scrub } from '../logs/parse/scrub'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { redactionForReading } from '../query/redaction/recordedRedaction'
@@ -29,7 +30,7 @@ export interface PurgedResource {
 
 export interface PurgeResult {
   readonly resources: readonly PurgedResource[]
-  /** The number of affected texts in log lines, incidents and leader changes. */
+  /** The number of affected texts in log lines, incidents, notes and leader changes. */
   readonly logTexts: number
   readonly engine: StoreReader['engine']
   /** True if the old values were erased. False without `apply`, or if old pages remain in SQLite's write-ahead log. */
@@ -56,6 +57,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       if (apply) await purgeAlerts(reader, purger, cluster, masker)
       resources.push(...(await purgeCluster(purger, cluster, masker, request)))
       logTexts += await purger.purgeLog(cluster, {
+        scrubNote: withoutCredentials,
         scrub: rescrub,
         apply,
         signal,

@@ -41,6 +41,14 @@ export function withoutAssignedCredentials(text: string): string {
   return text.replace(new RegExp(String.raw`(${credentialWords}=)\S+`, 'gi'), '$1…')
 }
 
+/** Masks the probable credentials in text that a person wrote, and keeps the words around them. */
+export function withoutCredentials(text: string): string {
+  return text
+    .replace(/-----BEGIN [A-Z ]*PRIVATE KEY.*?(-----END [A-Z ]*-----|$)|(?<=\bBearer |: Basic )[\w+/=.-]{12,}/gs, '…')
+    .replace(new RegExp(String.raw`(${credentialWords}["']?[ \t]*[:=][ \t]*)("[^"\n]*"|'[^'\n]*'|(?!…)\S+)`, 'gi'), '$1…')
+    .replace(/[^\s"'`]+/g, (word) => (credentialValue.test(word) ? '…' : word))
+}
+
 /** Flags fewer values than {@link mayQuote} rejects, because each match is reported to the user as a finding. */
 export function isProbableCredential(name: string, value: string): boolean {
   if (credentialValue.test(value.replace(/-----BEGIN |@sha256:/g, '')) || assigned.test(value)) return true

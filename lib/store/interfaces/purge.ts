@@ -20,10 +20,11 @@ export interface PurgeOptions {
 
 export interface TextPurge extends Pick<PurgeOptions, 'apply' | 'signal'> {
   readonly scrub: (text: string, message?: string) => string
+  readonly scrubNote: (text: string) => string
 }
 
 export interface Purger {
-  /** Scrubs log lines and their quotes in incidents and leader changes. Returns the number of changed texts. */
+  /** Scrubs log lines, their quotes in incidents and leader changes, and notes. Returns the number of changed texts. */
   purgeLog(cluster: ClusterRef, options: TextPurge & Pick<PurgeOptions, 'by'>): Promise<number>
   /** Rewrites changes in short transactions, so a collector can keep writing. Rejects if verification fails. */
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>

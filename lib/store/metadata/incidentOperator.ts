@@ -12,7 +12,8 @@ export function createIncidentOperator({ clock, change }: LoggedChanges): Incide
         const seq = await db.incidentNote.count({ where: { clusterId, incidentId } })
         if (seq >= maxNotes) throw badRequest('text', `An incident can have at most ${maxNotes} notes.`)
         await db.incidentNote.create({ data: { clusterId, incidentId, seq, atMs: clock.nowMs(), author: by, ...note } })
-        added = { name: incidentId, cluster, ...note }
+        // The text is left out, because a purge cannot change the operator log.
+        added = { name: incidentId, cluster, verdict: note.verdict }
         announce('members', clusterId)
       })
     },

@@ -188,6 +188,7 @@ it('notes and verdicts appear in the list, the report and the operator log', asy
   expect(await page()).toMatch(/ada corrected the cause: A RAID rebuild on m2.*&#60;b&#62;Replaced/s)
   expect(await page('true')).toContain('user-1 corrected the cause: A RAID rebuild on member-3')
   const log = await db.reader.operatorLog({ limit: 10, beforeSeq: null })
+  expect(JSON.stringify(log.map(({ after }) => after))).not.toMatch(/RAID|Replaced/)
   expect(log).toMatchObject(
     [null, 'corrected', 'confirmed'].map((verdict) => ({ by: 'ada', name: id, after: { verdict } })),
   )

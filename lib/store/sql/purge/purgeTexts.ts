@@ -13,6 +13,8 @@ const places = [
   { table: 'log_line', column: 'fields', time: 'at_ms', message: 'message', fields: logged },
   { table: 'incident', column: 'document', time: 'to_ms', message: "''", fields: quoting },
   { table: 'analysis_result', column: 'document', time: 'at_ms', message: "''", fields: quoting },
+  { table: 'incident_note', column: 'text', time: 'at_ms', message: "''", fields: null },
+  { table: 'incident_note', column: 'cause', time: 'at_ms', message: "''", fields: null },
 ]
 const rowsPerRead = 500
 
@@ -29,11 +31,12 @@ export async function purgeLogTexts(
   statements: Statements,
   write: (work: () => void) => void,
   clusterId: number,
-  { scrub, apply, signal }: TextPurge,
+  { scrub: scrubLog, scrubNote, apply, signal }: TextPurge,
 ) {
   let count = 0
   for (const { table, column, time, message, fields } of places) {
-    const rest = `${table} WHERE cluster_id = ? AND ${time} > ?`
+    const scrub: typeof scrubLog = table === 'incident_note' ? scrubNote : scrubLog
+    const rest = `${table} WHERE cluster_id = ? AND ${column} IS NOT NULL AND ${time} > ?`
     const pageEnd = statements.select(int(time)).from(`${rest} ORDER BY ${time} LIMIT 1 OFFSET ${rowsPerRead}`)
     const page = statements
       .select({ atMs: int(time), before: text(column), context: text(message) })

@@ -206,7 +206,12 @@ it('purges log lines, their quotes and script messages, and keeps clean lines', 
   const insights = textOfInsights([{ kind: 'HealthCheck', count: 0, detail: canary, keyIds: [] }])
   const causes = (quote: string) =>
     JSON.stringify([{ summary: quote, evidence: [{ text: quote }], nextStep: 'Use --key=FILE.' }])
+  const harmless = 'Basic troubleshooting found key=/app/a.\n'.repeat(50)
+  const note = `${harmless}With "password": "${canary} 2", postgres://app:${canary}@db fails.\nAda fixed it.`
   withDatabase(record, (statements) => {
+    const addNote = statements.run("INSERT INTO incident_note VALUES (?, 'a', ?, 1, 'ada', ?, NULL, ?)")
+    addNote.run(cluster.id, 0, note, leak)
+    addNote.run(cluster.id, 1, harmless, null)
     statements.run("INSERT INTO incident VALUES (?, 'a', 1, 2, 'ended', ?, NULL)").run(cluster.id, causes(leak))
     statements.run("INSERT INTO analysis_result VALUES (?, 'election', 1, ?)").run(cluster.id, causes(leak))
     statements
@@ -214,8 +219,8 @@ it('purges log lines, their quotes and script messages, and keeps clean lines', 
       .run(insights)
   })
   for (const [apply, logTexts] of [
-    [false, 4],
-    [true, 4],
+    [false, 6],
+    [true, 6],
     [false, 0],
   ])
     expect(await record.purge(apply)).toMatchObject({ logTexts })
@@ -226,6 +231,10 @@ it('purges log lines, their quotes and script messages, and keeps clean lines', 
   const cell = (sql: string) => withDatabase(record, (statements) => statements.run(sql).all()[0][0])
   for (const table of ['incident', 'analysis_result'])
     expect(cell(`SELECT document FROM ${table}`)).toBe(causes(purged))
+  expect((await reader.incidentNotes(cluster, ['a'])).map(({ note }) => note)).toMatchObject([
+    { text: `${harmless}With "password": …, … fails.\nAda fixed it.`, cause: purged },
+    { text: harmless, cause: null },
+  ])
   expect(cell('SELECT insights FROM workload_insight')).toContain('The message was purged.')
   if (reader.engine === 'sqlite') expect(readFileSync(record.path).includes(canary)).toBe(false)
 })
