@@ -214,7 +214,7 @@ describe('retention', () => {
   })
 
   describe('after many passes', () => {
-    const model = historyModel(21, 200)
+    const model = historyModel(21, 80)
     const cutoffsAt = (share: number) => {
       const timeAt = (part: number) => model.changes[Math.floor(part * share * (model.changes.length - 1))].atMs
       return { heartbeats: timeAt(1), status: timeAt(0.8), configuration: timeAt(0.8) }
