@@ -1,4 +1,5 @@
 import { errorMessage } from '@/lib/core/errors'
+import { maxInt64, minBigInt } from '@/lib/core/int64'
 import { bytesPerChecksum, type ChainedChange, createLinkHasher, genesisHash } from '../../chain/linkHasher'
 import { type LinkedRow, locateMismatch } from '../../chain/locateMismatch'
 import { type LinkKind, linkCodes, ORIGIN_WATCH } from '../../codes'
@@ -149,7 +150,9 @@ function createLinkWalker(statements: Statements, walk: ChainWalk) {
         const { entry } = declared
         statedDigest = entry.left
         progress.pruning.prunedLinks.push({ from: declared.from, seq, by: declared.by, through: throughRevision })
-        progress.firstRevision ??= entry.firstRevision === null ? null : BigInt(entry.firstRevision)
+        // Earlier releases stated too late a first revision when they merged `thinned` links, so it is an upper bound.
+        if (entry.firstRevision !== null)
+          progress.firstRevision ??= minBigInt(BigInt(entry.firstRevision), progress.facts.firstRevision ?? maxInt64)
         lastPrunedMs = entry.lastMs
       }
       statedDigest = purgedDigestOf({ seq, body }) ?? statedDigest

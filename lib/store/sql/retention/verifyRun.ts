@@ -44,6 +44,7 @@ export async function verifyRun(
 
   for (const link of run.links) {
     const to = positionAt(link.throughRevision, link.throughOrdinal)
+    const isFirst = firstRevision === null
     original.begin(previous)
     let changes = 0
     for (;;) {
@@ -73,7 +74,7 @@ export async function verifyRun(
       const entry = retentionEntryOf(statements, clusterId, link)
       if (entry === null || (purged ?? entry.left) !== digest || entry.hash !== link.hash.toString('hex'))
         throw mismatchError(link)
-      firstRevision = entry.firstRevision === null ? firstRevision : BigInt(entry.firstRevision)
+      if (isFirst && entry.firstRevision !== null) firstRevision = BigInt(entry.firstRevision)
       lastMs = entry.lastMs ?? lastMs
     } else if (changes !== changesOf(link) || digest !== (link.body === null ? link.hash.toString('hex') : purged)) {
       throw mismatchError(link)

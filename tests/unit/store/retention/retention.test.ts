@@ -213,6 +213,29 @@ describe('retention', () => {
     expect(row?.revision).toBe(7n)
   })
 
+  it('keeps the first revision of the epoch when it merges pruned links', async () => {
+    const record = await testDatabase()
+    // Each link is too large to be merged while it keeps its status changes.
+    for (const first of [2, 302]) {
+      const versions = Array.from({ length: 300 }, (_, at) => BigInt(first + at - 1))
+      await record.append(
+        versions.map((version) =>
+          change({
+            ...{ revision: version + 1n, key: bytes('/app/a'), version, createRevision: 2n },
+            op: version === 1n ? 'create' : 'update',
+            significance: version % 100n === 50n ? 'heartbeat' : 'status',
+          }),
+        ),
+      )
+    }
+    const timeOf = (revision: bigint) => change({ revision }).atMs
+    for (const cutoffs of [{ heartbeats: timeOf(301n) }, { heartbeats: timeOf(601n) }, { status: timeOf(601n) }])
+      await retain(record, cutoffs)
+    expect((await verified(record)).firstBad).toBeNull()
+    const entry = JSON.parse(opened(record).cell('SELECT body FROM chain_link ORDER BY seq DESC LIMIT 1'))
+    expect(entry).toMatchObject({ kept: 1, firstRevision: '2' })
+  })
+
   describe('after many passes', () => {
     const model = historyModel(21, 80)
     const cutoffsAt = (share: number) => {
