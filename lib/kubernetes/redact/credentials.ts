@@ -45,7 +45,10 @@ export function withoutAssignedCredentials(text: string): string {
 export function withoutCredentials(text: string): string {
   return text
     .replace(/-----BEGIN [A-Z ]*PRIVATE KEY.*?(-----END [A-Z ]*-----|$)|(?<=\bBearer |: Basic )[\w+/=.-]{12,}/gs, '…')
-    .replace(new RegExp(String.raw`(${credentialWords}["']?[ \t]*[:=][ \t]*)("[^"\n]*"|'[^'\n]*'|(?!…)\S+)`, 'gi'), '$1…')
+    .replace(
+      new RegExp(String.raw`(${credentialWords}["']?[ \t]*[:=][ \t]*)("[^"\n]*"|'[^'\n]*'|(?!…)\S+)`, 'gi'),
+      '$1…',
+    )
     .replace(/[^\s"'`]+/g, (word) => (credentialValue.test(word) ? '…' : word))
 }
 

@@ -1,0 +1,149 @@
+// @module-tag etcd-3-5
+// @module-tag mount
+
+import { statSync } from 'node:fs'
+import { expect, it } from 'vitest'
+import type { ChangeRow } from '@/lib/store'
+import { quantile } from '../bench/measure'
+import { seededRandom } from '../support/generators/seededRandom'
+import { report } from '../support/longRun'
+import { until } from '../support/until'
+import { compareHistory } from './soak/compareHistory'
+import type { LoggedChange } from './soak/driver'
+import { expiryTimes } from './soak/expectedRetention'
+import { dayMs, startInstallation, timeZone } from './soak/installation'
+import { api, cli, type Reading, takeReading, untilStored } from './soak/observer'
+
+/** docs/adr/0057-soak-test.md describes the clock, and what this test does not exercise. */
+
+const days = Number(process.env.ETCDSCOPE_TEST_SOAK_DAYS ?? 400)
+const seed = Number(process.env.ETCDSCOPE_TEST_SOAK_SEED ?? 1)
+/** The run is in the future, because TLS libraries check its certificates against the real clock. */
+const leapYear = Math.ceil((new Date().getUTCFullYear() + 2) / 4) * 4
+/** Each day starts just before 01:00 UTC, when Europe changes to and from daylight saving time. */
+const startOf = (day: number) => Date.UTC(leapYear - 1, 9, 20 + day, 0, 59, 59)
+const dayAt = (fraction: number) => Math.round(days * fraction)
+const iso = (ms: number) => new Date(ms).toISOString()
+
+it(`operates for ${days} days`, { timeout: 600_000 + days * 30_000 }, async () => {
+  const site = await startInstallation(seed, startOf(0))
+  const { product, driver, clock, env } = site
+  const random = seededRandom(seed)
+  // These are in the first third, so that no restart hides a leak afterwards.
+  const disruptions = [
+    [dayAt(0.1), site.restart],
+    [dayAt(0.2), site.crashCollector],
+    [dayAt(0.24), site.fillDisk],
+    [dayAt(0.3), site.backUp],
+    [dayAt(0.3) + 1, site.restore],
+    ...[0.25, 0.5, 0.75].map((fraction) => [dayAt(fraction), site.rotateCertificates] as const),
+  ] as const
+  const recorded = new Map<LoggedChange, ChangeRow>()
+  const readings: (Reading & { day: number })[] = []
+  const faults: { day: number; kind: RegExp }[] = []
+
+  await site.write(15)
+  await untilStored(product, driver.revision)
+  for (let day = 1; day <= days; day++) {
+    clock.skipTo(startOf(day))
+    await Promise.all([site.write(20), site.untilHealthy()])
+    const isCrash = random() < 0.08
+    await (isCrash ? site.crashLeader() : site.raiseSpaceAlarm())
+    // The restore loses what was observed of the members after the backup.
+    if (day !== dayAt(0.3) + 1) faults.push({ day, kind: isCrash ? /^member-(crash|down)$/ : /^quota-exceeded$/ })
+    for (const [due, disrupt] of disruptions) if (due === day) await disrupt()
+    await Promise.all([site.write(10), site.untilHealthy()])
+    await untilStored(product, driver.revision)
+    if (day % 5 !== 0 && day !== days) continue
+
+    // Every change is compared once before retention can remove it.
+    const fresh = driver.log.slice(recorded.size)
+    const { stored, ...differences } = await compareHistory(env.DATABASE_URL, fresh)
+    expect(differences).toEqual({ epochs: 1, wrong: [], missing: [] })
+    for (const [change, row] of stored) recorded.set(change, row)
+    await driver.compact(fresh[0].revision)
+    const reading = await takeReading(product)
+    readings.push({ day, ...reading })
+    report(
+      `Day ${day}: ${recorded.size} changes, ${Math.round(reading.memoryMiB)} MiB, ${reading.descriptors} descriptors`,
+    )
+  }
+
+  const endMs = startOf(days) + dayMs / 2
+  clock.skipTo(endMs)
+  const lastRun = await until('the last retention run', async () => {
+    const { lastRun } = await api(product, 'clusters/soak/retention')
+    return Date.parse(lastRun?.startedAt) >= endMs && lastRun
+  })
+  expect.soft(lastRun.problem).toBeNull()
+  const { stored, missing, ...differences } = await compareHistory(env.DATABASE_URL, driver.log)
+  expect.soft(differences).toEqual({ epochs: 1, wrong: [] })
+  const expiry = expiryTimes(recorded)
+  const expectNone = (what: string, items: readonly unknown[]) =>
+    expect.soft(items.slice(0, 5), `${items.length} ${what}`).toEqual([])
+  expectNone(
+    'changes were removed early',
+    missing.filter((change) => expiry.get(change) > endMs),
+  )
+  expectNone(
+    'changes were not removed',
+    [...stored.keys()].filter((change) => expiry.get(change) < endMs),
+  )
+  expectNone(
+    'changes have a wrong time',
+    [...recorded]
+      .filter(([{ sentMs }, { atMs, atSource }]) => atSource === 'observed' && Math.abs(atMs - sentMs) > 3_600_000)
+      .map(([change]) => change),
+  )
+  report(await cli(env, 'verify'))
+
+  // The leap day and the days of 23 and 25 hours.
+  const local = (ms: number) => new Date(ms).toLocaleString('sv', { timeZone }).split(' ')
+  for (let day = 1; day <= days; day++) {
+    const [date, time] = local(startOf(day))
+    if (!date.endsWith('02-29') && time === local(startOf(day + 1))[1]) continue
+    const lines = await cli(env, 'changes', '--all', '--from', date, '--to', date, '--output', 'json')
+    const listed = lines
+      .trim()
+      .split('\n')
+      .map((line) => Number(JSON.parse(line).revision))
+    const written = [...stored].filter(([, { atMs }]) => Math.abs(atMs - startOf(day)) < dayMs / 2)
+    expect.soft(listed, date).toEqual(written.map(([{ revision }]) => revision))
+    report(`${date}: ${listed.length} changes`)
+  }
+
+  const undiagnosed: unknown[] = []
+  const unsampled: number[] = []
+  for (const { day, kind } of faults) {
+    const range = `from=${iso(startOf(day) - 3_600_000)}&to=${iso(startOf(day) + 3_600_000)}`
+    const { items } = await until(`day ${day} to be analyzed`, async () => {
+      const found = await api(product, `clusters/soak/incidents?${range}`)
+      return !found.analyzing && found
+    })
+    const kinds = items.flatMap(({ causes }) => causes.map((cause) => cause.kind))
+    if (!kinds.some((one) => kind.test(one))) undiagnosed.push({ day, kind, kinds })
+    const { series } = await api(product, `clusters/soak/series?metric=etcd_mvcc_db_total_size_in_bytes&${range}`)
+    if (days - day < 400 && !series.some(({ points }) => points.some(([, value]) => value > 0))) unsampled.push(day)
+  }
+  expectNone('faults have no incident', undiagnosed)
+  expectNone('days have no metrics', unsampled)
+  expect
+    .soft(product.output.filter((line) => /exited unexpectedly|Warning:/.test(line)))
+    .toEqual([expect.stringContaining('SIGKILL')])
+
+  const { size } = statSync(site.databaseFile)
+  report(`${stored.size} of ${recorded.size} changes are kept in ${size} bytes.`)
+  // Nothing is level before the longest retention period has passed.
+  if (days < 200) return
+  const expectLevel = (name: string, of: (reading: Reading) => number, factor: number, margin = 0) => {
+    const median = (from: number, to: number) =>
+      quantile(readings.filter(({ day }) => day > dayAt(from) && day <= dayAt(to)).map(of), 0.5)
+    const [early, late] = [median(0.45, 0.6), median(0.85, 1)]
+    report(`${name}: ${Math.round(early)}, then ${Math.round(late)}`)
+    expect.soft(late, name).toBeLessThan(early * factor + margin)
+  }
+  expectLevel('Memory in MiB', ({ memoryMiB }) => memoryMiB, 1.15)
+  expectLevel('File descriptors', ({ descriptors }) => descriptors, 1.15)
+  for (const name of Object.keys(readings[0].queryMs))
+    expectLevel(`CPU ms for ${name}`, ({ queryMs }) => queryMs[name], 1.3, 10)
+})

@@ -1,0 +1,31 @@
+import type { ChangeRow } from '@/lib/store'
+import type { LoggedChange } from './driver'
+import { dayMs } from './installation'
+
+/** The defaults in docs/operations/sizing-and-retention.md. */
+function keptDays({ resource, significance }: ChangeRow): number {
+  if (resource === 'events') return 30
+  return { heartbeat: 7, none: 7, status: 90, spec: Infinity, metadata: Infinity }[significance]
+}
+
+/**
+ * Returns the time from which retention may remove each change. A version is needed until the version that replaced it
+ * expires. `recorded` has every change in order, as it was stored before retention.
+ */
+export function expiryTimes(recorded: ReadonlyMap<LoggedChange, ChangeRow>): Map<LoggedChange, number> {
+  const expiry = new Map<LoggedChange, number>()
+  const byKey = new Map<string, [LoggedChange, ChangeRow][]>()
+  for (const { key } of recorded.keys()) byKey.set(key, [])
+  for (const entry of recorded) byKey.get(entry[0].key).push(entry)
+  for (const versions of byKey.values()) {
+    let latestMs = 0
+    for (const [at, [change, row]] of versions.entries()) {
+      const [next, keptMs] = [versions[at + 1]?.[1], keptDays(row) * dayMs]
+      // A final deletion stays as long as any other change of its key.
+      const finalMs = row.op === 'delete' ? Math.max(latestMs, row.atMs + keptMs) : Infinity
+      expiry.set(change, next ? next.atMs + keptMs : finalMs)
+      latestMs = Math.max(latestMs, expiry.get(change))
+    }
+  }
+  return expiry
+}
