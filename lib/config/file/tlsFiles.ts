@@ -16,12 +16,10 @@ export interface TlsFiles {
 /** Validates the files immediately, so that an invalid one fails startup instead of the first connection. */
 export function readTls(files: TlsFiles, folder: string): TlsSettings {
   // Parsing costs far more than reading. Unchanged files also keep their buffers, so that callers can cache by identity.
-  let last: { text: string; pems: ReturnType<typeof readPems> } | undefined
+  let last: { text: string | null; pems: ReturnType<typeof readPems> } | undefined
   const current = reloading(() => {
-    const text = [files.ca, files.cert, files.key]
-      .map((file) => file && readNamedFile(file, folder).toString('latin1'))
-      .join()
-    if (text !== last?.text) last = { text, pems: readPems(files, folder) }
+    const text = rawTextOf(files, folder)
+    if (text === null || text !== last?.text) last = { text, pems: readPems(files, folder) }
     return last.pems
   })
   return {
@@ -40,6 +38,15 @@ export function readTls(files: TlsFiles, folder: string): TlsSettings {
     paths: [files.ca, files.cert, files.key].map((file) => file?.path ?? null),
     serverName: files.serverName,
     insecureSkipVerify: files.insecureSkipVerify,
+  }
+}
+
+/** Returns null if a file cannot be read. `readPems` then reports the first problem. */
+function rawTextOf({ ca, cert, key }: TlsFiles, folder: string): string | null {
+  try {
+    return [ca, cert, key].map((file) => file && readNamedFile(file, folder).toString('latin1')).join()
+  } catch {
+    return null
   }
 }
 
