@@ -15,6 +15,9 @@ const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])
 
 /** Returns the open incidents, leader changes, workload counts and write rate of each cluster for the overview page. */
 export async function overview(scope: Scope, input: InputOf<'overview'>): Promise<ResponseOf<'overview'>> {
+  // The counters are read first, so that counts are never cached under a counter that is newer than their revision.
+  const counters = (await scope.reader.changeCounters()).filter(({ topic }) => topic === 'workloads')
+  const derived = new Map(counters.map(({ cluster, seq }) => [cluster, seq]))
   const selected = await selectClusters(scope, input)
   const clusters = selected.filter(({ storageError }) => storageError === undefined)
   const items: OverviewItem[] = selected.flatMap(({ name, storageError }) =>
@@ -28,7 +31,9 @@ export async function overview(scope: Scope, input: InputOf<'overview'>): Promis
     const incidents = await ofEach((cluster) => ifAllowed(openIncidents(scope, cluster)))
     const written = await ofEach((cluster) => ifKnown(ifAllowed(writeActivityOf(scope, cluster, input))))
     const leaderChanges = await ofEach((cluster) => ifAllowed(leaderChangesOf(scope, cluster)))
-    const workloads = await ofEach((cluster) => ifKnown(ifAllowed(workloadCounts(scope, cluster))))
+    const workloads = await ofEach((cluster) =>
+      ifKnown(ifAllowed(workloadCounts(scope, cluster, derived.get(cluster.name)))),
+    )
     for (const [at, cluster] of batch.entries()) {
       items.push({
         cluster: cluster.name,

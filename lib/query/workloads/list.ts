@@ -8,6 +8,7 @@ import { parseInstant, timeOf } from '../../core/time/instant'
 import type { TrackedQuery } from '../../store/interfaces/workloads'
 import type { ClusterRow } from '../../store/store'
 import { digits, readCursor, writeCursor } from '../common/pageCursor'
+import { cacheFor } from '../common/readerCache'
 import { clusterOf, type Scope } from '../common/scope'
 import { workloadItems } from './items'
 import { addInsights, allPodRejections } from './podRejections'
@@ -50,12 +51,16 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   }
 }
 
+const cachedCounts = cacheFor<Awaited<ReturnType<Scope['reader']['trackedPage']>>>(60_000)
+
 /** The current counts by status and by health. Null until workload state is derived for the epoch's initial keys. */
-export async function workloadCounts(scope: Scope, cluster: ClusterRow) {
+export async function workloadCounts(scope: Scope, cluster: ClusterRow, changeCounter: number | undefined) {
   const newest = cluster.epochs.at(-1)
   if (newest === undefined || !(await scope.reader.derivedThrough(cluster, newest.epoch))) return null
   const query = { atMs: scope.nowMs, offset: 0, limit: 0 }
-  const page = await scope.reader.trackedPage(cluster, newest.epoch, newest.storedRevision, 'workload', query)
+  const page = await cachedCounts(scope.reader, cluster, `${newest.epoch} ${changeCounter}`, scope.nowMs, () =>
+    scope.reader.trackedPage(cluster, newest.epoch, newest.storedRevision, 'workload', query),
+  )
   return { byStatus: page.counts, byHealth: page.healthCounts }
 }
 

@@ -72,7 +72,7 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
 
     async derivedThrough(cluster, epoch) {
       const select = statements.select(int64('through')).from('derivation WHERE epoch_id = ?')
-      return select.get(epochIdOf(cluster, epoch)) ?? null
+      return (await statements.together(select, epochIdOf(cluster, epoch)))[0] ?? null
     },
 
     async isRebuilding(cluster, epoch) {
