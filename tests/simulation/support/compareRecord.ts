@@ -50,13 +50,16 @@ async function compareEpoch(
     gaps.some((gap) => gap.fromRevision <= revision && revision <= gap.toRevision)
   const actual = await recordedEvents(reader, cluster, epoch)
   const expected = incarnation.events.filter(({ revision }) => revision <= through)
-  const violations = [
-    ...firstDifference(
-      actual.filter((event) => !isLost(event)),
-      expected.filter((event) => !isLost(event)),
-    ),
-  ]
-  const watched = (await allChanges(reader, cluster, epoch)).filter(({ origin }) => origin === 'watch')
+  const changes = await allChanges(reader, cluster, epoch)
+  // A single compacted revision is recovered from the keyspace without a gap. That cannot show the order of its events.
+  const recovered = new Set(changes.filter(({ origin }) => origin === 'resync').map(({ revision }) => revision))
+  const comparable = (events: readonly EtcdctlEvent[]) =>
+    events
+      .filter((event) => !isLost(event))
+      .map((event) => (recovered.has(event.revision) ? { ...event, ordinal: 0 } : event))
+      .sort((a, b) => Number(a.revision - b.revision) || a.ordinal - b.ordinal || (a.key < b.key ? -1 : 1))
+  const violations = firstDifference(comparable(actual), comparable(expected))
+  const watched = changes.filter(({ origin }) => origin === 'watch')
   for (const { revision, atMs, atSource } of watched) {
     const writtenMs = incarnation.times.get(revision)
     if (atSource !== 'observed' || writtenMs === undefined) continue
