@@ -83,11 +83,11 @@ it(`operates for ${days} days`, { timeout: 600_000 + days * 30_000 }, async () =
     expect.soft(items.slice(0, 5), `${items.length} ${what}`).toEqual([])
   expectNone(
     'changes were removed early',
-    missing.filter((change) => expiry.get(change) > endMs),
+    missing.filter((change) => expiry.get(change).mayMs > endMs),
   )
   expectNone(
     'changes were not removed',
-    [...stored.keys()].filter((change) => expiry.get(change) < endMs),
+    [...stored.keys()].filter((change) => expiry.get(change).mustMs < endMs),
   )
   expectNone(
     'changes have a wrong time',
@@ -138,7 +138,7 @@ it(`operates for ${days} days`, { timeout: 600_000 + days * 30_000 }, async () =
   const expectLevel = (name: string, of: (reading: Reading) => number, factor: number, margin = 0) => {
     const median = (from: number, to: number) =>
       quantile(readings.filter(({ day }) => day > dayAt(from) && day <= dayAt(to)).map(of), 0.5)
-    const [early, late] = [median(0.45, 0.6), median(0.85, 1)]
+    const [early, late] = [median(0.35, 0.49), median(0.85, 1)]
     report(`${name}: ${Math.round(early)}, then ${Math.round(late)}`)
     expect.soft(late, name).toBeLessThan(early * factor + margin)
   }

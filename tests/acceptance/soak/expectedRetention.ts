@@ -9,11 +9,11 @@ function keptDays({ resource, significance }: ChangeRow): number {
 }
 
 /**
- * Returns the time from which retention may remove each change. A version is needed until the version that replaced it
+ * Returns the times from which retention may and must remove each change. A version is needed until its replacement
  * expires. `recorded` has every change in order, as it was stored before retention.
  */
-export function expiryTimes(recorded: ReadonlyMap<LoggedChange, ChangeRow>): Map<LoggedChange, number> {
-  const expiry = new Map<LoggedChange, number>()
+export function expiryTimes(recorded: ReadonlyMap<LoggedChange, ChangeRow>) {
+  const expiry = new Map<LoggedChange, { mayMs: number; mustMs: number }>()
   const byKey = new Map<string, [LoggedChange, ChangeRow][]>()
   for (const { key } of recorded.keys()) byKey.set(key, [])
   for (const entry of recorded) byKey.get(entry[0].key).push(entry)
@@ -23,8 +23,11 @@ export function expiryTimes(recorded: ReadonlyMap<LoggedChange, ChangeRow>): Map
       const [next, keptMs] = [versions[at + 1]?.[1], keptDays(row) * dayMs]
       // A final deletion stays as long as any other change of its key.
       const finalMs = row.op === 'delete' ? Math.max(latestMs, row.atMs + keptMs) : Infinity
-      expiry.set(change, next ? next.atMs + keptMs : finalMs)
-      latestMs = Math.max(latestMs, expiry.get(change))
+      const mustMs = next ? next.atMs + keptMs : finalMs
+      // A deletion can expire before its key is created again.
+      const mayMs = next && finalMs <= next.atMs + dayMs ? finalMs : mustMs
+      expiry.set(change, { mayMs, mustMs })
+      latestMs = Math.max(latestMs, mayMs)
     }
   }
   return expiry
