@@ -1,3 +1,4 @@
+import { fleetFactor } from '../config/clusters/clusterDefaults'
 import type { Clock } from '../core/clock'
 import type { FailureLog } from '../core/failureLog'
 import { nextTick } from '../core/time/scheduler'
@@ -20,6 +21,8 @@ export interface Shares {
 /** This is shorter than the lease TTL, so the others have raised their shares when a dead collector's leases expire. */
 const heartbeatTtlMs = 5_500
 const heartbeatEveryMs = 2_000
+/** The clusters of a fleet start this far apart. Together, their handshakes and first reads would miss their deadlines. */
+const startSpacingMs = 300
 
 export function createShares(options: {
   /** The clusters are divided among the collectors that have the same list. */
@@ -42,7 +45,11 @@ export function createShares(options: {
         if (lease !== null) held.add(cluster)
         return lease
       })
-      previous = taken.catch(() => undefined)
+      const isFleet = fleetFactor(list().names.length) > 1
+      previous = taken.then(
+        (lease) => isFleet && lease !== null && clock.sleep(startSpacingMs),
+        () => undefined,
+      )
       return taken
     },
     shouldRelease(cluster) {
