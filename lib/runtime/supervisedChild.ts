@@ -39,7 +39,8 @@ const stopWithinMs = 2_500
 
 export function startProcess(script: string, env: NodeJS.ProcessEnv): Child {
   const child = fork(script, [], {
-    env,
+    // By default, glibc gives each thread its own pool of freed memory.
+    env: { MALLOC_ARENA_MAX: '2', ...env },
     execArgv: ['--no-deprecation'],
     serialization: 'advanced',
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],

@@ -37,6 +37,8 @@ interface RuleEntry {
   firstCycleMs: number | null
 }
 
+/** All clusters share the compiled form of a rule. */
+const preparedRules = new WeakMap<EffectiveRule, PreparedRule>()
 const yieldEveryMs = 8
 /** A new rule that detects missing series waits up to this long (Prometheus' default rule interval) for samples. */
 const firstSamplesMs = 60_000
@@ -63,9 +65,11 @@ export class ClusterRules {
     this.#entries = rules.map((effective) => {
       const last = before.get(effective.id)
       const isSameMeasure = isDeepStrictEqual(last?.effective.rule.measure, effective.rule.measure)
+      const prepared = preparedRules.get(effective) ?? prepareRule(effective.rule)
+      preparedRules.set(effective, prepared)
       return {
         effective,
-        prepared: prepareRule(effective.rule),
+        prepared,
         state: last?.state ?? restoreRuleState(this.#open.get(effective.id) ?? []),
         firstCycleMs: isSameMeasure ? (last?.firstCycleMs ?? null) : null,
       }

@@ -5,6 +5,7 @@ import { episodesOfLines, episodesWhere, joined, sustainedMs } from '../timeline
 import { systemErrorsOf } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
+import { lowest } from '../timeline/timeline'
 
 /** etcd's own alert becomes critical when this share of the file descriptor limit is in use. */
 const criticalShare = 0.9
@@ -18,7 +19,10 @@ export const fdExhaustion: Detector = {
   unprobedImpact: (names) =>
     `New connections to ${names} may have waited or failed, while established ones kept working.`,
   detect(timeline) {
+    const lowestLimit = lowest(timeline.members.flatMap((member) => timeline.within('maxFiles', member, timeline.span)))
+    const isEverHigh = timeline.reaches('openFiles', lowestLimit / 2)
     const isShort = (member: string, step: number) => {
+      if (!isEverHigh) return false
       const [open, limit] = [timeline.at('openFiles', member, step), timeline.at('maxFiles', member, step)]
       if (Number.isNaN(open)) {
         // A scrape needs a file descriptor too, so metrics stop at the limit. Check whether the last value was close.

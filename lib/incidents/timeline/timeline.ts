@@ -92,7 +92,7 @@ export class Timeline {
 
   /** Whether a signal is ever this high on any member. It lets a detector skip a costly condition. */
   reaches(signal: Signal, limit: number): boolean {
-    return this.members.some((member) => highest(this.values(signal, member)) >= limit)
+    return this.members.some((member) => this.values(signal, member).some((value) => value >= limit))
   }
 
   /** Whether any member was scraped or polled around a period. */
@@ -111,7 +111,10 @@ export class Timeline {
   within(signal: Signal, member: string, { fromMs, toMs }: TimeSpan, peer?: string): number[] {
     const first = Math.max(0, Math.floor((fromMs - this.span.fromMs) / stepMs))
     const end = Math.max(0, Math.ceil((toMs - this.span.fromMs) / stepMs))
-    return [...this.values(signal, member, peer).subarray(first, end)].filter((value) => !Number.isNaN(value))
+    const [values, found] = [this.values(signal, member, peer), [] as number[]]
+    for (let step = first; step < Math.min(end, values.length); step++)
+      if (!Number.isNaN(values[step])) found.push(values[step] as number)
+    return found
   }
 
   mean(signal: Signal, member: string, span: TimeSpan, peer?: string): number {

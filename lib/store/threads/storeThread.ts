@@ -117,7 +117,7 @@ export class StoreThread {
     const { databaseUrl } = this
     const postgresDriver = isPostgres(databaseUrl) ? sharePostgresDriver(this.driver) : undefined
     // V8's young generation can grow to 48 MiB per thread. Only the writer allocates enough to need a large one.
-    const resourceLimits = { maxYoungGenerationSizeMb: program === 'writer.js' ? 24 : 6 }
+    const resourceLimits = { maxYoungGenerationSizeMb: this.driver === 'bulk' ? 24 : 6 }
     const workerData: ThreadData = { databaseUrl, cancelled: this.#cancelled, postgresDriver }
     return new Worker(bundleFile(program), {
       workerData,

@@ -20,8 +20,8 @@ const settleMs = 15_000
 const bucketsPerRun = 5
 /** Limits the series per transaction, because these transactions block all clusters. */
 const seriesPerBatch = { rolled: 300, packed: 8 } as const
-/** Deletion is skipped if it ran this recently. Every collector runs maintenance each minute, and one is enough. */
-const dropEveryMs = 50_000
+/** Deletion is skipped if it ran this recently. It takes transactions for every cluster, and usually finds nothing. */
+const dropEveryMs = 590_000
 
 const aggregateColumns = ['min', 'max', 'sum', 'count', 'last', 'span_ms', 'histogram']
 const rollupRows: Insert = {

@@ -42,6 +42,23 @@ export function createSeriesReader(statements: Statements): SeriesReader {
     .select(seriesColumns)
     .from(`series WHERE cluster_id = ? AND metric ${statements.dialect.inTexts} ORDER BY id`)
 
+  const versionOf = statements
+    .select({ count: int('count(*)'), id: int.orNull('max(id)') })
+    .from('series WHERE cluster_id = ?')
+  const lists = statements.createCache<string, readonly Series[]>(32 * 1024 * 1024)
+
+  /** Live readers ask for the same metrics with every scrape. A series never changes, and its ID is not reused. */
+  async function seriesOf(clusterId: number, metrics: readonly string[]): Promise<readonly Series[]> {
+    const key = JSON.stringify([clusterId, await statements.together(versionOf, clusterId), metrics])
+    const list =
+      lists.get(key) ??
+      ofMetrics
+        .all(clusterId, JSON.stringify(metrics))
+        .sort((a, b) => metrics.indexOf(a.metric) - metrics.indexOf(b.metric))
+    lists.set(key, list, key.length + 300 * list.length)
+    return list
+  }
+
   /** The time range [from, to) that each level holds. A range starts at a bucket boundary of the next coarser level. */
   function rangesByLevel(marks: ReadonlyMap<string, number>): TimeSpan[] {
     return sampleLevels.map(({ level }, at) => {
@@ -102,13 +119,18 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   const pages = createSamplePages(statements)
 
   /** Yields each series with the rows of its segments. Short series are read in batches. */
-  async function* withRows(series: readonly Series[], wanted: (id: number) => readonly Segment[]) {
+  async function* withRows(
+    series: readonly Series[],
+    wanted: (id: number) => readonly Segment[],
+    isSparse = (_id: number) => false,
+  ) {
     const yielder = createYielder()
     const all = series.map((row) => ({ row, segments: wanted(row.id) }))
     for (let from = 0, count = minSeries; from < all.length; ) {
       let end = from
       for (let long = 0; end < Math.min(all.length, from + maxShortSeries) && long < count; end++) {
-        if (all[end]?.segments.some(({ fromMs, toMs }) => toMs - fromMs > shortMs)) long++
+        const next = all[end]
+        if (next && !isSparse(next.row.id) && next.segments.some(({ fromMs, toMs }) => toMs - fromMs > shortMs)) long++
       }
       const some = all.slice(from, end)
       const found = pages.samplesOfEach(
@@ -185,7 +207,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       const range = [cluster.id, afterMs - widestMs, toMs + 1] as const
       const [segments, series] = await Promise.all([
         rollupMs === undefined ? segmentsOf(...range, 1) : rolledSegmentsOf(...range, rollupMs),
-        statements.together(ofMetrics, cluster.id, JSON.stringify(metrics)),
+        seriesOf(cluster.id, metrics),
       ])
       const found: StoredSeries[] = []
       const beyondMs = (id: number) => Math.max(afterMs, held?.get(id) ?? afterMs)
@@ -193,8 +215,9 @@ export function createSeriesReader(statements: Statements): SeriesReader {
         segments
           .map((one) => ({ ...one, fromMs: Math.max(one.fromMs, beyondMs(id) + 1 - one.level.widthMs) }))
           .filter((one) => one.fromMs < one.toMs)
-      series.sort((a, b) => metrics.indexOf(a.metric) - metrics.indexOf(b.metric))
-      for await (const { row, parts } of withRows(series, unread)) {
+      // In a repeated read of the present, a series without a held sample probably has none.
+      const isSparse = (id: number) => toMs - afterMs < 3_600_000 && Boolean(held?.size) && !held?.has(id)
+      for await (const { row, parts } of withRows(series, unread, isSparse)) {
         signal?.throwIfAborted()
         const { id, kind } = row
         const [samples, heldMs]: [StoredSample[], number] = [[], beyondMs(id)]
