@@ -210,8 +210,9 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       durable(progress) {
         status.durable(progress)
         periodicWrites.soon()
-        // An endpoint that delivers events is alive, even if it does not respond to polls.
-        if (endpoint !== null) members.noteActivity(endpoint)
+        // An endpoint that delivers events is alive, even if it does not respond to polls. The evidence
+        // dates from their arrival, because the member may have died before the commit.
+        if (endpoint !== null) members.noteActivity(endpoint, clock.nowMs() - progress.lagMs)
       },
     }
     const recording = { ...context, ...owned, status: forwardingStatus, members, changeWriter: ingest }

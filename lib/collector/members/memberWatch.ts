@@ -89,7 +89,7 @@ export interface MemberWatch {
   /** Measures a linearizable read now. Returns null until a read has succeeded. */
   readLatency(): Promise<ReadLatency | null>
   /** Notes that watch events arrived from the endpoint, so its member is not down. */
-  noteActivity(endpoint: string): void
+  noteActivity(endpoint: string, atMs: number): void
   /** Extends the stored member states to the last poll. */
   extendStates(): Promise<void>
   /** Resolves when all loops have ended and their results are stored. Idempotent. */
@@ -408,7 +408,7 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
     },
     scrapedMs: (memberId) => scraper.scrapedMs(memberId),
     readLatency,
-    noteActivity: (endpoint) => poller?.noteActivity(endpoint),
+    noteActivity: (endpoint, atMs) => poller?.noteActivity(endpoint, atMs),
     extendStates: () => recorder.extendStates(),
     stop() {
       stopped ??= (async () => {

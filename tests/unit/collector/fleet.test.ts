@@ -80,6 +80,16 @@ describe('a quiet cluster', () => {
     expect(stored.changes[0]?.leaderlessMs).toBeLessThanOrEqual(1_000)
   })
 
+  it('does not revive a dead member when its last events are stored late', async () => {
+    const { world, watch, health } = await watching()
+    const receivedMs = world.clock.nowMs()
+    world.statuses.delete(urlOf('c'))
+    await world.clock.advance(5_000)
+    watch.noteActivity(urlOf('c'), receivedMs)
+    await world.clock.advance(1_000)
+    expect(health()).toBe('healthy healthy unhealthy')
+  })
+
   it('shows a write within a second, and a failed follower within four', async () => {
     const { world, watch, report, health } = await watching()
     report('a', { revision: 11n })

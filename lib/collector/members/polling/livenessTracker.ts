@@ -57,13 +57,13 @@ export class LivenessTracker {
     this.#stallCount = timing.stallCount()
   }
 
-  noteActivity(memberId: string): void {
-    this.#lastEventMs.set(memberId, this.#timing.nowMs())
+  noteActivity(memberId: string, atMs: number): void {
+    this.#lastEventMs.set(memberId, Math.max(atMs, this.#lastEventMs.get(memberId) ?? atMs))
   }
 
   /** Notes that the member served a read between two polls. */
   noteRead(memberId: string): void {
-    this.noteActivity(memberId)
+    this.noteActivity(memberId, this.#timing.nowMs())
     this.#anyRespondedAwakeMs = this.#timing.awakeMs()
   }
 

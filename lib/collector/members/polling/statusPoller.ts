@@ -92,9 +92,9 @@ export class StatusPoller {
     this.#listed = options.membership?.members ?? []
   }
 
-  noteActivity(endpoint: string): void {
+  noteActivity(endpoint: string, atMs: number): void {
     const memberId = this.#options.routes.soleMemberAt(endpoint)
-    if (memberId !== null) this.#liveness.noteActivity(memberId)
+    if (memberId !== null) this.#liveness.noteActivity(memberId, atMs)
   }
 
   /** Notes a read between polls that was sent at `startedMs` and proved that the leader is unchanged. */
