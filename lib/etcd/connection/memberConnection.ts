@@ -1,4 +1,4 @@
-import { Client, status as grpcStatus, Metadata, type ServiceError } from '@grpc/grpc-js'
+import { Client, connectivityState, status as grpcStatus, Metadata, type ServiceError } from '@grpc/grpc-js'
 import type { Etcd3 } from 'etcd3'
 import type { ClusterSettings } from '../../config/settings'
 import { type Clock, startTimer, systemClock } from '../../core/clock'
@@ -24,6 +24,7 @@ import {
   toPermission,
 } from './etcd3Responses'
 import { loginOf } from './login'
+import { trackSockets } from './trackSockets'
 
 /**
  * A dedicated gRPC channel to one member. Every failure is an AppError with a short message. A rejected token is
@@ -81,7 +82,9 @@ export function connectMember(
   clock: Clock = systemClock,
 ): MemberConnection {
   const endpoint = parseEndpoint(endpointUrl)
-  const client = new Client(endpoint.authority, channelCredentials(endpoint, settings.tls), channelOptions)
+  const credentials = channelCredentials(endpoint, settings.tls)
+  const destroySockets = trackSockets(credentials)
+  const client = new Client(endpoint.authority, credentials, channelOptions)
   const auth = settings.auth
   const login = loginOf(settings)
   let etcd3: Etcd3 | undefined
@@ -220,7 +223,11 @@ export function connectMember(
         },
       })
     },
-    close: () => client.close(),
+    close() {
+      const state = client.getChannel().getConnectivityState(false)
+      client.close()
+      if (state === connectivityState.CONNECTING || state === connectivityState.TRANSIENT_FAILURE) destroySockets()
+    },
   }
 }
 

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createServer } from 'node:tls'
@@ -88,3 +88,23 @@ it('exports traces over gRPC to an IP address without a server name, and verifie
   expect(await serverNamesSentBy(exportSpan)).toEqual([false])
   expect(await serverNamesSentBy(exportSpan, 'ca')).toEqual([])
 })
+
+it.each(['http', 'https'])(
+  'releases the socket of an %s connection that is closed during its handshake',
+  async (scheme) => {
+    const server = createTcpServer()
+    onTestFinished(() => void server.close())
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const url = `${scheme}://127.0.0.1:${server.address().port}`
+    const socket = await withMember(url, clusterSettings([url], { tls: tls(null) }), systemClock, async (member) => {
+      member.status().catch(() => {})
+      const [accepted] = await once(server, 'connection')
+      await once(
+        accepted.on('error', () => {}),
+        'data',
+      )
+      return accepted
+    })
+    await expect.poll(() => socket.closed).toBe(true)
+  },
+)
