@@ -47,7 +47,7 @@ export function createShares(options: {
       })
       const isFleet = fleetFactor(list().names.length) > 1
       previous = taken.then(
-        (lease) => isFleet && lease !== null && clock.sleep(startSpacingMs),
+        (lease) => (isFleet && lease !== null ? clock.sleep(startSpacingMs) : undefined),
         () => undefined,
       )
       return taken
