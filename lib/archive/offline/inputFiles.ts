@@ -1,6 +1,7 @@
 import { createReadStream, createWriteStream } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { PassThrough, type Transform } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { constants, createGunzip, gunzipSync } from 'node:zlib'
@@ -51,15 +52,20 @@ export async function inputFiles(paths: readonly string[], outer: InputContext):
       overLimit.abort(badFile('The input exceeds 2 GiB unpacked or 10,000 files. Name only the files of etcd.'))
     signal.throwIfAborted()
   }
-  async function unpack(name: string, content: AsyncIterable<Buffer>, depth: number) {
+  async function unpack(
+    name: string,
+    content: AsyncIterable<Buffer>,
+    depth: number,
+    decoder: Transform = new PassThrough(),
+  ) {
     const copy = path.join(outer.folder, `input-${files++}`)
-    async function* counted() {
-      for await (const chunk of content) {
+    async function* counted(chunks: AsyncIterable<Buffer>) {
+      for await (const chunk of chunks) {
         count(chunk.length)
         yield chunk
       }
     }
-    await pipeline(counted, createWriteStream(copy), { signal })
+    await pipeline(content, decoder, counted, createWriteStream(copy), { signal })
     await visit({ name, path: copy }, depth + 1)
   }
   async function open(file: InputFile, depth: number, root = file.path): Promise<unknown> {
@@ -86,7 +92,7 @@ export async function inputFiles(paths: readonly string[], outer: InputContext):
       return found.push(file)
     }
     if (depth === maxDepth || format?.kind === 'compressed') throw badFile('It must be unpacked first.')
-    if (format === null) return unpack(file.name, createReadStream(file.path).compose(createGunzip()), depth)
+    if (format === null) return unpack(file.name, createReadStream(file.path), depth, createGunzip())
     for await (const { name, read, skip } of archiveReaders[format.form](file.path, signal, isGzip)) {
       if (unrelated.test(name)) skip?.()
       else await unpack(`${file.name}/${name}`, await read(), depth)

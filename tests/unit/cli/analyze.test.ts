@@ -191,6 +191,14 @@ it('reports on metrics of several clusters only if --match selects one', async (
   expect(onFile.mock.lastCall[0].result).toContain('that --match selects')
 })
 
+it('reports every truncated gzip file, however early its error occurs', async () => {
+  const log = fixture('logs/3.5-m0.log.gz')
+  const cut = readFileSync(log).subarray(0, 500)
+  const damaged = saved(Object.fromEntries(Array.from({ length: 100 }, (_, at) => [`cut-${at}`, cut])))
+  const { files } = (await analyze([damaged, log])).input
+  expect(files.filter(({ isRead }) => !isRead)).toHaveLength(100)
+})
+
 it('leaves nothing behind after a success, a failure or an interruption', async () => {
   const log = fixture('logs/3.5-m0.log.gz')
   const damaged = saved({ cut: readFileSync(log).subarray(0, 500), empty: '' })
