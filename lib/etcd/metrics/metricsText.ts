@@ -132,12 +132,18 @@ function endOfName(text: string, start: number, end: number): number {
 }
 
 function addSample(text: string, from: number, end: number, family: FamilyBuilder, part: Part): void {
-  const valueAt = text.charCodeAt(from) === 0x7b ? from + text.slice(from, end).lastIndexOf('}') + 1 : from
-  const parsed = labelSetOf(text.slice(from, valueAt), part === 'bucket')
+  let valueAt = text.charCodeAt(from) === 0x7b ? from + text.slice(from, end).indexOf('}') + 1 : from
+  let parsed = labelSetOf(text.slice(from, valueAt), part === 'bucket')
+  if (parsed === null) {
+    // The first closing brace may be inside a label value.
+    valueAt = readLabels(text, from + 1, end, {})
+    if (valueAt !== -1) parsed = labelSetOf(text.slice(from, valueAt), part === 'bucket')
+  }
+  if (parsed === null) return
   // The format allows a timestamp after the value, although etcd writes none.
   const rest = text.slice(valueAt, end).trim()
   const value = numberOf(rest) ?? numberOf(rest.split(' ')[0])
-  if (parsed === null || value === null) return
+  if (value === null) return
   const { labels, bound, id } = parsed
   let series = family.series.get(id)
   if (!series) {

@@ -80,6 +80,7 @@ describe('the text format', () => {
     ['braces and commas in label values', 'm{a="{x},y=\\"1\\""} 2', { labels: { a: '{x},y="1"' }, value: 2 }],
     ['a trailing comma', 'm{a="b",} 3', { labels: { a: 'b' }, value: 3 }],
     ['a time stamp', 'm 4.5e+06 1700000000000', { labels: {}, value: 4500000 }],
+    ['an exemplar', 'm{a="b"} 3 # {trace_id="c"} 0.5', { labels: { a: 'b' }, value: 3 }],
     ['NaN', 'm NaN', { labels: {}, value: Number.NaN }],
     ['negative infinity', 'm -Inf', { labels: {}, value: Number.NEGATIVE_INFINITY }],
   ])('parses %s', (_, line, series) => {
