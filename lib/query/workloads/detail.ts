@@ -25,6 +25,8 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
   const { reader } = scope
   const source = { reader, cluster, span }
   const { epoch, to } = span
+  // This is read first, because the derivation can commit between the following reads.
+  const derivedThrough = String((await reader.derivedThrough(cluster, epoch)) ?? 0n)
   const found = await findWorkload(scope, cluster, span, input)
   const read = await reader.workloadSteps(cluster, epoch, found.keyId, { from: span.from, to, limit: maxSteps + 1 })
   const steps = read.slice(-maxSteps)
@@ -41,7 +43,7 @@ export async function workload(scope: Scope, input: InputOf<'workload'>): Promis
     ...identityOf(found),
     epoch,
     revision: String(to),
-    derivedThrough: String((await reader.derivedThrough(cluster, epoch)) ?? 0n),
+    derivedThrough,
     current: current && { ...current, insights: [...current.insights, ...staleConfig(config)] },
     cause: exists ? await workloadCauseOf(scope, cluster, span, { ...found, step: last }) : null,
     deletedAt: last?.status === 'gone' ? timeOf(last.atMs) : null,

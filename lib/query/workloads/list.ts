@@ -25,6 +25,8 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   const at = position === null ? input.at : position[1]
   const point = await resolveTimedPoint(scope, cluster, at, { epoch: position === null ? input.epoch : position[0] })
   const { epoch, revision, atMs } = point
+  // This is read before the rows, because the derivation can commit between two of their batches.
+  const derivedThrough = (await scope.reader.derivedThrough(cluster, epoch)) ?? 0n
   const role = input.kind?.join().toLowerCase() === 'node' ? 'node' : 'workload'
   const offset = position?.[2] ?? input.offset ?? 0
   const filters = filtersOf(input)
@@ -45,7 +47,7 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
     healthCounts,
     withInsight: insightCounts.total,
     insightCounts: insightCounts.byKind,
-    derivedThrough: String((await scope.reader.derivedThrough(cluster, epoch)) ?? 0n),
+    derivedThrough: String(derivedThrough),
     items: await workloadItems(scope, cluster, point, addInsights(rows, addedInsights), stepsFrom),
     nextCursor: end < total ? writeCursor('workloads', [epoch, String(revision), end]) : null,
   }

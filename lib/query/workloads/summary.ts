@@ -22,6 +22,8 @@ export async function workloadSummary(
   const span = { ...requested, fromMs: Math.max(requested.fromMs, Math.min(listing?.atMs ?? 0, requested.toMs)) }
   const { reader } = scope
   const { epoch, from, to, fromMs } = span
+  // This is read first, because the derivation can commit between the following reads.
+  const derivedThrough = String((await reader.derivedThrough(cluster, epoch)) ?? 0n)
   const { states, replicas } = await reader.workloadDeltas(cluster, epoch, { from, to, fromMs, by: input.by })
   const rollouts = await reader.rolloutsWithin(cluster, epoch, { from, to })
   const rolloutsByLabel = groupBy(rollouts, (row) => row[input.by])
@@ -36,7 +38,7 @@ export async function workloadSummary(
   return {
     revision: String(to),
     at: timeOf(span.toMs),
-    derivedThrough: String((await reader.derivedThrough(cluster, epoch)) ?? 0n),
+    derivedThrough,
     cluster: totalsOf(states, rollouts, span),
     replicas: { desired: replicaPoints('desired', Math.max), available: replicaPoints('available', Math.min) },
     groups: [...groupBy(states, ({ label }) => label)]

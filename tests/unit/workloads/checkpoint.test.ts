@@ -53,7 +53,7 @@ it('derives the same rows after restarts from current, stale and corrupt checkpo
     return restarted.append(changes.splice(0, changes.findLastIndex(({ revision }) => revision <= through) + 1))
   }
   while (changes.length > 0) {
-    // The clock stands still, so a deriver writes at most one checkpoint. Its second batch makes that one stale.
+    // The clock does not advance, so a deriver writes at most one checkpoint. Its second batch makes that one stale.
     const deriver = start(restarted, { ...systemClock, nowMs: () => startMs })
     for (let batch = 0; batch <= decoded.length % 2 && changes.length > 0; batch++) {
       await appendSome()

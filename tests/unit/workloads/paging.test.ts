@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { endpoints } from '@/lib/contract'
 import { clusterOf } from '@/lib/query/common/scope'
@@ -101,4 +101,17 @@ it('counts only the namespaces that the caller may see', async () => {
   expect(await list({ limit: '1' }, scope)).toMatchObject({ total: 210, counts: { total: 210 } })
   expect(await list({ namespace: 'shop' }, scope)).toMatchObject({ total: 0, counts: { total: 0 }, items: [] })
   expect((await summary(scope)).groups).toMatchObject([{ label: 'bank', counts: { total: 210 } }])
+})
+
+it('does not call a list current if the derivation committed while it was read', async () => {
+  const own = await openWorkloadDatabase()
+  onTestFinished(() => own.close())
+  const created = (revision: number, name: string) =>
+    change(revision, 'deployments', deployment(name, { generation: 1, replicas: 1, ready: 1 }), name)
+  await own.append([created(1, 'first')])
+  await own.derive()
+  await own.append([created(2, 'second')])
+  const trackedPage = (...args) => own.reader.trackedPage(...args).finally(() => own.derive())
+  const reader = Object.assign(Object.create(own.reader), { trackedPage })
+  expect(await list({ at: '2' }, scopeOf(reader))).toMatchObject({ total: 1, revision: '2', derivedThrough: '1' })
 })
