@@ -5,7 +5,7 @@ import type { IncidentGroup } from './groupIncidents'
 import { rivalsByKind } from './rivals'
 import { sumOf } from './timeline/timeline'
 
-/** A detector can confirm that a condition existed. This file decides whether it also caused the incident (ADR 0048). */
+/** A detector can confirm that a condition existed. This file decides whether it also caused the incident (ADR 0034). */
 
 /** Each of these can slow a cluster down. If several occur together, any of them may be a coincidence. */
 const slowing: readonly CauseKind[] = [

@@ -21,7 +21,7 @@ import {
 
 /**
  * Reads one period of a cluster from Prometheus. The scrapes just before the period are read too, as a baseline, so
- * past periods can be read in any order and repeated. Live reads return only what has fully arrived (ADR 0053).
+ * past periods can be read in any order and repeated. Live reads return only what has fully arrived (ADR 0041).
  */
 
 /** A response with this many scrapes has about 3 MB. A larger one would block the thread that polls the members. */

@@ -4,7 +4,7 @@ import { maxSpanMs, samplesBetween } from '../members/metrics/counterRates'
 import { gauge } from '../members/metrics/scrape'
 import type { StorageScrape } from './storageScrape'
 
-/** Converts the scrapes of the API servers behind one address to samples. ADR 0039 explains the design. */
+/** Converts the scrapes of the API servers behind one address to samples. ADR 0007 explains the design. */
 
 const gib = 1024 ** 3
 /** Each scrape reports the size of an arbitrary etcd member, so the largest size within this window is used. */

@@ -14,7 +14,7 @@ type Recorded = Pick<ClusterCandidate, 'endpoints' | 'voters'> & { readonly clus
 
 /**
  * Returns the ID of the cluster to record. Switching to another ID starts a new epoch. The rules therefore avoid
- * switching to a single member that has formed its own cluster by mistake (ADR 0019).
+ * switching to a single member that has formed its own cluster by mistake (ADR 0011).
  */
 export function chooseCluster(recorded: Recorded, candidates: readonly ClusterCandidate[]): string | null {
   const current = candidates.find(({ clusterId }) => clusterId === recorded.clusterId)

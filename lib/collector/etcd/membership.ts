@@ -10,7 +10,7 @@ interface MemberResponse {
 
 /**
  * Tracks which etcd cluster is recorded, and where its members can be reached. The etcd source sets the cluster ID, and
- * the member poller supplies the members. The stored status document keeps both across restarts. See ADR 0019.
+ * the member poller supplies the members. The stored status document keeps both across restarts. See ADR 0011.
  */
 export class Membership {
   readonly configured: readonly string[]

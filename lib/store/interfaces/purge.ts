@@ -1,7 +1,7 @@
 import type { ClusterRef } from './identity'
 import type { ValueRow } from './rows'
 
-/** Removing credentials from stored history. docs/adr/0023-redaction-and-purge.md explains the method. */
+/** Removing credentials from stored history. docs/adr/0003-hash-chain.md explains the method. */
 
 /** The fields of a stored change that a purge can replace. */
 export type PurgedFields = Pick<ValueRow, 'value' | 'fingerprint' | 'summary'>

@@ -12,7 +12,7 @@ import { connectSqlite } from './sqliteAdapter'
 /** The Prisma clients for SQLite and PostgreSQL come from one schema, so this type fits both. */
 export type Models = Prisma.TransactionClient
 
-/** Prisma, for the small tables that users edit (ADR 0026). */
+/** Prisma, for the small tables that users edit (ADR 0015). */
 export interface MetadataClient {
   readonly engine: 'sqlite' | 'postgresql'
   read<T>(work: (db: Models) => Promise<T>): Promise<T>

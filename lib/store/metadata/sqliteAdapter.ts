@@ -15,7 +15,7 @@ import { openSqlite } from '../sql/engine/sqlite'
 const lockRetryMs = 10
 
 /**
- * Connects Prisma to our SQLite driver, for which no official adapter exists (ADR 0013). Each transaction has its own
+ * Connects Prisma to our SQLite driver, for which no official adapter exists (ADR 0015). Each transaction has its own
  * connection, so other reads neither see its uncommitted rows nor wait for it.
  */
 export function connectSqlite(path: string, lockTimeoutMs: number): SqlDriverAdapter {

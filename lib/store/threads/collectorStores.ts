@@ -15,7 +15,7 @@ import { StoreThread } from './storeThread'
 /** Clusters beyond this number share threads. Each thread has its own caches and connection. */
 const maxHistoryThreads = Math.min(4, Math.max(2, availableParallelism()))
 
-/** The stores of the collector, which run in threads (ADR 0025). */
+/** The stores of the collector, which run in threads (ADR 0033). */
 export function openCollectorStores(databaseUrl: string) {
   const general = new StoreThread(databaseUrl, 'writer.js', 'bulk')
   // SQLite has one writer at a time, so more threads would only wait for each other.

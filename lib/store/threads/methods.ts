@@ -7,7 +7,7 @@ import type { AsyncReader } from '../store'
 import type { StoreName } from './messages'
 import type { ThreadWriter } from './threadWriter'
 
-/** Lists the store methods that run in other threads. Each list is a route, which selects the thread (ADR 0025). */
+/** Lists the store methods that run in other threads. Each list is a route, which selects the thread (ADR 0033). */
 
 type Method<Store> = Exclude<keyof Store, 'close'> & string
 /** A cluster's thread is selected by the first argument, so that argument must name the cluster. */

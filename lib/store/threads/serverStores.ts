@@ -14,7 +14,7 @@ import { type Dispatch, remoteStore, withThreads } from './remoteStore'
 import { StoreThread } from './storeThread'
 import { ThreadPool, unavailable } from './threadPool'
 
-/** The stores of the main process, which run in threads (ADR 0025). */
+/** The stores of the main process, which run in threads (ADR 0033). */
 export interface ServerStores {
   readonly reader: StoreReader
   /** Cancels the history reads of `work` when the signal aborts or the deadline passes. */

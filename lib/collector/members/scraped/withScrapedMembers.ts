@@ -28,7 +28,7 @@ const listEveryMs = 30_000
 /** A round that is this much later than its interval leaves a gap in the member timeline. */
 const lateMs = 10_000
 
-/** Adds etcd's members to the view of an API server source, by scraping their metrics ports (ADR 0052). */
+/** Adds etcd's members to the view of an API server source, by scraping their metrics ports (ADR 0007). */
 export function withScrapedMembers(api: MemberWatch, context: Context): MemberWatch {
   const { settings, cluster, writer, clock, signal, failureLog } = context
   const client = createApiClient({ settings: context.kubernetes, clock, limits: apiLimits })

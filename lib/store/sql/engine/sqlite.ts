@@ -4,7 +4,7 @@ import { throwIfCancelled } from './cancellation'
 import type { Cell, Database, Insert, OpenOptions, Row, Statement } from './database'
 import { createRowBuffer } from './rowBuffer'
 
-/** Implements `Database` on SQLite. No other file imports the driver (see docs/adr/0013-sqlite-from-npm.md). */
+/** Implements `Database` on SQLite. No other file imports the driver (see docs/adr/0015-postgresql.md). */
 
 /** Bulk inserts use one prepared statement for each power of two up to this number of rows. */
 const rowsPerStatement = 64
