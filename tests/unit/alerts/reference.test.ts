@@ -43,20 +43,24 @@ function ruleRow({ rule }: BuiltInRule): string[] {
   const state =
     measure.op === 'state' &&
     `\`${measure.state}\`${measure.windowMs ? ` within ${durationText(measure.windowMs)}` : ''}`
+  const first = allRules.find((other) => printMeasure(other.rule).text === text)?.rule.name
   const exported = promql ? `<br>Exported as ${shown}` : ''
   return [
     rule.enabled ? link : `${link} (disabled by default)`,
-    state ? state + exported : shown,
+    state ? state + exported : first === rule.name ? shown : `As for ${first}`,
     thresholds.join('<br>'),
   ]
 }
 
 test('the alert reference matches the built-in rules and states', async () => {
-  const states = alertState.options.map((state) => [
-    `\`${state}\`${windowedStates.has(state) ? ' (windowed)' : ''}`,
-    alertStateCatalogue[state].meaning,
-    unitOf({ op: 'state', state }),
-  ])
+  const states = alertState.options.map((state) => {
+    const unit = unitOf({ op: 'state', state })
+    const isImplied = unit === 'count' || state.includes(unit)
+    return [
+      `\`${state}\`${windowedStates.has(state) ? ' (windowed)' : ''}`,
+      `${alertStateCatalogue[state].meaning}${isImplied ? '' : ` (${unit})`}`,
+    ]
+  })
   await expect(
     page([
       '# Built-in alerts',
@@ -67,8 +71,8 @@ test('the alert reference matches the built-in rules and states', async () => {
         table(['Rule', 'Measure', 'Fires when'], rules.map(ruleRow)),
       ]),
       '## States',
-      'A state is a value that etcdscope derives from what it records. Thresholds use the unit shown here, and a ratio is between 0 and 1. A windowed state counts over `windowMs`, which defaults to 15 minutes.',
-      table(['State', 'Value', 'Unit'], states),
+      'A state is a value that etcdscope derives from what it records. It is a count unless its name or description gives a unit. Thresholds use that unit, and a ratio is between 0 and 1. A windowed state counts over `windowMs`, which defaults to 15 minutes.',
+      table(['State', 'Value'], states),
     ]),
   ).toMatchFileSnapshot('../../../docs/reference/alerts.md')
 })

@@ -5,7 +5,6 @@ import { systemClock } from '@/lib/core/clock'
 import { exposedFamilies } from '@/lib/query/service/exposition'
 import { provideServerContext, serverContext } from '@/lib/query/service/serverContext'
 import { openWriter } from '@/lib/store'
-import { sampleLevels } from '@/lib/store/sql/samples/rollups'
 import { noChannels, openToAll } from '../../support/fakes/fakeOperator'
 import { code, generatedNotice, markdownTable } from '../../support/generators/referencePage'
 import { notifyFixture } from '../alerts/notify/notifyFixture'
@@ -77,29 +76,24 @@ it('every scraped metric is in the catalogue with the type that it is stored as'
   expect(mismatched).toEqual([])
 })
 
+const usualUnits: Readonly<Record<string, string>> = { gauge: 'count', counter: '1/s', histogram: 'seconds' }
+
 function catalogueList(includes: (name: string) => boolean): string {
   const metrics = [...metricCatalogue.values()].filter(({ name }) => includes(name))
   return [...new Set(metrics.map(({ kind }) => kind))]
     .map((type) => {
       const items = metrics
         .filter(({ kind }) => kind === type)
-        .map(({ name, unit, help }) => `- ${code(name)} (${unit}): ${help}`)
+        .map(({ name, unit, help }) => `- ${code(name)}${unit === usualUnits[type] ? '' : ` (${unit})`}: ${help}`)
       return `These are ${type}s:\n\n${items.join('\n')}`
     })
     .join('\n\n')
 }
 
 it('docs/reference/metrics.md matches the exported and collected metrics', async () => {
-  const exported = (await serveMetrics()).map(({ name, type, labelNames, help }) => [
-    code(name),
-    type,
-    labelNames.map(code).join(', '),
-    help,
-  ])
-  const retention = sampleLevels.map(({ widthMs, keptMs }) => [
-    widthMs === 0 ? 'Raw samples' : `${widthMs / 60_000}-minute rollups`,
-    String(keptMs / 86_400_000),
-  ])
+  const families = await serveMetrics()
+  expect(families.filter(({ name, type }) => type !== (name.endsWith('_total') ? 'counter' : 'gauge'))).toEqual([])
+  const exported = families.map(({ name, labelNames, help }) => [code(name), labelNames.map(code).join(', '), help])
   const isMeasured = (name: string) => name === 'up' || name.startsWith('etcdscope_')
   const page = `# Metrics
 
@@ -111,17 +105,15 @@ ${generatedNotice('metricsReference')}
 [API token](../operations/authentication.md) or set \`access.openMetrics: true\`. \`GET /api/v1/grafana-dashboard\` returns a
 Grafana dashboard for them.
 
-A series is omitted while its value is unknown. \`ALERTS\` also has the labels of each alert.
+Names that end in \`_total\` are counters, and the others are gauges. A series is omitted while its value is unknown. \`ALERTS\` also has the labels of each alert.
 
-${markdownTable(['Metric', 'Type', 'Labels', 'Description'], exported)}
+${markdownTable(['Metric', 'Labels', 'Description'], exported)}
 
 ## Collected metrics
 
-These metrics are stored in the database. Use them in [alert rules](../guides/alerting.md), or query them with
+These metrics are [stored in the database](../operations/sizing-and-retention.md#retention). Use them in [alert rules](../guides/alerting.md), or query them with
 \`GET /api/v1/clusters/{cluster}/series\`. Per-member series have the labels \`member\` and \`member_id\`. For a counter, the unit
-is that of its rate.
-
-${markdownTable(['Resolution', 'Retention in days'], retention)}
+is that of its rate. Unless a unit is given, a gauge is a count, a counter is per second and a histogram is in seconds.
 
 ### Measured by etcdscope
 

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { secretNames } from '@/lib/config/alerts/configChannels'
@@ -67,7 +68,7 @@ function rowOf(key: Key): string[] {
     path === 'measure.state' ? 'see [States](alerts.md#states)' : (schema.items ?? schema).enum?.map(code).join(', ')
   return [
     kind === undefined ? code(path) : `${code(path)} (${kind})`,
-    `${schema.description}${choices === undefined ? '' : ` Values: ${choices}.`}${path in sameAs ? ` It has the same keys as ${code(sameAs[path])}.` : ''}`,
+    `${describedElsewhere[path] ?? schema.description}${choices === undefined ? '' : ` Values: ${choices}.`}${path in sameAs ? ` It has the same keys as ${code(sameAs[path])}.` : ''}`,
     defaultOf(key),
   ]
 }
@@ -76,8 +77,25 @@ function rowOf(key: Key): string[] {
 const sameAs: Readonly<Record<string, string>> = {
   'clusters[].retention': 'retention',
   'profiles[].checks[].actual': 'desired',
+  matchers: 'measure.where[]',
 }
-const isRepeated = ({ path }: Key) => Object.keys(sameAs).some((parent) => path.startsWith(`${parent}.`))
+const redactionDefaults = 'clusters[].redact.defaults'
+/** Another page has the full description of these keys. */
+const describedElsewhere: Readonly<Record<string, string>> = {
+  [redactionDefaults]:
+    'One key for each [built-in rule](security.md#redaction). Set it to `false` to turn the rule off.',
+  'access.groups[].role': 'The [role](../operations/authentication.md#roles) to assign.',
+}
+const isChildOf = (parent: string, { path }: Key) => path.startsWith(`${parent}.`) || path.startsWith(`${parent}[].`)
+/** The description of a secret, such as `password`, names its `File` and `Env` forms. */
+const isSecretForm = ({ path }: Key) =>
+  fileKeys.some(
+    (secret) =>
+      [`${secret.path}File`, `${secret.path}Env`].includes(path) &&
+      secret.schema.description?.includes(code(path.split('.').at(-1))),
+  )
+const isRepeated = (key: Key) =>
+  isSecretForm(key) || [...Object.keys(sameAs), redactionDefaults].some((parent) => isChildOf(parent, key))
 const table = (keys: readonly Key[]) =>
   markdownTable(['Key', 'Description', 'Default'], keys.filter((key) => !isRepeated(key)).map(rowOf))
 
@@ -88,6 +106,13 @@ const channelKeys = allKeys(channelInput)
 it('every configuration key has a description', () => {
   const undescribed = [...fileKeys, ...ruleKeys, ...channelKeys].filter(({ schema }) => !schema.description)
   expect(undescribed.map(({ path }) => path)).toEqual([])
+})
+
+it('docs/reference/security.md describes every built-in redaction rule', () => {
+  const page = readFileSync('docs/reference/security.md', 'utf8')
+  const names = fileKeys.filter((key) => isChildOf(redactionDefaults, key)).map(({ path }) => path.split('.').at(-1))
+  expect(names).not.toEqual([])
+  expect(names.filter((name) => !page.includes(`| ${code(name)} |`))).toEqual([])
 })
 
 it('docs/reference/configuration.md matches the schemas', async () => {
@@ -104,6 +129,9 @@ Set \`ETCDSCOPE_CONFIG\` to the path of a YAML file with these keys. \`[]\` mark
 needed only if its parent is present. See [Environment variables](environment.md) for an example and for the format of
 durations, sizes and paths. Most keys can be [changed without a restart](../operations/changing-configuration.md).
 
+To keep a secret out of the file, use the \`File\` or \`Env\` form of its key. For example, \`passwordFile\` is the path of
+a file that contains the password, and \`passwordEnv\` is the name of an environment variable.
+
 ## Top-level keys
 
 ${tableOf()}
@@ -119,8 +147,7 @@ ${table(ruleKeys)}
 
 ## \`alerts.channels[]\`
 
-To keep a secret out of the configuration file, append \`File\` or \`Env\` to its key. For example, \`urlFile\` is the path of
-a file that contains the URL, and \`urlEnv\` is the name of an environment variable. These \`target\` keys support both forms:
+These \`target\` keys have a \`File\` and an \`Env\` form:
 ${[...secretNames].map(code).join(', ')}.
 
 ${table(channelKeys)}

@@ -24,9 +24,7 @@ function restriction(endpoint: AnyEndpoint): string {
   const denied = Object.entries(limits)
     .filter(([, limit]) => endpointDenialReason(endpoint, { role: 'admin', ...limit }) !== null)
     .map(([name]) => name)
-  return denied.length === 0
-    ? 'A limited caller can also make these requests:'
-    : `These requests are denied to a caller who is limited to ${denied.join(' or ')}:`
+  return denied.length === 0 ? '### Allowed for limited callers' : `### Denied if limited to ${denied.join(' or ')}`
 }
 
 const item = ({ method = 'GET', path, summary }: AnyEndpoint) => `- ${code(`${method} ${path}`)}: ${summary}`
