@@ -129,7 +129,7 @@ Set \`ETCDSCOPE_CONFIG\` to the path of a YAML file with these keys. \`[]\` mark
 needed only if its parent is present. See [Environment variables](environment.md) for an example and for the format of
 durations, sizes and paths. Most keys can be [changed without a restart](../operations/changing-configuration.md).
 
-To keep a secret out of the file, use the \`File\` or \`Env\` form of its key. For example, \`passwordFile\` is the path of
+To keep a secret out of the file, use a \`File\` or \`Env\` form that its description names. For example, \`passwordFile\` is the path of
 a file that contains the password, and \`passwordEnv\` is the name of an environment variable.
 
 ## Top-level keys
