@@ -1,3 +1,4 @@
+import { maxBigInt } from '../core/int64'
 import type { ApiResource, KnownObject, ObjectEvent } from './apiEvent'
 import type { ListedObject } from './listResource'
 import { type ServedObject, storedValueOf, type WatchLine } from './parseObject'
@@ -17,6 +18,7 @@ export class ObjectStream {
   #frontier: bigint
   /** The newest revision received. More events with that revision may follow. */
   #newest: bigint
+  #lastChange = 0n
   readonly #seenInNewest = new Set<string>()
   readonly #isRecorded: (key: Uint8Array) => boolean
 
@@ -33,6 +35,7 @@ export class ObjectStream {
     this.#frontier = after
     this.#newest = after
     this.#known = new Map(known)
+    for (const { modRevision } of this.#known.values()) this.#lastChange = maxBigInt(this.#lastChange, modRevision)
   }
 
   get resource(): ApiResource {
@@ -47,6 +50,11 @@ export class ObjectStream {
   /** The revision up to which the stream is complete. A watch that resumes here repeats at most one revision. */
   get frontier(): bigint {
     return this.#frontier
+  }
+
+  /** The revision of the newest change that is known to be recorded. */
+  get lastChange(): bigint {
+    return this.#lastChange
   }
 
   get isEmpty(): boolean {
@@ -67,6 +75,7 @@ export class ObjectStream {
     if (this.#seenInNewest.has(name) && revision === this.#newest) return null
     if (known !== undefined && known.modRevision >= revision) return null
     if (revision === this.#newest) this.#seenInNewest.add(name)
+    this.#lastChange = maxBigInt(this.#lastChange, revision)
     if (type === 'DELETED') {
       this.#known.delete(name)
       return deletion(this.keyPrefix + name, revision)

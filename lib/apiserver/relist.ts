@@ -70,7 +70,7 @@ export async function relist<W extends RelistTarget>(targets: readonly W[], cont
       const reportGap = (about: readonly W[]) => {
         const losses = about.flatMap((one) => lost.get(one) ?? [])
         for (const one of about) lost.delete(one)
-        if (losses.length > 0) context.onGap(gapOf(losses, pinned))
+        for (const group of sharingGaps(losses)) context.onGap(gapOf(group, pinned))
       }
       const nowMs = clock.nowMs()
       const wasBrief = ({ watchedMs }: W) => watchedMs !== null && nowMs - watchedMs < briefMs
@@ -138,6 +138,21 @@ function lossOf(target: RelistTarget, pinned: bigint, definitionRevisionOf: (nam
   const isNew = target.stream.frontier === 0n
   const completeThrough = isNew ? (definitionRevisionOf(target.name) ?? target.absentAt) : target.stream.frontier
   return { target, fromRevision: minBigInt(completeThrough, pinned - 1n) + 1n, isNew }
+}
+
+/**
+ * Groups the losses that can share a gap, which starts at the earliest of them. A quiet resource is often known to be
+ * complete only up to an old revision. Its gap must not cover the changes that a busier resource delivered since then.
+ */
+function sharingGaps(losses: readonly Loss[]): Loss[][] {
+  const groups: [Loss, ...Loss[]][] = []
+  for (const loss of losses.toSorted((a, b) => Number(a.fromRevision - b.fromRevision))) {
+    const last = groups.at(-1)
+    const fits = (from: bigint) => from === loss.fromRevision || from > loss.target.stream.lastChange
+    if (last !== undefined && fits(last[0].fromRevision)) last.push(loss)
+    else groups.push([loss])
+  }
+  return groups
 }
 
 function gapOf(losses: readonly Loss[], pinned: bigint): Extract<SourceItem, { kind: 'gap' }> {

@@ -45,6 +45,8 @@ it(`attributes ${writes} writes through both sources (seed ${ACCEPTANCE_SEED})`,
       await product.stop()
       await driver.write(20)
       await product.start()
+      // The API server restarts next and forgets its history. Writes that were not read by then would be lost.
+      await caughtUp()
     },
     cluster.restartApiserver,
   ]

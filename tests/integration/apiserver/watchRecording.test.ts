@@ -322,6 +322,28 @@ describe('an unreliable API server connection', () => {
     await expectEqualsModel(recording, model)
   })
 
+  it('keeps the recorded changes of a busy resource out of the gap of the quiet ones', async () => {
+    const model = smallCluster()
+    const { server, recording } = await startRecording(model, model.head)
+    const write = (name: string) => model.write(paths.pods, 'ADDED', pod(name))
+    const heard = write('heard')
+    const last = write('last').revision
+    server.publishThrough(last)
+    const cursors = async () => recording.writer.resourceCursors(recording.cluster, 1)
+    await until('the position of the Pods', async () => (await cursors()).get('pods') === last - 1n)
+    await recording.stop()
+    await until('the watches to be closed', () => server.openWatches.length === 0)
+    write('unheard')
+    const found = write('found')
+    server.publishThrough(model.head)
+    server.expireBelow(model.head, 'status')
+    recording.start()
+    await waitForAllResources(server, recording, model.head)
+    const cluster = await expectEqualsModel(recording, model)
+    expect([heard, found].map((change) => inGap(cluster, change.revision, keyOf(change)))).toEqual([false, true])
+    expect(inGap(cluster, heard.revision, prefixOfPath(paths.configmaps))).toBe(true)
+  })
+
   it('records delayed events after the collector restarts', async () => {
     const model = recordedModel(streams)
     const { server, recording } = await startRecording(model, 300n)
