@@ -3,6 +3,7 @@ import type { InputOf, ResponseOf, WorkloadHealth, WorkloadStatus } from '../../
 import { healthStatuses } from '../../core/cluster/healthRule'
 import { workloadSorts } from '../../core/cluster/workloadOrder'
 import { badRequest } from '../../core/errors'
+import { minBigInt } from '../../core/int64'
 import { bytesOfText } from '../../core/text/keyBytes'
 import { parseInstant, timeOf } from '../../core/time/instant'
 import type { TrackedQuery } from '../../store/interfaces/workloads'
@@ -25,14 +26,15 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
   const at = position === null ? input.at : position[1]
   const point = await resolveTimedPoint(scope, cluster, at, { epoch: position === null ? input.epoch : position[0] })
   const { epoch, revision, atMs } = point
-  // This is read before the rows, because the derivation can commit between two of their batches.
+  // The derivation can commit between two batches of the scan, but it does not change the rows up to its cursor.
   const derivedThrough = (await scope.reader.derivedThrough(cluster, epoch)) ?? 0n
+  const scanned = derivedThrough === 0n ? revision : minBigInt(revision, derivedThrough)
   const role = input.kind?.join().toLowerCase() === 'node' ? 'node' : 'workload'
   const offset = position?.[2] ?? input.offset ?? 0
   const filters = filtersOf(input)
   const addedInsights = role === 'node' ? new Map() : await allPodRejections(scope.reader, cluster, point)
   const query = { ...filters, atMs, addedInsights, offset, limit: input.limit }
-  const page = await scope.reader.trackedPage(cluster, epoch, revision, role, query)
+  const page = await scope.reader.trackedPage(cluster, epoch, scanned, role, query)
   const { rows, counts, healthCounts, sectionCounts, insightCounts } = page
   const total = Object.values(sectionCounts).reduce((sum, count) => sum + count)
   const fromMs = input.from === undefined ? null : parseInstant(input.from, scope.nowMs, 'from')
@@ -58,10 +60,11 @@ const cachedCounts = cacheFor<Awaited<ReturnType<Scope['reader']['trackedPage']>
 /** The current counts by status and by health. Null until workload state is derived for the epoch's initial keys. */
 export async function workloadCounts(scope: Scope, cluster: ClusterRow, changeCounter: number | undefined) {
   const newest = cluster.epochs.at(-1)
-  if (newest === undefined || !(await scope.reader.derivedThrough(cluster, newest.epoch))) return null
+  const derivedThrough = newest && (await scope.reader.derivedThrough(cluster, newest.epoch))
+  if (newest === undefined || !derivedThrough) return null
   const query = { atMs: scope.nowMs, offset: 0, limit: 0 }
   const page = await cachedCounts(scope.reader, cluster, `${newest.epoch} ${changeCounter}`, scope.nowMs, () =>
-    scope.reader.trackedPage(cluster, newest.epoch, newest.storedRevision, 'workload', query),
+    scope.reader.trackedPage(cluster, newest.epoch, derivedThrough, 'workload', query),
   )
   return { byStatus: page.counts, byHealth: page.healthCounts }
 }

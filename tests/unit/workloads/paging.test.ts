@@ -103,7 +103,7 @@ it('counts only the namespaces that the caller may see', async () => {
   expect((await summary(scope)).groups).toMatchObject([{ label: 'bank', counts: { total: 210 } }])
 })
 
-it('does not call a list current if the derivation committed while it was read', async () => {
+it('lists one consistent state if the derivation commits while the list is read', async () => {
   const own = await openWorkloadDatabase()
   onTestFinished(() => own.close())
   const created = (revision: number, name: string) =>
@@ -111,7 +111,7 @@ it('does not call a list current if the derivation committed while it was read',
   await own.append([created(1, 'first')])
   await own.derive()
   await own.append([created(2, 'second')])
-  const trackedPage = (...args) => own.reader.trackedPage(...args).finally(() => own.derive())
+  const trackedPage = (...args) => own.derive().then(() => own.reader.trackedPage(...args))
   const reader = Object.assign(Object.create(own.reader), { trackedPage })
   expect(await list({ at: '2' }, scopeOf(reader))).toMatchObject({ total: 1, revision: '2', derivedThrough: '1' })
 })
