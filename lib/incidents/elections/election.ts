@@ -46,7 +46,7 @@ export async function readElection(
   const lastLedMs = change.atMs - change.leaderlessMs
   const leaderless = { fromMs: Math.max(lastLedMs, change.atMs - rollingRestartWindowMs), toMs: change.atMs }
   const around = widened({ fromMs: change.atMs, toMs: change.atMs }, rollingRestartWindowMs + 5 * 60_000)
-  const grid = new SampleGrid(around, ['processStart', 'voting', 'cpu'])
+  const grid = new SampleGrid(around, ['processStart', 'clockOffset', 'voting', 'cpu'])
   const timeline = await readTimeline(scope.reader, cluster, grid, scope.nowMs)
   const onset = widened(leaderless, scrapeLagMs, stepMs)
   const { findings } = await analyzer.analysisOf(onset, scope.nowMs)

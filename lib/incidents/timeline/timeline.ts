@@ -63,13 +63,19 @@ export class Timeline {
     this.histories = this.members.map((member) =>
       memberHistory(
         named.filter(({ name }) => name === member),
-        this.values('processStart', member),
+        this.#processStartsOf(member),
         { fromMs, scrapeMs: this.scrapeMs },
         logLines.flatMap((line) => (line.kind === 'starting' && line.member === member ? line.atMs : [])),
       ),
     )
     this.leaderChanges = leaderChanges
     this.logLines = logLines
+  }
+
+  /** A member reports its start by its own clock, but the start is compared with times from etcdscope's clock. */
+  #processStartsOf(member: string): Float64Array {
+    const offset = middle(this.within('clockOffset', member, this.span)) || 0
+    return this.values('processStart', member).map((seconds) => seconds - offset)
   }
 
   values(signal: Signal, member: string, peer?: string): Float64Array {

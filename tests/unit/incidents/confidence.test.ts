@@ -192,3 +192,26 @@ it('a restart is marked once, at its end, even if the member responded in betwee
   const { operations } = await analyzed(cluster, undefined, { ...db.reader, memberStates: async () => states })
   expect(operations).toMatchObject([{ fromMs: at(64), summary: 'm2 restarted. It was down for 4 s.' }])
 })
+
+it.each([
+  ['restarted', -600, 63],
+  ['resumed', 600, -30],
+])('knows that a member %s although its clock is off by %i s', async (end, offset, startedAt) => {
+  // The member is first scraped after its outage, so only its start time shows whether it restarted.
+  const cluster = await db.addModel((signal, member, seconds) => {
+    if (member !== 'm2') return undefined
+    if (seconds < 70) return null
+    return { clockOffset: offset, processStart: at(startedAt + offset) / 1000 }[signal]
+  })
+  const edges = [0, 60, 64, 150]
+  const states = edges.slice(1).map((to, i) => ({
+    memberId: 'm2',
+    name: 'm2',
+    state: i % 2 ? 'down' : 'follower',
+    fromMs: at(edges[i]),
+    toMs: at(to),
+  }))
+  const grid = new SampleGrid({ fromMs: at(0), toMs: at(150) })
+  const timeline = await readTimeline({ ...db.reader, memberStates: async () => states }, cluster, grid, at(150))
+  expect(timeline.historyOf('m2').outages).toEqual([{ fromMs: at(60), toMs: at(64), end }])
+})
