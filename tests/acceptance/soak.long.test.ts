@@ -1,7 +1,6 @@
 // @module-tag etcd-3-5
 // @module-tag mount
 
-import { statSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import type { ChangeRow } from '@/lib/store'
 import { quantile } from '../bench/measure'
@@ -9,6 +8,7 @@ import { seededRandom } from '../support/generators/seededRandom'
 import { report } from '../support/longRun'
 import { until } from '../support/until'
 import { compareHistory } from './soak/compareHistory'
+import { compareSize } from './soak/compareSize'
 import type { LoggedChange } from './soak/driver'
 import { expiryTimes } from './soak/expectedRetention'
 import { dayMs, startInstallation, timeZone } from './soak/installation'
@@ -69,11 +69,15 @@ it(`operates for ${days} days`, { timeout: 600_000 + days * 30_000 }, async () =
     )
   }
 
-  const endMs = startOf(days) + dayMs / 2
+  let endMs = startOf(days) + dayMs / 4
   clock.skipTo(endMs)
   const lastRun = await until('the last retention run', async () => {
     const { lastRun } = await api(product, 'clusters/soak/retention')
-    return Date.parse(lastRun?.startedAt) >= endMs && lastRun
+    if (Date.parse(lastRun?.startedAt) >= endMs) return lastRun
+    // A run was in progress during the skip. The next one is due an hour after its end.
+    if (Date.parse(lastRun?.endedAt) < endMs) return null
+    endMs += 2 * 3_600_000
+    clock.skipTo(endMs)
   })
   expect.soft(lastRun.problem).toBeNull()
   const { stored, missing, ...differences } = await compareHistory(env.DATABASE_URL, driver.log)
@@ -131,10 +135,11 @@ it(`operates for ${days} days`, { timeout: 600_000 + days * 30_000 }, async () =
     .soft(product.output.filter((line) => /exited unexpectedly|Warning:/.test(line)))
     .toEqual([expect.stringContaining('SIGKILL')])
 
-  const { size } = statSync(site.databaseFile)
-  report(`${stored.size} of ${recorded.size} changes are kept in ${size} bytes.`)
+  const { bytes, expectedBytes } = compareSize(site.databaseFile)
+  report(`${stored.size} of ${recorded.size} changes are kept in ${bytes} bytes. The manual gives ${expectedBytes}.`)
   // Nothing is level before the longest retention period has passed.
   if (days < 200) return
+  expect.soft(Math.abs(bytes / expectedBytes - 1), 'the deviation from the sizing page').toBeLessThanOrEqual(0.2)
   const expectLevel = (name: string, of: (reading: Reading) => number, factor: number, margin = 0) => {
     const median = (from: number, to: number) =>
       quantile(readings.filter(({ day }) => day > dayAt(from) && day <= dayAt(to)).map(of), 0.5)

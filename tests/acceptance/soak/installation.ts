@@ -17,8 +17,8 @@ const certificateDays = 110
 
 /** Starts three etcd members with mutual TLS, the product on its own disk and clock, and the driver. */
 export async function startInstallation(seed: number, startMs: number) {
-  // Frequent snapshots and short elections let a member restart quickly.
-  const args = ['--snapshot-count=1000', '--heartbeat-interval=50', '--election-timeout=500', '--unsafe-no-fsync']
+  // Frequent snapshots let a member restart quickly.
+  const args = ['--snapshot-count=1000', '--unsafe-no-fsync']
   const etcd = await startEtcd({ version: '3.5', members: 3, tls: 'mutual', args })
   onTestFinished(() => etcd.stop())
   const file = (name: string) => path.join(etcd.folder, name)
@@ -96,8 +96,10 @@ export async function startInstallation(seed: number, startMs: number) {
       })
       const member = etcd.members.find((one) => one.name === name)
       await member.kill('SIGKILL')
-      await untilShown(`${name} to be down`, ({ items }) =>
-        items.some((one) => one.name === name && one.observed && !one.healthy),
+      await untilShown(
+        `${name} to be down and replaced`,
+        ({ items, leader }) =>
+          leader && leader.name !== name && items.some((one) => one.name === name && one.observed && !one.healthy),
       )
       await member.start()
     },
