@@ -1,3 +1,4 @@
+import { performance } from 'node:perf_hooks'
 import { fleetFactor } from '../config/clusters/clusterDefaults'
 import type { Clock } from '../core/clock'
 import type { FailureLog } from '../core/failureLog'
@@ -23,6 +24,10 @@ const heartbeatTtlMs = 5_500
 const heartbeatEveryMs = 2_000
 /** The clusters of a fleet start this far apart. Together, their handshakes and first reads would miss their deadlines. */
 const startSpacingMs = 300
+/** A busy collector waits up to this many spacings. With more, the last of 100 clusters would be reported as stopped. */
+const maxSpacings = 3
+/** A cluster costs several times as much in its first 30 seconds, so the next one starts only below this utilization. */
+const busyUtilization = 0.5
 
 export function createShares(options: {
   /** The clusters are divided among the collectors that have the same list. */
@@ -31,13 +36,22 @@ export function createShares(options: {
   readonly owner: string
   readonly clock: Clock
   readonly failureLog: FailureLog
+  /** Replaced in tests. */
+  readonly utilization?: typeof performance.eventLoopUtilization
 }): Shares {
-  const { list, writer, owner, clock, failureLog } = options
+  const { list, writer, owner, clock, failureLog, utilization = performance.eventLoopUtilization } = options
   const held = new Set<string>()
   let collectors = 1
   const share = () => Math.ceil(list().names.length / Math.max(1, collectors))
   // Attempts run one at a time. Concurrent ones would all pass the share check, and their leases could expire.
   let previous: Promise<unknown> = Promise.resolve()
+  async function untilNextStart(): Promise<void> {
+    for (let spacings = 0; spacings < maxSpacings; spacings++) {
+      const before = utilization()
+      await clock.sleep(startSpacingMs)
+      if (utilization(before).utilization < busyUtilization) return
+    }
+  }
   return {
     take(cluster, acquire) {
       const taken = previous.then(async () => {
@@ -47,7 +61,7 @@ export function createShares(options: {
       })
       const isFleet = fleetFactor(list().names.length) > 1
       previous = taken.then(
-        (lease) => (isFleet && lease !== null ? clock.sleep(startSpacingMs) : undefined),
+        (lease) => (isFleet && lease !== null ? untilNextStart() : undefined),
         () => undefined,
       )
       return taken

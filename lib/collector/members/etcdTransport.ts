@@ -28,6 +28,8 @@ const hashDeadlineMs = 60_000
 const memberListDeadlineMs = 2_000
 /** A scrape normally takes milliseconds. A slow one must end before the next is due. */
 const scrapeDeadlineMs = 3_000
+/** An overloaded collector reads responses late. A timeout would blame the member, and cost a new handshake. */
+const overloadedScrapeDeadlineMs = 9_000
 /** These errors are responses from the member, so the connection still works. */
 const authErrorCodes: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
 /** The metric families to parse: those that are stored, and those that show a member's current role (`Vitals`). */
@@ -51,7 +53,7 @@ export function etcdTransport(
       const sentMs = clock.nowMs()
       const offset: ScrapedFamily[] = []
       const families = await scrapeMetrics(baseUrl, settings.tls, {
-        ...{ signal, clock, deadlineMs: scrapeDeadlineMs },
+        ...{ signal, clock, deadlineMs: isOverloaded() ? overloadedScrapeDeadlineMs : scrapeDeadlineMs },
         ...{ wanted, sparse: sparseFamilies, agent: connections.agentFor(baseUrl) },
         onDate: (dateMs) => offset.push(clockOffset(dateMs, sentMs, clock.nowMs())),
       })
