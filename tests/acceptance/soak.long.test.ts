@@ -45,9 +45,12 @@ it(`operates for ${days} days`, { timeout: 600_000 + days * 30_000 }, async () =
   await site.write(15)
   await untilStored(product, driver.revision)
   for (let day = 1; day <= days; day++) {
-    clock.skipTo(startOf(day))
-    await Promise.all([site.write(20), site.untilHealthy()])
     const isCrash = random() < 0.08
+    const seen = product.output.length
+    clock.skipTo(startOf(day))
+    // A leader change is unobserved until the product has noticed the end of the skipped time.
+    if (isCrash) await until('the stall', () => product.output.slice(seen).some((line) => /stalled for/.test(line)))
+    await Promise.all([site.write(20), site.untilHealthy()])
     await (isCrash ? site.crashLeader() : site.raiseSpaceAlarm())
     // The restore loses what was observed of the members after the backup.
     if (day !== dayAt(0.3) + 1) faults.push({ day, kind: isCrash ? /^member-(crash|down)$/ : /^quota-exceeded$/ })
@@ -125,7 +128,10 @@ it(`operates for ${days} days`, { timeout: 600_000 + days * 30_000 }, async () =
       return !found.analyzing && found
     })
     const kinds = items.flatMap(({ causes }) => causes.map((cause) => cause.kind))
-    if (!kinds.some((one) => kind.test(one))) undiagnosed.push({ day, kind, kinds })
+    if (!kinds.some((one) => kind.test(one))) {
+      const { items: leaderChanges } = await api(product, `clusters/soak/leader-changes?${range}`)
+      undiagnosed.push({ day, kind, kinds, leaderChanges })
+    }
     const { series } = await api(product, `clusters/soak/series?metric=etcd_mvcc_db_total_size_in_bytes&${range}`)
     if (days - day < 400 && !series.some(({ points }) => points.some(([, value]) => value > 0))) unsampled.push(day)
   }
