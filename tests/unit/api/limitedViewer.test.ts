@@ -164,7 +164,7 @@ it('shows a namespace-limited viewer no hidden data on any route', async () => {
     return !(name === 'backtestAlertRule' ? [200, 403] : isOpen ? [200, 404, 503] : [403]).includes(status)
   })
   expect(unexpected).toEqual([])
-}, 60_000)
+})
 
 it('lets such a viewer backtest workloads, but not metrics or incidents', async () => {
   await serve()

@@ -59,7 +59,7 @@ it('reads raw samples only around an incident, and for compactions', async () =>
   expect(screened.results.incidents).toMatchObject([{ causes: [{ kind: 'slow-disk', members: ['m1'] }] }])
   expect(screened.results.operations).toHaveLength(48)
   expect(screened.read.samples + screened.read.rollups).toBeLessThan(full.read.samples / 5)
-}, 60_000)
+})
 
 it('reads each sample only once across repeated analyses of the present', async () => {
   const cluster = await db.addModel(() => undefined, { to: 400 })

@@ -11,7 +11,7 @@ import { openWorkloadDatabase, recordedChanges } from '../../support/history/wor
 let history: RecordedSituations
 beforeAll(async () => {
   history = await openSituations('etcd')
-}, 120_000)
+})
 afterAll(() => history.close())
 
 async function ranked(namespaces: string[] | null) {
@@ -40,7 +40,7 @@ it('puts the outages of a recorded cluster first, on the overview and in the wor
     .filter(({ severity }) => severity === 'critical')
     .flatMap(({ subject, related }) => [subject, ...related].map(({ text }) => text))
   for (const { namespace, name } of down) expect(critical).toContain(`Deployment ${namespace}/${name}`)
-}, 60_000)
+})
 
 it('shows a caller who is limited to a namespace nothing from outside it', async () => {
   expect(await ranked(['mail'])).toMatchObject([{ subject: { text: 'Deployment mail/mailer' }, related: [] }])
