@@ -77,7 +77,8 @@ export async function readPeriod(query: InstantQuery, request: PeriodRequest): P
   const intervals = intervalsOf(found)
   // The margin allows for the jitter of scrape times.
   const maxLengthMs = Math.ceil(1.05 * maxScrapes * Math.min(...intervals))
-  if (live !== null) toMs = Math.min(toMs, fromMs + maxLengthMs)
+  // A live read must reach beyond the time for which samples are awaited. Otherwise, it would wait at every gap.
+  if (live !== null) toMs = Math.min(toMs, fromMs + Math.max(maxLengthMs, 1.2 * maxLagMs))
   else fromMs = Math.max(fromMs, toMs - maxLengthMs)
   const read = { fromMs: fromMs - Math.min(maxSpanMs, Math.ceil(baselineScrapes * Math.max(...intervals))), toMs }
   const isInside = ({ atMs }: { atMs: number }) => atMs > fromMs && atMs <= toMs
