@@ -29,6 +29,8 @@ it(`records ${minutes} minutes of writes on the real clock`, { timeout: (minutes
   const driver = new Driver({ hosts: [...etcd.endpoints] }, { seed: 1, workloadMs, nowMs: Date.now })
   onTestFinished(() => driver.client.close())
   while (driver.log.length < 1_000) await driver.step()
+  // The writer's caches of values and pages are bounded, but the workload alone would take hours to fill them.
+  await driver.writeRandom(2_500, 32 * 1024)
   await untilStored(product, driver.revision)
   const collector = await product.collectorPid()
 
@@ -53,7 +55,7 @@ it(`records ${minutes} minutes of writes on the real clock`, { timeout: (minutes
   expect.soft({ epochs, wrong, missing }).toEqual({ epochs: 1, wrong: [], missing: [] })
   report(await cli({ ...env, DATABASE_URL: product.databaseUrl }, 'verify'))
   expect.soft(await product.collectorPid(), product.output.join('\n')).toBe(collector)
-  // Caches fill during the first third of the run.
+  // The windows of rules and incidents fill during the first third of the run.
   for (const name of ['memoryMiB', 'descriptors'] as const) {
     const values = readings.map((reading) => reading[name])
     const [early, late] = [quantile(values.slice(20, 30), 0.5), quantile(values.slice(-10), 0.5)]

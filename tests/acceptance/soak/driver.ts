@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { createCipheriv, createHash } from 'node:crypto'
 import { Etcd3, type IOptions } from 'etcd3'
 import { setupScript } from '@/lib/demo/story/script'
 import { createWorkload, type Workload } from '@/lib/demo/workload'
@@ -72,6 +72,12 @@ export class Driver {
     await new Promise(setImmediate)
     this.#workload.step()
     while (this.#queue.length > 0) await this.#queue.shift()?.()
+  }
+
+  /** Writes values that neither compress nor resemble each other. */
+  async writeRandom(count: number, bytes: number): Promise<void> {
+    const stream = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16))
+    for (let at = 0; at < count; at++) await this.#write(`/random/${at}`, stream.update(Buffer.alloc(bytes)))
   }
 
   async compact(revision: number): Promise<void> {
