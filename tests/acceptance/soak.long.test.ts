@@ -56,6 +56,7 @@ it(`operates for ${days} days`, { timeout: 600_000 + days * 30_000 }, async () =
     if (day !== dayAt(0.3) + 1) faults.push({ day, kind: isCrash ? /^member-(crash|down)$/ : /^quota-exceeded$/ })
     for (const [due, disrupt] of disruptions) if (due === day) await disrupt()
     await Promise.all([site.write(10), site.untilHealthy()])
+    await driver.configure(`day ${day}`)
     await untilStored(product, driver.revision)
     if (day % 5 !== 0 && day !== days) continue
 

@@ -74,6 +74,11 @@ export class Driver {
     while (this.#queue.length > 0) await this.#queue.shift()?.()
   }
 
+  /** Writes a configuration change, which retention keeps. */
+  configure(value: string): Promise<void> {
+    return this.#write('/soak/setting', Buffer.from(value))
+  }
+
   /** Writes values that neither compress nor resemble each other. */
   async writeRandom(count: number, bytes: number): Promise<void> {
     const stream = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16))
