@@ -162,7 +162,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
         cpu.during > 0.7 * cpu.before &&
         isSlowForPeers &&
         outbound >= inbound / 2 &&
-        reads.during >= 1.5 * status.during &&
+        reads.during >= 1.25 * status.during &&
         metricClue(
           -0.45,
           'roundTrip',

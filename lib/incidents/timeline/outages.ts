@@ -1,7 +1,7 @@
 import { chained, contains, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { linesIn, type TimelineLogLine } from './logLines'
 import type { Outage } from './memberHistory'
-import { middle, type Timeline } from './timeline'
+import type { Timeline } from './timeline'
 
 /** An outage is seen up to this long after the event that caused it, and log timestamps come from another clock. */
 const lagMs = 10_000
@@ -87,7 +87,11 @@ export const raftTrafficBytes = 150
 export function receivingPeers(timeline: Timeline, member: string, span: TimeSpan): string[] {
   const inner = widened(span, -5_000)
   if (lengthOf(inner) <= 0) return []
-  return timeline.othersThan(member).filter((peer) => middle(timeline.within('peerBytes', peer, inner, member)) > 0)
+  return timeline.othersThan(member).filter((peer) => {
+    const received = timeline.within('peerBytes', peer, inner, member).filter((rate) => rate > 0)
+    // The series of a sender exists only after its first message, so compare with all scrapes of the peer.
+    return received.length > 0 && 2 * received.length >= timeline.within('peerBytes', peer, inner).length
+  })
 }
 
 /** Returns the periods in which a running member had no leader. */

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { readFailuresMetric } from '@/lib/contract'
+import { faultFixtures } from '../../support/history/faultRecording'
 import { faultRecordings, scrapedEvery } from '../../support/history/recordedFaults'
 import { scoreFaults } from '../../support/history/scoreFaults'
 import { isLongRun, shortOrLong } from '../../support/longRun'
@@ -55,4 +56,11 @@ it.each([
     ],
   }))
   expect((await scoreFaults([{ ...recording, samples }])).withoutLogs.paged).toBe(paged)
+})
+
+// In one, a follower first hears from the isolated member as the fault ends. In the other, all Status calls are slower.
+it('tells an isolation from a cut link, and a slow network from a lack of CPU, on a busy host', async () => {
+  const { withLogs, withoutLogs } = await scoreFaults(faultRecordings('', `${faultFixtures}/busy-host`))
+  for (const score of [withLogs, withoutLogs])
+    expect(score, score.report).toMatchObject({ rightShare: 1, wronglyConfirmed: [] })
 })
