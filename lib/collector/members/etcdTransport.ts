@@ -68,6 +68,8 @@ class EtcdMemberSource implements MemberSource {
   readonly #settings: ClusterSettings
   readonly #clock: Clock
   #connection: MemberConnection | null = null
+  /** The TLS files that the connection was opened with. It keeps using them when it reconnects. */
+  #openedWith: readonly unknown[] = []
 
   constructor(
     endpoint: string,
@@ -119,7 +121,7 @@ class EtcdMemberSource implements MemberSource {
       // Replace the connection: a new one has no backoff, so the next request reaches a member that has recovered.
       if (error instanceof AppError && authErrorCodes.has(error.code)) throw error
       // Under overload, the collector may have caused the failure, and new handshakes would prolong the overload.
-      if (this.isOverloaded()) throw error
+      if (this.isOverloaded() && this.#tlsFiles().every((file, at) => file === this.#openedWith[at])) throw error
       if (this.#connection === connection) this.#connection = null
       connection.close()
       throw error
@@ -127,8 +129,14 @@ class EtcdMemberSource implements MemberSource {
   }
 
   #open(): MemberConnection {
+    if (this.#connection === null) this.#openedWith = this.#tlsFiles()
     this.#connection ??= connectMember(this.#endpoint, this.#settings, this.#clock)
     return this.#connection
+  }
+
+  #tlsFiles(): unknown[] {
+    const { tls } = this.#settings
+    return [tls?.ca, tls?.cert, tls?.key]
   }
 }
 
