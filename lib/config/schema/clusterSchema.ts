@@ -25,7 +25,7 @@ const timeouts = z.strictObject({
   answer: optionalKey(
     quantity,
     'How long to wait for a member to respond to a poll.',
-    '4 times the recent latency, from 2s to 10s',
+    '4 times the recent latency, from 2s to 10s. The first poll waits 10s.',
   ),
 })
 

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { Membership } from '@/lib/collector/etcd/membership'
 import { type MemberWatch, startMembers } from '@/lib/collector/members'
 import type { ClusterSettings } from '@/lib/config/settings'
 import { AppError } from '@/lib/core/errors'
@@ -6,7 +7,7 @@ import { type FakeMembers, listedAs, metricsOf, statusOf, threeMembers, urlOf } 
 import { createFakeWriter } from '../../support/fakes/fakeWriter'
 
 /** Starts a complete member watch on a fake clock, with accessors for what it records. */
-function watchOf(world: FakeMembers, settings: Partial<ClusterSettings> = {}) {
+function watchOf(world: FakeMembers, settings: Partial<ClusterSettings> = {}, membership?: Membership) {
   const writer = createFakeWriter()
   const logs: string[] = []
   const watch: MemberWatch = startMembers({
@@ -28,6 +29,7 @@ function watchOf(world: FakeMembers, settings: Partial<ClusterSettings> = {}) {
     clock: world.clock,
     elapsedMs: world.clock.nowMs,
     transport: world,
+    membership,
     log: (message) => logs.push(message),
     onView: () => undefined,
   })
@@ -99,6 +101,24 @@ describe('polling live members', () => {
     expect(memberIds.flatMap(observer.ups)).toEqual([1, 1, 1])
     expect(memberIds.flatMap(observer.lane)).toEqual(['leader', 'follower', 'follower'])
     expect(observer.writer.changes).toEqual([])
+    await observer.stop()
+  })
+
+  it('marks no member down if the first responses are slow, as they are while a busy collector starts', async () => {
+    const world = threeMembers()
+    for (const id of memberIds) world.delaysMs.set(urlOf(id), 3_500)
+    const membership = new Membership(memberIds.map(urlOf))
+    membership.follow('c1')
+    membership.observe(
+      'c1',
+      memberIds.map((id) => listedAs(id)),
+      [],
+    )
+    const observer = watchOf(world, {}, membership)
+    await world.clock.advance(3_000)
+    for (const id of memberIds) world.delaysMs.set(urlOf(id), 5)
+    await world.clock.advance(10_000)
+    expect(memberIds.flatMap(observer.lane)).toEqual(['leader', 'follower', 'follower'])
     await observer.stop()
   })
 
@@ -233,7 +253,7 @@ describe('one address for several members', () => {
     const world = threeMembers()
     for (const id of memberIds) world.delaysMs.set(urlOf(id), 60_000)
     const observer = watchOf(world)
-    await world.clock.advance(1_200)
+    await world.clock.advance(9_000)
     expect(observer.view()).toMatchObject({ error: null, healthy: null })
     await world.clock.advance(3_000)
     expect(observer.view()?.error).toMatch(/^No member responds: /)

@@ -92,6 +92,8 @@ function timeoutOf({ latenciesMs }: MemberRoute, responseTimeoutMs: number | nul
   if (responseTimeoutMs !== null) return responseTimeoutMs
   if (timing.isOverloaded?.()) return overloadedTimeoutMs
   const { min, max } = responseTimeoutBoundsMs
+  // The first response follows a handshake, at a time when the collector is busy starting.
+  if (latenciesMs.length === 0) return max
   return Math.min(max, Math.max(min, 4 * expectedLatencyMs(latenciesMs)))
 }
 
