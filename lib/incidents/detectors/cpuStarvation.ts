@@ -56,10 +56,10 @@ function respondsLate(timeline: Timeline, member: string, step: number): boolean
   }
   if (timeline.wasStalled(step) || timeline.isRestarting(member, step)) return false
   const reference = middle(others.map((other) => timeline.at('statusLatency', other, step)))
-  return (
-    !(latency < 4 * reference) &&
-    !(latency < 4 * timeline.usual('statusLatency', member, timeline.timeOf(step) - 20_000) && latency < 0.2)
-  )
+  const usual = () => timeline.usual('statusLatency', member, timeline.timeOf(step) - 20_000)
+  // Without another member to compare with, the delay may be etcdscope's own. Read latency excludes that delay.
+  if (Number.isNaN(reference)) return timeline.at('readLatency', member, step) >= latency / 4 && latency >= 4 * usual()
+  return latency >= 4 * reference && !(latency < 4 * usual() && latency < 0.2)
 }
 
 /** Returns the periods in which the member did not respond, although its process continued afterwards. */

@@ -215,3 +215,16 @@ it.each([
   const timeline = await readTimeline({ ...db.reader, memberStates: async () => states }, cluster, grid, at(150))
   expect(timeline.historyOf('m2').outages).toEqual([{ fromMs: at(60), toMs: at(64), end }])
 })
+
+it.each([
+  { readLatency: 0.04, kinds: [] },
+  { readLatency: 1.1, kinds: ['cpu-starvation'] },
+])('slow Status calls of a single member, with reads of $readLatency s, suggest $kinds', async (slow) => {
+  const cluster = await db.addModel((signal, member, seconds) => {
+    if (member !== 'm0') return null
+    return seconds > 90 ? { statusLatency: 1, readLatency: slow.readLatency }[signal] : undefined
+  })
+  const states = [{ memberId: 'm0', name: 'm0', state: 'leader', fromMs: at(0), toMs: at(150) }]
+  const { findings } = await analyzed(cluster, undefined, { ...db.reader, memberStates: async () => states })
+  expect(findings.map(({ kind }) => kind)).toEqual(slow.kinds)
+})
