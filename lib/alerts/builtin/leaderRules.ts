@@ -56,7 +56,7 @@ export const leaderRules: readonly BuiltInRule[] = [
     ],
     {
       summary: '{{ cluster }}: {{ labels.changes }} in the last {{ window }} (threshold {{ threshold }})',
-      description: 'Planned handovers and rolling restarts are not counted.',
+      description: 'Handovers that were seen to be planned are not counted. Changes of unknown type are.',
       meaning:
         'The cluster keeps electing new leaders, and maintenance does not explain it. Crashes of the leader count, and so do changes of unknown type.',
       impact:
