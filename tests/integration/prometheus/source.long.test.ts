@@ -194,7 +194,10 @@ it('shows the imported leader changes on the Overview and Members pages', async 
     const errors = watchErrors(page)
     await page.goto(`${product.address}/c/default/overview`)
     for (const { from, to } of elections) {
-      await page.locator(`[aria-label*="${from} to ${to}, from metrics"]`).first().waitFor({ state: 'attached' })
+      await page
+        .getByRole('button', { name: `${from} to ${to}, from metrics` })
+        .first()
+        .waitFor()
     }
     await page.goto(`${product.address}/c/default/members`)
     const rows = page.getByLabel('Leader changes').getByRole('row').filter({ hasText: 'Prometheus' })
