@@ -1,6 +1,6 @@
 /**
- * Fits the resource model of docs/operations/sizing-and-retention.md, which predicts CPU and memory from the numbers of
- * clusters, members, objects and writes. It then checks the model on three other sizes. It takes about eleven minutes.
+ * Fits a model that predicts CPU and memory from the numbers of clusters, members, objects and writes. It then checks
+ * the model on three other sizes. It takes about eleven minutes.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
