@@ -177,18 +177,21 @@ it.each([
   expect(incidents[0].causes[0]).toMatchObject({ kind: 'write-flood', prefix })
 })
 
-it('a restart is marked once, at its end, even if the member responded in between', async () => {
-  const cluster = await db.addModel((signal, member, seconds) =>
-    signal === 'processStart' && member === 'm2' && seconds > 60 ? at(63) / 1000 : undefined,
-  )
-  const edges = [0, 60, 61, 62, 64, 150]
-  const states = edges.slice(1).map((to, i) => ({
+/** Returns the states of m2, which follows from the first time, is down from the second, and so on. */
+const alternatingStates = (edges: number[]) =>
+  edges.slice(1).map((to, i) => ({
     memberId: 'm2',
     name: 'm2',
     state: i % 2 ? 'down' : 'follower',
     fromMs: at(edges[i]),
     toMs: at(to),
   }))
+
+it('a restart is marked once, at its end, even if the member responded in between', async () => {
+  const cluster = await db.addModel((signal, member, seconds) =>
+    signal === 'processStart' && member === 'm2' && seconds > 60 ? at(63) / 1000 : undefined,
+  )
+  const states = alternatingStates([0, 60, 61, 62, 64, 150])
   const { operations } = await analyzed(cluster, undefined, { ...db.reader, memberStates: async () => states })
   expect(operations).toMatchObject([{ fromMs: at(64), summary: 'm2 restarted. It was down for 4 s.' }])
 })
@@ -203,14 +206,7 @@ it.each([
     if (seconds < 70) return null
     return { clockOffset: offset, processStart: at(startedAt + offset) / 1000 }[signal]
   })
-  const edges = [0, 60, 64, 150]
-  const states = edges.slice(1).map((to, i) => ({
-    memberId: 'm2',
-    name: 'm2',
-    state: i % 2 ? 'down' : 'follower',
-    fromMs: at(edges[i]),
-    toMs: at(to),
-  }))
+  const states = alternatingStates([0, 60, 64, 150])
   const grid = new SampleGrid({ fromMs: at(0), toMs: at(150) })
   const timeline = await readTimeline({ ...db.reader, memberStates: async () => states }, cluster, grid, at(150))
   expect(timeline.historyOf('m2').outages).toEqual([{ fromMs: at(60), toMs: at(64), end }])
