@@ -21,10 +21,10 @@ import { startMixinPrometheus } from './mixinPrometheus'
 const clusters = Number(process.env.BENCH_CLUSTERS ?? 100)
 /** With more clusters, Prometheus and etcdscope would compete for two cores. */
 const withPrometheus = clusters <= 25
-/** Startup work, such as compilation and the first rollups, has ended after this time. */
+/** Startup work, such as compilation, has ended after this time. */
 const settleSeconds = Number(process.env.BENCH_SETTLE_SECONDS ?? 150)
-/** A whole minute contains every periodic job, including the rollups. */
-const measuredSeconds = 60
+/** Ten minutes contain one round of the rollups. */
+const measuredSeconds = 600
 const fleetRoutes = ['overview?from=-15m&to=now', 'clusters']
 const otherRoutes = ['changes?limit=100', 'search?q=system', 'alerts', 'record-costs']
 
@@ -126,7 +126,13 @@ await withCleanup(async (defer) => {
       '',
     )
   }
-  report('live clusters, minimum', Math.min(...live), '', { bound: clusters, sense: 'at least' }, live.join(' '))
+  report(
+    'live clusters, minimum',
+    Math.min(...live),
+    '',
+    { bound: clusters, sense: 'at least' },
+    `${live.length} checks`,
+  )
 
   const timed = async (work: () => Promise<unknown>) => {
     const fromMs = performance.now()

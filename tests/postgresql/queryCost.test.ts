@@ -110,8 +110,8 @@ describe('round trips', () => {
     const [reading, series] = await countRoundTrips(() =>
       reader.samples(cluster, { metrics: ['size'], afterMs: 0, toMs: atMs }),
     )
-    const [rolling, { rolledUp }] = await countRoundTrips(() => writer.maintainSamples(atMs + 90_000))
-    expect([series.length, rolledUp]).toEqual([300, 300])
+    const [rolling, { rolledUp }] = await countRoundTrips(() => writer.maintainSamples(atMs + 630_000))
+    expect([series.length, rolledUp]).toEqual([300, 600])
     expect(storing + reading + rolling).toBeLessThan(80)
   })
 })

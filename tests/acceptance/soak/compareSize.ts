@@ -26,7 +26,7 @@ export function compareSize(file: string): { bytes: number; expectedBytes: numbe
     })
     return {
       bytes: numberOf(`SELECT sum(pgsize) AS value FROM dbstat JOIN sqlite_schema USING (name)
-        WHERE tbl_name NOT IN ('series', 'sample', 'sample_rollup', 'sample_page', 'activity')`),
+        WHERE tbl_name NOT IN ('series', 'sample_scrape', 'sample', 'sample_rollup', 'sample_page', 'activity')`),
       expectedBytes: terms.reduce((sum, term) => sum + term),
     }
   } finally {

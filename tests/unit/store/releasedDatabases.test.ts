@@ -77,6 +77,7 @@ const known = {
   7: sixth,
   8: sixth,
   9: sixth,
+  10: { ...sixth, samples: 1_540 },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -84,7 +85,7 @@ const leaderRules = ['etcdUnexplainedLeaderChurn', 'etcdHighNumberOfLeaderChange
 
 describe('databases written by released versions', () => {
   it('has a fixture for each format version', () => {
-    expect(readdirSync(releasedDatabases).filter((name) => name !== 'README.md')).toEqual(Object.keys(known))
+    expect(readdirSync(releasedDatabases).sort()).toEqual([...Object.keys(known), 'README.md'].sort())
   })
 
   it.each(Object.entries(known))(
@@ -223,6 +224,36 @@ describe('databases written by released versions', () => {
       review: { by: 'ada', verdict: 'confirmed' },
     })
     expect([found.causes[0].kind, found.charts.items.length]).toEqual(['disk-full', 12])
+  })
+
+  it('keeps the scrapes, the rows with several samples and the rollups of format 10', async () => {
+    const { databaseUrl } = unpackDatabase('10', temporaryFolder())
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const [cluster] = await reader.clusters()
+    const metrics = ['etcd_server_proposals_pending', 'etcd_network_peer_round_trip_time_seconds']
+    const [gauge, histogram] = await reader.samples(cluster, { metrics, afterMs: 0, toMs: 4e12 })
+    const indexes = [...Array(50).keys()]
+    expect(gauge.samples.map(({ value }) => value)).toEqual(indexes.map((index) => index + 0.5))
+    expect(histogram.samples.map(({ counts }) => counts)).toEqual(indexes.map((index) => [index, 1]))
+    const [rolled] = await reader.samples(cluster, { metrics, afterMs: 0, toMs: 4e12, rollupMs: 60_000 })
+    expect(rolled.samples.map(({ bucket }) => bucket.sum)).toEqual(indexes.slice(0, 20).map((minute) => 4 * minute + 2))
+  })
+
+  it('rolls up the rest of the ten minutes in which format 9 was upgraded', async () => {
+    const { databaseUrl } = unpackDatabase('9', temporaryFolder())
+    const writer = await openWriter({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => Promise.all([writer.close(), reader.close()]))
+    const [cluster] = await reader.clusters()
+    const metrics = (await reader.metricNames(cluster)).map(({ metric }) => metric)
+    await writer.maintainSamples(1_795_371_000_000)
+    for (const rollupMs of [60_000, 600_000]) {
+      const series = await reader.samples(cluster, { metrics, afterMs: 0, toMs: 4e12, rollupMs })
+      const counts = series.flatMap(({ samples }) => samples.map(({ bucket }) => bucket.count))
+      expect(counts.reduce((sum, count) => sum + count)).toBe(known[9].samples)
+    }
   })
 
   it('purges a database of format 5', async () => {

@@ -11,7 +11,8 @@ export function derivedRows(databaseUrl: string): string[] {
     return tables.flatMap((table) =>
       db
         .rows(`SELECT * FROM ${table}`)
-        .map((row) => `${table} ${JSON.stringify(withLabelText(row, labels))}`)
+        // `changed_revision` depends on the batches in which the rows were written. lateChanges.test.ts tests its effect.
+        .map(({ changed_revision: _, ...row }) => `${table} ${JSON.stringify(withLabelText(row, labels))}`)
         .sort(),
     )
   } finally {

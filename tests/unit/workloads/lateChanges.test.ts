@@ -31,6 +31,22 @@ const gapOf = (from: bigint, to: bigint, changes: readonly ChangeInput[]): GapIn
   atMs: changes.findLast(({ revision }) => revision <= to)?.atMs ?? 0,
 })
 
+/** The rows that a reader keeps must equal those of a scan, which a filter for all namespaces forces. */
+async function compareLists({ reader, cluster }: WorkloadDatabase, ...revisions: bigint[]): Promise<void> {
+  for (const [revision, by] of revisions.flatMap((one) => [
+    [one, 'health'],
+    [one, 'usualDuration'],
+  ])) {
+    const query = { atMs: 0, offset: 0, limit: 100, sort: { by, descending: false } }
+    const page = (filter) => reader.trackedPage(cluster, 2, revision, 'workload', { ...query, ...filter })
+    expect(await page({})).toEqual(await page({ namespaces }))
+    const unhealthy = (filter) =>
+      reader.trackedAt(cluster, 2, revision, 'workload', { that: 'needAttention', ...filter })
+    expect(await unhealthy({})).toEqual(await unhealthy({ namespaces }))
+  }
+}
+const namespaces = [...new Set(recordedChanges().flatMap(({ namespace }) => namespace ?? []))]
+
 it.each(shortOrLong([12], [1, 12, 14]))(
   'derives the same rows when streams arrive late in any order, with a full and a partial gap (seed %i)',
   async (seed) => {
@@ -71,6 +87,7 @@ it.each(shortOrLong([12], [1, 12, 14]))(
             throw new Error('the disk is full')
           }
           await writer.writeDerived(batch)
+          await compareLists(late, batch.through, BigInt(1 + ((batch.chainSeq * 97) % Number(end))))
         },
         async rewindDerived(to) {
           rewinds++
@@ -87,7 +104,7 @@ it.each(shortOrLong([12], [1, 12, 14]))(
           signal: new AbortController().signal,
           log: () => undefined,
         })
-        await deriver.catchUp().catch(() => undefined)
+        await deriver.catchUp().catch((error) => expect(error.message).toBe('the disk is full'))
         if (random() < 0.3) deriver = null
       }
       async function appendLate(resource: string | null) {

@@ -7,6 +7,7 @@ import { createAnalysisQueue } from '../incidents/analysisQueue'
 import { type SampleMaintenance, sampleLevels } from './rollups'
 import { createSamplePages } from './samplePages'
 import type { SampleWriter } from './sampleWriter'
+import { createScrapeRows } from './scrapeRows'
 
 /** The time range that one transaction rolls up for all series. */
 const rollupBatchMs = 6 * 3_600_000
@@ -57,7 +58,12 @@ export function createMetricImporter(parts: {
         .select(int('id'))
         .from('series WHERE cluster_id = ? AND metric = ?')
         .all(cluster.id, metric)
-      const firsts = found.flatMap((id) => sampleLevels.flatMap(({ level }) => pages.firstMs(id, level) ?? []))
+      const scraped = createScrapeRows(statements).read(cluster.id, found, 0, Number.MAX_SAFE_INTEGER)
+      const firsts = found.flatMap((id) =>
+        [scraped.get(id)?.[0]?.tMs, ...sampleLevels.map(({ level }) => pages.firstMs(id, level))].flatMap(
+          (ms) => ms ?? [],
+        ),
+      )
       return firsts.length === 0 ? null : Math.min(...firsts)
     },
   }

@@ -1,6 +1,6 @@
 import { packSamples, unpackSamples } from '../../samples/samplePage'
 import { blob, bytesOf, int, mapped, type RowOf, type RowShape, real } from '../engine/columns'
-import type { BoundSelect, Select, Statements } from '../engine/statements'
+import type { BoundSelect, Insert, Select, Statements } from '../engine/statements'
 
 /** Includes `fromMs` and excludes `toMs`. `level` is 0 for raw samples, or a rollup's bucket width in seconds. */
 export type SampleRange = [seriesId: number, level: number, fromMs: number, toMs: number]
@@ -16,16 +16,36 @@ const rollupColumns = {
   spanMs: int,
   histogram: blob.orNull,
 }
-const rawSample = mapped(rawColumns, asBucket)
+/** A row has the first sample of a series in a slot, and the later ones in the format of a page. */
+const rawRow = { first: mapped(rawColumns, asBucket), later: blob.orNull }
+const rollupRow = { first: rollupColumns, later: blob.orNull }
+type UnpackedRow = RowOf<typeof rollupRow>
 const pageColumns = { fromMs: int, samples: blob }
 type Page = RowOf<typeof pageColumns>
-export type RawSample = RowOf<typeof rawColumns>
+type RawSample = RowOf<typeof rawColumns>
 export type SampleRow = RowOf<typeof rollupColumns>
 
 /** PostgreSQL only: a row for each range. Binds a comma-separated list for each of the five columns. */
 const rangeRows = `unnest(${Array(5).fill("CAST(string_to_array(?, ',') AS BIGINT[])")}) AS r (at, id, width, first_ms, end_ms)`
 /** Up to this many ranges are read with separate statements, whose rows need no sorting. */
 const maxSeparateRanges = 3
+
+/** The time that one row of a series covers. */
+export const slotMs = 600_000
+export const slotStartOf = (tMs: number): number => Math.floor(tMs / slotMs) * slotMs
+
+const replacing = (table: string, key: string[], others: string[]): Insert => ({
+  table,
+  columns: [...key, ...others],
+  update: others.map((name) => `${name} = excluded.${name}`).join(),
+})
+const commonColumns = ['span_ms', 'histogram', 'later']
+const rawRows = replacing('sample', ['series_id', 't_ms'], ['value', ...commonColumns])
+const rollupRows = replacing(
+  'sample_rollup',
+  ['series_id', 'level', 't_ms'],
+  ['min', 'max', 'sum', 'count', 'last', ...commonColumns],
+)
 
 const hourMs = 3_600_000
 /** The time that one page covers. It holds a few thousand samples at most, and unpacks in under a millisecond. */
@@ -38,38 +58,42 @@ export const unpackedRows = (level: number): string =>
 const pageStartOf = (level: number, tMs: number) => Math.floor(tMs / pageSpanMs(level)) * pageSpanMs(level)
 
 /**
- * Stores samples and rollups (aggregates per time bucket). They start as rows. Once rolled up, each series is packed
- * into one compressed page per time interval. A late sample stays a row until its page is packed again.
+ * Stores samples and rollups (aggregates per time bucket) by series. They start as one row per slot. Once rolled up, they
+ * are packed into one page per time interval. A late sample stays in a row until its page is packed again.
  */
 export function createSamplePages(statements: Statements) {
-  const raw = statements.select(rawSample).from('sample WHERE series_id = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms')
+  const raw = statements.select(rawRow).from('sample WHERE series_id = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms')
   const rolled = statements
-    .select(rollupColumns)
+    .select(rollupRow)
     .from('sample_rollup WHERE series_id = ? AND level = ? AND t_ms >= ? AND t_ms < ? ORDER BY t_ms')
   const pages = statements
     .select(pageColumns)
     .from('sample_page WHERE series_id = ? AND level = ? AND from_ms > ? AND from_ms < ? ORDER BY from_ms')
   const write = statements.upsert('sample_page', 'series_id, level, from_ms', 'samples')
+  const [insertRaw, insertRollup] = [statements.inserter(rawRows), statements.inserter(rollupRows)]
   const firstPage = statements.select(int.orNull('min(from_ms)')).from('sample_page WHERE series_id = ? AND level = ?')
 
-  const loose = ([seriesId, level, fromMs, toMs]: SampleRange): BoundSelect<SampleRow> =>
-    level === 0 ? [raw, seriesId, fromMs, toMs] : [rolled, seriesId, level, fromMs, toMs]
+  const loose = ([seriesId, level, fromMs, toMs]: SampleRange): BoundSelect<UnpackedRow> =>
+    level === 0 ? [raw, seriesId, slotStartOf(fromMs), toMs] : [rolled, seriesId, level, slotStartOf(fromMs), toMs]
   const paged = ([seriesId, level, fromMs, toMs]: SampleRange) =>
     [pages, seriesId, level, fromMs - pageSpanMs(level), toMs] as const
 
   /** Uses one statement per table for all ranges, because on PostgreSQL a statement costs as much as dozens of rows. */
-  function readTogether(ranges: readonly SampleRange[]): [SampleRow[][], Page[][]] {
+  function readTogether(ranges: readonly SampleRange[]): [UnpackedRow[][], Page[][]] {
     const ofRanges = <S extends RowShape>(row: S, table: string, order: string) =>
       statements.select({ at: int('r.at'), row }).from(`${rangeRows}, LATERAL (SELECT * FROM ${table}
         series_id = r.id AND ${order} >= r.first_ms AND ${order} < r.end_ms OFFSET 0) AS s ORDER BY r.at, ${order}`)
     const query = <T>(select: Select<T>, some: readonly (readonly number[])[]): BoundSelect<T>[] =>
       some.length === 0 ? [] : [[select, ...[0, 1, 2, 3, 4].map((field) => some.map((one) => one[field]).join())]]
     const all = ranges.map((range, at) => [at, ...range] as const)
-    const ofLevel = (isRaw: boolean) => all.filter(([, , level]) => (level === 0) === isRaw)
+    const ofLevel = (isRaw: boolean) =>
+      all
+        .filter(([, , level]) => (level === 0) === isRaw)
+        .map(([at, id, level, fromMs, toMs]) => [at, id, level, slotStartOf(fromMs), toMs])
     const found = statements.batchPair(
       [
-        ...query(ofRanges(rawSample, 'sample WHERE', 't_ms'), ofLevel(true)),
-        ...query(ofRanges(rollupColumns, 'sample_rollup WHERE level = r.width AND', 't_ms'), ofLevel(false)),
+        ...query(ofRanges(rawRow, 'sample WHERE', 't_ms'), ofLevel(true)),
+        ...query(ofRanges(rollupRow, 'sample_rollup WHERE level = r.width AND', 't_ms'), ofLevel(false)),
       ],
       query(
         ofRanges(pageColumns, 'sample_page WHERE level = r.width AND', 'from_ms'),
@@ -96,7 +120,12 @@ export function createSamplePages(statements: Statements) {
         (earlier, page) => earlier.concat(rowsOfPage(level, page, fromMs, toMs)),
         [],
       )
-      return merged(packed, newer[at] ?? [])
+      const unpacked: SampleRow[] = []
+      for (const { first, later } of newer[at] ?? []) {
+        if (first.tMs >= fromMs) unpacked.push(first)
+        if (later !== null) unpacked.push(...rowsOfPage(level, { fromMs: first.tMs, samples: later }, fromMs, toMs))
+      }
+      return merged(packed, unpacked)
     })
   }
 
@@ -120,26 +149,42 @@ export function createSamplePages(statements: Statements) {
       const packed = pageMs === null ? undefined : rows(seriesId, level, pageMs, pageMs + pageSpanMs(level))[0]?.tMs
       return packed === undefined || (looseMs !== null && looseMs < packed) ? looseMs : packed
     },
-    /** Stores imported raw samples, which must be in ascending order. */
-    put(seriesId: number, samples: readonly RawSample[]): void {
+    /** Adds samples to one slot. They must be in ascending order, and replace stored ones with the same time. */
+    addToSlot(level: number, startMs: number, bySeriesId: ReadonlyMap<number, readonly SampleRow[]>): void {
+      const [ids, endMs] = [[...bySeriesId.keys()], startMs + slotMs]
+      if (ids.length === 0) return
+      const stored = samplesOfEach(ids.map((id) => [id, level, startMs, endMs]))
+      if (stored.some((some) => some.length > 0))
+        statements
+          .run(
+            `DELETE FROM ${unpackedRows(level)} series_id ${statements.dialect.inIntegers} AND t_ms >= ? AND t_ms < ?`,
+          )
+          .run(JSON.stringify(ids), startMs, endMs)
+      for (const [at, id] of ids.entries()) {
+        const [first, ...others] = merged(stored[at] ?? [], bySeriesId.get(id) ?? [])
+        if (first === undefined) continue
+        const { tMs, min, max, sum, count, last, spanMs, histogram } = first
+        const later = others.length === 0 ? null : pageOf(level, tMs, others)
+        if (level === 0) insertRaw([id, tMs, last, spanMs, histogram, later])
+        else insertRollup([id, level, tMs, min, max, sum, count, last, spanMs, histogram, later])
+      }
+    },
+    /** Stores imported samples or their rollups in pages. They must be in ascending order. */
+    put(seriesId: number, level: number, samples: readonly SampleRow[]): void {
       for (let from = 0; from < samples.length; ) {
-        const start = pageStartOf(0, samples[from]?.tMs ?? 0)
-        const end = samples.findIndex(({ tMs }, at) => at > from && tMs >= start + pageSpanMs(0))
+        const start = pageStartOf(level, samples[from]?.tMs ?? 0)
+        const end = samples.findIndex(({ tMs }, at) => at > from && tMs >= start + pageSpanMs(level))
         const until = end === -1 ? samples.length : end
-        store(seriesId, 0, start, samples.slice(from, until).map(asBucket))
+        store(seriesId, level, start, samples.slice(from, until))
         from = until
       }
     },
-    /** Packs, or repacks, the page intervals that overlap the range. Returns false if there was nothing to pack. */
-    pack(seriesId: number, level: number, fromMs: number, toMs: number): boolean {
-      let isPacked = false
-      for (let start = pageStartOf(level, fromMs); start < toMs; start += pageSpanMs(level)) {
-        const [select, ...values] = loose([seriesId, level, start, start + pageSpanMs(level)])
-        if (select.get(...values) === undefined) continue
-        store(seriesId, level, start, [])
-        isPacked = true
-      }
-      return isPacked
+    /** Packs, or repacks, the page interval that begins at `startMs`. Returns false if there was nothing to pack. */
+    pack(seriesId: number, level: number, startMs: number): boolean {
+      const [select, ...values] = loose([seriesId, level, startMs, startMs + pageSpanMs(level)])
+      if (select.get(...values) === undefined) return false
+      store(seriesId, level, startMs, [])
+      return true
     },
     /** Deletes the rows and pages that lie entirely between `afterMs` and `beforeMs`, and returns their number. */
     drop(seriesIds: readonly number[], level: number, beforeMs: number, afterMs: number): number {
@@ -149,14 +194,14 @@ export function createSamplePages(statements: Statements) {
         `DELETE FROM sample_page WHERE ${among} AND level = ? AND from_ms <= ? AND from_ms > ?`,
       )
       return (
-        ofRows.run(ids, beforeMs, afterMs).changes +
+        ofRows.run(ids, slotStartOf(beforeMs), afterMs).changes +
         ofPages.run(ids, level, beforeMs - pageSpanMs(level), afterMs).changes
       )
     },
   }
 }
 
-function merged(older: readonly SampleRow[], newer: readonly SampleRow[]): SampleRow[] {
+export function merged(older: readonly SampleRow[], newer: readonly SampleRow[]): SampleRow[] {
   const [last, first] = [older.at(-1), newer[0]]
   if (last === undefined || first === undefined || last.tMs < first.tMs) return [...older, ...newer]
   const byTime = new Map([...older, ...newer].map((row) => [row.tMs, row]))
@@ -164,7 +209,7 @@ function merged(older: readonly SampleRow[], newer: readonly SampleRow[]): Sampl
 }
 
 /** Expands a raw sample into a bucket. Doing this in SQL is slower, because each returned column has a cost. */
-function asBucket({ tMs, value, spanMs, histogram }: RawSample): SampleRow {
+export function asBucket({ tMs, value, spanMs, histogram }: RawSample): SampleRow {
   return { tMs, min: value, max: value, sum: value, count: 1, last: value, spanMs, histogram }
 }
 

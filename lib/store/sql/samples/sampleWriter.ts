@@ -1,26 +1,22 @@
 import { codeOf, kindCodes } from '../../codes'
 import { encodeHistogram } from '../../samples/histogram'
+import { encodeScrape, type ScrapedSample } from '../../samples/scrape'
 import type { SampleInput, StoreWriter } from '../../store'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
 import { int, numberOf, text } from '../engine/columns'
 import type { Insert, Statements } from '../engine/statements'
-import { createSamplePages, type RawSample } from './samplePages'
+import { asBucket, createSamplePages, type SampleRow } from './samplePages'
 
 export type SampleWriter = ReturnType<typeof createSampleWriter>
 
 /** Bounds the cache, so that a hostile /metrics endpoint cannot exhaust memory with endless new series. */
 const maxCachedSeries = 200_000
 
-const sampleRows: Insert = {
-  table: 'sample',
-  columns: ['series_id', 't_ms', 'value', 'span_ms', 'histogram'],
-  update: 'value = excluded.value, span_ms = excluded.span_ms, histogram = excluded.histogram',
-}
-
+const scrapeRows: Insert = { table: 'sample_scrape', columns: ['cluster_id', 't_ms', 'samples'] }
 const seriesRows: Insert = { table: 'series', columns: ['cluster_id', 'metric', 'labels', 'kind', 'bounds'] }
 
-function rawOf(tMs: number, { value, spanMs, histogram }: SampleInput): RawSample {
-  return { tMs, value, spanMs, histogram: histogram === undefined ? null : encodeHistogram(histogram) }
+function encoded({ value, spanMs, histogram }: SampleInput): ScrapedSample {
+  return { value, spanMs, histogram: histogram === undefined ? null : encodeHistogram(histogram) }
 }
 
 /** Writes scraped samples in the caller's transaction. */
@@ -30,11 +26,11 @@ export function createSampleWriter(statements: Statements, counters: ChangeCount
     .select({ id: int, metric: text, labels: text, kind: int, bounds: text })
     .from(`series WHERE cluster_id = ? AND metric ${statements.dialect.inTexts}`)
   const insertSeries = statements.inserter(seriesRows)
-  const insertSample = statements.inserter(sampleRows)
+  const insertScrape = statements.inserter(scrapeRows)
   const pages = createSamplePages(statements)
 
   /** Maps series IDs to the samples with a finite value. If a series has two samples, the later one wins. */
-  function bySeriesId(clusterId: number, samples: readonly SampleInput[]): Map<number, SampleInput> {
+  function bySeriesId(clusterId: number, samples: readonly SampleInput[]): Map<number, ScrapedSample> {
     if (ids.size >= maxCachedSeries) ids.clear()
     const named = samples
       .filter(({ value }) => Number.isFinite(value))
@@ -51,29 +47,29 @@ export function createSampleWriter(statements: Statements, counters: ChangeCount
       for (const { id, metric, labels, kind, bounds } of select.all(clusterId, metrics))
         ids.set([clusterId, metric, labels, kind, bounds].join('\n'), id)
     }
-    return new Map(named.map(({ name, sample }) => [numberOf(ids.get(name)), sample]))
+    return new Map(named.map(({ name, sample }) => [numberOf(ids.get(name)), encoded(sample)]))
   }
 
   return {
     write(scrapes: readonly Parameters<StoreWriter['writeSamples']>[]): undefined {
       for (const [cluster, atMs, samples] of scrapes) {
-        for (const [id, sample] of bySeriesId(cluster.id, samples))
-          insertSample([id, atMs, sample.value, sample.spanMs, rawOf(atMs, sample).histogram])
+        const found = bySeriesId(cluster.id, samples)
+        if (found.size > 0) insertScrape([cluster.id, atMs, encodeScrape(found)])
       }
       for (const [{ id }, , samples, shouldNotify = true] of scrapes)
         if (samples.length > 0 && shouldNotify) counters.bump(id, 'metrics')
     },
     /** Writes many historical scrapes, which must be in ascending order. */
     writeAll(clusterId: number, scrapes: readonly { atMs: number; samples: readonly SampleInput[] }[]): void {
-      const bySeries = new Map<number, RawSample[]>()
+      const bySeries = new Map<number, SampleRow[]>()
       for (const { atMs, samples } of scrapes) {
         for (const [id, sample] of bySeriesId(clusterId, samples)) {
-          const own = bySeries.get(id)
-          if (own === undefined) bySeries.set(id, [rawOf(atMs, sample)])
-          else own.push(rawOf(atMs, sample))
+          const own = bySeries.get(id) ?? []
+          if (own.length === 0) bySeries.set(id, own)
+          own.push(asBucket({ tMs: atMs, ...sample }))
         }
       }
-      for (const [id, own] of bySeries) pages.put(id, own)
+      for (const [id, own] of bySeries) pages.put(id, 0, own)
       if (bySeries.size > 0) counters.bump(clusterId, 'metrics')
     },
     forgetAll: () => ids.clear(),

@@ -11,6 +11,7 @@ import { type Agg, addRow, addSeries, aggregated, type Bucket, type SampleKind }
 import { keptRawMark, type SampleLevel, sampleLevels } from './rollups'
 import { createSamplePages, type SampleRange, type SampleRow } from './samplePages'
 import { boundsOf } from './sampleWriter'
+import { createScrapeRows } from './scrapeRows'
 
 /** Reads metrics over time, from the raw samples or rollups that suit the step and have not expired. */
 export type SeriesReader = Pick<StoreReader, 'series' | 'metricNames' | 'samples'>
@@ -117,15 +118,26 @@ export function createSeriesReader(statements: Statements): SeriesReader {
   }
 
   const pages = createSamplePages(statements)
+  const scrapes = createScrapeRows(statements)
 
   /** Yields each series with the rows of its segments. Short series are read in batches. */
   async function* withRows(
+    clusterId: number,
     series: readonly Series[],
     wanted: (id: number) => readonly Segment[],
     isSparse = (_id: number) => false,
   ) {
     const yielder = createYielder()
     const all = series.map((row) => ({ row, segments: wanted(row.id) }))
+    const rawFromMs = new Map<number, number>()
+    let rawToMs = 0
+    for (const { row, segments } of all) {
+      for (const { level, fromMs, toMs } of segments) {
+        if (level.level === 0 && !rawFromMs.has(row.id)) rawFromMs.set(row.id, fromMs)
+        if (level.level === 0) rawToMs = Math.max(rawToMs, toMs)
+      }
+    }
+    const withScraped = await scrapes.merger(clusterId, rawFromMs, rawToMs)
     for (let from = 0, count = minSeries; from < all.length; ) {
       let end = from
       for (let long = 0; end < Math.min(all.length, from + maxShortSeries) && long < count; end++) {
@@ -142,7 +154,11 @@ export function createSeriesReader(statements: Statements): SeriesReader {
       from = end
       count = read < rowsPerBatch ? Math.min(maxSeries, 4 * count) : minSeries
       for (const { row, segments } of some) {
-        yield { row, parts: segments.map(({ level }) => ({ level, rows: found.shift() ?? [] })) }
+        const parts = segments.map((segment) => {
+          const [{ level }, rows] = [segment, found.shift() ?? []]
+          return { level, rows: level.level === 0 ? withScraped(row.id, segment, rows) : rows }
+        })
+        yield { row, parts }
       }
       await yielder.next()
     }
@@ -175,7 +191,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
         string,
         { labels: string; kind: SampleKind; bounds: string; buckets: Map<number, Bucket> }
       >()
-      for await (const { row, parts } of withRows(read, () => segments)) {
+      for await (const { row, parts } of withRows(cluster.id, read, () => segments)) {
         checkAggregation(metric, row.kind, agg)
         const buckets = new Map<number, Bucket>()
         for (const { rows } of parts) for (const cells of rows) addRow(buckets, cells, stepMs)
@@ -217,7 +233,7 @@ export function createSeriesReader(statements: Statements): SeriesReader {
           .filter((one) => one.fromMs < one.toMs)
       // In a repeated read of the present, a series without a held sample probably has none.
       const isSparse = (id: number) => toMs - afterMs < 3_600_000 && Boolean(held?.size) && !held?.has(id)
-      for await (const { row, parts } of withRows(series, unread, isSparse)) {
+      for await (const { row, parts } of withRows(cluster.id, series, unread, isSparse)) {
         signal?.throwIfAborted()
         const { id, kind } = row
         const [samples, heldMs]: [StoredSample[], number] = [[], beyondMs(id)]

@@ -1,4 +1,5 @@
 import { AppError } from '@/lib/core/errors'
+import { maxBigInt } from '@/lib/core/int64'
 import { causeCodes, codeOf, healthCodes, outcomeCodes, podPhaseCodes, roleCodes, stepStatusCodes } from '../../codes'
 import type { DerivedBatch } from '../../interfaces/workloads'
 import type { ChangeCounterWriter } from '../clusters/changeCounters'
@@ -90,6 +91,7 @@ export function writeDerivedInTransaction(
     'from_ms, to_revision, to_ms, node_id',
   )
   for (const one of batch.owned) owned.save({ ...one, epochId, nodeId: labels.idOf(one.node) })
+  markChanged(statements, epochId, batch)
   statements
     .upsert('derivation', 'epoch_id', 'through, late_seq, rules')
     .run(epochId, batch.through, batch.chainSeq, batch.rules)
@@ -103,6 +105,20 @@ export function writeDerivedInTransaction(
   const rows = [batch.tracked, batch.steps, batch.insights, batch.podSteps, batch.rollouts, batch.owned]
   if (rows.some((list) => list.length > 0))
     counters.bump(batch.cluster.id, 'workloads', `${batch.epoch}:${batch.through}`)
+}
+
+/** Tells the readers which of their kept list rows are outdated. */
+function markChanged(statements: Statements, epochId: number, batch: DerivedBatch): void {
+  const keyIds = new Set(
+    [...batch.tracked, ...batch.steps, ...batch.insights, ...batch.rollouts].map(({ keyId }) => keyId),
+  )
+  if (keyIds.size === 0) return
+  const newest = [...batch.steps, ...batch.insights].reduce((max, one) => maxBigInt(max, one.revision), batch.through)
+  const { inIntegers, inLiterals } = statements.dialect
+  statements
+    .run(`UPDATE workload SET changed_revision = max(changed_revision, ?)
+       WHERE epoch_id = ? AND role ${inLiterals([...roleCodes.keys()])} AND key_id ${inIntegers}`)
+    .run(newest, epochId, JSON.stringify([...keyIds]))
 }
 
 export function epochIdOf(statements: Statements, clusterId: number, epoch: number): number {

@@ -40,7 +40,7 @@ export function rewindDerivedInTransaction(
   statements
     .run(
       `UPDATE derivation SET rebuild_through = CASE WHEN rules = ? THEN rebuild_through ELSE max(through, coalesce(rebuild_through, 0)) END,
-         rules = ?, through = min(through, ?), late_seq = ? WHERE epoch_id = ?`,
+         rules = ?, through = min(through, ?), late_seq = ?, rewinds = rewinds + 1 WHERE epoch_id = ?`,
     )
     .run(rules, rules, through, chainSeq, epochId)
   counters.bump(cluster.id, 'workloads', `${epoch}:${through}`)

@@ -6,6 +6,7 @@ import type { TrackedFilter, TrackedRole, TrackedRow, WorkloadReader } from '../
 import type { ClusterRef } from '../../store'
 import type { ReadParts } from '../changes/changeColumns'
 import { code, columnOf, int, mapped, type RowOf, type RowShape, type SqlColumn, text } from '../engine/columns'
+import { createKeptRows } from './keptRows'
 import { PageCollector } from './pageCollector'
 import {
   healthColumns,
@@ -19,7 +20,7 @@ import {
 
 /** Reads the workloads, Services or Nodes that exist at a revision (ADR 0044). */
 
-/** The rows that are in memory at once. The reader yields to the event loop between batches. */
+/** The reader yields to the event loop after this many rows. */
 const batchSize = 2_000
 
 const conditions: Readonly<Record<NonNullable<TrackedFilter['that']>, string>> = {
@@ -27,6 +28,13 @@ const conditions: Readonly<Record<NonNullable<TrackedFilter['that']>, string>> =
   haveNoneReady: 's.ready = 0',
   lackPods: `coalesce(s.current, 0) < s.desired AND coalesce(s.available, 0) < s.desired
     AND s.status NOT IN (${codeOf(stepStatusCodes, 'Failed')}, ${codeOf(stepStatusCodes, 'Terminating')})`,
+}
+
+interface Point {
+  readonly cluster: ClusterRef
+  readonly epoch: number
+  readonly revision: bigint
+  readonly role: TrackedRole
 }
 
 const constant = <T>(value: T): SqlColumn<T> => ({ expressions: [], isBig: false, read: () => value })
@@ -63,7 +71,7 @@ export function createTrackedReader(
 
   /** Yields the matching objects in batches. `columns` can use `w`, its transition `s`, its key `k` and `point`. */
   async function* scan<S extends RowShape>(
-    { cluster, epoch, revision, role }: { cluster: ClusterRef; epoch: number; revision: bigint; role: TrackedRole },
+    { cluster, epoch, revision, role }: Point,
     { namespaces, kinds, that, keys, keyIds }: TrackedFilter,
     columns: S,
   ): AsyncGenerator<RowOf<S>[]> {
@@ -102,13 +110,41 @@ export function createTrackedReader(
     }
   }
 
+  const keptRows = createKeptRows(statements)
+
+  /** Like `scan`, in any order. The rows of a whole cluster are kept, and only its changed objects are read again. */
+  async function* listed<S extends { keyId: SqlColumn<number> } & RowShape>(
+    at: Point,
+    filter: TrackedFilter,
+    columns: S,
+  ) {
+    if (filter.namespaces || filter.keys || filter.keyIds) return yield* scan(at, filter, columns)
+    const name = JSON.stringify([filter.kinds, filter.that, columnOf(columns).expressions])
+    const list = {
+      epochId: epochIdOf(at.cluster, at.epoch),
+      role: codeOf(roleCodes, at.role),
+      revision: at.revision,
+      name,
+    }
+    const rows = await keptRows(
+      list,
+      (keyIds) => scan(at, { ...filter, keyIds }, columns) as AsyncIterable<(RowOf<S> & { keyId: number })[]>,
+    )
+    for (let from = 0; from < rows.length; from += batchSize) {
+      if (from > 0) await new Promise(setImmediate)
+      yield rows.slice(from, from + batchSize)
+    }
+  }
+
   const trackedAt: WorkloadReader['trackedAt'] = async (cluster, epoch, revision, role, filter = {}) => {
-    if (filter.newest !== undefined) {
+    if (filter.newest !== undefined || filter.that !== undefined) {
       // Rank the objects first, because reading all columns of a row costs more than finding it.
       const columns = { keyId: int('w.key_id'), revision: trackedColumns.step.revision }
       const ranked: RowOf<typeof columns>[] = []
-      for await (const rows of scan({ cluster, epoch, revision, role }, filter, columns)) ranked.push(...rows)
-      const keyIds = ranked.sort((a, b) => Number(b.revision - a.revision)).map(({ keyId }) => keyId)
+      for await (const rows of listed({ cluster, epoch, revision, role }, filter, columns)) ranked.push(...rows)
+      const keyIds = ranked
+        .sort((a, b) => Number(b.revision - a.revision) || a.keyId - b.keyId)
+        .map(({ keyId }) => keyId)
       return keyIds.length === 0
         ? []
         : trackedAt(cluster, epoch, revision, role, { keyIds: keyIds.slice(0, filter.newest) })
@@ -140,7 +176,7 @@ export function createTrackedReader(
       }
       const collector = new PageCollector(query)
       const at = { cluster, epoch, revision, role }
-      for await (const rows of scan(at, { namespaces: query.namespaces, keys: query.keys }, columns))
+      for await (const rows of listed(at, { namespaces: query.namespaces, keys: query.keys }, columns))
         collector.add(rows)
       const keyIds = collector.keyIds()
       const rows = keyIds.length === 0 ? [] : await trackedAt(cluster, epoch, revision, role, { keyIds })

@@ -213,9 +213,10 @@ describe('sample pages', () => {
     await record.writer.maintainSamples(start + 5 * hour)
     expect(await everything(record)).toEqual(before)
     const tables = openTables(record.path)
-    // Four hours of three series make six two-hour pages. The samples of the fifth hour are still rows.
+    // Four hours of three series make six two-hour pages. Five slots of the fifth hour are rows, and the last is scrapes.
     expect(tables.rows('SELECT count(*) AS pages FROM sample_page WHERE level = 0')).toEqual([{ pages: 6 }])
-    expect(tables.rows('SELECT count(*) AS samples FROM sample')).toEqual([{ samples: 360 }])
+    expect(tables.rows('SELECT count(*) AS samples FROM sample')).toEqual([{ samples: 15 }])
+    expect(tables.rows('SELECT count(*) AS scrapes FROM sample_scrape')).toEqual([{ scrapes: 20 }])
     tables.close()
   })
 
@@ -227,6 +228,34 @@ describe('sample pages', () => {
     const late = async () =>
       (await read(record, 'db', 'last', 1, start + 29_000, start + 31_000)).map(([, value]) => value)
     expect(await late()).toEqual([7, 8])
+    await record.writer.maintainSamples(start + 5 * hour)
+    expect(await late()).toEqual([7, 8])
+  })
+
+  it('returns the newest sample of each time, whenever scrapes arrive and maintenance runs', async () => {
+    const record = await testDatabase()
+    const random = seededRandom(8)
+    const expected = new Map<number, number>()
+    for (let nowMs = start; nowMs < start + 3 * hour; nowMs += minute) {
+      // A quarter of the samples are late or early by up to half an hour, and many have the time of another.
+      const atMs = nowMs + (random() < 0.25 ? Math.floor(random() * 120 - 60) * 30_000 : 0)
+      expected.set(atMs, nowMs)
+      await record.writer.writeSamples(record.cluster, atMs, [gauge(nowMs)])
+      await record.writer.writeSamples(record.cluster, atMs, [counter(1)])
+      if (random() < 0.3) await record.writer.maintainSamples(nowMs)
+      const [afterMs, toMs] = [nowMs - Math.floor(random() * hour), nowMs + hour - Math.floor(random() * hour)]
+      const [found] = await record.reader.samples(record.cluster, { metrics: ['db'], afterMs, toMs })
+      expect(found?.samples.map(({ atMs, value }) => [atMs, value]) ?? []).toEqual(
+        [...expected].filter(([atMs]) => atMs > afterMs && atMs <= toMs).sort(([a], [b]) => a - b),
+      )
+    }
+  })
+
+  it('finds the first sample of a metric that is only in scrapes', async () => {
+    const record = await testDatabase()
+    await record.writer.writeSamples(record.cluster, start, [counter(1)])
+    await record.writer.writeSamples(record.cluster, start + 5_000, [gauge(1)])
+    expect(await record.writer.firstSampleMs(record.cluster, 'db')).toBe(start + 5_000)
   })
 })
 

@@ -1,0 +1,60 @@
+import { minBigInt } from '@/lib/core/int64'
+import { int, int64 } from '../engine/columns'
+import type { Statements } from '../engine/statements'
+import { sweepState } from '../retention/sweepLease'
+
+/** Keeps the rows of a list in the reader, so that the next request reads only the changed objects (ADR 0044). */
+
+const cacheBytes = 96 * 1024 * 1024
+/** The estimated memory of a row with its names. */
+const rowBytes = 300
+/** If more objects have changed, one scan is faster than looking them up. */
+const maxChanged = 10_000
+
+interface Kept {
+  /** A rewind or a purge changes rows without marking their objects. */
+  readonly generation: string
+  /** Every object whose rows were written after the read has at least this `changed_revision`. */
+  readonly revision: bigint
+  readonly rows: readonly { readonly keyId: number }[]
+}
+
+export function createKeptRows(statements: Statements) {
+  const cache = statements.createCache<string, Kept>(cacheBytes)
+  const progress = statements
+    .select({ through: int64, rewinds: int, purges: sweepState.purges })
+    .from('derivation WHERE epoch_id = ?')
+  const changedSince = statements
+    .select(int('key_id'))
+    .from(`workload WHERE epoch_id = ? AND role = ? AND changed_revision >= ? LIMIT ${maxChanged}`)
+
+  /**
+   * Returns what `scan` would yield for all objects, in any order. The rows are shared and must not be modified.
+   * `name` identifies the columns and the filter of the scan.
+   */
+  return async <Row extends { readonly keyId: number }>(
+    { epochId, role, revision, name }: { epochId: number; role: number; revision: bigint; name: string },
+    scan: (keyIds?: readonly number[]) => AsyncIterable<Row[]>,
+  ): Promise<readonly Row[]> => {
+    const key = `${epochId} ${role} ${name}`
+    const known = cache.get(key)
+    // The progress is read first, so that a commit during the scan is read again by the next request.
+    const [[state], changed = []] =
+      known === undefined
+        ? [progress.all(epochId)]
+        : statements.batch([
+            [progress, epochId],
+            [changedSince, epochId, role, minBigInt(known.revision, revision)],
+          ])
+    const generation = `${state?.rewinds} ${state?.purges}`
+    const isUsable = known?.generation === generation && changed.length < maxChanged
+    const outdated = new Set(changed)
+    // The cast is safe, because the key includes the columns.
+    const rows = (isUsable ? known.rows.filter(({ keyId }) => !outdated.has(keyId)) : []) as Row[]
+    if (!isUsable || changed.length > 0)
+      for await (const some of scan(isUsable ? changed : undefined)) rows.push(...some)
+    const kept = { generation, revision: minBigInt(revision, state?.through ?? 0n), rows }
+    cache.set(key, kept, key.length + rowBytes * rows.length)
+    return rows
+  }
+}
