@@ -1,4 +1,4 @@
-import type { ChangeFilter, ChangeRow, ClusterRef, StoreReader } from '../../store/store'
+import type { ChangeFilter, ChangeRow, ClusterRow, StoreReader } from '../../store/store'
 
 /** Selects the changes that match `filter` and are at most `windowMs` old. */
 export interface Tail {
@@ -13,10 +13,10 @@ const overlapMs = 60_000
 /** Keeps the newest matching change of each key, so that a search reads only what was stored since the last one. */
 export class ChangeTails {
   readonly #reader: StoreReader
-  readonly #cluster: ClusterRef
-  readonly #known = new Map<Tail, { readonly readMs: number; readonly rows: readonly ChangeRow[] }>()
+  readonly #cluster: ClusterRow
+  readonly #known = new Map<Tail, Readonly<{ readMs: number; revision: bigint; rows: readonly ChangeRow[] }>>()
 
-  constructor(reader: StoreReader, cluster: ClusterRef) {
+  constructor(reader: StoreReader, cluster: ClusterRow) {
     this.#reader = reader
     this.#cluster = cluster
   }
@@ -26,7 +26,9 @@ export class ChangeTails {
     const known = this.#known.get(tail)
     const oldestMs = Math.max(0, atMs - tail.windowMs)
     const fromMs = Math.max(oldestMs, (known?.readMs ?? 0) - overlapMs)
-    const filter = { ...tail.filter, epoch, fromMs, toRevision: revision }
+    // A direct watch stores its revisions in order, so it needs no overlap.
+    const unread = known && this.#cluster.source !== 'apiserver' ? { fromRevision: known.revision + 1n } : {}
+    const filter = { ...tail.filter, epoch, fromMs, ...unread, toRevision: revision }
     const [added, readMs] = await Promise.all([
       this.#reader.changes(this.#cluster, filter, { order: 'desc', limit: maxKeys, after: null }),
       // During a backfill, the newest stored change is much older than the present.
@@ -38,7 +40,7 @@ export class ChangeTails {
       if (row.atMs >= oldestMs && newest.size < maxKeys && !newest.has(key)) newest.set(key, row)
     }
     const rows = [...newest.values()]
-    this.#known.set(tail, { readMs: readMs ?? 0, rows })
+    this.#known.set(tail, { readMs: readMs ?? 0, revision, rows })
     return rows
   }
 }
