@@ -138,7 +138,7 @@ function startAlerts(options: ServeOptions, stores: ServerStores): () => Promise
         env: options.env,
         workerData,
         transferList: [workerData.storePort],
-        resourceLimits: { maxYoungGenerationSizeMb: 12 },
+        resourceLimits: { maxYoungGenerationSizeMb: 6 },
       })
     },
     message: (): ConfigureMessage => ({ ...options.configuration.inputs, demoEndpoints: null }),

@@ -3,7 +3,6 @@ import type { Client, Metadata, ServiceError } from '@grpc/grpc-js'
 import { connectivityState, status as grpcStatus } from '@grpc/grpc-js'
 import { AppError } from '../../core/errors'
 import { decodeWatchResponse, encodeWatchRequest, type WatchRequest, type WatchResponse } from '../wire/watch'
-import { createReadPacing } from './readPacing'
 
 export interface WatchHandlers {
   onResponse(response: WatchResponse): void
@@ -38,9 +37,8 @@ function withOneMessageBuffer<T>(open: () => T): T {
 export function openWatchStream(client: Client, metadata: Metadata, parts: StreamParts): WatchStream {
   // Make etcd end the stream if the member has no leader. Otherwise a partitioned member would only go silent.
   metadata.set('hasleader', 'true')
-  const decode = (message: Buffer) => ({ response: decodeWatchResponse(message), bytes: message.length })
   const call = withOneMessageBuffer(() =>
-    client.makeBidiStreamRequest('/etcdserverpb.Watch/Watch', encodeWatchRequest, decode, metadata),
+    client.makeBidiStreamRequest('/etcdserverpb.Watch/Watch', encodeWatchRequest, decodeWatchResponse, metadata),
   )
   let ended = false
   const end = (error: Pick<ServiceError, 'code' | 'details'>) => {
@@ -61,17 +59,8 @@ export function openWatchStream(client: Client, metadata: Metadata, parts: Strea
     if (ended || channel.getConnectivityState(false) !== connectivityState.READY) leave()
     else channel.watchConnectivityState(connectivityState.READY, Number.POSITIVE_INFINITY, leave)
   })
-  const held = { byCaller: false, byPacing: false }
-  const hold = (reason: keyof typeof held, isHeld: boolean) => {
-    held[reason] = isHeld
-    if (held.byCaller || held.byPacing) call.pause()
-    else call.resume()
-  }
-  const pace = createReadPacing((isResting) => hold('byPacing', isResting))
-  call.on('data', ({ response, bytes }: ReturnType<typeof decode>) => {
-    if (ended) return
-    pace(bytes, response.events.at(-1)?.modRevision === response.header.revision)
-    parts.onResponse(response)
+  call.on('data', (response: WatchResponse) => {
+    if (!ended) parts.onResponse(response)
   })
   call.on('error', (error: Partial<ServiceError> & Error) => {
     end({ code: error.code ?? grpcStatus.UNKNOWN, details: error.details ?? error.message })
@@ -81,10 +70,10 @@ export function openWatchStream(client: Client, metadata: Metadata, parts: Strea
     send: (request) => {
       if (!ended) call.write(request)
     },
-    pause: () => hold('byCaller', true),
-    resume: () => hold('byCaller', false),
+    pause: () => call.pause(),
+    resume: () => call.resume(),
     get paused() {
-      return held.byCaller
+      return call.isPaused()
     },
     close: () => {
       ended = true
