@@ -4,6 +4,7 @@ import { groupBy } from '../../core/groupBy'
 import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError } from '../../store'
 import { evaluateRule, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
+import { nextFiringMs } from '../evaluation/stateMachine'
 import type { ChangeCounters, ClusterView } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import { endedAlert, openAlert, restoreRuleState, transitionRow } from './alertRows'
@@ -18,6 +19,8 @@ export interface EvaluationCycle {
   readonly alerts: readonly AlertInput[]
   readonly steps: readonly AlertTransitionInput[]
   readonly faults: readonly RuleError[]
+  /** When the next pending period ends. Infinite if no alert is pending. */
+  readonly firingMs: number
   /** Applies the new rule states. Call it after the cycle's rows are stored. */
   commit(): void
 }
@@ -87,6 +90,7 @@ export class ClusterRules {
     const alerts: AlertInput[] = []
     const steps: AlertTransitionInput[] = []
     const faults: RuleError[] = []
+    let firingMs = Number.POSITIVE_INFINITY
     let yieldAtMs = performance.now() + yieldEveryMs
     for (const [index, current] of this.#entries.entries()) {
       const { effective, prepared } = current
@@ -99,6 +103,7 @@ export class ClusterRules {
       try {
         const result = evaluateRule(prepared, view, current.state, { maxStepMs })
         states[index] = result.state
+        firingMs = Math.min(firingMs, nextFiringMs(effective.rule, result.state))
         const found = this.#rowsOf(current, result.state, result.steps, nowMs)
         if (found.open.length > 0) open.set(effective.id, found.open)
         if (found.steps.length > 0 || refresh) alerts.push(...found.open)
@@ -127,6 +132,7 @@ export class ClusterRules {
       alerts,
       steps,
       faults,
+      firingMs,
       commit: () => {
         for (const [index, one] of current.entries()) one.state = states[index] ?? one.state
         this.#open = open

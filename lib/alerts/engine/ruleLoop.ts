@@ -11,7 +11,7 @@ import type { RuleCache, RuleGroup } from './ruleCache'
 
 /**
  * Evaluates one group of rules on each cluster that this process holds the lease for. A cluster is evaluated after a
- * commit to one of `topics`, and after `idleIntervals` intervals without such a commit.
+ * commit to one of `topics`, when a pending period ends, and after `idleIntervals` intervals without either.
  */
 
 export interface LoopOptions extends EngineOptions {
@@ -44,8 +44,8 @@ interface ClusterEntry {
   readonly rules: ClusterRules
   /** The rule list that was last passed to `setRules`. */
   appliedRules: readonly EffectiveRule[] | null
-  /** The start of the last successful evaluation, and the change counters that it covered. */
-  evaluated: { readonly atMs: number; readonly counters: string } | null
+  /** The start of the last successful evaluation, the change counters that it covered, and when the next one is due. */
+  evaluated: { readonly atMs: number; readonly counters: string; readonly dueMs: number } | null
   /** How long the last evaluation took, up to `maxEvaluationMs`. */
   tookMs: number
 }
@@ -102,17 +102,18 @@ async function evaluateDue(options: LoopOptions, entries: WeakMap<LeasedCluster,
       const last = entry.evaluated
       const isUnchanged =
         last?.counters === current.counters && entry.appliedRules === ruleCache.rules(group, leased.cluster)
-      if (isUnchanged && Math.abs(startedMs - last.atMs) < idleMs - earlyMs) {
-        dueMs = Math.min(dueMs, last.atMs + idleMs)
+      if (isUnchanged && startedMs < last.dueMs - earlyMs && last.atMs - startedMs < idleMs) {
+        dueMs = Math.min(dueMs, last.dueMs)
         continue
       }
       // Database calls block this thread. Yield between clusters, so that lease renewals and notifications can run.
       if (count++ > 0) await new Promise(setImmediate)
       entry.evaluated = null
       const fromMs = clock.nowMs()
-      await evaluate(options, leased, entry, { counters, maxStepMs })
+      const firingMs = await evaluate(options, leased, entry, { counters, maxStepMs })
       entry.tookMs = Math.max(0, Math.min(maxEvaluationMs, clock.nowMs() - fromMs))
-      entry.evaluated = current
+      entry.evaluated = { ...current, dueMs: Math.min(startedMs + idleMs, firingMs + earlyMs) }
+      dueMs = Math.min(dueMs, entry.evaluated.dueMs)
     } catch (error) {
       // NOT_OWNER is not a failure. It means that another process has taken over the cluster.
       if (!(error instanceof AppError && error.code === 'NOT_OWNER')) failures.push(error)
@@ -131,12 +132,13 @@ async function resume(options: LoopOptions, { cluster }: LeasedCluster): Promise
   return { rules: new ClusterRules(cluster, openView(cluster), open), appliedRules: null, evaluated: null, tookMs: 0 }
 }
 
+/** Returns the time at which the cluster's next pending period ends. */
 async function evaluate(
   options: LoopOptions,
   leased: LeasedCluster,
   entry: ClusterEntry,
   cycleOptions: Pick<CycleOptions, 'counters' | 'maxStepMs'>,
-): Promise<void> {
+): Promise<number> {
   const { cluster, lease, faults } = leased
   const { clock, signal, store, group } = options
   const rules = options.ruleCache.rules(group, cluster)
@@ -150,4 +152,5 @@ async function evaluate(
     changed?.stored()
   }
   cycle.commit()
+  return cycle.firingMs
 }

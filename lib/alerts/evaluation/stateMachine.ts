@@ -78,6 +78,14 @@ export function advanceRuleState(
   return { state: { evaluatedMs: nowMs, alerts, known }, steps: [...ended, ...transitions] }
 }
 
+/** When the first pending alert fires if its condition stays true. Alerts without data are left out, as they may be frozen. */
+export function nextFiringMs({ thresholds }: RuleCondition, { alerts, evaluatedMs }: RuleState): number {
+  return alerts.reduce((firstMs, { phase, value, severity, heldMs }) => {
+    const threshold = phase === 'pending' && value !== null && thresholds.find((one) => one.severity === severity)
+    return threshold ? Math.min(firstMs, evaluatedMs + threshold.forMs - heldMs) : firstMs
+  }, Number.POSITIVE_INFINITY)
+}
+
 const sortedThresholds = new WeakMap<RuleCondition['thresholds'], RuleCondition['thresholds']>()
 
 /** Sorts the thresholds, most severe first. The result is cached, because every evaluation needs it. */

@@ -27,6 +27,20 @@ describe('the engine', () => {
     ])
   })
 
+  it.each([1_000, 7_000, 13_000])(
+    'fires when a pending period of %i ms ends, although no data arrives',
+    async (forMs) => {
+      const h = await engineHarness()
+      h.start({ builtins: [rule({ thresholds: [{ severity: 'critical', value: 0, forMs }] })] })
+      h.measured = down
+      await h.clock.advance(30_000)
+      const [{ activeMs, startsMs }] = await h.record.reader.alerts({}, { limit: 1, after: null })
+      expect(startsMs - activeMs - forMs).toBeGreaterThanOrEqual(0)
+      expect(startsMs - activeMs - forMs).toBeLessThan(250)
+      expect(h.evaluations.measures).toBeLessThan(10)
+    },
+  )
+
   it('creates a new alert when the same series fires again', async () => {
     const h = await engineHarness()
     h.start()
