@@ -11,6 +11,7 @@ import {
 } from 'node:fs'
 import { open } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
+import { savedClustersPath } from '../config/clusters/savedClusters'
 import { projectDir } from '../config/installation'
 import { systemClock } from '../core/clock'
 import { AppError, isTransient } from '../core/errors'
@@ -144,6 +145,16 @@ export function keyFilesIn(dataDir: string): readonly string[] {
   if (!existsSync(dataDir)) return []
   const names = readdirSync(dataDir).filter((name) => name.endsWith('.key'))
   return names.map((name) => join(dataDir, name))
+}
+
+/** Copies the clusters that `connect` saved, and replaces an earlier copy. Returns false if there is no such file. */
+export function copySavedClusters(fromFolder: string, toFolder: string): boolean {
+  const [from, to] = [savedClustersPath(fromFolder), savedClustersPath(toFolder)]
+  if (!existsSync(from)) return false
+  // The file can contain a password.
+  writeFileSync(`${to}.${process.pid}`, readFileSync(from), { mode: 0o600 })
+  renameSync(`${to}.${process.pid}`, to)
+  return true
 }
 
 /** Copies key files under their original names. Throws if the directory contains a different key with the same name. */

@@ -8,8 +8,25 @@ import type { ServerStores, StoreReader } from '../store'
 import { loadFingerprintKey } from './dataFolder'
 
 /** Builds the demo's start message. It requests generated history, unless that would overlap an earlier run's data. */
-export async function demoMessageFor(settings: Settings, reader: StoreReader, clock: Clock): Promise<DemoMessage> {
+export async function demoMessageFor(
+  settings: Settings,
+  reader: StoreReader,
+  clock: Clock,
+  log: Log,
+): Promise<DemoMessage> {
   if (!settings.demo) return {}
+  const recorded = (await reader.clusters()).filter(({ demo, snapshot }) => !demo && snapshot !== null)
+  if (recorded.length > 0) {
+    const names =
+      recorded
+        .slice(0, 5)
+        .map(({ name }) => name)
+        .join(', ') + (recorded.length > 5 ? ' and others' : '')
+    log(
+      `The demo is starting, and this database's own clusters are not being recorded: ${names}. The demo's alerts go to its channels. To record them, use your configuration or run \`etcdscope connect\`.`,
+      'warn',
+    )
+  }
   const row = await reader.cluster(demoClusterName)
   const isRecent = clock.nowMs() - (row?.snapshot?.atMs ?? 0) < demoHistoryMs
   // Generated data must never be added to a real cluster that is also named `demo`.
@@ -50,8 +67,9 @@ export async function deleteDemoHistory(
   for (let polls = 1; polls <= maxPolls && !signal.aborted; polls++) {
     try {
       const row = await stores.reader.cluster(demoClusterName)
-      if (row?.demo) await (await stores.openForWeb()).operator.as('etcdscope (connect)').deleteCluster(row)
-      return
+      if (!row?.demo) return
+      await (await stores.openForWeb()).operator.as('etcdscope (connect)').deleteCluster(row)
+      return log("The demo's history is being deleted, because a cluster is connected.")
     } catch (error) {
       if (polls === maxPolls) log(`The demo's history was not deleted: ${errorMessage(error)}`, 'warn')
       await clock.sleep(3 * pollMs, signal)

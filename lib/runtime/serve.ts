@@ -90,7 +90,7 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
       const clusters = newClusters(next, before)
       await setDefaultRetention({ ...next, clusters }, stores, clock, log)
     })
-    const demo: Demo = { endpoints: null, message: await demoMessageFor(settings, stores.reader, clock) }
+    const demo: Demo = { endpoints: null, message: await demoMessageFor(settings, stores.reader, clock, log) }
     if (settings.role !== 'web') {
       const checks = { configuration, reader: stores.reader, clock, log }
       // In the demo, the alert engine starts once the history is generated, and takes over the generated alerts.

@@ -19,7 +19,7 @@ export function resultText(result: CheckResult, links: UndoLinks | null, paint: 
   const facts = snapshot && [
     `Revision ${revision}, ${plural(keys ?? 0, 'key')}, ${formatBytes(snapshot.fileBytes)}, etcd ${snapshot.version ?? 'of unknown version'}.`,
     ...(verdict === 'bad' ? [] : [`The ${snapshot.hasChecksum ? 'checksum, pages' : 'pages'} and records are valid.`]),
-    ...(equalKeys === null ? [] : [`The recorded history agrees with ${plural(equalKeys, 'key')}.`]),
+    ...(!equalKeys ? [] : [`The recorded history agrees with ${plural(equalKeys, 'key')}.`]),
   ]
   const sections = [section(`${paint(tone, word)}: ${visibleText(file)}`, [...problems, ...(facts ?? []), ...notes])]
   if (undo && links) {

@@ -12,11 +12,13 @@ export const backup = command(
     about:
       'The backup is a consistent snapshot and can be taken while etcdscope is running. Restore it with ' +
       '`etcdscope restore`, or query it with DATABASE_URL=file:FILE. The key files in the data directory are ' +
-      'needed to decrypt channel secrets and to compare Secret fingerprints. They are copied only with ' +
-      '--with-keys.',
+      'needed to decrypt channel secrets and to compare Secret fingerprints. They and the saved clusters are copied ' +
+      'only with --with-keys.',
     arguments: { file: { placeholder: 'FILE', help: 'path of the backup file', completes: 'file' } },
     options: {
-      'with-keys': { help: 'also copy the key files to the backup directory (protect it like cluster credentials)' },
+      'with-keys': {
+        help: 'also copy the key files and saved clusters to the backup directory (protect it like cluster credentials)',
+      },
       force: { help: 'overwrite FILE if it exists' },
     },
     examples: [
@@ -35,7 +37,8 @@ export const backup = command(
     runInterruptible(abort, async () => {
       const { readSettings } = await import('../../runtime/readSettings')
       const { requireExistingDatabase } = await import('../source/requireExistingDatabase')
-      const { backUp, copyKeys, keyFilesIn } = await import('../backup')
+      const { backUp, copyKeys, copySavedClusters, keyFilesIn } = await import('../backup')
+      const { savedClustersPath } = await import('../../config/clusters/savedClusters')
       const { databaseUrl, dataDir, secretKeys } = readSettings(env).settings
       const to = resolve(file)
       checkTarget(to, requireExistingDatabase(databaseUrl), force)
@@ -43,7 +46,9 @@ export const backup = command(
       if (withKeys) copyKeys(keys, dirname(to))
       const { bytes, changes, broken } = await backUp({ databaseUrl, to, terminal, signal: abort.signal })
       await terminal.write(`${to}: ${formatBytes(bytes)}, ${exactNumber(changes)} changes, checked\n`)
-      if (!withKeys && keys.length > 0) terminal.note(`Also back up ${keys.join(' and ')} to a separate location.`)
+      const others = [...keys, savedClustersPath(dataDir)].filter(existsSync)
+      if (withKeys) copySavedClusters(dataDir, dirname(to))
+      else if (others.length > 0) terminal.note(`Also back up ${others.join(' and ')} to a separate location.`)
       if (secretKeys.length > 0)
         terminal.note('Keep the current secret key. It is needed to decrypt the channel secrets in this backup.')
       if (broken.length === 0) return 0

@@ -1,4 +1,4 @@
-import { closeSync, existsSync, openSync, readSync } from 'node:fs'
+import { closeSync, existsSync, openSync, readSync, writeFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { AppError, badRequest } from '../../core/errors'
 import { exactNumber } from '../../format/units'
@@ -11,7 +11,7 @@ export const restore = command(
     summary: 'restore a backup into an empty database and verify it',
     about:
       'Restores into the SQLite or PostgreSQL database in DATABASE_URL. Run this before you start etcdscope on ' +
-      'that database. Key files in the backup directory are also restored.',
+      'that database. Key files and saved clusters in the backup directory are also restored.',
     arguments: { file: { placeholder: 'FILE', help: 'a file created by `etcdscope backup`', completes: 'file' } },
     examples: [{ line: 'etcdscope restore /backup/etcdscope.db', description: 'restore a backup' }],
     exitCodes: { 1: 'the restore failed or is incomplete' },
@@ -25,9 +25,11 @@ export const restore = command(
         throw badRequest('FILE', `${from} is compressed. Decompress it with ${decompressor} first.`)
       const { prepareDataFolder } = await import('../../runtime/dataFolder')
       const { readSettings } = await import('../../runtime/readSettings')
-      const { copyKeys, keyFilesIn } = await import('../backup')
+      const { copyKeys, copySavedClusters, keyFilesIn } = await import('../backup')
+      const { demoClusterName } = await import('../../config/clusters/demoCluster')
+      const { savedClustersPath } = await import('../../config/clusters/savedClusters')
       const { migrateDatabase } = await import('../migrateDatabase')
-      const { databaseUrl, dataDir } = readSettings(env).settings
+      const { databaseUrl, dataDir, demo } = readSettings(env).settings
       // Copy the keys first, so that the restore does not start if the data directory has another database's keys.
       prepareDataFolder(dataDir)
       copyKeys(keyFilesIn(dirname(from)), dataDir)
@@ -35,6 +37,16 @@ export const restore = command(
       const result = await migrateDatabase({ ...given, env, terminal, signal: abort.signal })
       for (const { name, changes } of result.clusters) {
         await terminal.write(`${name}: ${exactNumber(changes)} changes restored\n`)
+      }
+      const saved = savedClustersPath(dataDir)
+      if (existsSync(saved)) return 0
+      if (copySavedClusters(dirname(from), dataDir)) terminal.note(`The saved clusters were restored to ${saved}.`)
+      else if (demo && result.clusters.some(({ name }) => name !== demoClusterName)) {
+        // Without this file, the demo would start in the restored database and notify its channels.
+        writeFileSync(saved, 'clusters: []\n', { mode: 0o600 })
+        terminal.note(
+          'No cluster is configured. To resume recording, use your configuration or run `etcdscope connect`.',
+        )
       }
       return 0
     }),

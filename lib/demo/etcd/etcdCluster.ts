@@ -70,7 +70,7 @@ async function boot(options: Options, plan: ClusterFile): Promise<LocalCluster |
     void child.exited.then(async () => {
       if (running.get(index) === child) running.delete(index)
       if (stoppedOnPurpose.has(index) || shutdown.signal.aborted) return
-      log(`The demo member ${member.name} exited unexpectedly. Restarting it.`)
+      log(`The demo member ${member.name} exited unexpectedly. Restarting it. Its log is in ${folder}.`)
       await clock.sleep(2000, shutdown.signal)
       start(index)
     })

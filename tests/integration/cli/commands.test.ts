@@ -1,7 +1,7 @@
 // @module-tag etcd
 
 import { execFile, spawn } from 'node:child_process'
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { Client } from '@modelcontextprotocol/client'
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio'
-import { afterAll, beforeAll, expect, it } from 'vitest'
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { type Product, startProduct } from '../../support/product/product'
 import { runCli } from '../../support/product/runCli'
@@ -161,11 +161,33 @@ it('creates a consistent backup during writes, which can be verified and restore
   const folder = path.join(path.dirname(file), 'restored')
   expect(existsSync(path.join(folder, 'channels.key'))).toBe(true)
   expect(statSync(folder).mode & 0o077).toBe(0)
+  // The backup has no saved clusters. An empty list keeps the demo out of the restored database.
+  expect(readFileSync(path.join(folder, 'clusters.yaml'), 'utf8')).toBe('clusters: []\n')
   expect(await runCli(['restore', file], restored)).toMatchObject({ code: 1, out: '' })
   writeFileSync(`${file}.gz`, gzipSync(readFileSync(file)))
   expect((await runCli(['restore', `${file}.gz`], restored)).err).toMatch(
     /compressed\. Decompress it with gunzip first\.$/m,
   )
+})
+
+it('backs up and restores the saved clusters with the keys', async () => {
+  const root = mkdtempSync(path.join(tmpdir(), 'etcdscope-saved-'))
+  onTestFinished(() => rmSync(root, { recursive: true }))
+  const [live, restored] = ['live', 'restored'].map((name) => ({
+    env: { DATABASE_URL: `file:${root}/${name}/etcdscope.db` },
+  }))
+  await runCli(['backup', `${root}/seed.db`], sources.record)
+  await runCli(['restore', `${root}/seed.db`], live)
+  expect((await runCli(['backup', `${root}/plain.db`], live)).err).toContain(`${root}/live/clusters.yaml`)
+  expect(existsSync(`${root}/clusters.yaml`)).toBe(false)
+  const savedText = (name: string) => `clusters: [{ name: ${name}, endpoints: ['${etcd.endpoints[0]}'] }]\n`
+  for (const name of ['first', 'second']) {
+    writeFileSync(`${root}/live/clusters.yaml`, savedText(name))
+    expect((await runCli(['backup', `${root}/full.db`, '--with-keys', '--force'], live)).code).toBe(0)
+  }
+  expect((await runCli(['restore', `${root}/full.db`], restored)).err).toContain('The saved clusters were restored')
+  expect(readFileSync(`${root}/restored/clusters.yaml`, 'utf8')).toBe(savedText('second'))
+  for (const folder of [root, `${root}/restored`]) expect(statSync(`${folder}/clusters.yaml`).mode & 0o077).toBe(0)
 })
 
 it('stops --follow when its output pipe is closed', async () => {
