@@ -201,7 +201,9 @@ it('shows the imported leader changes on the Overview and Members pages', async 
     }
     await page.goto(`${product.address}/c/default/members`)
     const rows = page.getByLabel('Leader changes').getByRole('row').filter({ hasText: 'Prometheus' })
-    await expect.poll(() => rows.count()).toBe(elections.length)
+    // The first change was a handover, which etcd's MoveLeader counter shows.
+    await expect.poll(() => rows.count()).toBe(elections.length - 1)
+    expect(await page.getByLabel('Leader changes').getByRole('row').last().innerText()).toMatch(/\bplanned/)
     await rows.first().click()
     await page.getByText('derived from the samples in Prometheus').waitFor()
     expect(errors).toEqual([])
