@@ -1,4 +1,4 @@
-import { chained, hullOf, intersect, lengthOf, overlaps, type TimeSpan, widened } from '../core/time/timeSpan'
+import { chained, contains, hullOf, intersect, lengthOf, overlaps, type TimeSpan, widened } from '../core/time/timeSpan'
 import type { MemberStateInterval } from '../store'
 import { without } from './stateSpans'
 
@@ -8,12 +8,18 @@ export interface LostContact extends TimeSpan {
   readonly memberIds: readonly string[]
   /** Whether the Raft term was the same afterwards. Null if that is not known yet. */
   readonly hasSameTerm: boolean | null
+  /** Another member failed shortly before, while these still responded. A lost link silences all members at once. */
+  readonly followsFailure: boolean
 }
 
 /** The members of a quiet cluster are polled in turn, so they are found silent up to this far apart. */
 const togetherMs = 10_000
 /** A shorter period is the time between two polls. */
 const minLengthMs = 2_000
+/** A member failed first if another one still responded this much later. */
+export const earlierMs = 3_000
+/** A failure that is older than this is unrelated to a later silence. */
+const relatedMs = 5 * 60_000
 
 export function lostContacts(states: readonly MemberStateInterval[]): LostContact[] {
   const down = states.filter(({ state }) => state === 'down')
@@ -37,7 +43,9 @@ export function lostContacts(states: readonly MemberStateInterval[]): LostContac
     if (!isTogether || lengthOf(span) < minLengthMs) return []
     const termOf = (some: readonly MemberStateInterval[]) => Math.max(0, ...some.map(({ term }) => Number(term ?? 0)))
     const [from, to] = [termOf(last), termOf(after?.filter(({ fromMs }) => fromMs >= span.toMs) ?? [])]
-    return { ...span, memberIds, hasSameTerm: from === 0 || to === 0 ? null : from === to }
+    const shortlyBefore = { fromMs: span.fromMs - relatedMs, toMs: span.fromMs - earlierMs }
+    const followsFailure = down.some((one) => overlaps(one, span) && contains(shortlyBefore, one.fromMs))
+    return { ...span, memberIds, hasSameTerm: from === 0 || to === 0 ? null : from === to, followsFailure }
   })
 }
 

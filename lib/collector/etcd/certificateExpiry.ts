@@ -50,6 +50,8 @@ export function createCertificateSampler(context: Context): () => SampleInput[] 
     const related = [...chain, ...issuersOfChain(chain, parseCertificates(tls.ca))]
     if (related.every((one) => expiryMs(one) > clock.nowMs() + expiresSoonMs))
       check.nextMs = clock.nowMs() + checkIntervalMs
+    // A certificate that was renewed at the last moment must not be reported as expired.
+    check.nextMs = Math.min(check.nextMs, ...related.map(expiryMs).filter((endMs) => endMs > clock.nowMs()))
   }
 
   // Parsing a CA bundle and verifying signatures is too slow to repeat for every sample.

@@ -31,6 +31,7 @@ import { quorumSamples } from './metrics/quorumSamples'
 import { stallSample, statusSamples } from './metrics/statusSamples'
 import { degradationOf } from './polling/degradation'
 import { expireHealth } from './polling/expireHealth'
+import type { KnownMember } from './polling/knownMembers'
 import { LeaderConnection } from './polling/leaderConnection'
 import { MemberRoutes } from './polling/memberRoutes'
 import { QuietCheck, type Renewals } from './polling/quietCheck'
@@ -307,8 +308,9 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
   function samplesOf({ observed, read }: PollResult): SampleInput[] {
     const { members, foreign } = observed
     // No member responded and none is known to be down, so this poll measured nothing.
-    if (foreign.length === 0 && members.every(({ liveness }) => liveness === 'awaited' || liveness === 'unobserved'))
-      return []
+    const isUnknown = ({ liveness, isLockedOut }: KnownMember) =>
+      (liveness === 'awaited' || liveness === 'unobserved') && !isLockedOut
+    if (foreign.length === 0 && members.every(isUnknown)) return []
     const alarms = clusterAlarms(members, scraper.alarms)
     return [
       ...statusSamples(members, slowdown() > 1),
@@ -466,7 +468,7 @@ function restrictionsOf({ denying, observed }: PollResult, vitals: VitalsTracker
     found.push({ what, remedy: null })
   }
   if (observed.members.some(({ id }) => vitals.of(id)?.hasV2Writes)) found.push({ what: v2InUseMessage, remedy: null })
-  const hidden = observed.members.filter(({ liveness }) => liveness === 'unobserved')
+  const hidden = observed.members.filter(({ liveness, isLockedOut }) => liveness === 'unobserved' && !isLockedOut)
   if (hidden.length > 0) {
     const names = hidden.map(({ id, name }) => name || id).join(', ')
     const what = `Cannot poll these members directly: ${names}. Add an endpoint for each of them`

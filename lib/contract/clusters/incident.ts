@@ -60,6 +60,10 @@ const incidentCause = z.object({
   score: z.number().min(0).max(1).describe('The strength of the evidence. It is not a probability.'),
   ...causeConfidence,
   members: memberNames.describe('Names of the members where the cause is. For a link, both of its ends.'),
+  damagedMemberIds: z
+    .array(z.string())
+    .optional()
+    .describe('IDs of the members whose data is known to be damaged, missing or different from that of the majority.'),
   prefix: z.string().nullable().describe('The key prefix involved, if it is known.'),
   client: z.string().nullable().describe('The address or user of the client involved, if it is known.'),
   summary: z.string(),

@@ -99,7 +99,7 @@ const rows: readonly Row[] = [
     'etcdscope_member_connect_error',
     'count',
     'gauge',
-    '1 while a member is down for a known reason: refused, dns or tls.',
+    '1 while etcdscope cannot use a member for a known reason: refused, dns, tls or auth. The label address is "advertised" if the member advertises the failing endpoint.',
   ],
   ['etcdscope_foreign_endpoint', 'count', 'gauge', '1 for each endpoint that responds with a different cluster ID.'],
   ['etcdscope_failures_tolerated', 'count', 'gauge', 'Additional member failures that quorum can survive.'],

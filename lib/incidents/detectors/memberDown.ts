@@ -3,9 +3,10 @@ import { formatDuration } from '../../format/units'
 import { memberFailure } from '../explainedInputs'
 import { type Detector, listText, metricClue, stateClue } from '../finding'
 import { networkOutage } from '../silence'
+import { refusing } from '../timeline/blindness'
 import { sustainedMs } from '../timeline/episodes'
 import { sameStartMs } from '../timeline/memberHistory'
-import { outagesOf, receivingPeers, severityOfOutage } from '../timeline/outages'
+import { failedFirst, outagesOf, receivingPeers, severityOfOutage } from '../timeline/outages'
 import { variesLessThan } from '../timeline/quietLimits'
 import { stepMs } from '../timeline/sampleGrid'
 
@@ -58,9 +59,10 @@ export const memberDown: Detector = {
         const { member, end } = outage
         const duration = formatDuration(lengthOf(outage))
         const receivers = end === 'restarted' ? [] : receivingPeers(timeline, member, outage)
-        const isAlone = timeline
-          .othersThan(member)
-          .every((other) => timeline.stateAt(other, (outage.fromMs + outage.toMs) / 2) === 'down')
+        const middleMs = (outage.fromMs + outage.toMs) / 2
+        const mayBeBlind =
+          timeline.othersThan(member).every((other) => timeline.stateAt(other, middleMs) === 'down') &&
+          failedFirst(timeline, middleMs).length + refusing(timeline, timeline.members, outage).length === 0
         const reasons = timeline
           .namesOf('connectError', 'peer')
           .filter((one) => timeline.total('connectError', member, outage, one) * 2_000 >= Math.max(1, lengthOf(outage)))
@@ -93,7 +95,7 @@ export const memberDown: Detector = {
               metricClue(lengthOf(outage) > 0 ? 0.1 : 0.6, 'processStart', `A new process started on ${member}.`),
             receivers.length > 0 &&
               metricClue(-0.05, 'peerBytes', `${listText(receivers)} kept receiving Raft messages from ${member}.`),
-            isAlone &&
+            mayBeBlind &&
               timeline.members.length > 1 &&
               end !== 'restarted' &&
               stateClue(-0.15, 'No other member responded either. etcdscope itself may have been cut off.'),

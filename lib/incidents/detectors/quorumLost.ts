@@ -2,13 +2,19 @@ import { chained, hullOf, intersect, lengthOf, overlaps, type TimeSpan } from '.
 import { quorumSize } from '../../members/quorum'
 import { memberFailure } from '../explainedInputs'
 import { compareWithBaseline, type Detector, listText, stateClue } from '../finding'
+import { refusing } from '../timeline/blindness'
 import { linesIn, textOf } from '../timeline/logLines'
 import { bridgedMs, type MemberHistory } from '../timeline/memberHistory'
-import { lacksQuorum, quorumLossAt, unstartedAt, votersAt } from '../timeline/outages'
+import { failedFirst, lacksQuorum, quorumLossAt, unstartedAt, votersAt } from '../timeline/outages'
 import type { Timeline } from '../timeline/timeline'
 
 /** An ordinary election ends well within this time. */
 const minLossMs = 10_000
+
+const silenceRivals = [
+  'a firewall or another fault between etcdscope and the cluster',
+  "Run `etcdctl endpoint health` on a member's host.",
+] as const
 
 export const quorumLost: Detector = {
   kind: 'quorum-lost',
@@ -41,13 +47,20 @@ export const quorumLost: Detector = {
       const fsync = compareWithBaseline(timeline, 'fsync', { ...span, members: leaderless })
       const members = isMajorityDown ? down : [...down, ...leaderless].sort()
       const isCertain = quorumLossAt(timeline, middleMs) === 'lost'
+      const [first, closed] = [failedFirst(timeline, middleMs), refusing(timeline, down, span)]
+      // Either sign alone also fits a firewall, or a link that is lost during a repair.
+      const signs = [
+        ...(first.length > 0 ? [`${listText(first)} failed first, while others still responded.`] : []),
+        ...(closed.length > 0 ? [`The advertised client port of ${listText(closed)} refused connections.`] : []),
+      ]
+      const isSilent = leaderless.length === 0 && !hasRestarted
       return {
         ...span,
         members,
         opens: 'critical' as const,
-        isConfirmed: isCertain && (leaderless.length > 0 || hasRestarted),
+        isConfirmed: isCertain && (!isSilent || signs.length > 1),
         title: 'Quorum lost',
-        summary: `${isMajorityDown ? `${listText(down)} did not respond` : `${listText(leaderless)} ${leaderless.length === 1 ? 'is' : 'are'} running but cannot elect a leader`}. A quorum needs ${needed} of ${size} voting members${absent.length > 0 ? `, and ${absent.length} of them ${absent.length === 1 ? 'was' : 'were'} never observed` : ''}.`,
+        summary: `${isMajorityDown ? `${listText(down)} did not respond` : `${listText(leaderless)} ${leaderless.length === 1 ? 'is' : 'are'} running but cannot elect a leader`}. A quorum needs ${needed} of ${size} voting members${absent.length > 0 ? `, and ${absent.length} of them ${absent.length === 1 ? 'was' : 'were'} never observed` : ''}.${isSilent ? signs.map((sign) => ` ${sign}`).join('') : ''}`,
         nextStep: isMajorityDown
           ? stepFor(timeline, down, span)
           : `${peerErrorOf(timeline, leaderless, span)}Check the peer network and the peer certificates between all members. Do not remove members.`,
@@ -55,12 +68,14 @@ export const quorumLost: Detector = {
           down.length > 0 && stateClue(isMajorityDown ? 0.45 : 0.05, `${listText(down)} did not respond.`),
           leaderless.length > 0 &&
             stateClue(isMajorityDown ? 0.54 : 0.8, `${listText(leaderless)} kept running without a leader.`),
-          leaderless.length === 0 &&
-            (hasRestarted
-              ? stateClue(0.54, 'The processes had ended.')
+          leaderless.length === 0 && hasRestarted && stateClue(0.54, 'The processes had ended.'),
+          isSilent &&
+            (signs.length > 0
+              ? stateClue(0.54, signs.join(' '))
               : stateClue(-0.01, 'No running member confirmed the loss. etcdscope itself may have been cut off.')),
           fsync.during >= 0.5 && fsync.clue(-0.25, 'Votes wait for the disk.'),
         ],
+        ...(isSilent && signs.length > 0 && { rivals: silenceRivals }),
         ...(unknown.length > 0 && !isMajorityDown && withUnknown(down, leaderless, unknown, isCertain)),
       }
     }),
@@ -80,7 +95,7 @@ function stepFor(timeline: Timeline, down: readonly string[], { fromMs, toMs }: 
   })
   const error = peerErrorOf(timeline, waiting, { fromMs, toMs })
   if (error === '')
-    return `Start ${listText(down)} again. Restore from a snapshot only if the data of a majority is lost.`
+    return `Start ${listText(down)} again, and remove no member. If that fails, run \`etcdscope recover\`, which lists the other options by what they lose.`
   const stopped = down.filter((member) => !waiting.includes(member))
   return `${listText(waiting)} started, but could not join the others. ${error}Check DNS, the firewall and the peer certificates.${stopped.length > 0 ? ` Check that etcd runs on ${listText(stopped)}.` : ''} Do not remove members.`
 }

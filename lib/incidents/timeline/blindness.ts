@@ -23,6 +23,11 @@ export interface Blindness extends LostContact {
   readonly keptWorking: boolean
 }
 
+/** Returns the members that refused connections at an address that they advertise. A closed tunnel has another one. */
+export function refusing(timeline: Pick<Measurements, 'total'>, members: readonly string[], span: TimeSpan): string[] {
+  return members.filter((member) => timeline.total('ownAddressError', member, span, 'refused') > 0)
+}
+
 /** Returns the periods in which no member responded, unless other evidence shows an outage. */
 export function blindnessOf(timeline: Measurements, states: readonly MemberStateInterval[]): Blindness[] {
   return lostContacts(states).flatMap((lost) => {
@@ -48,6 +53,9 @@ export function blindnessOf(timeline: Measurements, states: readonly MemberState
       timeline.members.length === 1 && timeline.total('connectError', names[0] ?? '', lost, 'refused') > 0
     const hasTlsError = names.some((name) => timeline.total('connectError', name, lost, 'tls') > 0)
     if (isLogged || isLeaderless || hasRestarted || hasPaused || isRefused || hasTlsError) return []
-    return { ...lost, keptWorking: lost.hasSameTerm === true && traffic.some((rate) => rate >= raftTrafficBytes) }
+    const keptWorking = lost.hasSameTerm === true && traffic.some((rate) => rate >= raftTrafficBytes)
+    // A firewall can refuse connections too, so these signs count only until the members show that they kept working.
+    const isOutage = lost.followsFailure || 2 * refusing(timeline, names, lost).length >= Math.max(1, names.length)
+    return isOutage && !keptWorking ? [] : { ...lost, keptWorking }
   })
 }

@@ -8,6 +8,7 @@ import {
   type TimeSpan,
   widened,
 } from '../../core/time/timeSpan'
+import { earlierMs } from '../../members/lostContact'
 import { quorumLoss } from '../../members/quorum'
 import { linesIn, type TimelineLogLine } from './logLines'
 import type { Outage } from './memberHistory'
@@ -130,6 +131,15 @@ export function receivingPeers(timeline: Timeline, member: string, span: TimeSpa
     // The series of a sender exists only after its first message, so compare with all scrapes of the peer.
     return received.length > 0 && 2 * received.length >= timeline.within('peerBytes', peer, inner).length
   })
+}
+
+/** Of the members that were down at a time, returns those that failed while the last one still responded. */
+export function failedFirst(timeline: Timeline, atMs: number): string[] {
+  const failures = timeline.histories.flatMap(({ name, down }) =>
+    down.filter((one) => contains(one, atMs)).map(({ fromMs }) => ({ name, fromMs })),
+  )
+  const lastMs = Math.max(...failures.map(({ fromMs }) => fromMs))
+  return failures.filter(({ fromMs }) => fromMs <= lastMs - earlierMs).map(({ name }) => name)
 }
 
 /** Returns the periods in which a running member had no leader. */

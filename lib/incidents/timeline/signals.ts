@@ -69,6 +69,10 @@ export const signals = {
   connectError: signal('etcdscope_member_connect_error', 'Connection error', 'count', {
     partOf: ({ reason }) => reason,
   }),
+  ownAddressError: signal('etcdscope_member_connect_error', 'Connection error at the advertised address', 'count', {
+    where: ({ address }) => address === 'advertised',
+    partOf: ({ reason }) => reason,
+  }),
   foreignEndpoint: signal('etcdscope_foreign_endpoint', 'Endpoint of another cluster', 'count', {
     partOf: ({ endpoint }) => endpoint,
   }),

@@ -1,5 +1,6 @@
 import { classificationOf } from '../../contract/clusters/leaderTransition'
 import type { LeaderChangeInput, MemberStateInput } from '../../store'
+import { quorumSize } from '../quorum'
 import { type Disconnect, noSymptoms, type Symptoms, transitionOf } from './leaderTransition'
 import { leadershipOf, type MemberLeaderView, newestReportedLeader, reportsLeader, type TermLeader } from './leaderView'
 
@@ -113,7 +114,7 @@ export function deriveLeader(known: LeaderState | null, poll: LeaderPoll, paused
     return { state: known && { ...known, unobservedMs }, changes: [], memberStates: [] }
   }
   const reported = newestReportedLeader(poll.members, known?.leader ?? null)
-  const previous = known === null || (reported !== null && rolledBack(known.leader, reported, poll)) ? null : known
+  const previous = known === null || (reported !== null && rolledBack(known, reported, poll)) ? null : known
   const done = (state: LeaderState | null, changes: readonly LeaderChangeInput[] = []) => {
     const next = state?.successor?.leader ?? null
     const leader = state !== null && next !== null && next.term > state.leader.term ? next : (state?.leader ?? null)
@@ -190,13 +191,19 @@ function hasSettled(
 }
 
 /**
- * True if a majority of voters reports the leader of an older term than the known one. Terms decrease only when the
- * cluster is restored from a backup, which invalidates the known state.
+ * True if a majority of voters reports a leader that cannot follow the known one, because the cluster was restored from
+ * a backup. Its term is then older, or the same term is used again.
  */
-function rolledBack(known: TermLeader, reported: TermLeader, poll: LeaderPoll): boolean {
-  if (reported.term >= known.term) return false
+function rolledBack({ leader, successor }: LeaderState, reported: TermLeader, poll: LeaderPoll): boolean {
+  // An ordinary successor reports the old term only until it has applied an entry, which a linearizable read waits for.
+  const reusesTerm =
+    reported.term === leader.term &&
+    reported.memberId === successor?.leader.memberId &&
+    poll.readPrompt === true &&
+    poll.atMs - successor.atMs >= settledAfterMs
+  if (reported.term >= leader.term && !reusesTerm) return false
   const voters = poll.members.filter((m) => !m.isLearner)
-  return voters.filter((m) => reportsLeader(m, reported)).length * 2 > voters.length
+  return voters.filter((m) => reportsLeader(m, reported)).length >= quorumSize(voters.length)
 }
 
 function newLeaderState(leader: TermLeader, poll: LeaderPoll, sinceMs: number | null): LeaderState {

@@ -11,6 +11,7 @@ import { captureStored, type FaultRecording, type Truth } from '../../support/hi
 import { until } from '../../support/until'
 import { ambiguousFaults } from './ambiguousFaults'
 import { clientFaults } from './clientFaults'
+import { clusterFaults } from './clusterFaults'
 import { FaultCluster, type Node } from './faultCluster'
 import { harmless } from './harmless'
 import { memberFaults } from './memberFaults'
@@ -22,6 +23,7 @@ export const scenarios: readonly Scenario[] = [
   clientFaults,
   ambiguousFaults,
   operatorFaults,
+  clusterFaults,
   harmless,
 ].flat()
 

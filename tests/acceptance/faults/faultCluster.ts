@@ -15,6 +15,8 @@ export interface ClusterOptions {
   readonly isProxied?: boolean
   /** Sends the traffic of clients and of etcdscope through `network`. Their index there is -1. */
   readonly areClientsProxied?: boolean
+  /** The members advertise a client URL at which nothing listens, as seen from the other end of a tunnel. */
+  readonly isTunneled?: boolean
   readonly hasPeerTls?: boolean
   readonly hasClientTls?: boolean
   readonly size?: 3 | 5
@@ -24,7 +26,7 @@ export interface Node {
   readonly index: number
   readonly name: string
   readonly etcd: EtcdMember
-  /** The advertised client URL. */
+  /** The URL that clients use. Except in a tunnel, the member advertises it. */
   readonly url: string
   /** A client that uses only this member. It shares no connection with the product. */
   client: Etcd3
@@ -47,7 +49,7 @@ export class FaultCluster {
   }
 
   async start(wanted: ClusterOptions): Promise<void> {
-    const { flags = [], isProxied, areClientsProxied, hasPeerTls, hasClientTls, size = 3 } = wanted
+    const { flags = [], isProxied, areClientsProxied, isTunneled, hasPeerTls, hasClientTls, size = 3 } = wanted
     const certificates = hasClientTls ? await makeCertificates(this.#folder) : null
     this.certificates = certificates
     const clientUrl = (port: number) => `${hasClientTls ? 'https' : 'http'}://127.0.0.1:${port}`
@@ -72,7 +74,7 @@ export class FaultCluster {
         ...(this.binaries.version.startsWith('3.4') ? ['--logger=capnslog'] : []),
         ...(hasPeerTls ? await this.#peerTlsFlags(name) : []),
         ...(certificates ? clientTlsFlags(certificates) : []),
-        `--advertise-client-urls=${url}`,
+        `--advertise-client-urls=${isTunneled ? clientUrl((await freePorts(1))[0] ?? 0) : url}`,
         ...flags,
       ]
       const options = { folder: this.#folder, binary: this.binaries.etcd, certificates, args }

@@ -40,6 +40,16 @@ export const harmless: readonly Scenario[] = [
     },
   },
   {
+    name: 'closed-tunnel',
+    kinds: [],
+    vagueKinds: ['unreachable'],
+    cluster: { areClientsProxied: true, isTunneled: true },
+    async inject({ cluster, hold }) {
+      cluster.network.stop()
+      await hold()
+    },
+  },
+  {
     name: 'starved-etcdscope',
     kinds: [],
     inject: (run, collector) => throttle(run, (name) => collector.kill(name), 4_000),

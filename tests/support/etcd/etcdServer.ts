@@ -36,6 +36,8 @@ interface RestoreOptions {
   readonly token?: string
   /** A different snapshot file for the first member, so that its data diverges from that of the other members. */
   readonly first?: string
+  /** Further flags for each restored member. */
+  readonly memberArgs?: readonly (readonly string[])[]
 }
 
 export interface EtcdCluster {
@@ -126,7 +128,8 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
       const own = member === members[0] ? (restore.first ?? file) : file
       await restoreMember(binaries, member, own, initialCluster, token)
     }
-    await Promise.all(members.map((member) => member.start(['--initial-cluster-token', token])))
+    const flagsOf = (index: number) => ['--initial-cluster-token', token, ...(restore.memberArgs?.[index] ?? [])]
+    await Promise.all(members.map((member, index) => member.start(flagsOf(index))))
   }
   return { version: binaries.version, endpoints, members, certificates, links, folder, etcdctl, restoreSnapshot, stop }
 }

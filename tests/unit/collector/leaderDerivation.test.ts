@@ -316,6 +316,13 @@ describe('leader derivation', () => {
     expect(changes[0]?.fromName).toBe('m-a')
   })
 
+  it('follows another leader of the same term after a restore', () => {
+    const restored = [20, 21, 22, 23, 24, 25, 26].map((second) => `${second * 1000} a:2>b b:2>b c:2>b`)
+    const { changes, state } = run(['0 a:2>a b:2>a c:2>a', ...restored])
+    expect(changes).toEqual([])
+    expect(state).toMatchObject({ leader: { term: 2n, memberId: 'b' }, successor: null })
+  })
+
   it('reports nothing if the leader is the same after a collector restart', () => {
     const { changes, state } = run(['99000 a:5>a b:5>a'], resumeLeader({ term: 5n, memberId: 'a', lastSeenMs: 10_000 }))
     expect(changes).toEqual([])

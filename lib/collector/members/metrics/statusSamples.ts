@@ -26,9 +26,14 @@ export function statusSamples(members: readonly KnownMember[], isOverloaded = fa
     const labels = sortedLabels({ member: member.name, member_id: member.id })
     const gauge = (metric: string, value: number): SampleInput => ({ metric, labels, kind: 'gauge', value, spanMs: 0 })
     const { liveness, status, latencyMs } = member
+    const connectError = (more: Record<string, string>) => ({
+      ...gauge('etcdscope_member_connect_error', 1),
+      labels: sortedLabels({ ...labels, ...more }),
+    })
+    if (member.isLockedOut) return [gauge('up', 1), connectError({ reason: 'auth' })]
     if (liveness === 'silent') {
       const [reason] = connectErrors.find(([, pattern]) => pattern.test(member.error ?? '')) ?? []
-      const error = reason ? [{ ...gauge('etcdscope_member_connect_error', 1), labels: { ...labels, reason } }] : []
+      const error = reason ? [connectError({ reason, ...(member.failsAtOwnAddress && { address: 'advertised' }) })] : []
       return member.name === '' ? [] : [gauge('up', 0), ...error]
     }
     if (liveness === 'busy') return [gauge('up', 1)]

@@ -20,6 +20,10 @@ export interface KnownMember extends ListedMember {
   readonly healthy: boolean | null
   /** When the member was last seen alive. It is set only while a request is pending, for `expireHealth` to check. */
   readonly evidenceMs?: number
+  /** The endpoint that failed is one that the member advertises, so it is no tunnel or proxy of etcdscope's own. */
+  readonly failsAtOwnAddress?: boolean
+  /** The member responds, but rejects etcdscope's credentials or their absence. */
+  readonly isLockedOut?: boolean
   /** Another cluster responds at its address. */
   readonly isForeign?: boolean
   /** Set only while it does not respond to Status. */

@@ -1,3 +1,4 @@
+import { normalUrl } from '../../../etcd'
 import type { MemberStatus } from '../memberTransport'
 import { outageWindowMs } from './degradation'
 import type { KnownMember, Liveness, MatchedMember, MatchedMembers } from './knownMembers'
@@ -124,7 +125,8 @@ export class LivenessTracker {
       return { ...listed, isLearner, liveness: 'answered', status, latencyMs, endpoint, requestedMs, error, healthy }
     }
     const liveness = this.#livenessOf(matched, startedMs)
-    if (liveness === 'silent') this.#lastResponses.delete(id)
+    const isUnseen = liveness === 'unobserved' && matched.silent?.isLockedOut
+    if (liveness === 'silent' || isUnseen) this.#lastResponses.delete(id)
     const last = this.#validResponse(id, liveness)
     if (last !== null && liveness === 'busy') last.latencyMs = null
     const isRunning = last !== null || liveness === 'busy' || this.seenByPeers(id) === true
@@ -142,6 +144,8 @@ export class LivenessTracker {
         liveness !== 'silent' && (status?.hasLeader ?? vitals?.hasLeader ?? (isRunning && hasQuorum ? true : null)),
       isDefragmenting: this.#vitals.of(id)?.isDefragmenting ?? false,
       isForeign: matched.silent?.silence === 'foreign',
+      failsAtOwnAddress: listed.clientUrls.some((url) => normalUrl(url) === matched.silent?.endpoint),
+      isLockedOut: matched.silent?.isLockedOut === true,
       ...(liveness === 'awaited' && matched.silent !== null && last !== null
         ? { evidenceMs: Math.max(last.respondedMs, this.#lastActivityMs(id)) }
         : {}),
@@ -168,6 +172,11 @@ export class LivenessTracker {
       Object.assign(silence, { sinceMs: activityMs, missedPolls: 0, isDown: false } satisfies Silence)
       return 'busy'
     }
+    // A member that rejects the credentials is running. Without its metrics, nothing else is known about it.
+    if (silent?.isLockedOut) {
+      Object.assign(silence, { missedPolls: 0, isDown: false })
+      return this.#vitals.of(id) === null ? 'unobserved' : 'awaited'
+    }
     silence.missedPolls++
     if (silence.missedPolls >= missesBeforeDown && silent?.silence !== 'awaited') silence.isDown = true
     return silence.isDown ? 'silent' : 'awaited'
@@ -191,6 +200,7 @@ export class LivenessTracker {
   }
 
   #explain({ listed, silent, error }: MatchedMember, liveness: Liveness): string | null {
+    if (silent?.isLockedOut) return 'Running, but rejects etcdscope because of authentication'
     if (liveness === 'awaited') return null
     if (liveness === 'unobserved') return 'Cannot be polled directly'
     if (silent === null && !hasNotStarted(listed)) return `${error}, and its peers are not connected to it`

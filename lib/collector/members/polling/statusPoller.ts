@@ -115,6 +115,8 @@ export class StatusPoller {
     if (!reader?.isForeign && !this.#isReadPending) this.#applyRead(read)
     // If no member is available for the read, an earlier successful read no longer proves a quorum.
     if (withRead && reader === null && this.#read?.ok) this.#applyRead({ ...this.#read, ok: false })
+    // A read without valid credentials says nothing about the quorum.
+    if (allResults.some((a) => a.isLockedOut) && !this.#read?.ok) this.#read = null
     const recordedId = membership?.clusterId ?? null
     // Results from the address of a former member are irrelevant to this cluster.
     const outdated = membership?.outdated.map(normalUrl) ?? []

@@ -23,6 +23,8 @@ export interface RouteResult {
   readonly error: string | null
   /** Status is denied to this user, so `status` contains only the fields of a response header. */
   readonly refused: boolean
+  /** etcd responded, but rejected the credentials or their absence. */
+  readonly isLockedOut?: boolean
   /**
    * Why there is no status: the request `failed`, is `overdue` after the response timeout, or is still `awaited`.
    * `foreign` means that another cluster responded.
@@ -233,9 +235,12 @@ function resultOf(route: MemberRoute, timeoutMs: number, timing: Timing): RouteR
     status: null,
     latencyMs: null,
     error: route.lastError ?? timeoutMessage,
+    isLockedOut: outcome !== null && 'error' in outcome && isUnauthenticated(outcome.error),
     silence: outcome !== null && !spansStall ? 'failed' : waitedMs >= timeoutMs ? 'overdue' : 'awaited',
   }
 }
+
+const isUnauthenticated = (error: unknown) => error instanceof AppError && error.code === 'UNAUTHENTICATED'
 
 /** Checks health with a linearizable read of one key. Unlike Status, it needs a leader with a quorum. */
 export async function probeQuorum(route: MemberRoute, deadlineMs: number, timing: Timing): Promise<ReadOutcome | null> {
