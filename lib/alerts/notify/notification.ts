@@ -40,11 +40,12 @@ export type NotifiedAlert = z.infer<typeof notifiedAlert>
 /**
  * - `firing`: at least one alert is new. Others may have ended.
  * - `changed`: some alerts ended, and others are still firing.
+ * - `updated`: the cause of an incident was found after a message had called it unknown.
  * - `repeat`: nothing has changed.
  * - `resolved`: no alert is firing any more.
  * - `acknowledged`: all firing alerts were acknowledged.
  */
-export const notificationReason = z.enum(['firing', 'changed', 'repeat', 'resolved', 'acknowledged', 'test'])
+export const notificationReason = z.enum(['firing', 'changed', 'updated', 'repeat', 'resolved', 'acknowledged', 'test'])
 export type NotificationReason = z.infer<typeof notificationReason>
 
 export const notification = z.object({

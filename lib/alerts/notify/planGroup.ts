@@ -18,6 +18,8 @@ const member = z.object({
   toldAcknowledged: z.boolean(),
   /** True if the channel was notified of the resolution. With `keepAlive`, the resolution is resent for a while. */
   endTold: z.boolean().default(false),
+  /** True if the channel was notified of this incident while its cause was unknown, and has not learned it since. */
+  awaitsCause: z.boolean().default(false),
   /** The ID of the more severe alert of the same series that inhibits this one. */
   supersededBy: z.string().nullable(),
 })
@@ -54,6 +56,8 @@ export interface GroupRules {
 export interface GroupContext {
   readonly nowMs: number
   readonly muteOf: (member: GroupMember) => Mute | null
+  /** The incidents whose cause is known, by the ID of their alert. The other incidents have an unknown cause. */
+  readonly explained?: ReadonlySet<string> | undefined
   /** True if a message of this group is still in the outbox, which makes a repeat redundant. */
   readonly waiting: boolean
   /** True if the channel's outbox is full. Nothing is queued, and the changes are sent together later. */
@@ -71,6 +75,8 @@ export interface GroupPlan {
 const resendResolvedForMs = 15 * 60_000
 /** How soon to plan again when the outbox prevents a message. */
 const outboxRetryMs = 5_000
+/** How often an unknown cause is checked again. No transition marks that a cause was found. */
+const causeCheckMs = 5_000
 
 export function planGroup(stored: GroupDocument, rules: GroupRules, context: GroupContext): GroupPlan {
   const { nowMs } = context
@@ -96,12 +102,15 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
   const flushMs = flushTime(next, unsent, rules)
 
   if (flushMs !== null && flushMs <= nowMs && !context.full)
-    return planMessage(next, reasonOf(unsent, members), muted, rules, nowMs)
+    return planMessage(next, reasonOf(unsent, members), muted, rules, context)
+  // A cause does not wait for the group interval, because it is sent only once.
+  if (unmuted.some((one) => isAwaiting(one) && context.explained?.has(one.alert.id)) && !context.full)
+    return planMessage(next, unsent.some((one) => one.alert.firing) ? 'firing' : 'updated', muted, rules, context)
   const acknowledged = rules.sendAcknowledged && unsent.length === 0 && isNewlyAcknowledged(unmuted)
-  if (acknowledged && !context.full) return planMessage(next, 'acknowledged', muted, rules, nowMs)
+  if (acknowledged && !context.full) return planMessage(next, 'acknowledged', muted, rules, context)
   const repeatMs = repeatTime(next, unmuted, rules)
   if (repeatMs !== null && repeatMs <= nowMs && !context.waiting && !context.full && unsent.length === 0) {
-    return planMessage(next, 'repeat', muted, rules, nowMs)
+    return planMessage(next, 'repeat', muted, rules, context)
   }
   return planWait(next, [flushMs, repeatMs, acknowledged ? nowMs : null], muted, rules, nowMs)
 }
@@ -124,6 +133,8 @@ export function isKnownProblem({ alert, told }: GroupMember, members: readonly G
     severityRank[other.alert.severity] >= severityRank[alert.severity]
   return !told && members.some(covers)
 }
+
+const isAwaiting = ({ awaitsCause, alert }: GroupMember) => awaitsCause && alert.firing
 
 /** Clamps the stored times to now, so that a clock that was set back does not delay messages. */
 function clampTimes(group: GroupDocument, nowMs: number): GroupDocument {
@@ -178,29 +189,35 @@ function planMessage(
   reason: NotificationReason,
   muted: ReadonlyMap<GroupMember, Mute>,
   rules: GroupRules,
-  nowMs: number,
+  { nowMs, explained }: GroupContext,
 ): GroupPlan {
   const kept = (one: GroupMember) => rules.keepAlive && one.told && one.alert.firing
   // Like Prometheus, resends a resolution for a while, in case the receiver was down.
   const resendsResolution = ({ alert }: GroupMember) =>
     rules.keepAlive && !alert.firing && nowMs - (alert.endsMs ?? 0) < resendResolvedForMs
   const included = group.members.filter((one) => !muted.has(one) || kept(one))
+  // The severities of one incident are separate alerts, and a message about either one states the cause.
+  const awaitsCause = ({ alert, told, awaitsCause }: GroupMember) =>
+    alert.rule === incidentRule &&
+    (awaitsCause || !told) &&
+    !included.some((one) => one.alert.labels.incident === alert.labels.incident && explained?.has(one.alert.id))
   const remaining = group.members
     .filter((one) => muted.has(one) || one.alert.firing || resendsResolution(one))
     .map((one) =>
       muted.has(one)
-        ? one
+        ? { ...one, awaitsCause: one.told && awaitsCause(one) }
         : {
             ...one,
             told: true,
+            awaitsCause: awaitsCause(one),
             endTold: !one.alert.firing,
             toldAcknowledged: reason === 'acknowledged' ? true : one.toldAcknowledged,
           },
     )
   const [lastSeverity] = included.map(({ alert }) => alert.severity).sort((a, b) => severityRank[b] - severityRank[a])
   const next = { ...group, members: remaining, newsSinceMs: null, lastMs: nowMs, lastSeverity }
-  // `muted` is keyed by object identity. The lookup still works, because muted members were not copied above.
-  const unmuted = remaining.filter((one) => !muted.has(one))
+  const mutedIds = new Set([...muted.keys()].map(({ alert }) => alert.id))
+  const unmuted = remaining.filter(({ alert }) => !mutedIds.has(alert.id))
   const planned = planWait(next, [repeatTime(next, unmuted, rules)], muted, rules, nowMs)
   const stillFiring = remaining.filter((one) => one.told && one.alert.firing)
   return {
@@ -231,6 +248,7 @@ function planWait(
   const due = [
     ...times.filter((timeMs) => timeMs !== null).map((timeMs) => (timeMs <= nowMs ? nowMs + outboxRetryMs : timeMs)),
     ...[...muted.values()].map((mute) => mute.untilMs),
+    ...(group.members.some(isAwaiting) ? [nowMs + causeCheckMs] : []),
     // An empty group is kept until its group interval has passed, because the interval still delays the next message.
     ...(group.members.length === 0 ? [forgetMs] : []),
   ]

@@ -49,6 +49,8 @@ interface TouchedGroup {
   document: GroupDocument
   /** The alerts that an incident mutes in this cycle, by ID. */
   incidentMutes?: Map<string, Mute>
+  /** The IDs of the alerts of incidents whose cause is known in this cycle. */
+  explained?: ReadonlySet<string>
 }
 
 export class Planner {
@@ -92,6 +94,8 @@ export class Planner {
     await this.#addDue(touched, hasIncident ? nowMs + incidentCheckMs : nowMs)
     const incidents = incidentAlertsAt(reader, this.#silencing, nowMs, this.#options.readIncidents)
     for (const group of touched.values()) await this.#applyIncidents(touched, group, incidents, nowMs)
+    for (const group of touched.values())
+      group.explained = await incidents.explainedOf(group.document.members.map(({ alert }) => alert))
     const through = transitions.at(-1)?.seq ?? cursor
     const planned = await this.#commit(touched, { fromCursor: cursor, cursor: through, nowMs, ownership })
     // The revision is saved last, so that a failed cycle reconciles again.
@@ -237,6 +241,7 @@ export class Planner {
       const { group, dueMs, message } = planGroup(document, rules, {
         nowMs,
         muteOf: (member) => one.incidentMutes?.get(member.alert.id) ?? this.#muteOf(member, channel, nowMs),
+        explained: one.explained,
         waiting: outbox.groups.has(groupKey),
         full: outbox.notifications >= outboxLimit,
       })
@@ -288,6 +293,7 @@ function merge(group: TouchedGroup, alert: GroupMember['alert'], supersededBy: s
     alert: known !== undefined && !known.alert.firing ? known.alert : alert,
     told: known?.told ?? false,
     toldAcknowledged: known?.toldAcknowledged ?? false,
+    awaitsCause: known?.awaitsCause ?? false,
     endTold: known?.endTold ?? false,
     supersededBy: alert.firing ? supersededBy : (supersededBy ?? known?.supersededBy ?? null),
   }

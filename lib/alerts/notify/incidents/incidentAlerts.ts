@@ -80,6 +80,17 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
   }
 
   return {
+    /** Returns the IDs of the firing alerts that stand for an incident with a known cause. */
+    async explainedOf(alerts: readonly NotifiedAlert[]): Promise<Set<string>> {
+      const ids = new Set<string>()
+      for (const { id, rule, firing, labels, cluster: name } of alerts) {
+        const cluster = rule === incidentRule && firing ? await reader.cluster(name) : null
+        const incident = cluster && (await incidentsOf(cluster)).find((one) => one.id === labels.incident)
+        if (incident && incident.causes[0]?.kind !== 'unknown') ids.add(id)
+      }
+      return ids
+    },
+
     /** Returns the silence of an incident that explains the alert. */
     async silenceOf(alert: NotifiedAlert): Promise<SilenceRow | null> {
       if (!silencing.hasIncidents) return null

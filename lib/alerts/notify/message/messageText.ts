@@ -38,7 +38,8 @@ export const channelPlaceholders = [
 export function messageText(channel: DecryptedChannel, { notification, externalUrl }: Delivery): MessageText {
   const { alerts, reason } = notification
   const firing = alerts.filter((alert) => alert.firing).length
-  const state = reason === 'test' ? 'TEST' : firing > 0 ? `FIRING:${firing}` : 'RESOLVED'
+  const state =
+    reason === 'test' ? 'TEST' : reason === 'updated' ? 'UPDATE' : firing > 0 ? `FIRING:${firing}` : 'RESOLVED'
   const [first] = alerts
   const { title, body } = channel.template
   const filled = (text: string, alert: NotifiedAlert) =>
