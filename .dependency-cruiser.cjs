@@ -33,7 +33,7 @@ const may = {
     'logs',
   ],
   access: ['core', 'config', 'contract', 'store'],
-  incidents: ['core', 'contract', 'store', 'format', 'logs', 'members'],
+  incidents: ['core', 'contract', 'store', 'format', 'logs', 'members', 'kubernetes'],
   explain: ['core', 'contract', 'kubernetes', 'store', 'workloads', 'format'],
   query: [
     'members',

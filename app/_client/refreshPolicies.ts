@@ -32,6 +32,7 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   incident,
   incidents: incident,
   triage: { topic: 'alerts', topics: ['members', 'leader'], everyMs: 3000 },
+  whatChanged: { topic: 'metrics', everyMs: 60_000 },
   operations: { topic: 'metrics', everyMs: 30_000 },
   requests: { topic: 'metrics', everyMs: 15_000 },
   clients: { topic: 'metrics', everyMs: 15_000 },

@@ -33,6 +33,7 @@ export const handlers = {
   incidents: async () => (await import('../query/incidents/incidents')).incidents,
   addIncidentNote: async () => (await import('../query/incidents/incidents')).addIncidentNote,
   incident: async () => (await import('../query/incidents/incidents')).incident,
+  whatChanged: async () => (await import('../query/incidents/whatChanged')).whatChanged,
   operations: async () => (await import('../query/incidents/operations')).operations,
   backups: async () => (await import('../query/members/backupChecks')).backups,
   reportBackup: async () => (await import('../query/members/backupChecks')).reportBackup,

@@ -2,6 +2,7 @@ import type { Operation } from '../contract'
 import { lengthOf, type TimeSpan } from '../core/time/timeSpan'
 import { formatCount, formatDuration } from '../format/units'
 import type { LeaderChangeInput } from '../store/store'
+import type { MassDeletion } from './deletions/deletionTracker'
 import { detectors } from './detectors'
 import { compactionsOf } from './detectors/compaction'
 import { defragmentationsOf } from './detectors/defragmentation'
@@ -21,13 +22,21 @@ type TimedOperation = TimeSpan & Pick<Operation, 'kind' | 'summary'> & { readonl
 export interface Analysis {
   readonly findings: readonly DetectorFinding[]
   readonly symptoms: readonly Symptom[]
+  /** Errors that etcd has begun to log repeatedly. They say nothing about clients. */
+  readonly logSurges: readonly Symptom[]
   readonly operations: readonly TimedOperation[]
   readonly leaderChanges: readonly LeaderChangeInput[]
   /** The periods in which members were observed. `isProbed` is true if any member was probed with reads. */
   readonly observed: readonly (TimeSpan & { readonly members: readonly string[]; readonly isProbed: boolean })[]
 }
 
-export function analyze(timeline: Timeline): Analysis {
+/** What is read from the history and from the whole log, and not from the timeline. */
+export interface Events {
+  readonly logSurges?: readonly Symptom[]
+  readonly deletions?: readonly MassDeletion[]
+}
+
+export function analyze(timeline: Timeline, { logSurges = [], deletions = [] }: Events = {}): Analysis {
   const { members, span } = timeline
   const toMs = Math.max(
     span.fromMs,
@@ -37,9 +46,10 @@ export function analyze(timeline: Timeline): Analysis {
   const isProbed = members.some((member) => timeline.values('readProbes', member).some((rate) => rate > 0))
   return {
     findings: detectors.flatMap((detector) =>
-      detector.detect(timeline).map((one) => withDifferences(timeline, findingOf(detector, one))),
+      detector.detect(timeline, deletions).map((one) => withDifferences(timeline, findingOf(detector, one))),
     ),
     symptoms: symptomsOf(timeline),
+    logSurges,
     operations: operationsOf(timeline),
     leaderChanges: timeline.leaderChanges,
     observed: members.length === 0 ? [] : [{ fromMs: span.fromMs, toMs, members, isProbed }],

@@ -2,6 +2,8 @@ import { chained, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../
 import { chunkMs, chunkStartOf, settleMs } from '../store/interfaces/incidents'
 import type { ClusterRef, StoreReader } from '../store/store'
 import { type Analysis, analyze } from './analyze'
+import { DeletionTracker } from './deletions/deletionTracker'
+import { readLogSurges } from './evidence/logSurges'
 import { calmMs, isCalm } from './isCalm'
 import { fillQuietSeries, readRollups } from './screening'
 import { sustainedMs } from './timeline/episodes'
@@ -28,6 +30,7 @@ export class Analyzer {
   #present: {
     readonly fromMs: number
     readonly grid: SampleGrid
+    readonly tracker: DeletionTracker
     readonly atMs: number
     readonly analysis: Analysis
   } | null = null
@@ -59,6 +62,7 @@ export class Analyzer {
     return {
       findings: parts.flatMap((one) => one.findings),
       symptoms: parts.flatMap((one) => one.symptoms),
+      logSurges: parts.flatMap((one) => one.logSurges),
       operations: parts.flatMap((one) => one.operations),
       leaderChanges: parts.flatMap((one) => one.leaderChanges),
       observed: parts.flatMap((one) => one.observed),
@@ -75,15 +79,20 @@ export class Analyzer {
     const chunk = { fromMs, toMs: fromMs + chunkMs + settleMs }
     const grid = last?.grid ?? new SampleGrid(widened(chunk, baselineMs, 0))
     const timeline = await readTimeline(this.reader, this.cluster, grid, nowMs)
+    const tracker = last?.tracker ?? new DeletionTracker(this.reader, this.cluster, grid.span)
+    const hasDeletions = await tracker.read()
     const isOver = (one: TimeSpan & { holdMs?: number }) => one.toMs + (one.holdMs ?? 0) < nowMs - calmMs
     const isSkipped =
       last !== null &&
+      !hasDeletions &&
       nowMs < Math.min(last.atMs + calmMs, chunk.toMs) &&
-      [...last.analysis.findings, ...last.analysis.symptoms].every(isOver) &&
+      [...last.analysis.findings, ...last.analysis.symptoms, ...last.analysis.logSurges].every(isOver) &&
       isCalm(timeline, grid)
     if (isSkipped) return last.analysis
-    const analysis = partOf(analyze(timeline), chunk)
-    this.#present = { fromMs, grid, atMs: nowMs, analysis }
+    const logSurges = await readLogSurges(this.reader, this.cluster, timeline.span)
+    const deletions = await tracker.deletions(nowMs)
+    const analysis = partOf(analyze(timeline, { logSurges, deletions }), chunk)
+    this.#present = { fromMs, grid, tracker, atMs: nowMs, analysis }
     return analysis
   }
 }
@@ -95,9 +104,13 @@ export class Analyzer {
  */
 async function analyzeChunks({ reader, nowMs }: AnalysisScope, cluster: ClusterRef, span: TimeSpan) {
   const parts = new Map<number, Analysis>()
+  const tracker = new DeletionTracker(reader, cluster, withContext(span))
+  await tracker.read()
+  const deletions = await tracker.deletions(nowMs)
   const analyzeOn = async (grid: SampleGrid, some: TimeSpan) => {
     const timeline = await readTimeline(reader, cluster, grid, nowMs)
-    const analysis = analyze(timeline)
+    const logSurges = await readLogSurges(reader, cluster, timeline.span)
+    const analysis = analyze(timeline, { logSurges, deletions })
     // A timeline has only the newest lines of a busy log. That hides incidents if the log is the only evidence.
     const isCut = timeline.logLines.length >= linesPerGroup && lengthOf(some) > chunkMs && !timeline.hasMetrics(some)
     for (const chunk of chunksOf(some)) {
@@ -135,11 +148,13 @@ export function chunksOf(span: TimeSpan): TimeSpan[] {
   })
 }
 
-function partOf({ findings, symptoms, operations, leaderChanges, observed }: Analysis, chunk: TimeSpan): Analysis {
+function partOf(analysis: Analysis, chunk: TimeSpan): Analysis {
+  const { findings, symptoms, logSurges, operations, leaderChanges, observed } = analysis
   const isInside = (atMs: number) => atMs >= chunk.fromMs && atMs < chunk.toMs
   return {
     findings: findings.filter((one) => overlaps(widened(one, 0, one.holdMs ?? 0), chunk)),
     symptoms: symptoms.filter((one) => overlaps(one, chunk)),
+    logSurges: logSurges.filter((one) => overlaps(one, chunk)),
     operations: operations.filter(({ toMs }) => isInside(toMs)),
     leaderChanges: leaderChanges.filter(({ atMs }) => isInside(atMs)),
     observed,

@@ -4,6 +4,7 @@ import { hullOf, intersect, type TimeSpan } from '../core/time/timeSpan'
 import { incidentChartSpan } from '../format/incident'
 import type { ClusterRef, IncidentMetrics } from '../store'
 import type { AnalysisScope } from './analyzer'
+import { changedSeries } from './evidence/changedSeries'
 import { SampleGrid, stepMs } from './timeline/sampleGrid'
 import { type Signal, signals } from './timeline/signals'
 import { baselineMs, highest, meanOf, readTimeline, type Timeline } from './timeline/timeline'
@@ -13,6 +14,7 @@ import { baselineMs, highest, meanOf, readTimeline, type Timeline } from './time
  * Means are compared, because a peak cannot show that a starved member used less CPU time.
  */
 
+/** The metrics whose charts are copied into the incident. */
 const rows: readonly (readonly [Signal, 'avg' | 'rate'])[] = [
   ['readLatency', 'avg'],
   ['statusLatency', 'avg'],
@@ -33,6 +35,15 @@ const maxComparedMs = 3_600_000
 export const maxChartedMs = 3 * 3_600_000
 /** etcd reports round trips only this often. */
 const roundTripLagMs = 30_000
+
+function keyChartOf(signal: Signal, agg: 'avg' | 'rate') {
+  const { metric, label, unit } = signals[signal]
+  return signal === 'roundTrip'
+    ? ({ label: 'Round trip to the member', unit, metric, agg, by: 'destination' } as const)
+    : ({ label, unit, metric, agg, by: 'member' } as const)
+}
+
+export const keyCharts = rows.map(([signal, agg]) => keyChartOf(signal, agg))
 
 const orNull = (value: number) => (Number.isNaN(value) ? null : value)
 
@@ -62,21 +73,19 @@ export async function comparisonOf(
   const observedMs = Math.max(fromMs - baselineMs, hullOf(timeline.histories.flatMap(({ states }) => states)).fromMs)
   return {
     baseline: observedMs < fromMs - stepMs ? { from: timeOf(observedMs), to: timeOf(fromMs - stepMs) } : null,
+    changedSeries: (await changedSeries(reader, cluster, during)).items,
     charts: {
       from: timeOf(charted.fromMs),
       to: timeOf(charted.toMs),
       items: rows.map(([signal]) => chartOf(timeline, signal, charted)),
     },
-    comparison: rows.map(([signal, agg]) => {
-      const { metric, label, unit } = signals[signal]
-      const members = timeline.members.map((member) => {
+    comparison: rows.map(([signal, agg]) => ({
+      ...keyChartOf(signal, agg),
+      members: timeline.members.map((member) => {
         const [before = Number.NaN, now = Number.NaN] = valuesOf(signal, member)
         return { member, before: orNull(before), during: orNull(now) }
-      })
-      return signal === 'roundTrip'
-        ? { label: 'Round trip to the member', unit, metric, agg, by: 'destination', members }
-        : { label, unit, metric, agg, by: 'member', members }
-    }),
+      }),
+    })),
   }
 }
 

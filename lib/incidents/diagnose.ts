@@ -45,7 +45,7 @@ function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {
   const impact = impactOf(incident, symptoms, analysis)
   const ranked = isExplained
     ? causes.filter(({ score }) => score >= convincingScore)
-    : [unknownCause(impact.members, precededBy), ...causes]
+    : [unknownCause(unknownTitle(incident, impact.members), precededBy), ...causes]
   return {
     severity: incident.severity,
     title: ranked[0]?.title ?? '',
@@ -82,7 +82,10 @@ function causeOf(finding: DetectorFinding, incident: IncidentGroup): IncidentCau
   return { kind, score, ...assess(finding, incident), ...names, evidence: [...evidence], nextStep }
 }
 
-function changesBefore({ fromMs }: IncidentGroup, { operations, leaderChanges }: Analysis): Incident['precededBy'] {
+function changesBefore(
+  { fromMs, causes }: IncidentGroup,
+  { operations, leaderChanges, findings }: Analysis,
+): Incident['precededBy'] {
   // An incident's start is accurate to one step. An election or restart within that step is more likely an effect.
   const moves = leaderChanges
     .filter(({ atMs, planned }) => planned || atMs < fromMs)
@@ -93,30 +96,46 @@ function changesBefore({ fromMs }: IncidentGroup, { operations, leaderChanges }:
         ? `${fromName ?? 'The leader'} transferred leadership to ${toName}.`
         : `${toName} became the leader.`,
     }))
-  return [...operations.filter((one) => one.kind !== 'restart' || one.fromMs <= fromMs), ...moves]
+  const deletions = new Map(
+    findings
+      .filter((one) => one.kind === 'mass-deletion' && !(causes[0]?.kind === one.kind && one.toMs >= fromMs))
+      .map((one) => [one.fromMs, { fromMs: one.fromMs, kind: 'deletion' as const, summary: `${one.title}.` }]),
+  )
+  return [
+    ...operations.filter((one) => one.kind !== 'restart' || one.fromMs <= fromMs),
+    ...moves,
+    ...deletions.values(),
+  ]
     .filter((one) => one.fromMs >= fromMs - precedingMs && one.fromMs <= fromMs + stepMs)
     .sort((a, b) => a.fromMs - b.fromMs)
     .slice(-maxObservations)
     .map(({ fromMs, kind, summary }) => ({ at: timeOf(fromMs), kind, summary }))
 }
 
-function unknownCause(members: readonly string[], precededBy: Incident['precededBy']): IncidentCause {
+function unknownTitle({ isFromLog }: IncidentGroup, members: readonly string[]): string {
+  if (isFromLog) return "New errors in etcd's log"
+  return members.length === 0
+    ? 'Problem with an unknown cause'
+    : `Problem on ${listText(members)} with an unknown cause`
+}
+
+function unknownCause(title: string, precededBy: Incident['precededBy']): IncidentCause {
   const change =
     precededBy.findLast(({ kind }) => kind === 'setting' || kind === 'version' || kind === 'membership') ??
     precededBy.findLast(({ kind }) => kind !== 'compaction')
   return {
     kind: 'unknown',
-    title:
-      members.length === 0 ? 'Problem with an unknown cause' : `Problem on ${listText(members)} with an unknown cause`,
+    title,
     score: 0,
     confidence: 'possible',
     check: null,
     members: [],
     prefix: null,
     client: null,
-    summary: `The recorded data does not show the cause.${change ? ` This changed shortly before: ${change.summary}` : ''}`,
+    summary: `etcdscope has not identified the cause.${change ? ` This changed shortly before: ${change.summary}` : ''}`,
     evidence: [],
-    nextStep: "Compare the members' metrics before and during the incident, and read etcd's log for that time.",
+    nextStep:
+      'Start with the log messages and the metrics that changed, which the incident lists if they were recorded.',
   }
 }
 

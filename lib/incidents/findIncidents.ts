@@ -5,12 +5,12 @@ import { severitiesDescending } from '../format/severity'
 import type { ClusterRef, IncidentRecord } from '../store'
 import { chunkMs } from '../store/interfaces/incidents'
 import { type AnalysisScope, presentStartOf } from './analyzer'
-import { asOfNow } from './present'
+import { asOfNow, ledByQuotation } from './present'
 
 /** Reads stored incidents for the API, the overview and the alert rule. */
 
 export function incidentOf({ id, fromMs, toMs, isOpen, diagnosis }: IncidentRecord): Incident {
-  return { id, from: timeOf(fromMs), to: isOpen ? null : timeOf(toMs), ...diagnosis }
+  return ledByQuotation({ id, from: timeOf(fromMs), to: isOpen ? null : timeOf(toMs), ...diagnosis })
 }
 
 /** Returns up to `limit` incidents that overlap a range or are open at its start, newest first. */

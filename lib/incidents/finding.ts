@@ -1,6 +1,7 @@
 import type { CauseEvidence, CauseKind, Incident } from '../contract'
 import { hullOf, lengthOf, type TimeSpan } from '../core/time/timeSpan'
 import { formatDuration, formatMetric } from '../format/units'
+import type { MassDeletion } from './deletions/deletionTracker'
 import type { ExplainedInputs } from './explainedInputs'
 import { type TimelineLogLine, textOf } from './timeline/logLines'
 import type { QuietLimits } from './timeline/quietLimits'
@@ -58,13 +59,15 @@ export interface Finder {
   readonly effectOf?: readonly CauseKind[]
   /** The condition can last for days. Problems that begin later get an incident of their own. */
   readonly isChronic?: true
+  /** Each finding is an incident of its own. It neither explains nor hides a problem that occurs at the same time. */
+  readonly isSeparate?: true
   /** The condition affects every member, whichever members it names. */
   readonly isClusterWide?: true
   /** Describes harm to clients that etcdscope's read probes miss, because the probes use one established connection. */
   readonly unprobedImpact?: (names: string) => string
   /** Describes several findings of one incident as one cause. */
   readonly combine?: (findings: readonly DetectorFinding[]) => Partial<DetectorFinding>
-  readonly detect: (timeline: Timeline) => readonly Suspicion[]
+  readonly detect: (timeline: Timeline, deletions: readonly MassDeletion[]) => readonly Suspicion[]
 }
 
 /** Everything about one cause, with the main way to find it. */

@@ -1,7 +1,7 @@
 import type { Incident } from '../contract'
-import { hullOf, overlaps, type TimeSpan } from '../core/time/timeSpan'
+import { chained, hullOf, lengthOf, overlaps, type TimeSpan } from '../core/time/timeSpan'
 import type { Analysis } from './analyze'
-import type { DetectorFinding } from './finding'
+import { convincingScore, type DetectorFinding } from './finding'
 import { isEffect, rankCauses } from './rankCauses'
 import type { Symptom } from './symptoms'
 
@@ -20,6 +20,8 @@ export interface IncidentGroup extends TimeSpan {
   readonly severity: Incident['severity']
   /** The incident is over once the cluster has been observed beyond this time. */
   readonly quietAtMs: number
+  /** True if only errors in the log opened the incident. */
+  readonly isFromLog: boolean
   readonly causes: readonly DetectorFinding[]
   readonly effects: readonly DetectorFinding[]
   readonly symptoms: readonly Symptom[]
@@ -32,8 +34,9 @@ const isChronic = (one: Opener) => isFinding(one) && one.detector.isChronic === 
 const quietAfter = (one: Opener) => one.toMs + Math.max(quietMs, (isFinding(one) && one.holdMs) || 0)
 
 /** Returns the incidents, oldest first. */
-export function groupIncidents({ findings, symptoms }: Analysis): IncidentGroup[] {
-  const unique = [...new Set(findings)]
+export function groupIncidents({ findings, symptoms, logSurges }: Analysis): IncidentGroup[] {
+  const separate = [...new Set(findings)].filter(({ detector }) => detector.isSeparate)
+  const unique = [...new Set(findings)].filter(({ detector }) => !detector.isSeparate)
   const explaining = unique.filter(({ score }) => score > 0)
   const effects = new Set(unique.filter((one) => one.detector.effectOf && isEffect(one, explaining)))
   const causes = unique.filter((one) => !effects.has(one))
@@ -46,7 +49,12 @@ export function groupIncidents({ findings, symptoms }: Analysis): IncidentGroup[
     if (group === undefined) groups.push([opener])
     else group.push(opener)
   }
-  return groups.map((group) => {
+  // The log is evidence for an incident that exists anyway. It must not prolong one or join two. Nor does it open
+  // one for a condition that a detector has recognized as routine, such as a planned stop.
+  const spans = [...groups.map(hullOf), ...causes.filter(({ score }) => score >= convincingScore)]
+  const unnoticed = logSurges.filter((surge) => !spans.some((span) => overlaps(span, surge, quietMs)))
+  groups.push(...chained(unnoticed, quietMs))
+  const incidents = groups.map((group): IncidentGroup => {
     const span = hullOf(group)
     const members = new Set(group)
     const beginning = { fromMs: span.fromMs - leadMs, toMs: Math.min(span.toMs, span.fromMs + developmentMs) }
@@ -54,13 +62,31 @@ export function groupIncidents({ findings, symptoms }: Analysis): IncidentGroup[
     const belongs = (one: Opener) => members.has(one) || (one.opens === null && isNear(one))
     return {
       ...span,
-      severity: (['critical', 'warning'] as const).find((one) => group.some(({ opens }) => opens === one)) ?? 'info',
+      severity: severityOf(group),
       quietAtMs: Math.max(...group.map(quietAfter)),
+      isFromLog: group[0]?.kind === 'log',
       causes: rankCauses(causes.filter(belongs), span),
       effects: rankCauses([...effects].filter(isNear), span),
       symptoms: symptoms.filter(belongs),
     }
   })
+  return [...incidents, ...chained(separate, 0).map(separateIncident)].sort((a, b) => a.fromMs - b.fromMs)
+}
+
+const severityOf = (group: readonly Opener[]) =>
+  (['critical', 'warning'] as const).find((one) => group.some(({ opens }) => opens === one)) ?? 'info'
+
+/** Neighbouring chunks find the same event, and the longest finding has seen the most of it. */
+function separateIncident(findings: readonly DetectorFinding[]): IncidentGroup {
+  return {
+    ...hullOf(findings),
+    severity: severityOf(findings),
+    quietAtMs: Math.max(...findings.map(quietAfter)),
+    isFromLog: false,
+    causes: findings.toSorted((a, b) => lengthOf(b) - lengthOf(a)).slice(0, 1),
+    effects: [],
+    symptoms: [],
+  }
 }
 
 function continues(next: Opener, earlier: Opener): boolean {

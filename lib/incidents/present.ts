@@ -1,5 +1,6 @@
-import type { Incident } from '../contract'
+import type { Incident, IncidentCause } from '../contract'
 import { timeOf } from '../core/time/instant'
+import { logGroupText } from '../format/logGroup'
 import type { IncidentGroup } from './groupIncidents'
 
 /** An incident keeps its worst severity and cause. This file says what is left of it now. */
@@ -30,6 +31,19 @@ export function remainderOf(group: IncidentGroup, observedMs: number): IncidentG
 export function quietSince({ toMs, causes }: IncidentGroup, observedMs: number): string | null {
   const untilMs = Math.max(toMs, ...causes.map((one) => one.toMs + (one.holdMs ?? 0)))
   return untilMs < observedMs - overAfterMs ? timeOf(toMs) : null
+}
+
+/** If the cause is unknown, starts its summary with the strongest new message of the log. */
+export function ledByQuotation(incident: Incident): Incident {
+  const { causes, remainder, logGroups: [group] = [] } = incident
+  if (group === undefined) return incident
+  const led = (cause: IncidentCause) =>
+    cause.kind === 'unknown' ? { ...cause, summary: `${logGroupText(group)} ${cause.summary}` } : cause
+  return {
+    ...incident,
+    causes: causes.map(led),
+    ...(remainder && { remainder: { ...remainder, causes: remainder.causes.map(led) } }),
+  }
 }
 
 /** Describes an incident by what is left of it, as notifications and the overview do. */

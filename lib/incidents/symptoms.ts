@@ -15,7 +15,7 @@ import { lowest, sumOf, type Timeline } from './timeline/timeline'
 /** Symptoms are what clients experienced. They set an incident's impact, and can open one even if no cause is found. */
 
 export interface Symptom extends TimeSpan {
-  readonly kind: 'reads' | 'errors' | 'raft' | 'outage' | 'leaderless' | 'quorum' | 'election' | 'traffic'
+  readonly kind: 'reads' | 'errors' | 'raft' | 'outage' | 'leaderless' | 'quorum' | 'election' | 'traffic' | 'log'
   /** The members whose clients were affected. */
   readonly members: readonly string[]
   readonly opens: Incident['severity'] | null

@@ -3,14 +3,18 @@ import { Panel } from '@/app/_ui/Panel'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { Incident, IncidentCause } from '@/lib/contract'
 import { causeHeading, causeLabel } from '@/lib/format/incident'
+import { unquotedLogGroups } from '@/lib/format/logGroup'
+import { LogGroups } from './LogGroups'
 
 /** Shows the most likely cause, its evidence and the next step. Observations start expanded if the cause is unknown. */
-export function IncidentCauses({ incident: { causes, observations } }: { incident: Incident }) {
+export function IncidentCauses({ incident }: { incident: Incident }) {
+  const { causes, observations } = incident
   const [first, ...others] = causes
   const isUnknown = first?.kind === 'unknown'
   return (
     <Panel title={first === undefined ? 'Cause' : causeLabel(first)} className="incident-cause">
       {first !== undefined && <Cause cause={first} />}
+      <LogGroups groups={unquotedLogGroups(incident)} />
       {observations.length > 0 && (
         <details open={isUnknown}>
           <summary className="link">{plural(observations.length, 'observation')}</summary>

@@ -20,8 +20,8 @@ import { ExpensiveRequestsPanel } from '../members/log/ExpensiveRequestsPanel'
 import { LogLinesPanel } from '../members/log/LogLinesPanel'
 import { StopsPanel } from '../members/log/StopsPanel'
 import { IncidentCauses } from './IncidentCauses'
+import { IncidentChanges } from './IncidentChanges'
 import { IncidentCharts } from './IncidentCharts'
-import { IncidentComparison } from './IncidentComparison'
 import { IncidentHistory } from './IncidentHistory'
 import { IncidentNotes } from './IncidentNotes'
 import { ReportMenu } from './ReportMenu'
@@ -71,7 +71,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
       <IncidentCauses incident={incident} />
       <IncidentHistory incident={incident} />
       <IncidentCharts cluster={cluster} incident={incident} />
-      <IncidentComparison incident={incident} />
+      <IncidentChanges incident={incident} />
       <IncidentNotes cluster={cluster} incident={incident} />
       {incident.leaderChanges.length > 0 && (
         <Panel title="Leader changes">

@@ -18,17 +18,17 @@ export function IncidentsScreen({ cluster }: ScreenProps) {
   const { params, nowMs } = useRange()
   const query = useIncidents(cluster, params)
   const shown = useSteadyCluster(cluster)
-  if (shown !== undefined && !hasIncidentData(shown)) {
-    return (
-      <div className="panel">
-        <UnknownState title="Incidents are not visible through the API server">
-          They are found in the metrics and the log of etcd's members, which need access to etcd, its Pods or
-          Prometheus.
-        </UnknownState>
-      </div>
-    )
-  }
+  const isBlind = shown !== undefined && !hasIncidentData(shown)
   const { items = [], truncatedBefore = null, analyzing = false } = query.data ?? {}
+  const blindness = (
+    <div className="panel">
+      <UnknownState title="Most incidents are not visible through the API server">
+        They are found in the metrics and the log of etcd's members, which need access to etcd, its Pods or Prometheus.
+        Only mass deletions and restores are listed here.
+      </UnknownState>
+    </div>
+  )
+  if (isBlind && items.length === 0) return blindness
   const open = items.find(({ to }) => to === null)
   const fallback = queryState(query, {
     failed: 'The incidents could not be loaded',
@@ -61,6 +61,7 @@ export function IncidentsScreen({ cluster }: ScreenProps) {
       >
         {fallback ?? <IncidentRows cluster={cluster} incidents={items} />}
       </Panel>
+      {isBlind && blindness}
     </div>
   )
 }

@@ -9,6 +9,7 @@ import { useStableValue } from '@/app/_charts/useStableValue'
 import { useMemberStates, useMembers } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useUrlList, useUrlParam } from '@/app/_client/useUrlState'
+import { Button } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import { queryState } from '@/app/_ui/States'
@@ -18,6 +19,7 @@ import { AlertLink } from './AlertLink'
 import { ExplorePanel } from './ExplorePanel'
 import { ElectionsChart, MetricChart } from './MetricChart'
 import { type MetricPanel, metricPanels } from './metricPanels'
+import { WhatChangedPanel } from './WhatChangedPanel'
 import './metrics.css'
 
 const groups = [...new Set(metricPanels.map(({ group }) => group))]
@@ -30,6 +32,7 @@ export function MetricsScreen({ cluster }: { cluster: string }) {
   const members = useStableValue(sortMembers(query.data ?? []).map(({ id, name }) => ({ id, name })))
   const gaps = useUnobservedGaps(cluster, useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs)))
   const [only, setOnly] = useUrlList('only')
+  const [changed, setChanged] = useUrlParam('changed')
   const fallback = queryState(query, { failed: 'The members could not be loaded' })
   if (fallback !== null) return <div className="panel">{fallback}</div>
   const chosen = members.filter(({ id }) => only.includes(id))
@@ -47,9 +50,13 @@ export function MetricsScreen({ cluster }: { cluster: string }) {
           options={options}
           onChange={(value) => setOnly(value === 'all' ? [] : value.split(','))}
         />
+        <Button aria-expanded={changed !== null} onClick={() => setChanged(changed === null ? 'true' : null)}>
+          What changed?
+        </Button>
         <MarkLegend isStorage />
         <small>Drag across a chart to zoom in.</small>
       </div>
+      {changed !== null && <WhatChangedPanel cluster={cluster} />}
       <ExplorePanel cluster={cluster} members={members} />
       {groups.map((group) => (
         <section key={group} className="metric-group" aria-label={group}>

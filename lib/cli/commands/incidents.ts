@@ -1,4 +1,5 @@
 import type { Incident, IncidentDetail } from '../../contract'
+import { changeText } from '../../format/changedSeries'
 import {
   analyzingText,
   basisLabels,
@@ -7,6 +8,7 @@ import {
   incidentDuration,
   noteHeading,
 } from '../../format/incident'
+import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
@@ -49,6 +51,8 @@ export const incidents = queryCommand(
   },
 )
 
+const maxChangedSeries = 5
+
 const timeOf = (time: string) => formatTimestamp(Date.parse(time), Date.now())
 
 const columns: readonly TerminalColumn<Incident>[] = [
@@ -74,8 +78,13 @@ function describe(incident: Incident & Partial<IncidentDetail>): string {
     )
   }
   const sections = {
+    [logGroupsHeading]: unquotedLogGroups(incident).map(logGroupText),
     Observations: observations,
     'What changed just before': precededBy.map(({ at, summary }) => `${timeOf(at)} ${summary}`),
+    'What changed in the metrics': (incident.changedSeries ?? []).slice(0, maxChangedSeries).map((row) => {
+      const changed = row.members.filter(({ isChanged }) => isChanged)
+      return `${row.label}: ${changed.map(({ member }) => `${member} ${changeText(row, member)}`.trim()).join(', ')}`
+    }),
     Assessments:
       assessments.length < 2
         ? []

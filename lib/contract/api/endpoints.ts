@@ -49,7 +49,13 @@ import {
   sendLogsQuery,
   sendLogsResponse,
 } from '../clusters/etcdLog'
-import { incidentDetail, incidentNoteInput, incidentsResponse, operationsResponse } from '../clusters/incidentRecord'
+import {
+  incidentDetail,
+  incidentNoteInput,
+  incidentsResponse,
+  operationsResponse,
+  whatChangedResponse,
+} from '../clusters/incidentRecord'
 import { clusterChanged, configurationStatus, deleteClusterQuery, renameClusterInput } from '../clusters/lifecycle'
 import {
   connectInput,
@@ -345,6 +351,15 @@ export const endpoints = {
     }),
     response: null,
     produces: 'text/html',
+  },
+  whatChanged: {
+    ...clusterEndpoint(
+      routes.whatChanged,
+      'Rank the metrics and log messages that changed in a time range, against the time before it',
+      z.object(range),
+      whatChangedResponse,
+    ),
+    slotPool: 'costly',
   },
   operations: clusterEndpoint(
     routes.operations,

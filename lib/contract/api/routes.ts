@@ -46,6 +46,7 @@ export const routes = {
   incident: { path: '/api/v1/clusters/{cluster}/incidents/{id}', ...viewerOfAll },
   addIncidentNote: { method: 'POST', path: '/api/v1/clusters/{cluster}/incidents/{id}/notes', ...editorOfAll },
   report: { path: '/api/v1/clusters/{cluster}/report', ...viewerOfAll },
+  whatChanged: { path: '/api/v1/clusters/{cluster}/what-changed', ...viewerOfAll },
   operations: { path: '/api/v1/clusters/{cluster}/operations', ...viewerOfAll },
   backups: { path: '/api/v1/clusters/{cluster}/backups', ...viewerOfAll },
   reportBackup: { method: 'POST', path: '/api/v1/clusters/{cluster}/backups', ...editorOfAll },

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { time } from '../api/common'
+import { logLevels } from './logKinds'
 import { causeConfidence, leaderChange } from './member'
 
 export const causeKinds = [
@@ -40,6 +41,7 @@ export const causeKinds = [
   'unreachable',
   'restore',
   'apply-stall',
+  'mass-deletion',
   'unknown',
 ] as const
 export type CauseKind = (typeof causeKinds)[number]
@@ -85,9 +87,22 @@ const operationKinds = [
 
 const precedingChange = z.object({
   at: time,
-  kind: z.enum([...operationKinds, 'leader-change']),
+  kind: z.enum([...operationKinds, 'leader-change', 'deletion']),
   summary: z.string(),
 })
+
+export const logGroup = z.object({
+  text: z.string().describe('The message and error of the first line. Member IDs are followed by their names.'),
+  level: z.enum(logLevels),
+  members: memberNames.describe('The members on which the message is new or much more frequent.'),
+  peers: memberNames.describe('The members that the lines are about. An ID stands for an unknown name.'),
+  count: z.number().int(),
+  isCountExact: z.boolean().describe('False if a flood may have had more lines than were stored or read.'),
+  countBefore: z.number().int().describe('The number of such lines that were read from the time before.'),
+  firstAt: time,
+  score: z.number().describe('Orders the groups. It does not say that a message shows the cause.'),
+})
+export type LogGroup = z.infer<typeof logGroup>
 
 const diagnosed = z.object({
   id: z.string().describe('Stays the same while the incident develops, and keeps identifying it afterwards.'),
@@ -108,6 +123,10 @@ const diagnosed = z.object({
   leaderChanges: z.array(leaderChange.omit({ causes: true })).describe('Oldest first.'),
 })
 export const incident = diagnosed.extend({
+  logGroups: z
+    .array(logGroup)
+    .optional()
+    .describe("Up to three warnings or errors that are new in etcd's log, strongest first. Absent if there are none."),
   remainder: diagnosed
     .pick({ severity: true, title: true, impact: true, causes: true })
     .optional()

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { pageOf, time } from '../api/common'
-import { incident, operation } from './incident'
+import { incident, logGroup, operation } from './incident'
 import { seriesResponse } from './series'
 
 const analyzed = {
@@ -51,6 +51,29 @@ const comparisonRow = z.object({
   ),
 })
 
+const changedSeries = z.object({
+  label: z.string().describe("The metric's name or description, and the values of its labels."),
+  metric: z.string(),
+  unit: z.string(),
+  score: z.number().describe('Doublings against the time before, plus those by which the other members changed less.'),
+  members: z.array(
+    z.object({
+      member: z.string().describe('Empty for a series that belongs to no member.'),
+      before: z.number().nullable().describe('The mean, or the rate of a counter. Null if nothing was recorded.'),
+      during: z.number().nullable(),
+      isChanged: z.boolean(),
+    }),
+  ),
+})
+export type ChangedSeries = z.infer<typeof changedSeries>
+
+export const whatChangedResponse = z.object({
+  baseline: z.object({ from: time, to: time }).describe('The period with which the metrics are compared.'),
+  compared: z.number().int().describe('The number of metrics that have values in both periods, by label set.'),
+  changedSeries: z.array(changedSeries).describe('The 12 largest changes, largest first. A change is not a cause.'),
+  logGroups: z.array(logGroup).describe("Up to three warnings or errors that are new in etcd's log, strongest first."),
+})
+
 const assessment = incident.pick({ title: true, causes: true }).extend({
   at: time.describe('When etcdscope reached this conclusion.'),
   basis: z.enum(['live', 'recorded-data', 'later-evidence']),
@@ -71,6 +94,10 @@ export const incidentDetail = reviewedIncident.extend({
   charts: charts.nullable().describe('The samples that were copied when the incident ended. Null while it is open.'),
   baseline: z.object({ from: time, to: time }).nullable().describe('The recorded period that `before` refers to.'),
   comparison: z.array(comparisonRow).describe('Key metrics of each member, before and during the incident.'),
+  changedSeries: z
+    .array(changedSeries)
+    .optional()
+    .describe('The stored series that changed most, largest first. Absent if an earlier version stored the incident.'),
 })
 export type IncidentDetail = z.infer<typeof incidentDetail>
 

@@ -16,6 +16,7 @@ import { leaderPlacement } from './leaderPlacement'
 import { leaseExpiry } from './leaseExpiry'
 import { linkCut } from './linkCut'
 import { lostTolerance } from './lostTolerance'
+import { massDeletion } from './massDeletion'
 import { memberCrash } from './memberCrash'
 import { memberDown } from './memberDown'
 import { memberIsolated } from './memberIsolated'
@@ -78,6 +79,7 @@ export const detectorOf: Readonly<Record<Exclude<CauseKind, 'unknown'>, Detector
   'rejected-requests': rejectedRequests,
   'traffic-drop': trafficDrop,
   unreachable,
+  'mass-deletion': massDeletion,
 }
 
 /** The others find a cause of `detectorOf` by other evidence. */

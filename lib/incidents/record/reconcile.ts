@@ -11,7 +11,16 @@ import { quietSince, remainderOf } from '../present'
 import { signals } from '../timeline/signals'
 import { keptLogLines } from './keptLogLines'
 import { developed, isWorse, logEvidenceOf, newRecord, reassessed } from './revisions'
-import { hasSameCause, isUnexplained, matchRecords, type Sighting, sightingsIn, withObservedEnds } from './sightings'
+import {
+  hasSameCause,
+  isDeletion,
+  isUnexplained,
+  matchRecords,
+  type Sighting,
+  sightingsIn,
+  withObservedEnds,
+} from './sightings'
+import { withLogGroups } from './withLogGroups'
 
 export interface Pass extends AnalysisScope {
   readonly cluster: ClusterRef
@@ -21,6 +30,9 @@ export interface Pass extends AnalysisScope {
   readonly isLive: boolean
   /** True if an import queued the range, which was probably analyzed before. */
   readonly isImport?: boolean
+  /** True if no stored incident is open. A live pass that finds nothing then has none to read. */
+  readonly isAllEnded?: boolean
+  readonly storedOperations?: ReadonlyMap<number, string>
 }
 
 const maxRecords = 5_000
@@ -34,7 +46,7 @@ export const hasRawSamples = (atMs: number, nowMs: number) => nowMs - atMs < 23 
 export async function reconcile(pass: Pass) {
   const { reader, cluster, range, nowMs, isLive } = pass
   const { analysis, read, all, wanted, observedMs } = await sightingsIn(pass.analyzer, range, nowMs)
-  const records = await reader.incidents(cluster, read, maxRecords)
+  const records = all.length === 0 && pass.isAllEnded ? [] : await reader.incidents(cluster, read, maxRecords)
   const isRecent = ({ toMs }: TimeSpan) => read.toMs >= nowMs && observedMs - toMs < recurrenceMs + settleMs
   // A problem that outlasts a finished incident is a new incident, so that it notifies.
   const fits = (sighting: Sighting, record: IncidentRecord) =>
@@ -55,7 +67,7 @@ export async function reconcile(pass: Pass) {
     const repeats = (other: IncidentRecord) =>
       overlaps(seen, other) &&
       fits(seen, other) &&
-      (hasSameCause(seen, other) || (!other.isOpen && isUnexplained(seen)))
+      (hasSameCause(seen, other) || (!other.isOpen && isUnexplained(seen) && !isDeletion(other.diagnosis)))
     if (record === undefined ? records.some(repeats) : isLive && !record.isOpen && !isRecent(record) && record.hasEnd)
       return record
     const around = widened(seen, chunkMs)
@@ -67,7 +79,13 @@ export async function reconcile(pass: Pass) {
       // Rollups blur a problem into the minutes around it, so they must not add to what raw samples showed.
       const wasAnalyzed =
         pass.isImport || records.some((one) => one.assessments[0]?.basis === 'live' && overlaps(one, around))
-      if (stored === 'rollups' && wasAnalyzed && logEvidenceOf(found.causes.slice(0, 1)).length === 0) return undefined
+      if (
+        stored === 'rollups' &&
+        !isDeletion(found) &&
+        wasAnalyzed &&
+        logEvidenceOf(found.causes.slice(0, 1)).length === 0
+      )
+        return undefined
       return newRecord(await unusedId(sighting.fromMs), sighting, found, nowMs)
     }
     const marginMs = isRaw ? jitterMs : chunkMs
@@ -107,7 +125,9 @@ export async function reconcile(pass: Pass) {
     if (!wanted.includes(sighting) && !(isLive && record?.isOpen)) continue
     const revised = await revise(sighting, record)
     if (revised === undefined) continue
-    const next = await withPresent(revised, sighting)
+    const present = await withPresent(revised, sighting)
+    const isFinal = isLive && revised === record && !record.isOpen
+    const next = isFinal ? present : await withLogGroups(pass, cluster, present, record)
     matches.set(sighting, next)
     if (!isDeepStrictEqual(next, record)) incidents.push(await withEvidence(pass, next, record))
   }
@@ -121,7 +141,8 @@ export async function reconcile(pass: Pass) {
       incidents.push({ record, logLineIds: await keptLogLines(reader, cluster, record) })
     }
   }
-  return { incidents, analysis, read }
+  const isAllEnded = [...records, ...incidents.map(({ record }) => record)].every(({ isOpen }) => !isOpen)
+  return { incidents, analysis, read, isAllEnded }
 }
 
 /** Imported samples do not expire. */
@@ -133,7 +154,10 @@ async function samplesAt({ reader, cluster }: Pass, atMs: number): Promise<'raw'
 }
 
 const hasAbsorbed = (sighting: Sighting, record: IncidentRecord) =>
-  overlaps(sighting, record) && !sighting.causes[0]?.detector.isChronic && !isWorse(record.diagnosis, sighting)
+  overlaps(sighting, record) &&
+  isDeletion(sighting) === isDeletion(record.diagnosis) &&
+  !sighting.causes[0]?.detector.isChronic &&
+  !isWorse(record.diagnosis, sighting)
 
 /** Copies the metrics when an incident ends. An open one is copied now and then, in case the process stops. */
 async function withEvidence(pass: Pass, record: IncidentRecord, before?: IncidentRecord): Promise<IncidentUpdate> {

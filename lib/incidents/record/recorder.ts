@@ -3,7 +3,7 @@ import type { ClusterRef, IncidentStore, StoreReader } from '../../store'
 import { chunkMs } from '../../store/interfaces/incidents'
 import { Analyzer, presentStartOf } from '../analyzer'
 import { type Pass, reconcile } from './reconcile'
-import { changedResults } from './results'
+import { changedResults, storedResults } from './results'
 
 /** After a longer pause, the missed time is queued, so that it does not delay the analysis of the present. */
 const maxCatchUpMs = 3 * chunkMs
@@ -17,6 +17,8 @@ export class IncidentRecorder {
   hasQueue = true
   #live: Analyzer
   #version = 0
+  /** What the last live pass knew to be stored. It saves a quiet cluster two reads in each pass. */
+  #known: Pick<Pass, 'isAllEnded' | 'storedOperations'> = {}
 
   constructor(
     private readonly reader: StoreReader,
@@ -29,20 +31,26 @@ export class IncidentRecorder {
   async recordPresent(nowMs: number): Promise<void> {
     const { reader, cluster } = this
     const { version, throughMs: lastMs, queued } = await reader.analysisProgress(cluster, { fromMs: 0, toMs: nowMs })
+    const throughMs = presentStartOf(nowMs)
     // Someone else has written results, so there may be data that the analyzer has not seen.
     if (version !== this.#version) this.#live = new Analyzer(reader, cluster)
+    const known = version === this.#version && throughMs === lastMs ? this.#known : {}
+    this.#known = {}
     this.#version = version
-    const throughMs = presentStartOf(nowMs)
     const missed = throughMs - lastMs > maxCatchUpMs ? { fromMs: lastMs, toMs: throughMs - 1 } : null
     const queue =
       missed === null
         ? []
         : (await reader.memberStates(cluster, lastMs, missed.toMs)).map((one) => intersect(one, missed))
     const range = { fromMs: missed === null ? Math.min(lastMs, throughMs) : throughMs, toMs: nowMs }
-    const { read, ...changes } = await changesOf({ reader, cluster, nowMs, range, analyzer: this.#live, isLive: true })
+    const pass = { ...known, reader, cluster, nowMs, range, analyzer: this.#live, isLive: true }
+    const { read, stored, ...changes } = await changesOf(pass)
     this.#live.forgetBefore(read.fromMs)
     this.hasQueue = queued.length + queue.length > 0
-    if (throughMs === lastMs && changes.incidents.length + changes.results.length === 0) return
+    if (throughMs === lastMs && changes.incidents.length + changes.results.length === 0) {
+      this.#known = stored
+      return
+    }
     if (await this.store.saveAnalysis(cluster, { version, throughMs, queue, ...changes })) this.#version++
   }
 
@@ -78,6 +86,8 @@ export class IncidentRecorder {
 }
 
 async function changesOf(pass: Pass) {
-  const { incidents, analysis, read } = await reconcile(pass)
-  return { incidents, read, results: await changedResults(pass, analysis) }
+  const { incidents, analysis, read, isAllEnded } = await reconcile(pass)
+  const storedOperations = pass.storedOperations ?? (await storedResults(pass, 'operations'))
+  const results = await changedResults(pass, analysis, storedOperations)
+  return { incidents, read, results, stored: { isAllEnded, storedOperations } }
 }

@@ -9,20 +9,22 @@ import { hasRawSamples, type Pass } from './reconcile'
 
 const maxResults = 10_000
 
+/** Returns the stored results around the range of a pass as JSON, by their time. */
+export async function storedResults({ reader, cluster, range }: Pass, kind: AnalysisResult['kind']) {
+  const results = await reader.analysisResults(cluster, kind, widened(range, rollingRestartWindowMs, 0), maxResults)
+  return new Map(results.map(({ atMs, document }) => [atMs, JSON.stringify(document)]))
+}
+
 /** Returns the operations and the causes of leader changes that differ from the stored ones. */
-export async function changedResults(pass: Pass, { operations, leaderChanges }: Analysis): Promise<AnalysisResult[]> {
-  const { reader, cluster, range, nowMs, isLive, analyzer } = pass
+export async function changedResults(
+  pass: Pass,
+  { operations, leaderChanges }: Analysis,
+  stored: ReadonlyMap<number, string>,
+): Promise<AnalysisResult[]> {
+  const { cluster, range, nowMs, isLive, analyzer } = pass
   const around = widened(range, rollingRestartWindowMs, 0)
-  const storedOf = async (kind: AnalysisResult['kind']) =>
-    new Map(
-      (await reader.analysisResults(cluster, kind, around, maxResults)).map((one) => [
-        one.atMs,
-        JSON.stringify(one.document),
-      ]),
-    )
   const changed: AnalysisResult[] = []
 
-  const stored = await storedOf('operations')
   for (const { fromMs: atMs } of chunksOf({ fromMs: range.fromMs, toMs: chunkStartOf(range.toMs) + chunkMs })) {
     const document = operations
       .filter(({ toMs }) => chunkStartOf(toMs) === atMs)
@@ -41,7 +43,7 @@ export async function changedResults(pass: Pass, { operations, leaderChanges }: 
 
   // A restart can reveal that an earlier leader change was part of a rolling restart.
   const hasNews = !isLive || changed.length > 0
-  const causes = await storedOf('election')
+  const causes = await storedResults(pass, 'election')
   for (const [atMs, change] of new Map(leaderChanges.map((one) => [one.atMs, one]))) {
     const isDue = !causes.has(atMs) || nowMs - atMs < settleMs || (hasNews && hasRawSamples(atMs, nowMs))
     if (!isDue || !contains(around, atMs)) continue

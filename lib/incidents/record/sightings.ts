@@ -1,3 +1,4 @@
+import type { CauseKind } from '../../contract'
 import { contains, hullOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import type { IncidentRecord } from '../../store'
 import { chunkMs } from '../../store/interfaces/incidents'
@@ -52,6 +53,10 @@ export function withObservedEnds(sighting: Sighting, observed: readonly TimeSpan
 
 export const isUnexplained = ({ causes: [first] }: Sighting) => (first?.score ?? 0) < convincingScore
 
+/** A deletion never continues, absorbs or replaces another incident. */
+export const isDeletion = ({ causes }: { readonly causes: readonly { kind: CauseKind }[] }) =>
+  causes[0]?.kind === 'mass-deletion'
+
 export const hasSameCause = ({ causes: [first] }: Sighting, { assessments }: IncidentRecord) =>
   assessments.some(({ causes }) =>
     causes.some(({ kind, members }) => kind === first?.kind && `${members}` === `${first.members}`),
@@ -67,6 +72,7 @@ export function matchRecords(
     records.flatMap((record) => {
       if (!overlaps(sighting, record, edgeMs) || !mayMatch(sighting, record)) return []
       const isSameCause = hasSameCause(sighting, record)
+      if (isDeletion(sighting) !== isDeletion(record.diagnosis)) return []
       // A different problem that begins during a long incident is not that incident.
       if (!isSameCause && sighting.hasStart && !contains(widened(sighting, shiftMs), record.fromMs)) return []
       const distanceMs =

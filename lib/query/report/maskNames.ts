@@ -2,9 +2,9 @@ export type Mask = (text: string) => string
 
 /** Patterns of identifying text that is not known in advance, such as an address in an error from etcd's log. */
 const patterns = {
-  url: String.raw`[a-z][a-z0-9+]{1,15}://[^\s"]*[^\s".,;:)]`,
+  url: String.raw`[a-z][a-z0-9+]{1,15}://[^\s"”]*[^\s"”.,;:)]`,
   quoted: '"[^"]*"',
-  path: String.raw`(?<![\w/])/[^\s"]*[^\s".,;:)]`,
+  path: String.raw`(?<![\w/])/[^\s"”]*[^\s"”.,;:)]`,
   address: [
     String.raw`(?<![\w.])\d{1,3}(?:\.\d{1,3}){3}(?::\d+)?`,
     String.raw`\[[0-9a-f]*:[0-9a-f:.%\w]*\](?::\d+)?`,
@@ -16,6 +16,8 @@ const patterns = {
     String.raw`(?<=\blookup )[\w-]+(?=:| on | failed)`,
     String.raw`(?<=certificate is valid for (?:[^\s,]+, ){0,50}(?:not )?|wanted to match )(?!not )[\w-]+`,
   ].join('|'),
+  // etcd 3.4 names users in the sentences of its log.
+  user: String.raw`(?<=\b(?:(?:to|for|new) user:?|common name) )[^\s"”]*[^\s"”.,;:)]`,
   id: String.raw`\b[0-9a-f]{14,16}\b`,
 }
 

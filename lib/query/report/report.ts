@@ -2,7 +2,7 @@ import type { IncidentDetail, InputOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
 import { incidentChartSpan } from '../../format/incident'
 import { severitiesDescending } from '../../format/severity'
-import { comparisonOf } from '../../incidents/comparison'
+import { keyCharts } from '../../incidents/comparison'
 import { leaderChangeItem } from '../../incidents/elections/leaderChangeItem'
 import type { Export } from '../changes/export'
 import { snapshotOf } from '../common/recordedSnapshot'
@@ -58,9 +58,13 @@ export async function reportData(
   const mask = isMasked
     ? createMask({
         cluster: [cluster],
-        member: names,
+        // A log can be sent under a name that no member has.
+        member: [...names, ...described.flatMap(({ logGroups = [] }) => logGroups.flatMap((one) => one.members))],
         address: current.flatMap((one) => [...one.clientUrls, ...one.peerUrls]).flatMap(hostOf),
         client: [...causes.flatMap(({ client }) => client ?? []), ...groups.flatMap(({ clients }) => clients)],
+        namespace: causes.flatMap(
+          ({ kind, title }) => (kind === 'mass-deletion' && / in namespace (\S+)$/.exec(title)?.[1]) || [],
+        ),
         user: described.flatMap(({ notes }) => notes.flatMap(({ by }) => by ?? [])),
         prefix: [...causes.flatMap(({ prefix }) => prefix ?? []), ...groups.flatMap(({ prefixes }) => prefixes)],
       })
@@ -71,9 +75,8 @@ export async function reportData(
     toMs: to ? Date.parse(to) : scope.nowMs,
   }))
   const frame = { span, incidents: shaded, members: names, mask }
-  const { comparison } = described[0] ?? (await comparisonOf(scope, row, span))
   const charts = await Promise.all(
-    comparison.map(async ({ label, metric, agg, by }, index) =>
+    (chosen?.comparison ?? keyCharts).map(async ({ label, metric, agg, by }, index) =>
       svgChart(label, chosen?.charts?.items[index] ?? (await series(scope, { ...range, metric, agg, by })), frame),
     ),
   )

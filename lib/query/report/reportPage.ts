@@ -1,5 +1,6 @@
 import type { IncidentCause, IncidentDetail, LeaderChange, Member, ResponseOf } from '../../contract'
 import type { TimeSpan } from '../../core/time/timeSpan'
+import { changedMembersOf, changedSeriesNote, changedSeriesOf, changeText } from '../../format/changedSeries'
 import {
   analyzingText,
   basisLabels,
@@ -8,7 +9,8 @@ import {
   incidentDuration,
   noteHeading,
 } from '../../format/incident'
-import { formatBytes, formatDuration, formatMetric, plural } from '../../format/units'
+import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
+import { formatBytes, formatDuration, plural } from '../../format/units'
 import { fileSections, limitsOfInput, type ReportInput } from './fileSections'
 import { Html, html, list, table } from './html'
 import type { Mask } from './maskNames'
@@ -129,14 +131,14 @@ function chartSection(charts: readonly Html[], input: ReportInput | undefined): 
 }
 
 function incidentSection(incident: IncidentDetail, mask: Mask): Html {
-  const { from, title, impact, causes, observations, comparison, precededBy, assessments, notes, review } =
-    withoutRepeats(incident)
-  const rows = comparison.filter(({ members }) => members.some(({ during }) => during !== null))
-  const value = (one: number | null, unit: string) => (one === null ? 'no data' : formatMetric(one, unit))
+  const { from, title, impact, causes, observations, precededBy, assessments, notes, review } = withoutRepeats(incident)
+  const rows = changedSeriesOf(incident)
+  const columns = changedMembersOf(rows)
   return html`<h2>${time(from)}: ${mask(title)}</h2>
 <p>${mask(impact.summary)}</p>
 ${review && html`<p><b>${mask(noteHeading(review))}</b></p>`}
 ${causes.map((cause) => causeSection(cause, title, mask))}
+${list(logGroupsHeading, unquotedLogGroups(incident).map(logGroupText).map(mask))}
 ${list('Observations', observations.map(mask))}
 ${list(
   'What changed just before',
@@ -157,13 +159,12 @@ ${list(
 ${
   rows.length === 0
     ? null
-    : table(
-        ['Before → during', ...(rows[0]?.members ?? []).map(({ member }) => mask(member))],
-        rows.map(({ label, unit, members }) => [
-          label,
-          ...members.map((one) => `${value(one.before, unit)} → ${value(one.during, unit)}`),
-        ]),
-      )
+    : html`<h3>What changed in the metrics</h3>
+<p><small>${changedSeriesNote}</small></p>
+${table(
+  ['Before → during', ...columns.map((member) => (member === '' ? 'Cluster' : mask(member)))],
+  rows.map((row) => [mask(row.label), ...columns.map((member) => changeText(row, member))]),
+)}`
 }`
 }
 

@@ -21,7 +21,7 @@ export interface IncidentRecord extends TimeSpan, Pick<IncidentDetail, 'id' | 'a
   readonly capturedMs: number
 }
 
-export type IncidentMetrics = Pick<IncidentDetail, 'baseline' | 'comparison' | 'charts'>
+export type IncidentMetrics = Pick<IncidentDetail, 'baseline' | 'comparison' | 'charts' | 'changedSeries'>
 
 export type AnalysisResult = { readonly atMs: number } & (
   | { readonly kind: 'operations'; readonly document: readonly Operation[] }

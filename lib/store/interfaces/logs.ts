@@ -4,6 +4,9 @@ import type { ClusterRef } from './identity'
 
 /** The parsed lines of etcd's own log (ADR 0035). They contain no tokens, passwords or values. */
 
+/** No line is dropped from a flood before this many of its kind and member have been stored within ten seconds. */
+export const minFloodLimit = 20
+
 export interface LogEntry {
   readonly atMs: number
   /** The name of the member that wrote the line. */

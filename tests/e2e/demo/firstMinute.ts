@@ -88,7 +88,7 @@ it('has data in every panel of every screen', async () => {
   const screens = {
     overview: 'Recent configuration changes',
     incidents: 'demo-2 crashed',
-    [`incidents/${incident.id}`]: 'Before and during',
+    [`incidents/${incident.id}`]: 'What changed in the metrics',
     members: 'Peer round trip',
     [`members/incidents/${change.term}`]: 'Likely causes',
     'members/leases': 'kube-scheduler',

@@ -134,7 +134,7 @@ describe('an API server with the captured cluster', () => {
     await expect.poll(() => main.locator('.metric-card').count(), { timeout: 120_000 }).toBe(5)
     await expectNoEmptyPanel()
     await page.goto(`${product.address}/c/default/incidents`)
-    await main.getByText('Incidents are not visible through the API server').waitFor()
+    await main.getByText('Most incidents are not visible through the API server').waitFor()
     await page.goto(`${product.address}/c/default/settings/connect`)
     await main.getByRole('button', { name: 'Test default' }).click()
     await main.getByText('All checks passed').waitFor()

@@ -1,7 +1,7 @@
 'use client'
 
 import { useIncident, useIncidents } from '@/app/_client/incidentQueries'
-import { IncidentComparison } from '@/app/_screens/incidents/IncidentComparison'
+import { IncidentChanges } from '@/app/_screens/incidents/IncidentChanges'
 import { IncidentRows } from '@/app/_screens/incidents/IncidentRows'
 import { Panel } from '@/app/_ui/Panel'
 import type { Incident, LeaderChange } from '@/lib/contract'
@@ -24,7 +24,7 @@ export function RelatedIncident({ cluster, incident }: { cluster: string; incide
       <Panel title="Incident" flush>
         <IncidentRows cluster={cluster} incidents={[incident]} />
       </Panel>
-      {detail !== undefined && <IncidentComparison incident={detail} />}
+      {detail !== undefined && <IncidentChanges incident={detail} />}
     </>
   )
 }

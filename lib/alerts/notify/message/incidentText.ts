@@ -1,10 +1,16 @@
 import type { Incident } from '../../../contract'
+import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../../format/logGroup'
 
 export const causeLabels = { confirmed: 'Cause', possible: 'Possible cause' } as const
 const maxChanges = 3
 
-/** Describes an incident's first cause, impact, preceding changes and next step as plain text, one on each line. */
-export function incidentText({ causes: [cause], impact, precededBy }: Incident): string {
+/** Describes an incident's first cause, new log messages, impact, preceding changes and next step as plain text, one on each line. */
+export function incidentText(incident: Incident): string {
+  const {
+    causes: [cause],
+    impact,
+    precededBy,
+  } = incident
   if (cause === undefined) return impact.summary
   const isKnown = cause.kind !== 'unknown'
   const omitted = precededBy.length > maxChanges ? ` (the last ${maxChanges} of ${precededBy.length} changes)` : ''
@@ -12,6 +18,7 @@ export function incidentText({ causes: [cause], impact, precededBy }: Incident):
   return [
     isKnown ? `${causeLabels[cause.confidence]}: ${cause.summary}` : cause.summary,
     cause.check && !cause.summary.includes(cause.check) && `To confirm: ${cause.check}`,
+    ...unquotedLogGroups(incident).map((group) => `${logGroupsHeading}: ${logGroupText(group)}`),
     isKnown && `Impact: ${impact.level === 'none' ? 'No effect on clients was measured.' : impact.summary}`,
     changes.length > 0 && `Just before${omitted}: ${changes.join(' ')}`,
     `Next step: ${cause.nextStep}`,

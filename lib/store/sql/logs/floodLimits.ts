@@ -1,5 +1,5 @@
 import { logLevels } from '../../../contract/clusters/logKinds'
-import type { LogEntry } from '../../interfaces/logs'
+import { type LogEntry, minFloodLimit } from '../../interfaces/logs'
 
 /**
  * Limits the lines stored per time window. Each combination of member, message kind and tier (see `tierOf`) has its own
@@ -10,7 +10,7 @@ export const windowMs = 10_000
 export const windowOf = (atMs: number): number => Math.floor(atMs / windowMs) * windowMs
 
 /** Kind `other` gets a higher limit, because etcd logs about 80 such lines at startup. */
-export const limitOf = ({ kind }: LogEntry): number => (kind === 'other' ? 100 : 20)
+export const limitOf = ({ kind }: LogEntry): number => (kind === 'other' ? 100 : minFloodLimit)
 
 const sizeTiers = [100_000, 1_000_000, 10_000_000]
 

@@ -1,0 +1,21 @@
+import { formatClock } from '@/app/_client/format'
+import { Panel } from '@/app/_ui/Panel'
+import type { IncidentDetail } from '@/lib/contract'
+import { changedSeriesNote, changedSeriesOf } from '@/lib/format/changedSeries'
+import { ChangedSeriesTable } from './ChangedSeriesTable'
+
+/** Lists the metrics that changed most during the incident. */
+export function IncidentChanges({ incident }: { incident: IncidentDetail }) {
+  const { baseline } = incident
+  const rows = changedSeriesOf(incident)
+  if (rows.length === 0) return null
+  const note =
+    baseline === null
+      ? 'nothing was recorded before'
+      : `against the time from ${formatClock(Date.parse(baseline.from))}`
+  return (
+    <Panel title="What changed in the metrics" note={note} foot={changedSeriesNote} flush>
+      <ChangedSeriesTable rows={rows} />
+    </Panel>
+  )
+}

@@ -1,0 +1,93 @@
+import { lengthOf } from '../../core/time/timeSpan'
+import { shellQuote } from '../../format/shellQuote'
+import { exactNumber, formatDuration } from '../../format/units'
+import { type MassDeletion, manyKeys } from '../deletions/deletionTracker'
+import type { Detector, Suspicion } from '../finding'
+
+const warningShare = 0.25
+const criticalShare = 0.75
+/** A deletion takes no time, but its incident must stay open for long enough to notify and to be seen. */
+const holdMs = 5 * 60_000
+/** The limit of one export in the txn formats. */
+const maxUndoneKeys = 20_000
+
+export const massDeletion: Detector = {
+  kind: 'mass-deletion',
+  rivals: null,
+  slowsClients: 'indirectly',
+  electionCause: null,
+  explains: [],
+  quietWhen: {},
+  isSeparate: true,
+  detect: (_, deletions) =>
+    deletions.filter(({ count, lostShare }) => count >= manyKeys || lostShare >= warningShare).map(suspicionOf),
+}
+
+function suspicionOf(deletion: MassDeletion): Suspicion {
+  const { fromMs, toMs, count, totalBefore, lostShare, prefix, author, isKubernetes, intactRevision } = deletion
+  const opens = lostShare >= criticalShare ? 'critical' : lostShare >= warningShare ? 'warning' : 'info'
+  const noun = isKubernetes ? 'objects' : 'keys'
+  const what = `${deletion.isPartial ? 'at least ' : ''}${exactNumber(count)} ${subjectOf(deletion)}`
+  const time = `${new Date(fromMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`
+  const when = deletion.isTimeEstimated
+    ? `while etcdscope was not watching, at about ${time}`
+    : `at ${time}${lengthOf(deletion) >= 1_000 ? `, within ${formatDuration(lengthOf(deletion))}` : ''}`
+  const summary = deletion.isWholeNamespace
+    ? `${author ?? 'A client'} deleted the Namespace, which removed ${what} ${when}.`
+    : `${author ?? (deletion.isOneRequest ? 'One request' : 'One or more clients')} deleted ${what} ${when}.`
+  const extent = `Before that, ${exactNumber(totalBefore)} ${noun} of configuration were recorded.`
+  return {
+    fromMs,
+    toMs,
+    ...(opens !== 'info' && { holdMs }),
+    members: [],
+    opens,
+    isConfirmed: true,
+    title: `Deletion of ${what}`,
+    summary: `${summary} ${extent}`,
+    nextStep: `If this was not intended, ${isKubernetes ? undoObjects(deletion) : undoKeys(deletion)}`,
+    prefix: prefix || undefined,
+    client: author ?? undefined,
+    impact: { level: 'unknown', members: [], summary: `Clients no longer find the deleted ${noun}.` },
+    clues: [
+      {
+        weight: 0.99,
+        source: 'history',
+        text: `The history has the deleted ${noun} as of revision ${intactRevision}. ${isKubernetes ? 'Pods, Jobs, Events and other objects that controllers maintain' : 'Keys with a lease'} are not counted.`,
+      },
+      author === null && {
+        weight: 0,
+        source: 'history',
+        text: isKubernetes ? 'No audit event names the author.' : 'etcd does not record who deleted a key.',
+      },
+    ],
+  }
+}
+
+function subjectOf({ isKubernetes, resource, namespace, prefix }: MassDeletion): string {
+  if (namespace !== null) return `${resource ?? 'objects'} in namespace ${namespace}`
+  return resource ?? `${isKubernetes ? 'objects' : 'keys'}${prefix === '' ? '' : ` under ${prefix}`}`
+}
+
+function exportCommand(
+  { cluster, intactRevision, namespace, resource, prefix, isWholeNamespace }: MassDeletion,
+  format = '',
+) {
+  const options = `--cluster ${shellQuote(cluster)} --at ${intactRevision}${format && ` --format ${format}`}`
+  if (namespace !== null && (isWholeNamespace || resource === null))
+    return `etcdscope export ${options} -n ${shellQuote(namespace)}`
+  return `etcdscope export ${options}${prefix.startsWith('-') ? ' --' : ''}${prefix && ` ${shellQuote(prefix)}`}`
+}
+
+function undoKeys(deletion: MassDeletion): string {
+  const parts =
+    deletion.count > maxUndoneKeys
+      ? ` One export holds ${exactNumber(maxUndoneKeys)} keys, so run it with longer prefixes, or restore a snapshot.`
+      : ''
+  return `run \`${exportCommand(deletion, 'txn-script')} > undo.sh\`, read the file, and run \`sh undo.sh\` where etcdctl reaches the cluster. It also reverts later changes ${deletion.prefix === '' ? 'of all other keys' : 'under that prefix'}, and lists the keys that it cannot restore.${parts}`
+}
+
+function undoObjects(deletion: MassDeletion): string {
+  const wait = deletion.isWholeNamespace ? 'wait until the Namespace is gone. Then ' : ''
+  return `${wait}run \`${exportCommand(deletion)} > undo.yaml\`, read the file's notes, and run \`kubectl create -f undo.yaml\`. Objects that still exist are not changed. The values of Secrets and the data in volumes are not recorded.`
+}

@@ -1,0 +1,19 @@
+import type { InputOf, ResponseOf } from '../../contract'
+import { parseRange, timeOf } from '../../core/time/instant'
+import { baselineOf, changedSeries } from '../../incidents/evidence/changedSeries'
+import { newLogGroups } from '../../incidents/evidence/logGroups'
+import { clusterOf, type Scope } from '../common/scope'
+
+/** Compares the metrics and the log of a time range with the time before it. */
+export async function whatChanged(scope: Scope, input: InputOf<'whatChanged'>): Promise<ResponseOf<'whatChanged'>> {
+  const cluster = await clusterOf(scope, input.cluster)
+  const span = parseRange(input, scope.nowMs)
+  const { fromMs, toMs } = baselineOf(span)
+  const { items, compared } = await changedSeries(scope.reader, cluster, span, scope.signal)
+  return {
+    baseline: { from: timeOf(Math.max(0, fromMs)), to: timeOf(toMs) },
+    compared,
+    changedSeries: items,
+    logGroups: await newLogGroups(scope.reader, cluster, span),
+  }
+}

@@ -1,0 +1,128 @@
+import { afterAll, expect, it } from 'vitest'
+import { incidentText } from '@/lib/alerts/notify/message/incidentText'
+import { whatChanged } from '@/lib/query/incidents/whatChanged'
+import { report } from '@/lib/query/report/report'
+import { type ClusterRef, openAuditStore } from '@/lib/store'
+import type { LogEntry } from '@/lib/store/interfaces/logs'
+import { faultRecordings, replayFault } from '../../support/history/recordedFaults'
+import { at, openIncidentDatabase } from './modelCluster'
+
+const db = await openIncidentDatabase()
+const logStore = await openAuditStore(db.options)
+afterAll(async () => {
+  await logStore.close()
+  await db.close()
+})
+
+const scope = { reader: db.reader, nowMs: at(150), version: '' }
+const changesOf = ({ name }: ClusterRef, from = 60) =>
+  whatChanged(scope, { cluster: name, from: String(at(from)), to: String(at(150)) })
+const incidentsOf = async ({ name }: ClusterRef) =>
+  (await db.incidents(scope, { cluster: name, from: '-1h', to: 'now' })).items
+let digest = 0
+/** Returns one line for every `step` seconds. */
+const lines = (from: number, to: number, step: number, line: Partial<LogEntry>): LogEntry[] =>
+  Array.from({ length: (to - from) / step }, (_, index) => ({
+    atMs: at(from + index * step),
+    member: 'm1',
+    level: 'warn',
+    kind: 'other',
+    message: 'something new',
+    fields: {},
+    digest: ++digest,
+    ...line,
+  }))
+async function withLog(entries: readonly LogEntry[]) {
+  const cluster = await db.addModel(() => undefined)
+  await logStore.appendLog(cluster, entries)
+  return cluster
+}
+
+it.each([
+  ['slow-follower-disk-1', /fsync|commit/],
+  ['connection-leak-2', /open_fds/],
+  ['watcher-leak-1', /watch/],
+  ['oversized-requests-1', /grpc_server_handled/],
+])('ranks the metric that shows %s among the first three', async (name, metric) => {
+  const [recording] = faultRecordings(name)
+  const { faultFromMs, faultToMs, toMs } = recording.truth
+  await replayFault(db.writer, recording)
+  const range = { cluster: name, from: String(faultFromMs), to: String(faultToMs) }
+  const { changedSeries } = await whatChanged({ ...scope, nowMs: toMs }, range)
+  expect(changedSeries.slice(0, 3).map((one) => one.metric)).toContainEqual(expect.stringMatching(metric))
+})
+
+it('ranks a change of one member above the same change of all, and omits what did not change', async () => {
+  const cluster = await db.addModel((signal, member, seconds) => {
+    if (seconds > 60 && signal === 'watchers') return 6_000
+    return seconds > 60 && signal === 'openFiles' && member === 'm2' ? 500 : undefined
+  })
+  const { changedSeries } = await changesOf(cluster)
+  expect(changedSeries.map(({ label }) => label)).toEqual(['Open file descriptors', 'Watchers'])
+  expect(changedSeries[0].members.filter(({ isChanged }) => isChanged)).toEqual([
+    { member: 'm2', before: 50, during: 500, isChanged: true },
+  ])
+  expect(await changesOf(cluster, 0)).toMatchObject({ compared: 0, changedSeries: [] })
+})
+
+it('quotes a message that is new or three times as frequent, and not one that continues', async () => {
+  const cluster = await withLog([
+    ...lines(0, 150, 2, { message: 'as always' }),
+    ...lines(0, 60, 30, { message: 'retry 17 failed' }),
+    ...lines(60, 150, 3, { message: 'retry 18 failed' }),
+    ...lines(100, 110, 1, { message: 'as always', member: 'm2' }),
+  ])
+  expect((await changesOf(cluster)).logGroups).toMatchObject([
+    { text: 'as always', members: ['m2'], count: 10, countBefore: 0 },
+    { text: 'retry 18 failed', members: ['m1'], count: 30, countBefore: 2 },
+  ])
+})
+
+it('finds a rare message behind a flood, and says that the flood is not fully counted', async () => {
+  const flood = ['m0', 'm1', 'm2'].flatMap((member) => lines(60, 150, 0.1, { member }))
+  const rare = lines(145, 146, 1, { level: 'fatal', kind: 'fatal', message: 'the end' })
+  expect((await changesOf(await withLog([...flood, ...rare]))).logGroups).toMatchObject([
+    { text: 'the end', count: 1, isCountExact: true },
+    { text: 'something new', isCountExact: false },
+  ])
+})
+
+it.each([
+  ['error', 'warning'],
+  ['warn', 'info'],
+] as const)(
+  'a repeated %s that no detector knows opens an incident of severity %s that quotes it',
+  async (level, severity) => {
+    const fields = { error: 'invalid password for user ada', memberId: '8e9e05c52164694d' }
+    const cluster = await withLog(
+      lines(60, 150, 5, { level, message: '8e9e05c52164694d cannot serve 10.1.2.3:80', fields }),
+    )
+    const [incident, ...others] = await incidentsOf(cluster)
+    expect(others).toEqual([])
+    expect(incident).toMatchObject({ severity, title: "New errors in etcd's log", causes: [{ kind: 'unknown' }] })
+    expect(incidentText(incident).split('\n')[0]).toBe(
+      'm1 logged 18 times: “8e9e05c52164694d (m1) cannot serve 10.1.2.3:80 (invalid password for user ada)”. etcdscope has not identified the cause.',
+    )
+    const { pieces } = await report(scope, {
+      cluster: cluster.name,
+      incident: incident.id,
+      from: '-1h',
+      to: 'now',
+      mask: 'true',
+    })
+    expect((await pieces.next()).value).toContain(
+      'member-2 logged 18 times: “id-1 (member-2) cannot serve address-1 (invalid password for user user-1)”.',
+    )
+  },
+)
+
+it('a known cause is followed by the new messages, which do not replace it', async () => {
+  const cluster = await db.addModel((signal, member, seconds) =>
+    signal === 'fsync' && member === 'm1' && seconds > 60 ? 0.4 : undefined,
+  )
+  await logStore.appendLog(cluster, lines(70, 150, 10, {}))
+  const [incident] = await incidentsOf(cluster)
+  expect(incidentText(incident)).toMatch(
+    /^Cause: The disk of m1 .*\nNew in etcd's log: m1 logged 8 times: “something new”\.\n/,
+  )
+})
