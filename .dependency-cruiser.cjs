@@ -70,6 +70,7 @@ const may = {
     'logs',
   ],
   alerts: [
+    'members',
     'explain',
     'incidents',
     'promql',

@@ -1,10 +1,10 @@
 import { createCollectorStatus, snapshotOf } from '../collector'
 import { clusterSnapshot } from '../contract'
 import type { Clock } from '../core/clock'
-import type { TimeSpan } from '../core/time/timeSpan'
-import { describeCluster } from '../members/describeCluster'
+import { overlaps, type TimeSpan } from '../core/time/timeSpan'
+import { type DescribedChange, describeCluster } from '../members/describeCluster'
 import type { ObservedMember } from '../members/observations'
-import type { ClusterRef, ClusterRow, StoreReader, StoreWriter } from '../store'
+import type { ClusterRef, ClusterRow, LeaderChangeInput, StoreReader, StoreWriter } from '../store'
 import { badFile } from './badFile'
 import { LineReader } from './metrics/expositionLine'
 import { type FileScan, FileScanner, slicesOf } from './metrics/fileScanner'
@@ -36,6 +36,8 @@ export interface MetricImportOptions {
   readonly reading?: MetricReadOptions | undefined
   /** Replaces the recorded members when targets are named. */
   readonly known?: readonly KnownMember[]
+  /** The caller stores the leader changes, because it has further evidence about them. */
+  readonly omitsLeaderChanges?: true
   /** The maximum number of samples in memory. */
   readonly samplesAtOnce?: number
 }
@@ -90,8 +92,10 @@ export async function importMetrics(options: MetricImportOptions): Promise<Metri
   if (hasEstimates) log(estimatesNote)
   await writer.keepRawSamples(known, range.toMs)
   const { observed, samples } = await importSlices(options, { survey, held, members, cluster: known, toMs: range.toMs })
+  const described = describeCluster(observed, { source: 'prometheus' })
+  if (!options.omitsLeaderChanges) await writeLeaderChanges(known, described.changes, options)
   if (archived) {
-    const states = describeCluster(observed).members.flatMap((one) => one.states)
+    const states = described.members.flatMap((one) => one.states)
     await writer.importMemberStates(known, range, states)
     await writeArchived(known, range.toMs, options)
   }
@@ -214,6 +218,21 @@ async function samplesWithin(
     read(count)
   }
   return held
+}
+
+/** Skips the changes that another source, or an import with other scrape times, has already stored. */
+async function writeLeaderChanges(
+  cluster: ClusterRef,
+  changes: readonly DescribedChange[],
+  { reader, writer }: MetricImportOptions,
+): Promise<void> {
+  const periodOf = ({ atMs, leaderlessMs }: LeaderChangeInput) => ({ fromMs: atMs - leaderlessMs, toMs: atMs })
+  const stored = changes.length === 0 ? [] : await reader.leaderChanges(cluster, 0, Number.MAX_SAFE_INTEGER)
+  for (const { seenMs, ...change } of changes) {
+    const same = stored.find((one) => one.toMemberId === change.toMemberId && overlaps(periodOf(one), periodOf(change)))
+    // Recording a change again at the same time can only mark it as planned.
+    if (same === undefined || same.atMs === change.atMs) await writer.recordLeaderChange(cluster, change)
+  }
 }
 
 function isArchived(row: ClusterRow): boolean {

@@ -5,7 +5,6 @@ import { loggedChanges } from './loggedChanges'
 import { loggedStates } from './loggedStates'
 import { type Seat, seatChanges, seatsOf } from './membership'
 import { idOf, indexAt, type ObservedMember, responsesOf } from './observations'
-import { maxElectionTimeoutMs } from './polls/leaderDerivation'
 import { type RoleReport, scrapedChanges } from './scrapedChanges'
 import { scrapedStates } from './scrapedStates'
 import type { Verdict } from './silence'
@@ -42,6 +41,8 @@ export type DescribedChange = LeaderChangeInput & { readonly seenMs: number | nu
 const sameChangeMs = 60_000
 /** Raft waits for up to twice the configured timeout, which is 1 s by default. */
 const defaultElectionTimeoutMs = 2_000
+/** etcd rejects a configured timeout above 50 s. */
+const longestElectionTimeoutMs = 100_000
 
 export function describeCluster(members: readonly ObservedMember[], context: Context = {}) {
   const { source = 'metrics', roles = [], commitsMs = [], maxGapMs, logged, assumesFollowers = false } = context
@@ -123,10 +124,12 @@ function mergedChanges(scraped: readonly LeaderChangeInput[], members: readonly 
       (one) => one === last || (last && one.atMs < last.atMs && contains(between, one.atMs)),
     )
     unmatched = unmatched.filter((one) => !same.includes(one))
-    return (last ? same : [change]).map((one) => ({
+    return (last ? same : [change]).map((one, index) => ({
       ...one,
       // The followers log the loss of their leader only after their election timeout, so it began earlier.
-      leaderlessMs: last ? one.leaderlessMs + timeoutBefore(one, between) : one.leaderlessMs,
+      leaderlessMs: last
+        ? one.leaderlessMs + timeoutBefore(one, same[index - 1]?.atMs ?? between.fromMs)
+        : one.leaderlessMs,
       planned: one.planned || wasHandover(one, handovers, logged),
       seenMs: change.atMs,
     }))
@@ -134,7 +137,13 @@ function mergedChanges(scraped: readonly LeaderChangeInput[], members: readonly 
   return [...seen, ...unmatched.map((one) => ({ ...one, seenMs: null }))].sort((a, b) => a.atMs - b.atMs)
 }
 
-/** Bounds the election timeout by the last scrape that showed the old leader, which can lead in name for a moment. */
-function timeoutBefore({ atMs, leaderlessMs }: LeaderChangeInput, between: TimeSpan): number {
-  return Math.min(maxElectionTimeoutMs, Math.max(defaultElectionTimeoutMs, atMs - leaderlessMs - between.fromMs))
+/** Bounds the election timeout by the last time at which the old leader was seen. It can lead in name for a moment. */
+function timeoutBefore({ atMs, leaderlessMs }: LeaderChangeInput, lastLedMs: number): number {
+  return Math.min(longestElectionTimeoutMs, Math.max(defaultElectionTimeoutMs, atMs - leaderlessMs - lastLedMs))
+}
+
+/** Whether a change that a scrape showed was planned. The log can split it into several, which must all be planned. */
+export function isPlannedIn(changes: readonly DescribedChange[], { seenMs }: DescribedChange): boolean {
+  const same = changes.filter((one) => one.seenMs === seenMs)
+  return same.length > 0 && same.every(({ planned }) => planned)
 }

@@ -48,16 +48,16 @@ export function loggedStates(members: readonly Member[], span: TimeSpan, known: 
   return own.map(({ member, spans }) => {
     const isQuiet = ({ state }: Span) => state === 'quiet'
     const failures = own.flatMap((one) => (one.member === member ? [] : unreachable(member, one.member, one.spans)))
-    const all = layered<Span>(
-      [...spans.filter(isQuiet), ...returnsOf(member, spans, members, span.toMs)],
-      chained([...(member.lines.length > 0 ? doubts : []), ...stallsOf(member)], 0).map((chain) => ({
-        ...hullOf(chain),
-        state: null,
-      })),
-      depositionsOf(member, members, reigns),
-      chained(failures, 0).flatMap((chain) => absenceOf(member, chain, span.toMs)),
-      spans.filter(({ state }) => state === 'down' || state === 'no-leader'),
-    )
+    const quiet = [...spans.filter(isQuiet), ...returnsOf(member, spans, members, span.toMs)]
+    const doubted = chained([...(member.lines.length > 0 ? doubts : []), ...stallsOf(member)], 0).map((chain) => ({
+      ...hullOf(chain),
+      state: null,
+    }))
+    const deposed = depositionsOf(member, members, reigns)
+    const missed = chained(failures, 0).flatMap((chain) => absenceOf(member, chain, span.toMs))
+    const ownTroubles = spans.filter(({ state }) => state === 'down' || state === 'no-leader')
+    // Each layer overrides those before it. README.md has an example.
+    const all = layered<Span>(quiet, doubted, deposed, missed, ownTroubles)
     const elected = spansOf<MemberState>(
       [{ atMs: 0, id: '' }, ...reigns].map(({ atMs, id }) => ({
         atMs,

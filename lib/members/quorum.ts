@@ -1,6 +1,7 @@
+import { hasTooFewVoters } from '../contract/clusters/quorum'
 import type { MemberState } from './observations'
 
-export const quorumSize = (voters: number) => Math.floor(voters / 2) + 1
+export { quorumSize } from '../contract/clusters/quorum'
 
 /**
  * Judges the quorum by the states of all voters. An unobserved voter is undefined. The quorum is `lost` if too few
@@ -8,7 +9,7 @@ export const quorumSize = (voters: number) => Math.floor(voters / 2) + 1
  */
 export function quorumLoss(voters: readonly (MemberState | undefined)[]): 'lost' | 'doubtful' | null {
   const failed = voters.filter((state) => state === 'down' || state === 'no-leader').length
-  if (failed > 0 && voters.length - failed < quorumSize(voters.length)) return 'lost'
+  if (hasTooFewVoters(voters.length, failed)) return 'lost'
   const hasLeader = voters.some((state) => state === 'leader' || state === 'follower')
   return voters.includes('no-leader') && !hasLeader ? 'doubtful' : null
 }

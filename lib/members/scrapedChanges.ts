@@ -25,9 +25,12 @@ export function scrapedChanges(reports: readonly RoleReport[], transition: 'metr
     const counted = report.changesSeen - (before?.changesSeen ?? Number.NaN)
     const isSameLeader = leader === undefined || leader.member.id === member.id
     // etcd reads its metrics one by one. A leader that steps down meanwhile can report its old role with the new count.
-    if (before?.state === 'leader' && counted === 1 && (!isSameLeader || isDeposed(sorted, index))) {
-      previous.set(member.id, { ...report, state: 'follower' })
-      continue
+    if (before?.state === 'leader' && counted === 1) {
+      const next = sorted.slice(index + 1).find((one) => one.member.id === member.id)
+      const isDeposed = next?.state === 'follower' && next.changesSeen === report.changesSeen
+      if (!isSameLeader || isDeposed) previous.set(member.id, { ...report, state: 'follower' })
+      // Only the next report tells that from a re-election, and a stored change cannot be taken back.
+      if (!isSameLeader || isDeposed || next === undefined) continue
     }
     const isElected = before === undefined ? !isSameLeader : before.state !== 'leader' || counted > 0 || counted < 0
     if (isElected) {
@@ -48,11 +51,4 @@ export function scrapedChanges(reports: readonly RoleReport[], transition: 'metr
     if (isElected || isSameLeader) leader = report
   }
   return { changes, leader }
-}
-
-/** Whether the member follows in its next report without having counted a new leader since this one. */
-function isDeposed(reports: readonly RoleReport[], index: number): boolean {
-  const [report, ...later] = reports.slice(index)
-  const next = later.find(({ member }) => member.id === report?.member.id)
-  return next?.state === 'follower' && next.changesSeen === report?.changesSeen
 }

@@ -56,6 +56,7 @@ export async function importFiles(paths: readonly string[], options: Options) {
           log: options.progress,
           reading,
           known,
+          omitsLeaderChanges: true,
         })
         scraped.push(...result.observed)
         spans.push(result)

@@ -3,7 +3,7 @@ import type { NamedMetrics } from '../../collector/members/metrics/namedMetrics'
 import type { Scrape } from '../../collector/members/metrics/scrape'
 import { groupBy } from '../../core/groupBy'
 import { contains } from '../../core/time/timeSpan'
-import { describeCluster } from '../../members/describeCluster'
+import { describeCluster, isPlannedIn } from '../../members/describeCluster'
 import type { ObservedMember } from '../../members/observations'
 import { leaderMetrics, readScrape } from '../../members/readScrape'
 import type { RoleReport } from '../../members/scrapedChanges'
@@ -188,13 +188,10 @@ export async function readPeriod(query: InstantQuery, request: PeriodRequest): P
     targets,
     samples,
     states: states.filter((one) => one.toMs > (live === null ? fromMs : read.fromMs)),
-    // The old leader's count of handovers can arrive a scrape after the change, which is then recorded again.
+    // A handover is counted, and a re-election confirmed, up to a scrape after the change. It is then recorded again.
     leaderChanges: changes
-      .map((one) => {
-        const same = logged.filter(({ seenMs }) => seenMs === one.seenMs)
-        return { ...one, planned: same.length > 0 && same.every(({ planned }) => planned) }
-      })
-      .filter(({ toMemberId, atMs, planned }) => planned || isNew(toMemberId ?? '', atMs))
+      .map((one) => ({ ...one, planned: isPlannedIn(logged, one) }))
+      .filter((one) => one.planned || one.fromMemberId === one.toMemberId || isNew(one.toMemberId, one.atMs))
       .map(({ seenMs, ...change }) => change),
   }
 }

@@ -1,7 +1,12 @@
 import type { Cluster } from './cluster'
 import type { Member } from './member'
 
-/** The only definition of member health and quorum. The API, the UI, `/metrics` and alerts all use it. */
+/** Current member health and quorum, for the API, the UI, `/metrics` and alerts. `lib/members` judges past times. */
+
+export const quorumSize = (voters: number) => Math.floor(voters / 2) + 1
+
+/** Whether too few voters are left. A voter whose state is unknown has not failed. */
+export const hasTooFewVoters = (voters: number, failed: number) => failed > 0 && voters - failed < quorumSize(voters)
 
 export type MemberHealth = 'healthy' | 'degraded' | 'unhealthy' | 'unknown'
 
@@ -51,7 +56,7 @@ export function quorumOf(
   const voters = members.filter((member) => !member.isLearner)
   const count = (health: MemberHealth) => voters.filter((member) => healthOf(member) === health).length
   const [healthy, unhealthy, unknown] = [count('healthy') + count('degraded'), count('unhealthy'), count('unknown')]
-  const needed = voters.length === 0 ? 0 : Math.floor(voters.length / 2) + 1
+  const needed = voters.length === 0 ? 0 : quorumSize(voters.length)
   const responding = voters.filter((member) => member.latencyMs !== null).length
   const tolerates = isPartial ? 0 : Math.max(0, healthy - needed)
   return {
@@ -69,7 +74,7 @@ export function quorumOf(
     // A linearizable read needs a majority, so it confirms quorum even if most members are unreachable from here.
     if (healthy > 0 && (readOk ?? (!isPartial && healthy >= needed))) return 'available'
     if (isPartial) return 'unknown'
-    if (healthy + unknown < needed) return 'lost'
+    if (hasTooFewVoters(voters.length, unhealthy)) return 'lost'
     // Behind a load balancer, the only evidence may be one member that has no leader and cannot serve reads.
     return readOk === false && healthy === 0 && unhealthy > 0 ? 'lost' : 'unknown'
   }

@@ -14,9 +14,9 @@ export const lostTolerance: Finder = {
   quietWhen: {},
   isChronic: true,
   detect: (timeline) =>
-    membershipOf(timeline).flatMap(({ member, atMs, verb }) => {
+    membershipOf(timeline).flatMap(({ member, atMs, to }) => {
       const toleratedAt = (ms: number) => votersAt(timeline, ms).length - quorumSize(votersAt(timeline, ms).length)
-      if (verb !== 'was removed' || toleratedAt(atMs - 2 * stepMs) < 1) return []
+      if (to !== null || toleratedAt(atMs - 2 * stepMs) < 1) return []
       const isExposed = (step: number) => {
         const ms = timeline.timeOf(step)
         const hasLearner = timeline.members.some((name) => timeline.stateAt(name, ms) === 'learner')

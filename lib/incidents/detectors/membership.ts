@@ -61,7 +61,7 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
 function removals(timeline: Timeline): Suspicion[] {
   return (
     membershipOf(timeline)
-      .filter(({ verb }) => verb === 'was removed')
+      .filter(({ to }) => to === null)
       // Removing a member that has long been down is the repair.
       .filter(({ member, atMs }) => timeline.stateAt(member, atMs - 2 * sustainedMs) !== 'down')
       .map(({ member, atMs }) => {

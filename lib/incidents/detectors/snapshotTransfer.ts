@@ -59,8 +59,8 @@ export const snapshotTransfer: Detector = {
       const failures = Math.round(timeline.total('failedSnapshots', sender, episode, receiver))
       const names = [receiver, timeline.historyOf(receiver)?.memberId]
       const isNew = membershipOf(timeline).some(
-        ({ member, verb, atMs }) =>
-          names.includes(member) && /added|joined/.test(verb) && contains(widened(episode, baselineMs, 30_000), atMs),
+        ({ member, from, atMs }) =>
+          names.includes(member) && from === null && contains(widened(episode, baselineMs, 30_000), atMs),
       )
       return {
         ...episode,

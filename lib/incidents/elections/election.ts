@@ -3,7 +3,9 @@ import type { ClusterRef, LeaderChangeInput } from '../../store/store'
 import type { AnalysisScope, Analyzer } from '../analyzer'
 import type { DetectorFinding } from '../finding'
 import { isEffect, rankCauses } from '../rankCauses'
+import { membershipOf } from '../timeline/clusterChanges'
 import type { MemberHistory } from '../timeline/memberHistory'
+import { votersAt } from '../timeline/outages'
 import { SampleGrid, stepMs } from '../timeline/sampleGrid'
 import { readTimeline, type Timeline } from '../timeline/timeline'
 
@@ -83,23 +85,16 @@ async function isTransferLogged(
 }
 
 function votersOf(timeline: Timeline, { atMs, leaderlessMs, fromMemberId }: LeaderChangeInput): Voter[] {
-  const lastListedMs = (member: string) =>
-    timeline.timeOf(timeline.values('voting', member).findLastIndex((value) => value >= 0))
+  const names = [atMs - leaderlessMs, atMs].flatMap((ms) => votersAt(timeline, ms))
+  // The stored list shows a removal up to two steps late.
+  const seats = membershipOf(timeline).filter((one) => one.atMs <= atMs + (one.isListed ? 2 * stepMs : 0))
   return timeline.histories.flatMap(({ states, outages, ...history }) => {
-    const wasMember = states.some((one) => one.fromMs <= atMs) && states.some((one) => one.toMs >= atMs - leaderlessMs)
-    const role = states.findLast(
-      (one) => one.fromMs <= atMs && one.state !== 'down' && one.state !== 'no-leader',
-    )?.state
-    if (history.memberId !== fromMemberId && (!wasMember || role === 'learner')) return []
+    if (history.memberId !== fromMemberId && !names.includes(history.name)) return []
     const responded = states.find((one) => one.state !== 'down' && one.toMs > atMs)
-    const listedMs = lastListedMs(history.name)
-    const isUnlisted = listedMs >= timeline.span.fromMs && listedMs <= atMs + stepMs
     return {
       ...history,
       respondedMs: responded === undefined ? null : Math.max(atMs, responded.fromMs),
-      wasRemoved:
-        timeline.seatChanges.some((one) => one.id === history.memberId && one.to === null && one.atMs <= atMs) ||
-        (isUnlisted && timeline.members.some((other) => lastListedMs(other) > listedMs + stepMs)),
+      wasRemoved: seats.findLast(({ member }) => member === history.name)?.to === null,
     }
   })
 }

@@ -1,7 +1,7 @@
 import type { CauseKind } from '../../contract'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatCount, formatDuration } from '../../format/units'
-import { quorumSize } from '../../members/quorum'
+import { quorumLoss, quorumSize } from '../../members/quorum'
 import { convincingScore, listText } from '../finding'
 import { type Election, leaderOf, rollingRestartWindowMs, type Voter } from './election'
 
@@ -82,10 +82,12 @@ export const eventRules: readonly EventRule[] = [
     planned: false,
     find: ({ members, lastLedMs, change, findings }) => {
       const times = [lastLedMs, ...members.flatMap(({ down }) => down.map(({ fromMs }) => fromMs))]
+      const downAt = (ms: number) =>
+        members.filter((one) => one.down.some((span) => span.fromMs <= ms && ms < span.toMs))
       const down = times
         .filter((ms) => ms >= lastLedMs && ms < change.atMs)
-        .map((ms) => members.filter((one) => one.down.some((span) => span.fromMs <= ms && ms < span.toMs)))
-        .find(({ length }) => length > 0 && members.length - length < quorumSize(members.length))
+        .map(downAt)
+        .find((some) => quorumLoss(members.map((one) => (some.includes(one) ? 'down' : undefined))) === 'lost')
       // In a single-member cluster, the member's own failure is a better explanation than a lost quorum.
       if (members.length === 1) return null
       const found = findings.find(({ kind, fromMs }) => kind === 'quorum-lost' && fromMs < change.atMs)

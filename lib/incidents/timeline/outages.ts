@@ -10,6 +10,7 @@ import {
 } from '../../core/time/timeSpan'
 import { earlierMs } from '../../members/lostContact'
 import { quorumLoss } from '../../members/quorum'
+import { votersAmong } from '../../members/voters'
 import { linesIn, type TimelineLogLine } from './logLines'
 import type { Outage } from './memberHistory'
 import { stepMs } from './sampleGrid'
@@ -156,23 +157,15 @@ export function quorumLossAt(timeline: Timeline, atMs: number) {
 
 export const lacksQuorum = (timeline: Timeline, atMs: number) => quorumLossAt(timeline, atMs) !== null
 
-/** A member that is no longer observed still votes, unless its absence began this long before any trouble. */
-const leftAfterMs = 60_000
-
 export function votersAt(timeline: Timeline, atMs: number): string[] {
-  const recent = { fromMs: atMs - 60_000, toMs: atMs }
-  const listing = (member: string) => timeline.mean('voting', member, { fromMs: atMs, toMs: atMs + 1 })
-  const hasList = timeline.members.some((member) => listing(member) >= 0)
-  const troubles = timeline.histories.flatMap(({ leaderless }) => leaderless.filter((one) => contains(one, atMs)))
-  const sinceMs = Math.min(atMs, hullOf(troubles).fromMs) - leftAfterMs
-  return timeline.histories.flatMap(({ name, memberId, states }) => {
-    const past = states.filter(({ fromMs }) => fromMs <= atMs)
-    const role = past.findLast(({ state }) => state !== 'down' && state !== 'no-leader')?.state
-    const voting = timeline.within('voting', name, recent).at(-1)
-    if (voting === 0 || (voting === undefined ? role : timeline.stateAt(name, atMs)) === 'learner') return []
-    if (timeline.stateAt(name, atMs) !== undefined || listing(name) > 0) return [name]
-    const isRemoved = timeline.seatChanges.some((one) => one.id === memberId && one.to === null && one.atMs <= atMs)
-    const isExpected = past.length > 0 && (states.at(-1)?.toMs ?? 0) >= sinceMs
-    return !hasList && !isRemoved && isExpected ? [name] : []
-  })
+  const seatIn = (member: string, span: TimeSpan) => {
+    const voting = timeline.within('voting', member, span).at(-1)
+    return voting === undefined ? undefined : voting > 0 ? ('voter' as const) : ('learner' as const)
+  }
+  const members = timeline.histories.map((history) => ({
+    ...history,
+    listed: seatIn(history.name, { fromMs: atMs, toMs: atMs + 1 }),
+    lastListed: seatIn(history.name, { fromMs: atMs - 60_000, toMs: atMs }),
+  }))
+  return votersAmong(members, timeline.seatChanges, atMs).map(({ name }) => name)
 }

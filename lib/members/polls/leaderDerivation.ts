@@ -71,7 +71,7 @@ export interface DerivedLeader {
 }
 
 /** Followers keep reporting a dead leader until their election timeout. etcd recommends at most 10 s for it. */
-export const maxElectionTimeoutMs = 10_000
+const maxElectionTimeoutMs = 10_000
 /** The maximum leaderless time that is reported across a polling pause. The pause itself is shown as unobserved. */
 export const unobservedLeaderlessMs = 60_000
 

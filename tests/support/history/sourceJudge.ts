@@ -42,7 +42,9 @@ type Judge = ReturnType<typeof judgeOf>
 function judgeOf(truth: SourceTruth, source: Source) {
   const slackMs = resolutionMs[source] + electionTimeoutMs
   return {
-    ...{ truth, slackMs },
+    truth,
+    source,
+    slackMs,
     /** A source can know a member by its name, ID, Pod or metrics address. */
     nameOf: (label: string | null) =>
       truth.members.find(
@@ -61,7 +63,7 @@ function judgeOf(truth: SourceTruth, source: Source) {
 export function falseStatements(truth: SourceTruth, source: Source, timeline: readonly Statements[]): string[] {
   const judge = judgeOf(truth, source)
   const found = timeline.map((statements) =>
-    [falseStates, falseChanges, falseElections, falseSamples, falseIncidents].flatMap((check) => [
+    [falseStates, falseChanges, falsePauses, falseElections, falseSamples, falseIncidents].flatMap((check) => [
       ...check(statements, judge),
     ]),
   )
@@ -94,7 +96,7 @@ function matchChanges({ leaderChanges }: Statements, { truth, nameOf, slackMs }:
       )
       const isFromTrue = from === null || near.some((one) => one.from === from)
       const real = near.find((one) => isFromTrue && one.to === to && unused.delete(one))
-      return { from, to, real, atMs: change.atMs, classification: classificationOf(change) }
+      return { ...change, from, to, real, classification: classificationOf(change) }
     })
 }
 
@@ -103,6 +105,22 @@ function* falseChanges(statements: Statements, judge: Judge) {
     const change = `The leader change from ${from} to ${to} at ${judge.timeOf(atMs)}`
     if (real === undefined) yield `${change} did not happen`
     else if (classification === (real.isPlanned ? 'unplanned' : 'planned')) yield `${change} was not ${classification}`
+  }
+}
+
+/** The time without a leader is stated as an upper bound. Logs alone state none. */
+function* falsePauses(statements: Statements, judge: Judge) {
+  const { truth, source, timeOf } = judge
+  for (const { from, real, atMs, leaderlessMs } of source === 'logs' ? [] : matchChanges(statements, judge)) {
+    if (real === undefined || real.isPlanned) continue
+    const ledSinceMs = truth.leaderChanges.findLast((one) => one.atMs < real.atMs)?.atMs ?? 0
+    const failure = truth.faults.find(
+      ({ member, kind, doneMs }) => member === from && kind !== 'slow' && doneMs > ledSinceMs && doneMs < real.atMs,
+    )
+    const pausedMs = real.atMs - (failure?.doneMs ?? real.atMs)
+    // A taped scrape can show the old leader later than it was really seen.
+    if (pausedMs > leaderlessMs + (source === 'apiserver' ? resolutionMs.apiserver : 0))
+      yield `Writes paused for ${Math.round(pausedMs)} ms before ${timeOf(atMs)}, not for up to ${leaderlessMs} ms`
   }
 }
 

@@ -229,6 +229,30 @@ describe('importMetrics', () => {
     expect(await samplesOf('etcd_mvcc_put_total', 'a')).toEqual([[3, 30, 3 * scrapeMs]])
   })
 
+  test('stores each leader change once, and recognizes a handover', async () => {
+    record = await testDatabase()
+    const calls = 'grpc_method="MoveLeader",grpc_code="OK",grpc_service="etcdserverpb.Maintenance",grpc_type="unary"'
+    const fileAt = (offset: number) =>
+      [...'aabbaa'].flatMap((leader, scrape) => [
+        ...['a', 'b'].map((one) =>
+          line('prometheus', 'etcd_server_is_leader', target(one), Number(one === leader), scrape + offset),
+        ),
+        line(
+          'prometheus',
+          'grpc_server_handled_total',
+          `${target('a')},${calls}`,
+          Number(scrape >= 2),
+          scrape + offset,
+        ),
+      ])
+    // The last file is from a second Prometheus server, which scrapes three seconds later.
+    for (const offset of [0, 0, 0.2]) await importText(fileAt(offset).join('\n'))
+    expect(await record.reader.leaderChanges(await record.reader.cluster('past'), 0, at(10))).toMatchObject([
+      { atMs: at(2), fromName: 'a', toName: 'b', planned: true },
+      { atMs: at(4), fromName: 'b', toName: 'a', planned: false },
+    ])
+  })
+
   test.each([true, false])(
     'creates an archived cluster, whose only member was down if it restarted (%s)',
     async (hasRestarted) => {

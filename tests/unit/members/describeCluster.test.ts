@@ -103,6 +103,7 @@ describe('a leader change', () => {
   it.each([
     ['a scrape that the old leader answers while it steps down', 'LL-L', '1112', 'FFLL', ['a>b']],
     ['such a scrape before the new leader is seen', 'LLLF', '1122', 'FFLL', ['a>b']],
+    ['such a scrape that is the newest one', 'LLL', '112', 'FFF', []],
     ['a leader that returns after its successor', 'LL-L', '1113', 'FFLF', ['a>b', 'b>a']],
     ['a leader that returns without having seen its successor', 'LL-LL', '11122', 'FFL--', ['a>b', 'b>a']],
     ['a re-election', 'LLLL', '1122', 'FFFF', ['a>a']],
@@ -117,6 +118,17 @@ describe('a leader change', () => {
   it('is not planned by a handover that another member counted', () => {
     const [a, b] = changed()
     expect(describeCluster([a, b, scraped('c', 'FFFF', { handoverAt: 2 })]).changes).toMatchObject([{ planned: false }])
+  })
+
+  it('bounds the time without a leader by the last scrape of the old leader, with an election timeout of 30 s', () => {
+    const [a, b] = [scraped('a', 'LLL-------'), scraped('b', 'FFFFFFFFFL')]
+    const { lines } = logged(
+      'b',
+      [41, 'leader-lost', { peer: 'a', term: 4 }],
+      [42, 'leader-elected', { peer: 'b', term: 5 }],
+    )
+    expect(describeCluster([a, b]).changes).toMatchObject([{ atMs: at(45), leaderlessMs: 35_000 }])
+    expect(describeCluster([a, { ...b, lines }]).changes).toMatchObject([{ atMs: at(42), leaderlessMs: 32_000 }])
   })
 
   it('is recorded once with the term from the log, although the clock of the member is 20 s ahead', () => {
@@ -154,6 +166,30 @@ describe('from logs alone', () => {
   it('members that log nothing while another has no leader are unknown', () => {
     const b = logged('b', elected(0, 'a', 2), [20, 'leader-lost', { peer: 'a', term: 2 }], [99, 'election-started'])
     expect(fromLogs(logged('a', elected(0, 'a', 2)), b)[0]).toMatch(/^leader 0-20(, leader 99-100)?$/)
+  })
+})
+
+describe('a member that was added before the logs began, and is removed', () => {
+  const removal = (voters: string[]) => [
+    [50, 'configuration', { voters }],
+    [50, 'peer-removed', { peer: 'd' }],
+  ]
+  const stateOf = (lines, own = logged('d')) => {
+    const context = { logged: { fromMs: at(0), toMs: at(100) }, assumesFollowers: true }
+    return describeCluster([logged('a', ...lines), own], context).members[1].states[0].state
+  }
+
+  it('has the seat that an earlier configuration shows', () => {
+    expect(stateOf([[10, 'configuration', { voters: ['a', 'b'], learners: ['d'] }], ...removal(['a', 'b'])])).toBe(
+      'learner',
+    )
+    expect(stateOf([[10, 'configuration', { voters: [...names, 'd'] }], ...removal(names)])).toBe('follower')
+  })
+
+  it('is otherwise not counted as a fourth voter, unless it shows that it votes', () => {
+    expect(stateOf(removal(names))).toBe('learner')
+    expect(stateOf(removal(['a', 'b']))).toBe('follower')
+    expect(stateOf(removal(names), scraped('d', 'FFF'))).toBe('follower')
   })
 })
 

@@ -68,6 +68,7 @@ it('finds every kind of false statement', async () => {
   expect(judged({ states: [{ ...down, state: 'follower' }] })).toMatch(/stored as follower .* but was down/)
   expect(judged({ leaderChanges: [change, change] })).toMatch(/did not happen/)
   expect(judged({ leaderChanges: [{ ...change, transition: 'transfer' }] })).toMatch(/was not planned/)
+  expect(judged({ leaderChanges: [{ ...change, leaderlessMs: 500 }] })).toMatch(/not for up to 500 ms/)
   expect(judged({ elections: [{ ...said.elections[0], causes: [{ kind: 'planned-move' }] }] })).toMatch(
     /cause planned-move/,
   )

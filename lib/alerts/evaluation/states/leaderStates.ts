@@ -1,14 +1,15 @@
 import { classificationOf } from '@/lib/contract/clusters/leaderTransition'
 import { formatCount, plural } from '@/lib/format/units'
+import { type RoleReport, scrapedChanges } from '@/lib/members/scrapedChanges'
 import type { LeaderChangeInput } from '@/lib/store'
 import type { Measured } from '../measured'
 import type { SampleSeries } from '../view'
 import type { RecordedState, StateView } from './state'
 
 /**
- * These rule inputs count all leader changes in the window, or only the unplanned ones. An observed handover is
- * planned, and an observed failure is unplanned. Older or imported data may show neither a handover nor a failure. Such
- * a change counts as planned if the old leader restarted, unless that member is in a crash loop.
+ * These rule inputs count all leader changes in the window, or only the unplanned ones. `lib/members` decides which are
+ * planned. Older or imported data may show neither a handover nor a failure. Such a change is not counted if the old
+ * leader restarted, unless that member is in a crash loop.
  */
 
 const overloadMetric = 'etcdscope_collector_overloaded'
@@ -19,7 +20,7 @@ const clockSlackMs = 2_000
 const stopLagMs = 15_000
 /** How long to wait for a new scrape of the old leader before a leader change counts as unplanned. */
 const unknownForMs = 30_000
-/** The longest usual scrape interval. It is the assumed `leaderlessMs` of a leader change inferred from samples. */
+/** The longest usual scrape interval. */
 const maxScrapeIntervalMs = 60_000
 /** `crashLoopRestarts` restarts within this time are a crash loop. A rolling restart causes only one or two. */
 const crashLoopMs = 3_600_000
@@ -27,7 +28,7 @@ const crashLoopRestarts = 3
 const failures = new Set<LeaderChangeInput['transition']>(['crash', 'unresponsive', 'isolated', 'timeout'])
 
 export const leaderChanges = countState(() => true)
-export const unplannedLeaderChanges = countState((change, view) => !isPlannedChange(change, view))
+export const unplannedLeaderChanges = countState((change, view) => !isExcused(change, view))
 
 function countState(counts: (change: LeaderChangeInput, view: StateView) => boolean): RecordedState {
   return {
@@ -47,7 +48,7 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
         const within = (atMs: number) => atMs > view.nowMs - windowMs && atMs <= view.nowMs
         const recorded = rows.filter(({ atMs }) => within(atMs))
         // A scraped leader change is both stored and inferred from samples, so drop the duplicate.
-        const inferred = inferLeaderChanges(view).filter(
+        const inferred = unstoredChanges(view).filter(
           ({ atMs, toMemberId, leaderlessMs }) =>
             within(atMs) &&
             !rows.some(
@@ -91,7 +92,8 @@ function detailsOf(found: readonly LeaderChangeInput[], total: number): Pick<Mea
   }
 }
 
-export function isPlannedChange(change: LeaderChangeInput, view: StateView): boolean {
+/** Whether a change is planned, or of unknown type for a harmless reason. */
+function isExcused(change: LeaderChangeInput, view: StateView): boolean {
   if (change.planned) return true
   if (failures.has(change.transition)) return false
   if (wasMissed(change, view)) return true
@@ -141,38 +143,16 @@ function rowsOf(view: StateView, metric: string, memberId: string): { atMs: numb
     .sort((a, b) => a.atMs - b.atMs)
 }
 
-/**
- * Infers leader changes from `etcd_server_is_leader` for imported metrics, which have no Raft terms. This cannot
- * distinguish a requested transfer from an election, and misses a leader that is re-elected between two scrapes.
- */
-function inferLeaderChanges(view: StateView): LeaderChangeInput[] {
+/** Earlier releases stored no leader changes for imported metrics, so those are derived when they are read. */
+function unstoredChanges(view: StateView): LeaderChangeInput[] {
   if (view.series('etcdscope_raft_term').some((series) => series.firstAfter(view.nowMs) > 0)) return []
-  const elections = view
-    .series('etcd_server_is_leader')
-    .flatMap((series) => electionsOf(series, view.nowMs))
-    .sort((a, b) => a.atMs - b.atMs)
-  const changes: LeaderChangeInput[] = []
-  let last: (typeof elections)[number] | null = null
-  for (const election of elections) {
-    // A member that was already the leader in its first sample was not elected within the window.
-    if (last !== null && election.isFirst) continue
-    if (last !== null && election.memberId !== last.memberId) {
-      changes.push({
-        atMs: election.atMs,
-        term: 0n,
-        fromMemberId: last.memberId,
-        fromName: last.member,
-        toMemberId: election.memberId,
-        toName: election.member,
-        leaderlessMs: maxScrapeIntervalMs,
-        planned: false,
-        elections: 1,
-        revision: null,
-      })
-    }
-    last = election
-  }
-  return changes
+  const members = view.series('etcd_server_is_leader').map((series) => rolesOf(series, view.nowMs))
+  // A member that was already the leader in its first sample was not elected within the window.
+  const isFirstSample = ({ toMemberId, atMs }: LeaderChangeInput) =>
+    members.some(([first]) => first?.member.id === toMemberId && first.atMs === atMs)
+  return scrapedChanges(members.flat(), 'prometheus').changes.filter(
+    (change) => change.fromMemberId !== null && !isFirstSample(change),
+  )
 }
 
 /** A change that the log dates can be as old as the member's previous scrape. */
@@ -180,21 +160,11 @@ function gapBefore(view: StateView, memberId: string, atMs: number): number {
   return atMs - (rowsOf(view, 'etcd_server_is_leader', memberId).findLast((one) => one.atMs < atMs)?.atMs ?? atMs)
 }
 
-interface Election {
-  readonly atMs: number
-  readonly memberId: string
-  readonly member: string
-  readonly isFirst: boolean
-}
-
-/**
- * Finds the times at which a member started to report itself as leader. Only the start counts, because a deposed leader
- * can keep claiming leadership for a while.
- */
-function electionsOf(series: SampleSeries, nowMs: number): Election[] {
-  const { member_id: memberId = '', member = '' } = series.labels
-  return series.rows.slice(0, series.firstAfter(nowMs)).flatMap(({ atMs, value }, index, rows) => {
-    if (value !== 1 || rows[index - 1]?.value === 1) return []
-    return [{ atMs, memberId, member, isFirst: index === 0 }]
-  })
+/** Returns the samples on both sides of each change of a member's role. */
+function rolesOf(series: SampleSeries, nowMs: number): RoleReport[] {
+  const member = { id: series.labels.member_id ?? '', name: series.labels.member ?? '' }
+  return series.rows
+    .slice(0, series.firstAfter(nowMs))
+    .filter(({ value }, index, rows) => rows[index - 1]?.value !== value || rows[index + 1]?.value !== value)
+    .map(({ atMs, value }) => ({ member, atMs, state: value === 1 ? 'leader' : 'follower', changesSeen: Number.NaN }))
 }

@@ -1,6 +1,6 @@
 import { groupBy } from '../../../core/groupBy'
 import { overlaps, type TimeSpan } from '../../../core/time/timeSpan'
-import type { DescribedChange } from '../../../members/describeCluster'
+import { type DescribedChange, isPlannedIn } from '../../../members/describeCluster'
 import { joined, without } from '../../../members/stateSpans'
 import type { ClusterRef, MemberStateInterval, StoreWriter } from '../../../store'
 import { windowMs } from './scrapedMembers'
@@ -49,10 +49,7 @@ export class DescribedWriter {
   /** Queues the changes that are new or now known to be planned. */
   takeChanges(changes: readonly DescribedChange[], nowMs: number): void {
     const added = changes.filter(this.isNew)
-    const isPlanned = ({ seenMs }: DescribedChange) => {
-      const same = changes.filter((one) => one.seenMs === seenMs)
-      return same.length > 0 && same.every(({ planned }) => planned)
-    }
+    const isPlanned = (one: DescribedChange) => isPlannedIn(changes, one)
     const corrected = this.#unplanned.filter(isPlanned).map((one) => ({ ...one, planned: true }))
     this.#queue = [...this.#queue, ...corrected, ...added].slice(-maxQueuedChanges)
     this.#unplanned = [...this.#unplanned, ...added].filter((one) => !isPlanned(one) && one.atMs > nowMs - windowMs)
