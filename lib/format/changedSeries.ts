@@ -19,9 +19,11 @@ export function changedSeriesOf({ changedSeries, comparison }: Pick<IncidentDeta
   )
 }
 
-/** The table's columns. The empty name stands for the series that belong to no member. */
+/** The table's columns. The empty name comes last, and stands for the series that belong to no member. */
 export const changedMembersOf = (rows: readonly ChangedSeries[]) =>
-  [...new Set(rows.flatMap(({ members }) => members.map(({ member }) => member)))].sort()
+  [...new Set(rows.flatMap(({ members }) => members.map(({ member }) => member)))].sort(
+    (a, b) => Number(a === '') - Number(b === '') || a.localeCompare(b),
+  )
 
 export function changeText({ unit, members }: ChangedSeries, member: string): string {
   const found = members.find((one) => one.member === member)

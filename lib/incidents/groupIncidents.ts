@@ -15,6 +15,8 @@ const onsetMs = 60_000
 const developmentMs = 5 * 60_000
 /** A finding that ended this long before an incident can still be its cause. */
 const leadMs = 10_000
+/** An incident quotes the log from this long before its start, because the log often shows a fault first. */
+export const logLeadMs = 30_000
 
 export interface IncidentGroup extends TimeSpan {
   readonly severity: Incident['severity']
@@ -52,7 +54,10 @@ export function groupIncidents({ findings, symptoms, logSurges }: Analysis): Inc
   // The log is evidence for an incident that exists anyway. It must not prolong one or join two. Nor does it open
   // one for a condition that a detector has recognized as routine, such as a planned stop.
   const spans = [...groups.map(hullOf), ...causes.filter(({ score }) => score >= convincingScore)]
-  const unnoticed = logSurges.filter((surge) => !spans.some((span) => overlaps(span, surge, quietMs)))
+  // Errors that began long before a problem keep their own incident, because that problem does not quote them as new.
+  const unnoticed = logSurges.filter(
+    (surge) => !spans.some((span) => overlaps(span, surge, quietMs) && span.fromMs <= surge.fromMs + logLeadMs),
+  )
   groups.push(...chained(unnoticed, quietMs))
   const incidents = groups.map((group): IncidentGroup => {
     const span = hullOf(group)

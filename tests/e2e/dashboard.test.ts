@@ -59,6 +59,7 @@ const screens = [
   { path: '/', title: 'Overview', readyText: /3 of 3 members healthy/ },
   ...shortOrLong([], [{ path: '/clusters', title: 'Overview', readyText: /3 of 3 members healthy/ }]),
   { path: '/c/default/metrics', title: 'Metrics', readyText: /Disk sync duration/ },
+  { path: '/c/default/metrics?changed=true', title: 'Metrics', readyText: /No metrics to compare|before → during/ },
   { path: '/c/default/members', title: 'Members', readyText: /3 of 3 members healthy, tolerates 1 failure/ },
   { path: '/c/default/revisions', title: 'Revisions', readyText: /changes\/s/ },
   { path: '/c/default/workloads', title: 'Workloads', readyText: /No workloads at this time/ },

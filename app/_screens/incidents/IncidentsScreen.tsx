@@ -24,7 +24,7 @@ export function IncidentsScreen({ cluster }: ScreenProps) {
     <div className="panel">
       <UnknownState title="Most incidents are not visible through the API server">
         They are found in the metrics and the log of etcd's members, which need access to etcd, its Pods or Prometheus.
-        Only mass deletions and restores are listed here.
+        Mass deletions are found in the history, so they are listed here.
       </UnknownState>
     </div>
   )

@@ -84,10 +84,10 @@ function undoKeys(deletion: MassDeletion): string {
     deletion.count > maxUndoneKeys
       ? ` One export holds ${exactNumber(maxUndoneKeys)} keys, so run it with longer prefixes, or restore a snapshot.`
       : ''
-  return `run \`${exportCommand(deletion, 'txn-script')} > undo.sh\`, read the file, and run \`sh undo.sh\` where etcdctl reaches the cluster. It also reverts later changes ${deletion.prefix === '' ? 'of all other keys' : 'under that prefix'}, and lists the keys that it cannot restore.${parts}`
+  return `run \`${exportCommand(deletion, 'txn-script')} > undo.sh\` and read the file. Then run \`sh undo.sh\` where etcdctl reaches the cluster. It also reverts later changes ${deletion.prefix === '' ? 'of all other keys' : 'under that prefix'}, and lists the keys that it cannot restore.${parts}`
 }
 
 function undoObjects(deletion: MassDeletion): string {
   const wait = deletion.isWholeNamespace ? 'wait until the Namespace is gone. Then ' : ''
-  return `${wait}run \`${exportCommand(deletion)} > undo.yaml\`, read the file's notes, and run \`kubectl create -f undo.yaml\`. Objects that still exist are not changed. The values of Secrets and the data in volumes are not recorded.`
+  return `${wait}run \`${exportCommand(deletion)} > undo.yaml\` and read the file's notes. Run \`kubectl create -f undo.yaml\` to re-create the objects. Those that still exist are not changed. The values of Secrets and the data in volumes are not recorded.`
 }

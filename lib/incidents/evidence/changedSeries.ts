@@ -3,6 +3,7 @@ import { groupBy } from '../../core/groupBy'
 import { lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { StoredSample, StoredSeries } from '../../store/interfaces/samples'
 import type { ClusterRef, StoreReader } from '../../store/store'
+import { stepMs } from '../timeline/sampleGrid'
 import { signals, signalsOf } from '../timeline/signals'
 import { baselineMs, middle } from '../timeline/timeline'
 
@@ -24,7 +25,7 @@ const noiseFloors: Readonly<Record<Metric['unit'], number>> = {
   bytes: 1_000_000,
   'bytes/s': 2_000,
   '1/s': 0.1,
-  count: 0.25,
+  count: 0.5,
   ratio: 0.05,
 }
 /** A longer range is read from rollups. */
@@ -86,7 +87,10 @@ export async function changedSeries(
       return rowOf(first, values)
     },
   )
-  const changed = rows.filter(({ score }) => score > 0).sort((a, b) => b.score - a.score)
+  const ranked = rows.filter(({ score }) => score > 0).sort((a, b) => b.score - a.score)
+  // Some metrics count the same thing, such as the calls that started and those that ended.
+  const valuesOf = ({ members }: ChangedSeries) => members.map(({ before, during }) => [before, during]).join()
+  const changed = [...groupBy(ranked, valuesOf).values()].flatMap((same) => same.slice(0, 1))
   const allowed = new Set(
     [...groupBy(changed, ({ metric }) => metric).values()].flatMap((some) => some.slice(0, maxRowsPerMetric)),
   )
@@ -137,14 +141,15 @@ async function readTotals(reader: StoreReader, cluster: ClusterRef, span: TimeSp
   const metrics = (await reader.metricNames(cluster)).map(({ metric }) => metric)
   const range = { afterMs: baselineOf(span).fromMs, toMs: span.toMs }
   const isLong = lengthOf(span) > maxRawMs
-  const count = Math.ceil((maxSamplesPerRead * (isLong ? rollupMs : 5_000)) / (range.toMs - range.afterMs))
+  const count = Math.ceil((maxSamplesPerRead * (isLong ? rollupMs : stepMs)) / (range.toMs - range.afterMs))
   const readings: Reading[] = []
   for (let first = 0; first < metrics.length; first += count) {
     const query = { ...range, metrics: metrics.slice(first, first + count), ...(isLong && ({ rollupMs } as const)) }
     for (const { metric, kind, labels, samples } of await reader.samples(cluster, query, signal)) {
+      // The last step is left out, because a problem may have started in it.
       const before = totalOf(
         kind,
-        samples.filter(({ atMs }) => atMs <= span.fromMs),
+        samples.filter(({ atMs }) => atMs <= span.fromMs - stepMs),
       )
       const during = totalOf(
         kind,

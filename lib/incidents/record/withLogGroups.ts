@@ -1,8 +1,9 @@
 import type { ClusterRef, IncidentRecord } from '../../store'
 import type { AnalysisScope } from '../analyzer'
 import { newLogGroups } from '../evidence/logGroups'
+import { logLeadMs } from '../groupIncidents'
 
-/** The log often shows a fault before the first scrape does, and a failed start after the last. */
+/** The log can report the end of a fault after the last scrape that shows it. */
 const marginMs = 15_000
 /** Only the beginning of a long incident is compared with the time before it. */
 const maxComparedMs = 30 * 60_000
@@ -16,7 +17,7 @@ export async function withLogGroups(
 ): Promise<IncidentRecord> {
   const { fromMs, toMs, isOpen } = record
   const known = before?.diagnosis.logGroups ?? []
-  const span = { fromMs: fromMs - marginMs, toMs: Math.min(nowMs, toMs + marginMs, fromMs + maxComparedMs) }
+  const span = { fromMs: fromMs - logLeadMs, toMs: Math.min(nowMs, toMs + marginMs, fromMs + maxComparedMs) }
   const isSettled = isOpen && before?.fromMs === fromMs && nowMs > fromMs + maxComparedMs + marginMs
   const found = isSettled ? known : await newLogGroups(reader, cluster, span)
   // Retention thins out the log of an ended incident, so a later reading counts only if it shows as much.

@@ -126,3 +126,14 @@ it('a known cause is followed by the new messages, which do not replace it', asy
     /^Cause: The disk of m1 .*\nNew in etcd's log: m1 logged 8 times: “something new”\.\n/,
   )
 })
+
+it('errors that began long before a problem keep an incident of their own', async () => {
+  const cluster = await db.addModel((signal, member, seconds) =>
+    signal === 'fsync' && member === 'm1' && seconds > 90 ? 0.4 : undefined,
+  )
+  await logStore.appendLog(cluster, lines(10, 150, 5, { level: 'error' }))
+  expect(await incidentsOf(cluster)).toMatchObject([
+    { title: 'Slow disk on m1' },
+    { title: "New errors in etcd's log", logGroups: [{ text: 'something new' }] },
+  ])
+})
