@@ -15,21 +15,24 @@ const isSlowing = ({ kind }: DetectorFinding) => detectorOf[kind].slowsClients =
 const uncapitalized = ({ title, members }: DetectorFinding) =>
   members.some((name) => title.startsWith(name)) ? title : title.charAt(0).toLowerCase() + title.slice(1)
 
-/** Returns a cause's confidence, with a title and a summary that claim no more than that. */
+/** Returns a cause's confidence, with a title and a summary that claim no more than that, and the known damage. */
 export function assess(
   cause: DetectorFinding,
   incident: IncidentGroup,
-): Pick<IncidentCause, 'confidence' | 'check' | 'title' | 'summary'> {
-  const { title, summary, suspectedTitle, isConfirmed } = cause
+): Pick<IncidentCause, 'confidence' | 'check' | 'title' | 'summary' | 'damagedMemberIds'> {
+  const { title, summary, suspectedTitle, isConfirmed, damagedMemberIds = [] } = cause
+  // Damage is a fact even if it did not cause this incident.
+  const damage = damagedMemberIds.length > 0 && { damagedMemberIds: [...damagedMemberIds] }
   const [alternatives = 'other causes', check = "Read the members' logs for that time."] =
     cause.rivals ?? detectorOf[cause.kind].rivals ?? []
   const doubt = isConfirmed ? coincidence(cause, incident) : `The evidence also fits ${alternatives}.`
-  if (doubt === null) return { confidence: 'confirmed', check: null, title, summary }
+  if (doubt === null) return { confidence: 'confirmed', check: null, title, summary, ...damage }
   return {
     confidence: 'possible',
     check: isConfirmed ? 'Check whether clients recover when this condition alone has ended.' : check,
     title: (!isConfirmed && suspectedTitle) || `Suspected: ${uncapitalized(cause)}`,
     summary: `${summary} ${doubt}`,
+    ...damage,
   }
 }
 

@@ -22,7 +22,7 @@ const produces: readonly (readonly [RegExp, readonly CauseKind[]])[] = [
 ]
 
 /** A member takes on new values while it is away. During any other finding, a change is more likely a repair. */
-const absences = /^(failed-start|restart-loop|quorum-lost|member-(down|stopped|crash))$/
+const absences = /^(failed-start|restart-loop|quorum-lost|data-loss|member-(down|stopped|crash))$/
 
 function adviceOn(timeline: Timeline, name: string, member: string, now: Reading, usual: Reading): string | null {
   const id = timeline.historyOf(member)?.memberId

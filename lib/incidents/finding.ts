@@ -48,6 +48,16 @@ export interface Suspicion extends TimeSpan {
   readonly impact?: Incident['impact']
   /** How long the incident stays open after the condition was last seen. */
   readonly holdMs?: number
+  /** The IDs of the members whose data cannot be used as it is. */
+  readonly damagedMemberIds?: readonly string[]
+  /** Makes this finding one cause with those of other members that have the same kind and `fault`. */
+  readonly shared?: SharedFault | undefined
+}
+
+export interface SharedFault {
+  readonly fault: string
+  /** Findings are cached, so this function must not keep the timeline alive. Create it outside `detect`. */
+  readonly describe: (names: string) => Pick<Suspicion, 'title' | 'summary' | 'nextStep' | 'suspectedTitle'>
 }
 
 /** One way to find a cause. */
@@ -136,6 +146,10 @@ export function logClue(weight: number, line: TimelineLogLine | undefined): Clue
   const quote = text.length > maxQuoteLength ? `${text.slice(0, maxQuoteLength)}…` : text
   return { weight, text: `${line.member} logged: ${quote}`, source: 'log' }
 }
+
+/** Quotes a line as a sentence. */
+export const quoteOf = (line: TimelineLogLine) =>
+  `${line.member} logged: ${textOf(line).slice(0, 200).replace(/\.$/, '')}.`
 
 export function listText(items: readonly string[]): string {
   return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`

@@ -62,6 +62,7 @@ export function withLastSeconds(timeline: Timeline, exits: readonly MemberOutage
   return {
     ...suspicion,
     kind: 'expensive-reads',
+    shared: undefined,
     prefix,
     client,
     isConfirmed: kill !== undefined,

@@ -1,6 +1,7 @@
 import { groupBy } from '../core/groupBy'
 import { chained, hullOf, lengthOf, type TimeSpan, widened } from '../core/time/timeSpan'
 import { convincingScore, type DetectorFinding } from './finding'
+import { withSharedFaults } from './sharedFaults'
 
 /** An effect can outlast its cause by this time. An effect can also appear to precede its cause by half this time. */
 const effectLagMs = 30_000
@@ -28,7 +29,8 @@ export function isEffect(finding: DetectorFinding, all: readonly DetectorFinding
  * Returns the best finding for each kind and set of members, most likely first. A cause comes before its effects and
  * lasts about as long as they do, so late and brief findings rank lower.
  */
-export function rankCauses(findings: readonly DetectorFinding[], incident: TimeSpan): DetectorFinding[] {
+export function rankCauses(separate: readonly DetectorFinding[], incident: TimeSpan): DetectorFinding[] {
+  const findings = withSharedFaults(separate)
   const keyOf = ({ detector, kind, members }: DetectorFinding) =>
     detector.combine && kind === detector.kind ? kind : `${kind} ${members}`
   const losses = findings.filter(({ kind, score }) => kind === 'quorum-lost' && score >= convincingScore)

@@ -1,8 +1,17 @@
 import type { TimeSpan } from '../core/time/timeSpan'
 import { plural } from '../format/units'
-import { type Clue, durationsText, listText, stateClue } from './finding'
+import { type Clue, durationsText, listText, type SharedFault, stateClue } from './finding'
 import { campaignsDuring, lacksQuorum } from './timeline/outages'
 import type { Timeline } from './timeline/timeline'
+
+const lostNetwork: SharedFault = {
+  fault: 'network',
+  describe: (names) => ({
+    title: `${names} lost their network`,
+    summary: `${names} did not respond. They logged election attempts meanwhile, so they were running and could not reach a majority.`,
+    nextStep: `Check the switch, the routes and the firewall that the hosts of ${names} share.`,
+  }),
+}
 
 /** Describes a member's silences as a network outage, if its log proves that it kept running. Otherwise returns null. */
 export function networkOutage(timeline: Timeline, member: string, silences: readonly TimeSpan[]) {
@@ -19,6 +28,7 @@ export function networkOutage(timeline: Timeline, member: string, silences: read
     title: `${member} ${silences.length > 1 ? 'keeps losing' : 'lost'} its network`,
     summary: `${silent} ${text}`,
     nextStep: `Check the network interface, the switch port, the routes and the firewall of the host of ${member}.`,
+    shared: lostNetwork,
     clues: [stateClue(0.6, silent), { weight: 0.3, source: 'log', text } satisfies Clue],
   }
 }

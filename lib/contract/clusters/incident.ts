@@ -41,6 +41,10 @@ export const causeKinds = [
   'unreachable',
   'restore',
   'apply-stall',
+  'data-loss',
+  'never-formed',
+  'certificate-expired',
+  'auth-required',
   'mass-deletion',
   'unknown',
 ] as const

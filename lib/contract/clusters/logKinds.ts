@@ -35,6 +35,7 @@ export const logKinds = [
   'disk-full',
   'too-many-files',
   'lease-revoke-failed',
+  'auth-enabled',
   'auth-failed',
   'invalid-token',
   'starting',

@@ -2,8 +2,8 @@ import { lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { isStartError } from '../../logs/parse/startErrors'
 import { memberFailure } from '../explainedInputs'
-import { type Detector, logClue, type Suspicion, stateClue } from '../finding'
-import { linesIn, textOf } from '../timeline/logLines'
+import { type Detector, logClue, quoteOf, type SharedFault, type Suspicion, stateClue } from '../finding'
+import { linesIn, type TimelineLogLine, textOf } from '../timeline/logLines'
 import { lacksQuorum, type MemberOutage, outagesOf, severityOfOutage } from '../timeline/outages'
 import type { Timeline } from '../timeline/timeline'
 
@@ -27,8 +27,25 @@ export function failedStartsOf(timeline: Timeline, outage: MemberOutage) {
   return rejected.length > 0 ? rejected : exits.length >= 3 && lines.length === 0 ? exits : []
 }
 
-/** "Already bootstrapped" means that a known member has an empty data directory. The other message is a Raft panic. */
-const lostData = /has already been bootstrapped|Was the raft log corrupted, truncated, or lost/
+const stepFor = (names: string, isFlagError: boolean) =>
+  isFlagError
+    ? `Correct the flags or the configuration file of ${names}, and start etcd again. The data needs no repair. After an upgrade, make the same correction on the other members before you restart them.`
+    : `Fix the logged error, or undo the last change to the version, flags or files of ${names}. If the data turns out to be damaged, run \`etcdscope recover\`.`
+
+/** The same error on another member has other names, addresses and IDs in it. */
+function sharedError(line: TimelineLogLine): SharedFault {
+  const [quote, isFlagError] = [quoteOf(line), isStartError(line.message)]
+  return {
+    fault: textOf(line)
+      .replaceAll(line.member, '')
+      .replace(/\S*[\d/]\S*/g, ''),
+    describe: (names) => ({
+      title: `${names} fail to start`,
+      summary: `${names} exit with the same error while they start. ${quote}`,
+      nextStep: stepFor(names, isFlagError),
+    }),
+  }
+}
 
 export const failedStart: Detector = {
   kind: 'failed-start',
@@ -37,7 +54,7 @@ export const failedStart: Detector = {
   electionCause: null,
   explains: [memberFailure],
   quietWhen: {},
-  effectOf: ['disk-full', 'peer-tls'],
+  effectOf: ['disk-full', 'peer-tls', 'corruption', 'data-loss'],
   detect: (timeline) =>
     outagesOf(timeline).flatMap((outage) => {
       const { member } = outage
@@ -52,11 +69,8 @@ export const failedStart: Detector = {
         isConfirmed: true,
         title: `${member} fails to start`,
         summary: `${member} exits with an error while it starts: ${textOf(last).slice(0, 200).replace(/\.$/, '')}.`,
-        nextStep: lostData.test(textOf(last))
-          ? `This error means that ${member} has lost its data, so restarting it does not help. If its data volume is only unmounted, mount it. Otherwise run \`etcdctl member remove\` and \`etcdctl member add\`, and start ${member} with an empty data directory and \`--initial-cluster-state=existing\`.`
-          : isStartError(last.message)
-            ? `Correct the flags or the configuration file of ${member}, and start it again. Its data needs no repair. After an upgrade, make the same correction on the other members before you restart them.`
-            : `Fix the logged error, or undo the last change to the version, flags or files of ${member}. Only if the error says that its data is damaged, remove the member and add it again with an empty data directory.`,
+        nextStep: stepFor(member, isStartError(last.message)),
+        shared: sharedError(last),
         clues: [
           stateClue(0.35, `${member} did not respond for ${formatDuration(lengthOf(outage))}.`),
           logClue(0.6, last),

@@ -2,6 +2,8 @@ import type { CauseKind } from '../../contract'
 import type { Detector, Finder } from '../finding'
 import { applyStall } from './applyStall'
 import { authLoad } from './authLoad'
+import { authRequired } from './authRequired'
+import { certificateExpired } from './certificateExpired'
 import { clockDrift } from './clockDrift'
 import { compaction } from './compaction'
 import { corruption } from './corruption'
@@ -23,6 +25,7 @@ import { memberIsolated } from './memberIsolated'
 import { memberStopped } from './memberStopped'
 import { clusterMismatch, membershipChange } from './membership'
 import { memoryGrowth } from './memoryGrowth'
+import { neverFormed } from './neverFormed'
 import { peerLatency } from './peerLatency'
 import { quorumLost } from './quorumLost'
 import { quotaExceeded } from './quotaExceeded'
@@ -36,6 +39,8 @@ import { snapshotTransfer } from './snapshotTransfer'
 import { clientTls, peerTls } from './tlsFailures'
 import { trafficDrop } from './trafficDrop'
 import { unreachable } from './unreachable'
+import { unstartedLearner } from './unstartedLearner'
+import { dataLoss } from './unusableData'
 import { watcherLeak } from './watcherLeak'
 import { withoutMetrics } from './withoutMetrics'
 import { writeFlood } from './writeFlood'
@@ -48,6 +53,10 @@ export const detectorOf: Readonly<Record<Exclude<CauseKind, 'unknown'>, Detector
   'clock-drift': clockDrift,
   compaction: compaction,
   corruption: corruption,
+  'data-loss': dataLoss,
+  'never-formed': neverFormed,
+  'certificate-expired': certificateExpired,
+  'auth-required': authRequired,
   'cpu-starvation': cpuStarvation,
   defragmentation: defragmentation,
   'disk-full': diskFull,
@@ -86,6 +95,7 @@ export const detectorOf: Readonly<Record<Exclude<CauseKind, 'unknown'>, Detector
 export const detectors: readonly Finder[] = [
   ...Object.values(detectorOf),
   lostTolerance,
+  unstartedLearner,
   slowScrapes,
   ...withoutMetrics,
 ]

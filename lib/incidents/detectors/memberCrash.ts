@@ -20,7 +20,15 @@ export const memberCrash: Detector = {
   electionCause: null,
   explains: [memberFailure],
   quietWhen: {},
-  effectOf: ['restart-loop', 'failed-start', 'disk-full', 'corruption', 'fd-exhaustion', 'membership-change'],
+  effectOf: [
+    'restart-loop',
+    'failed-start',
+    'disk-full',
+    'corruption',
+    'data-loss',
+    'fd-exhaustion',
+    'membership-change',
+  ],
   detect: (timeline) =>
     outagesOf(timeline).flatMap((outage) => {
       const { member, members, transition } = outage

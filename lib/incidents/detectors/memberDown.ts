@@ -1,9 +1,10 @@
 import { lengthOf } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { memberFailure } from '../explainedInputs'
-import { type Detector, listText, metricClue, stateClue } from '../finding'
+import { type Detector, listText, metricClue, type SharedFault, stateClue } from '../finding'
 import { networkOutage } from '../silence'
 import { refusing } from '../timeline/blindness'
+import { type Certificate, expiredFor } from '../timeline/certificates'
 import { sustainedMs } from '../timeline/episodes'
 import { sameStartMs } from '../timeline/memberHistory'
 import { failedFirst, outagesOf, receivingPeers, severityOfOutage } from '../timeline/outages'
@@ -17,16 +18,61 @@ const connectErrors: Readonly<Record<string, string>> = {
   refused: 'Connections to its client port were refused, so its host was probably up.',
 }
 
-const tlsFailure = (member: string) => ({
-  kind: 'client-tls' as const,
-  suspectedTitle: `TLS to ${member} fails, possibly because of its certificate`,
-  summary: `etcdscope cannot complete a TLS handshake with ${member}. Its server certificate may be invalid.`,
-  rivals: [
-    'an invalid client certificate of etcdscope',
-    "Run `etcdctl endpoint health` with another client's certificate.",
-  ] as const,
-  nextStep: 'Check the expiry date, the CA and the names of both certificates with `openssl x509 -text`.',
+const describeTls = (expired: Certificate['use'] | undefined) => (names: string) => {
+  const failure = `etcdscope cannot complete a TLS handshake with ${names}.`
+  const certificate = {
+    server: 'the server certificate',
+    own: "etcdscope's client certificate",
+    authority: 'the CA',
+    peer: '',
+  }
+  return expired === undefined
+    ? {
+        title: `TLS to ${names} fails`,
+        suspectedTitle: `TLS to ${names} fails, possibly because of its certificate`,
+        summary: `${failure} Its server certificate may be invalid.`,
+        nextStep: 'Check the expiry date, the CA and the names of both certificates with `openssl x509 -text`.',
+      }
+    : {
+        title: `TLS to ${names} fails, because ${certificate[expired]} has expired`,
+        summary: `${failure} When it was last seen, ${certificate[expired]} had expired.`,
+        nextStep: `Renew ${certificate[expired]}. etcd and etcdscope load a renewed certificate from its file.`,
+      }
+}
+
+function tlsFailure(member: string, expired: Certificate['use'] | undefined) {
+  const describe = describeTls(expired)
+  return {
+    ...describe(member),
+    kind: 'client-tls' as const,
+    isConfirmed: expired !== undefined,
+    rivals: [
+      'an invalid client certificate of etcdscope',
+      "Run `etcdctl endpoint health` with another client's certificate.",
+    ] as const,
+    shared: { fault: `tls ${expired}`, describe },
+  }
+}
+
+const sharedSilence = (hasEnded: boolean): SharedFault => ({
+  fault: hasEnded ? 'ended' : 'silent',
+  describe: (names) => ({
+    title: `${names} down`,
+    suspectedTitle: `${names} down, possibly ${hasEnded ? 'crashed or stopped' : 'crashed, stopped, paused or cut off'}`,
+    summary: `${names} did not respond at the same time. They may have crashed.`,
+    nextStep: `Check that etcd runs on ${names}, and what their hosts share. Read the last lines of their logs.`,
+  }),
 })
+
+const sharedBlockage: SharedFault = {
+  fault: 'client port',
+  describe: (names) => ({
+    title: `${names} are unreachable for clients`,
+    suspectedTitle: `${names} are possibly unreachable for clients`,
+    summary: `${names} did not respond to etcdscope, but they still work with their peers.`,
+    nextStep: `Check the firewall, the server certificates and the open connections on the client ports of ${names}.`,
+  }),
+}
 
 export const memberDown: Detector = {
   kind: 'member-down',
@@ -46,6 +92,8 @@ export const memberDown: Detector = {
     'fd-exhaustion',
     'client-tls',
     'corruption',
+    'data-loss',
+    'never-formed',
     'membership-change',
     'cluster-mismatch',
     'peer-tls',
@@ -89,6 +137,7 @@ export const memberDown: Detector = {
             receivers.length > 0
               ? `Check the firewall, the server certificate and the open connections on the client port of ${member}.`
               : `Check that the host of ${member} is up and that etcd is running. Read the last lines of its log.`,
+          shared: receivers.length > 0 ? sharedBlockage : sharedSilence(hasEnded),
           clues: [
             lengthOf(outage) > 0 && stateClue(0.6, `${member} did not respond for ${duration}.`),
             end === 'restarted' &&
@@ -110,7 +159,7 @@ export const memberDown: Detector = {
               "Run `etcdctl endpoint health` on a client's host.",
             ] as const,
           }),
-          ...(reasons[0] === 'tls' && tlsFailure(member)),
+          ...(reasons[0] === 'tls' && tlsFailure(member, expiredFor(timeline, member, middleMs)?.use)),
           ...networkOutage(timeline, member, [outage]),
         }
       }),

@@ -2,7 +2,15 @@ import { lengthOf, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { without } from '../../members/stateSpans'
 import { appliedLag, lostLeader, memberFailure } from '../explainedInputs'
-import { compareWithBaseline, type Detector, listText, logClue, metricClue, stateClue } from '../finding'
+import {
+  compareWithBaseline,
+  type Detector,
+  listText,
+  logClue,
+  metricClue,
+  type SharedFault,
+  stateClue,
+} from '../finding'
 import { sustainedMs } from '../timeline/episodes'
 import { linesIn, textOf } from '../timeline/logLines'
 import { leaderlessSpans, receivingPeers } from '../timeline/outages'
@@ -39,6 +47,16 @@ export function networkErrorOf(timeline: Timeline, span: TimeSpan, ends: readonl
   )
 }
 
+const sharedIsolation: SharedFault = {
+  fault: 'no leader',
+  describe: (names) => ({
+    title: `${names} are cut off from the majority`,
+    suspectedTitle: `${names} have no leader, possibly because of their peer network`,
+    summary: `${names} are running but have no leader. They fail writes and linearizable reads, and serve stale watches. The others keep the quorum.`,
+    nextStep: `Check the firewall, routes, DNS and peer certificates between ${names} and the peer port of the other members.`,
+  }),
+}
+
 export const memberIsolated: Detector = {
   kind: 'member-isolated',
   rivals: [
@@ -66,8 +84,9 @@ export const memberIsolated: Detector = {
           title: `${member} is cut off from its peers`,
           summary: `${member} is running but ${receivers.length === 0 ? 'cannot reach' : 'receives nothing from'} the other members. It fails writes and linearizable reads, and serves stale watches. The others keep the quorum.`,
           nextStep: mismatch
-            ? `${member} belongs to another cluster. Check that it uses the right data directory and peer URLs. Only if its own data is gone, remove it with \`etcdctl member remove\`, and add it again with an empty data directory.`
+            ? `${member} belongs to another cluster. Check that it uses the right data directory and peer URLs. Only if its own data is gone, run \`etcdscope recover\` for the steps to replace it.`
             : `Check the firewall, routes, DNS and peer certificates between ${member} and the peer port of the other members.`,
+          shared: mismatch ? undefined : sharedIsolation,
           clues: [
             stateClue(
               0.7,

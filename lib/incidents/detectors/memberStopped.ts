@@ -1,10 +1,20 @@
 import { lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { memberFailure } from '../explainedInputs'
-import { type Detector, logClue, stateClue } from '../finding'
+import { type Detector, logClue, type SharedFault, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { outagesOf, severityOfOutage } from '../timeline/outages'
+
+const sharedStop: SharedFault = {
+  fault: 'stopped',
+  describe: (names) => ({
+    title: `${names} were stopped`,
+    suspectedTitle: `${names} were stopped, and possibly fail to start`,
+    summary: `${names} were stopped from outside and shut down cleanly.`,
+    nextStep: `If this was not planned, find out what stopped ${names}: systemd, the kubelet after a failed liveness probe, or a drain. If they should be running again, read their exit status and their standard error.`,
+  }),
+}
 
 export const memberStopped: Detector = {
   kind: 'member-stopped',
@@ -13,7 +23,16 @@ export const memberStopped: Detector = {
   electionCause: null,
   explains: [memberFailure],
   quietWhen: {},
-  effectOf: ['restart-loop', 'failed-start', 'corruption', 'disk-full', 'peer-tls', 'cluster-mismatch', 'restore'],
+  effectOf: [
+    'restart-loop',
+    'failed-start',
+    'corruption',
+    'data-loss',
+    'disk-full',
+    'peer-tls',
+    'cluster-mismatch',
+    'restore',
+  ],
   detect: (timeline) =>
     outagesOf(timeline)
       .filter(({ isClean }) => isClean)
@@ -43,6 +62,7 @@ export const memberStopped: Detector = {
           title: `${member} was stopped`,
           summary: `${member} was stopped from outside and shut down cleanly.${lengthOf(outage) > 0 ? ` It did not respond for ${duration}.` : ''}`,
           nextStep: `If this was not planned, find out what stopped ${member}: systemd, the kubelet after a failed liveness probe, or a drain. If it should be running again, read its exit status and its standard error.`,
+          shared: sharedStop,
           clues: [
             stateClue(
               0.4,

@@ -5,6 +5,7 @@ import { membershipOf } from '../timeline/clusterChanges'
 import { episodesOf, sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import type { Timeline } from '../timeline/timeline'
+import { unstartedOf } from '../timeline/unstarted'
 import { quorumLossesOf } from './quorumLost'
 
 /** An operator normally starts a new member within this time. */
@@ -21,40 +22,39 @@ export const membershipChange: Detector = {
 }
 
 function unstartedVoters(timeline: Timeline): Suspicion[] {
-  return timeline.namesOf('unstarted', 'member').flatMap((id) =>
-    episodesOf(timeline, id, (step) => timeline.at('unstarted', id, step) > 0).map((episode) => {
-      const isLost = quorumLossesOf(timeline).some((loss) => overlaps(loss, episode))
-      // Without a quorum of its own, such a member never reports its cluster ID to a client.
-      const mismatch = linesIn(timeline, { ...episode, members: timeline.members }, 'cluster-mismatch').find(
-        ({ fields }) => fields.peer === id,
-      )
-      if (mismatch !== undefined && !isLost) {
-        return {
-          ...episode,
-          kind: 'cluster-mismatch',
-          opens: episode.activeMs >= sustainedMs ? 'warning' : null,
-          isConfirmed: true,
-          title: 'An added member has another cluster ID',
-          summary: `Member ${id} cannot join, because the process at its peer URL belongs to another cluster.`,
-          nextStep:
-            'Check its peer URL. If the URL is right, move its data directory aside, and start the member with an empty one and `--initial-cluster-state=existing`.',
-          clues: [logClue(0.96, mismatch)],
-        }
-      }
+  return unstartedOf(timeline, 'voter').map(({ id, ...episode }) => {
+    // A voter that only the logs show has states, so the lost quorum is reported with its name.
+    const isLost = timeline.nameOf(id) === undefined && quorumLossesOf(timeline).some((loss) => overlaps(loss, episode))
+    // Without a quorum of its own, such a member never reports its cluster ID to a client.
+    const mismatch = linesIn(timeline, { ...episode, members: timeline.members }, 'cluster-mismatch').find(
+      ({ fields }) => fields.peer === id,
+    )
+    if (mismatch !== undefined && !isLost) {
       return {
         ...episode,
-        opens: episode.activeMs >= startWithinMs ? 'warning' : episode.activeMs >= sustainedMs ? 'info' : null,
+        kind: 'cluster-mismatch',
+        opens: episode.activeMs >= sustainedMs ? 'warning' : null,
         isConfirmed: true,
-        title: isLost ? 'Quorum lost: an added member has not started' : 'An added member has not started',
-        summary: `Member ${id} was added as a voter but has not joined. It counts towards the quorum like a failed member.`,
-        nextStep: `Start it with the peer URL under which it was added, and start any member that is down. While the cluster has a quorum, \`etcdctl member remove ${id}\` undoes the change.`,
-        clues: [
-          metricClue(0.5, 'unstarted', `The member list has the voter ${id}, which has no name yet.`),
-          isLost && stateClue(0.49, 'The cluster had no quorum.'),
-        ],
+        title: 'An added member has another cluster ID',
+        summary: `Member ${id} cannot join, because the process at its peer URL belongs to another cluster.`,
+        nextStep:
+          'Check its peer URL. If the URL is right, move its data directory aside, and start the member with an empty one and `--initial-cluster-state=existing`.',
+        clues: [logClue(0.96, mismatch)],
       }
-    }),
-  )
+    }
+    return {
+      ...episode,
+      opens: episode.activeMs >= startWithinMs ? 'warning' : episode.activeMs >= sustainedMs ? 'info' : null,
+      isConfirmed: true,
+      title: isLost ? 'Quorum lost: an added member has not started' : 'An added member has not started',
+      summary: `Member ${id} was added as a voter but has not joined. It counts towards the quorum like a failed member.`,
+      nextStep: `Start it with the peer URL under which it was added, and start any member that is down. ${isLost ? 'If that is not possible, run `etcdscope recover`.' : `While the cluster has a quorum, \`etcdctl member remove ${id}\` undoes the change.`}`,
+      clues: [
+        stateClue(0.5, `The member list has the voter ${id}, which has never joined.`),
+        isLost && stateClue(0.49, 'The cluster had no quorum.'),
+      ],
+    }
+  })
 }
 
 /** A removal is routine, so it opens no incident. It explains the exit of the member and the election that follows. */
@@ -104,7 +104,7 @@ export const clusterMismatch: Detector = {
         title: 'An endpoint belongs to another cluster',
         summary: `${endpoint} responds with another cluster ID. Its clients read and write different data.`,
         nextStep:
-          'Keep clients away from this endpoint. Check that its address is right, and that the member uses its own data directory. Only if it was restored alone or started as a new cluster, save a snapshot of it, remove it and add it again with an empty data directory.',
+          'Keep clients away from this endpoint. Check that its address is right, and that the member uses its own data directory. Only if it was restored alone or started as a new cluster, save a snapshot of it, and run `etcdscope recover` for the steps to replace it.',
         clues: [metricClue(0.97, 'foreignEndpoint', `${endpoint} reported another cluster ID.`)],
       })),
     ),

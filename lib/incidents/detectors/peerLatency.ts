@@ -1,11 +1,11 @@
-import { chained, hullOf, lengthOf, widened } from '../../core/time/timeSpan'
+import { chained, hullOf, lengthOf, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatDuration, formatMetric } from '../../format/units'
 import { compareWithBaseline, type Detector, listText, metricClue, type Suspicion } from '../finding'
 import { type Episode, episodesOf, episodesWhere, joined, surgeOf, sustainedMs } from '../timeline/episodes'
 import { votersAt } from '../timeline/outages'
 import { below, fasterThan } from '../timeline/quietLimits'
 import { stepMs } from '../timeline/sampleGrid'
-import { highest, lowest, sumOf, type Timeline } from '../timeline/timeline'
+import { highest, lowest, middle, sumOf, type Timeline } from '../timeline/timeline'
 
 /** etcd reports a moving average of each round trip this often. The average lags when latency rises or falls. */
 const reportIntervalMs = 30_000
@@ -126,6 +126,29 @@ function membersOf(links: readonly Link[], waiting: readonly string[]): readonly
   return links.length === 0 ? waiting : shared.length > 0 ? shared : ends
 }
 
+/**
+ * Whether the links that the suspects do not explain are typically slow too. Lost packets make round trips vary widely,
+ * so the slowest link is a matter of chance.
+ */
+function isSlowElsewhere(timeline: Timeline, suspects: readonly string[], span: TimeSpan): boolean {
+  const links = timeline.members.flatMap((from) =>
+    timeline.othersThan(from).map((to) => ({
+      isExplained: suspects.length <= 2 && suspects.every((one) => one === from || one === to),
+      tripS: timeline.peak('roundTrip', from, span, to),
+      usualS: timeline.usual('roundTrip', from, span.fromMs, to),
+    })),
+  )
+  const [own, others] = [links.filter((one) => one.isExplained), links.filter((one) => !one.isExplained)]
+  // All links of one member stand out together only if the fault is there. A single link can do so by chance.
+  const share = suspects.length === 1 ? 0.4 : 0.1
+  const limitS = Math.max(
+    slowTripS / 2,
+    5 * middle(others.map(({ usualS }) => usualS)),
+    share * (middle(own.map(({ tripS }) => tripS)) || 0),
+  )
+  return middle(others.map(({ tripS }) => tripS)) >= limitS
+}
+
 function suspicionOf(timeline: Timeline, links: readonly Link[], wait: Episode | undefined): Suspicion {
   const span = hullOf(wait === undefined ? links : [...links, wait])
   const tripOf = (link: Link) => timeline.peak('roundTrip', link.from, link, link.to)
@@ -134,8 +157,11 @@ function suspicionOf(timeline: Timeline, links: readonly Link[], wait: Episode |
   const worst = links.filter((link) =>
     link.isLoss ? !(slowestS > 0) || link.activeMs >= sustainedMs : tripOf(link) >= slowestS / 2,
   )
-  const members = membersOf(worst, wait?.members ?? [])
-  const where = members.length === 1 ? `to and from ${members[0]}` : `between ${listText(members)}`
+  const suspects = membersOf(worst, wait?.members ?? [])
+  const isEverywhere = worst.length > 0 && isSlowElsewhere(timeline, suspects, span)
+  const members = isEverywhere ? timeline.members : suspects
+  const ends = members.length > 2 && members.length === timeline.members.length ? 'all members' : listText(members)
+  const where = members.length === 1 ? `to and from ${ends}` : `between ${ends}`
   const [slowest] = links
     .filter(({ isLoss }) => !isLoss)
     .map((link) => ({ ...link, tripS: tripOf(link) }))

@@ -7,9 +7,12 @@ import { linesIn, textOf } from '../timeline/logLines'
 import { bridgedMs, type MemberHistory } from '../timeline/memberHistory'
 import { failedFirst, lacksQuorum, quorumLossAt, unstartedAt, votersAt } from '../timeline/outages'
 import type { Timeline } from '../timeline/timeline'
+import { type Obstacle, obstaclesOf } from './obstacles'
 
 /** An ordinary election ends well within this time. */
 const minLossMs = 10_000
+
+const recover = '`etcdscope recover`, which lists the options by what they lose.'
 
 const silenceRivals = [
   'a firewall or another fault between etcdscope and the cluster',
@@ -27,7 +30,7 @@ export const quorumLost: Detector = {
   explains: [memberFailure, { inputs: /^(quorum-lost|source-reachable|etcd_server_(has_leader|is_learner))$/ }],
   quietWhen: {},
   isClusterWide: true,
-  effectOf: ['peer-tls', 'client-tls', 'membership-change', 'restore'],
+  effectOf: ['peer-tls', 'client-tls', 'membership-change', 'restore', 'never-formed'],
   detect: (timeline) =>
     quorumLossesOf(timeline).flatMap((span) => {
       const middleMs = clearestMs(timeline, span)
@@ -53,22 +56,25 @@ export const quorumLost: Detector = {
         ...(first.length > 0 ? [`${listText(first)} failed first, while others still responded.`] : []),
         ...(closed.length > 0 ? [`The advertised client port of ${listText(closed)} refused connections.`] : []),
       ]
-      const isSilent = leaderless.length === 0 && !hasRestarted
+      const obstacles = isMajorityDown ? obstaclesOf(timeline, down, span) : []
+      const hasEnded = hasRestarted || obstacles.length > 0
+      const isSilent = leaderless.length === 0 && !hasEnded
+      const reasons = isSilent ? signs : obstacles.map(({ fact, quote }) => `${capitalized(fact)}. ${quote}`)
       return {
         ...span,
         members,
         opens: 'critical' as const,
         isConfirmed: isCertain && (!isSilent || signs.length > 1),
         title: 'Quorum lost',
-        summary: `${isMajorityDown ? `${listText(down)} did not respond` : `${listText(leaderless)} ${leaderless.length === 1 ? 'is' : 'are'} running but cannot elect a leader`}. A quorum needs ${needed} of ${size} voting members${absent.length > 0 ? `, and ${absent.length} of them ${absent.length === 1 ? 'was' : 'were'} never observed` : ''}.${isSilent ? signs.map((sign) => ` ${sign}`).join('') : ''}`,
+        summary: `${isMajorityDown ? `${listText(down)} did not respond` : `${listText(leaderless)} ${leaderless.length === 1 ? 'is' : 'are'} running but cannot elect a leader`}. A quorum needs ${needed} of ${size} voting members${absent.length > 0 ? `, and ${absent.length} of them ${absent.length === 1 ? 'was' : 'were'} never observed` : ''}.${reasons.map((one) => ` ${one}`).join('')}`,
         nextStep: isMajorityDown
-          ? stepFor(timeline, down, span)
+          ? (stepAround(obstacles, down, voters.length - needed) ?? stepFor(timeline, down, span))
           : `${peerErrorOf(timeline, leaderless, span)}Check the peer network and the peer certificates between all members. Do not remove members.`,
         clues: [
           down.length > 0 && stateClue(isMajorityDown ? 0.45 : 0.05, `${listText(down)} did not respond.`),
           leaderless.length > 0 &&
             stateClue(isMajorityDown ? 0.54 : 0.8, `${listText(leaderless)} kept running without a leader.`),
-          leaderless.length === 0 && hasRestarted && stateClue(0.54, 'The processes had ended.'),
+          leaderless.length === 0 && hasEnded && stateClue(0.54, 'The processes had ended.'),
           isSilent &&
             (signs.length > 0
               ? stateClue(0.54, signs.join(' '))
@@ -76,9 +82,25 @@ export const quorumLost: Detector = {
           fsync.during >= 0.5 && fsync.clue(-0.25, 'Votes wait for the disk.'),
         ],
         ...(isSilent && signs.length > 0 && { rivals: silenceRivals }),
+        ...(obstacles.length > 0 && { title: titleWith(obstacles) }),
         ...(unknown.length > 0 && !isMajorityDown && withUnknown(down, leaderless, unknown, isCertain)),
       }
     }),
+}
+
+const capitalized = (text: string) => text.replace(/^the /, 'The ')
+
+const titleWith = ([first]: readonly Obstacle[]) => `Quorum lost: ${first?.fact}`
+
+/** Returns the step if some members cannot simply be started. `spare` is how many voters the quorum can do without. */
+function stepAround(obstacles: readonly Obstacle[], down: readonly string[], spare: number): string | null {
+  if (obstacles.length === 0) return null
+  const unusable = obstacles.flatMap(({ members, isDataFault }) => (isDataFault ? members : []))
+  if (unusable.length > spare)
+    return `Restarting ${listText(unusable)} does not help. Keep the data directories of all members as they are, and check that the volumes are mounted. Then run ${recover}`
+  const failing = obstacles.flatMap(({ members, isDataFault }) => (isDataFault ? [] : members))
+  const startable = down.filter((member) => !unusable.includes(member))
+  return `${failing.length > 0 ? `Fix the logged error on ${listText(failing)}. ` : ''}Start ${listText(startable)}, and remove no member. If that fails, run ${recover}`
 }
 
 function peerErrorOf(timeline: Timeline, members: readonly string[], span: TimeSpan): string {
@@ -94,10 +116,11 @@ function stepFor(timeline: Timeline, down: readonly string[], { fromMs, toMs }: 
     return last?.kind === 'starting' && toMs - last.atMs >= 2 * minLossMs
   })
   const error = peerErrorOf(timeline, waiting, { fromMs, toMs })
-  if (error === '')
-    return `Start ${listText(down)} again, and remove no member. If that fails, run \`etcdscope recover\`, which lists the other options by what they lose.`
   const stopped = down.filter((member) => !waiting.includes(member))
-  return `${listText(waiting)} started, but could not join the others. ${error}Check DNS, the firewall and the peer certificates.${stopped.length > 0 ? ` Check that etcd runs on ${listText(stopped)}.` : ''} Do not remove members.`
+  // A peer that refuses the connection is not running, so the network is not at fault.
+  if (error === '' || (stopped.length > 0 && error.includes('connection refused')))
+    return `Start ${listText(error === '' ? down : stopped)} again, and remove no member. If that fails, run ${recover}`
+  return `${listText(waiting)} started, but could not join the others. ${error}Check DNS, the firewall and the peer certificates.${stopped.length > 0 ? ` Check that etcd runs on ${listText(stopped)}.` : ''} Do not remove members. If a majority cannot be brought back, run ${recover}`
 }
 
 /** Returns the middle of a loss, or a time at which more members were observed. A silence takes a while to judge. */
@@ -111,7 +134,7 @@ function clearestMs(timeline: Timeline, span: TimeSpan): number {
 const withUnknown = (down: string[], leaderless: string[], unknown: string[], isCertain: boolean) => ({
   members: [...down, ...unknown].sort(),
   summary: `${listText(leaderless)} had no leader${down.length > 0 ? `, and ${listText(down)} did not respond` : ''}. The state of ${listText(unknown)} is unknown.`,
-  nextStep: `Check that ${listText([...down, ...unknown].sort())} ${down.length + unknown.length > 1 ? 'are' : 'is'} running and reachable from ${listText(leaderless)}. Do not remove members.`,
+  nextStep: `Check that ${listText([...down, ...unknown].sort())} ${down.length + unknown.length > 1 ? 'are' : 'is'} running and reachable from ${listText(leaderless)}. Do not remove members. If a majority cannot be brought back, run ${recover}`,
   ...(!isCertain && {
     rivals: [
       `a network fault that cuts off only ${listText(leaderless)}`,

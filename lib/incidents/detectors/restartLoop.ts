@@ -1,7 +1,7 @@
 import { chained, hullOf, lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { memberFailure } from '../explainedInputs'
-import { type Detector, logClue, metricClue } from '../finding'
+import { type Detector, logClue, metricClue, type SharedFault } from '../finding'
 import { withLastSeconds } from '../lastSeconds'
 import { linesIn } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'
@@ -10,6 +10,16 @@ import { outagesOf } from '../timeline/outages'
 const minRestarts = 3
 /** The kubelet waits up to five minutes before it starts a container again. */
 const maxIntervalMs = 6 * 60_000
+
+const sharedLoop: SharedFault = {
+  fault: 'restarts',
+  describe: (names) => ({
+    title: `${names} keep restarting`,
+    suspectedTitle: `${names} keep restarting, possibly because they are killed`,
+    summary: `${names} each went down at least ${minRestarts} times.`,
+    nextStep: `Read the last lines that ${names} logged before each restart, and look for out-of-memory kills and failing liveness probes.`,
+  }),
+}
 
 export const restartLoop: Detector = {
   kind: 'restart-loop',
@@ -21,7 +31,7 @@ export const restartLoop: Detector = {
   electionCause: null,
   explains: [memberFailure],
   quietWhen: {},
-  effectOf: ['failed-start', 'disk-full', 'corruption'],
+  effectOf: ['failed-start', 'disk-full', 'corruption', 'data-loss'],
   detect: (timeline) =>
     timeline.members.flatMap((member) => {
       const ended = outagesOf(timeline).filter((one) => one.member === member && one.end !== 'resumed')
@@ -40,6 +50,7 @@ export const restartLoop: Detector = {
           ...span,
           opens: 'warning' as const,
           holdMs: intervalMs,
+          shared: sharedLoop,
           title: `${member} keeps restarting`,
           isConfirmed: isStopped || fatalLine !== undefined,
           suspectedTitle: `${member} keeps restarting, possibly because it is killed`,

@@ -1,12 +1,13 @@
 import { slowScrapeSeconds } from '../../contract'
-import { overlaps, widened } from '../../core/time/timeSpan'
+import { lengthOf, overlaps, widened } from '../../core/time/timeSpan'
+import { formatDuration } from '../../format/units'
 import { appliedLag } from '../explainedInputs'
 import { compareWithBaseline, type Detector, listText, logClue, metricClue, type Suspicion } from '../finding'
 import { type Episode, episodesWhere, severityOfLoad, surgeOf, sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { always, fasterThan, neverPauses } from '../timeline/quietLimits'
 import { raftTrafficBytes, stepMs } from '../timeline/sampleGrid'
-import type { Timeline } from '../timeline/timeline'
+import { highest, type Timeline } from '../timeline/timeline'
 
 const slowFsyncS = 0.025
 const slowCommitS = 0.25
@@ -30,6 +31,8 @@ export const slowDisk: Detector = {
     fsyncRate: neverPauses,
     proposals: neverPauses,
     slowFsyncShare: always,
+    fsyncTime: always,
+    claimsLeadership: always,
     hostDiskBusy: always,
   },
   effectOf: ['cpu-starvation', 'defragmentation'],
@@ -41,25 +44,63 @@ export const slowDisk: Detector = {
       (member, step, sinceMs) =>
         isFsyncSlow(member, step, sinceMs) || isCommitSlow(member, step, sinceMs) || isHung(timeline, member, step),
     )
-    return episodes.map((episode) => suspicionOf(timeline, episode))
+    return episodes.map((episode) => {
+      const hungMs = hungMsOf(timeline, episode)
+      return hungMs > 0 ? hangOf(timeline, episode, hungMs) : suspicionOf(timeline, episode)
+    })
   },
 }
 
-/** Detects a hung fsync, which the histogram never counts. The member receives from the leader but does not reply. */
+/** Detects a hung fsync, which the histogram counts only when it ends. It blocks the loop that sends Raft messages. */
 function isHung(timeline: Timeline, member: string, step: number): boolean {
   if (timeline.at('fsyncRate', member, step) !== 0 || timeline.at('proposals', member, step) !== 0) return false
-  const leader = timeline.leaderAt(timeline.timeOf(step)) ?? member
-  return (
-    timeline.at('fsyncRate', leader, step) > 0 &&
-    timeline.at('peerBytes', member, step, leader) >= raftTrafficBytes &&
-    timeline.at('peerBytesOut', member, step, leader) < raftTrafficBytes &&
-    !(timeline.at('sendFailures', member, step, leader) > 0) &&
-    !timeline.isRestarting(member, step)
+  if (timeline.isRestarting(member, step)) return false
+  const peers = timeline.othersThan(member)
+  const sendsNothingTo = (peer: string) =>
+    timeline.at('peerBytesOut', member, step, peer) < raftTrafficBytes &&
+    !(timeline.at('sendFailures', member, step, peer) > 0)
+  // A leader owes its peers heartbeats. They can be rare, so it must also have been replaced, or have writes waiting.
+  const claims = (one: string) => timeline.at('claimsLeadership', one, step) === 1
+  if (claims(member))
+    return peers.every(sendsNothingTo) && (peers.some(claims) || timeline.at('pendingProposals', member, step) > 0)
+  // A follower owes the leader replies.
+  return peers.some(
+    (peer) =>
+      timeline.stateAt(peer, timeline.timeOf(step)) === 'leader' &&
+      timeline.at('fsyncRate', peer, step) > 0 &&
+      timeline.at('peerBytes', member, step, peer) >= raftTrafficBytes &&
+      sendsNothingTo(peer),
   )
 }
 
-const hangs = (timeline: Timeline, episode: Episode) =>
-  episodesWhere(timeline, (member, step) => isHung(timeline, member, step)).some((one) => overlaps(one, episode))
+/** Returns for how long the disk hung in an episode, or 0 if its fsyncs were only slow. */
+function hungMsOf(timeline: Timeline, episode: Episode): number {
+  const hangs = episodesWhere(timeline, (member, step) => isHung(timeline, member, step), 0)
+  const longestMs = highest(hangs.filter((one) => overlaps(one, episode)).map(lengthOf))
+  return 2 * longestMs >= lengthOf(episode) ? longestMs : 0
+}
+
+/** Describes a disk that hangs. Other things block the same loop, so it is proven only by the fsync that finally ends. */
+function hangOf(timeline: Timeline, episode: Episode, hungMs: number): Suspicion {
+  const names = listText(episode.members)
+  const isMeasured = episode.members.every((member) => 2_000 * timeline.total('fsyncTime', member, episode) >= hungMs)
+  const stall = `${names} completed no WAL fsync and sent no Raft messages for ${formatDuration(hungMs)}, but kept serving metrics.`
+  return {
+    ...episode,
+    opens: episode.activeMs >= sustainedMs ? 'warning' : null,
+    isConfirmed: isMeasured,
+    title: `The disk of ${names} hung`,
+    suspectedTitle: `The disk of ${names} possibly hangs`,
+    summary: isMeasured ? `The disk of ${names} hung. ${stall}` : `The disk of ${names} may hang. ${stall}`,
+    rivals: ['a log pipe that nothing reads', 'A disk that hangs has requests in `iostat -x 1`, but completes none.'],
+    nextStep: `Keep clients away from ${names}. Check the volume and its storage backend, and look for I/O errors with \`journalctl -k\`.`,
+    clues: [
+      metricClue(0.75, 'fsyncRate', stall),
+      isMeasured && metricClue(0.15, 'fsyncTime', 'The fsync that finally ended accounts for that time.'),
+      logClue(0.04, linesIn(timeline, { ...episode, ...widened(episode, stepMs) }, 'slow-fsync')[0]),
+    ],
+  }
+}
 
 function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   const names = listText(episode.members)
@@ -73,10 +114,12 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   const trip = compareWithBaseline(timeline, 'roundTrip', episode)
   const unrelated =
     scrape.during >= slowScrapeSeconds / 2 ? scrape : trip.during >= slowTripS && !(status.during < 0.05) && trip
-  const isHanging = !(fsync.during >= harmfulFsyncS) && hangs(timeline, episode)
-  const isHarmful = isHanging || fsync.during >= harmfulFsyncS
+  const isHarmful = fsync.during >= harmfulFsyncS
   const isOnlyHere = fsync.during >= 4 * fsync.others
-  const isCommitOnly = !isHanging && !(fsync.during >= slowFsyncS)
+  const isCommitOnly = !(fsync.during >= slowFsyncS)
+  const leads = episode.members.some((member) =>
+    timeline.historyOf(member)?.states.some((one) => one.state === 'leader' && overlaps(one, episode)),
+  )
   const fact = isCommitOnly ? `a backend commit takes ${commit.text}` : `fsync takes ${fsync.text}`
   return {
     ...episode,
@@ -85,19 +128,15 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
         ? 'warning'
         : severityOfLoad(episode, fsync.during >= harmfulFsyncS / 2),
     isConfirmed:
-      !isHanging &&
-      !isCommitOnly &&
-      (status.during < 0.05 || (isHarmful && share.during >= 0.7) || disk.during >= saturatedShare),
+      !isCommitOnly && (status.during < 0.05 || (isHarmful && share.during >= 0.7) || disk.during >= saturatedShare),
     title: `Slow disk on ${names}`,
-    summary: `The disk of ${names} is slow: ${isHanging ? 'no fsync completes' : fact}.`,
+    summary: `The disk of ${names} is slow: ${fact}.`,
     nextStep:
       episode.members.length === timeline.members.length
         ? 'Check the storage that the members share for exhausted IOPS limits and for other heavy users, such as backups.'
-        : `Run \`iostat -x 1\` on ${names}, and look for other heavy users of the disk and for exhausted IOPS limits. Keep leadership on another member with \`etcdctl move-leader\`.`,
+        : `Run \`iostat -x 1\` on ${names}, and look for other heavy users of the disk and for exhausted IOPS limits.${leads ? ' Keep leadership on another member with `etcdctl move-leader`.' : ''}`,
     clues: [
-      isHanging
-        ? metricClue(0.6, 'fsyncRate', `${names} heard the leader, but completed no WAL fsync and sent no reply.`)
-        : !isCommitOnly && fsync.clue(isHarmful ? 0.6 : 0.45),
+      !isCommitOnly && fsync.clue(isHarmful ? 0.6 : 0.45),
       commit.during >= 0.025 && !(commit.during < 4 * commit.before) && commit.clue(isCommitOnly ? 0.35 : 0.05),
       isOnlyHere && metricClue(0.1, 'fsync', 'The other members write the same data without delay.'),
       share.during >= 0.7 && share.clue(0.15),

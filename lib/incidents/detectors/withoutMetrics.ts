@@ -1,4 +1,4 @@
-import { lengthOf } from '../../core/time/timeSpan'
+import { lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration, plural } from '../../format/units'
 import { type Finder, listText, logClue, type Suspicion } from '../finding'
 import { episodesOfLines, sustainedMs } from '../timeline/episodes'
@@ -8,16 +8,22 @@ import { isHeavyRead } from './expensiveReads'
 
 /** Finds causes in the log for periods in which the detectors that need metrics have none. */
 
-export function unmeasuredEpisodes(timeline: Timeline, matches: (line: TimelineLogLine) => boolean, gapMs = 30_000) {
-  // The others' metrics do not help if the member that logs its trouble is too slow to be scraped.
-  const isUnmeasured = ({ member, atMs }: TimelineLogLine) =>
-    !timeline.hasMetrics(
-      { fromMs: atMs, toMs: atMs },
-      timeline.historyOf(member) ? [member] : undefined,
-      2 * timeline.scrapeMs + 20_000,
-    )
+/** The others' metrics do not help if the member that logs its trouble is too slow to be scraped. */
+const isUnmeasured = (timeline: Timeline, { member, atMs }: TimelineLogLine) =>
+  !timeline.hasMetrics(
+    { fromMs: atMs, toMs: atMs },
+    timeline.historyOf(member) ? [member] : undefined,
+    2 * timeline.scrapeMs + 20_000,
+  )
+
+export function unmeasuredEpisodes(
+  timeline: Timeline,
+  matches: (line: TimelineLogLine) => boolean,
+  gapMs: number,
+  lacksMetrics = isUnmeasured,
+) {
   return episodesOfLines(
-    timeline.logLines.filter((line) => matches(line) && isUnmeasured(line)),
+    timeline.logLines.filter((line) => matches(line) && lacksMetrics(timeline, line)),
     gapMs,
   )
 }
@@ -32,17 +38,34 @@ const logged = (
     names: string,
     lines: TimelineLogLine[],
   ) => Pick<Suspicion, 'title' | 'summary' | 'nextStep'> & Partial<Suspicion>,
+  lacksMetrics = isUnmeasured,
 ): Finder => ({
   ...detector,
   quietWhen: {},
   detect: (timeline) =>
-    unmeasuredEpisodes(timeline, matches).map(({ lines, ...episode }) => ({
+    unmeasuredEpisodes(timeline, matches, 30_000, lacksMetrics).map(({ lines, ...episode }) => ({
       ...episode,
       opens: lengthOf(episode) >= sustainedMs ? 'warning' : null,
       clues: [logClue(0.7, lines[0])],
       ...describe(listText(episode.members), lines),
     })),
 })
+
+/** etcd 3.6 does not log the alarm itself, but the write that raised it and those that were then rejected. */
+const showsFullDatabase = ({ kind, fields }: TimelineLogLine) =>
+  kind === 'quota-exceeded' ||
+  (kind === 'alarm' && fields.alarm === 'NOSPACE') ||
+  (kind === 'apply-failed' && fields.error === 'etcdserver: no space')
+
+/** Without the alarm's state, metrics miss a database that one more write would take over its quota. */
+function isFullnessUnmeasured(timeline: Timeline, { atMs }: TimelineLogLine): boolean {
+  const near = widened({ fromMs: atMs, toMs: atMs }, 2 * timeline.scrapeMs + 20_000)
+  return timeline.members.every(
+    (member) =>
+      Number.isNaN(timeline.peak('noSpaceAlarm', member, near)) &&
+      !(timeline.peak('dbSize', member, near) >= timeline.peak('quota', member, near)),
+  )
+}
 
 const alarm = { opens: 'critical', isConfirmed: true, members: [] } as const
 
@@ -51,7 +74,9 @@ export const withoutMetrics: readonly Finder[] = [
     { kind: 'slow-disk', effectOf: ['defragmentation'] },
     ({ kind }) => kind === 'slow-fsync',
     (names, lines) => ({
-      opens: lines.length > 2 ? 'warning' : 'info',
+      // A sync is logged when it ends, so a disk that hangs has only one line.
+      fromMs: Math.min(...lines.map(({ atMs, fields }) => atMs - (fields.tookMs ?? 0))),
+      opens: lines.length > 2 || lines.some(({ fields }) => (fields.tookMs ?? 0) >= sustainedMs) ? 'warning' : 'info',
       title: `Slow disk on ${names}`,
       summary: `${names} logged ${plural(lines.length, 'slow WAL sync')} of up to ${slowestOf(lines)}.`,
       nextStep: 'Look for other heavy users of the disk and for exhausted IOPS limits.',
@@ -69,14 +94,15 @@ export const withoutMetrics: readonly Finder[] = [
   ),
   logged(
     { kind: 'quota-exceeded' },
-    ({ kind, fields }) => kind === 'alarm' && fields.alarm === 'NOSPACE',
+    showsFullDatabase,
     () => ({
       ...alarm,
       title: 'Database quota exceeded',
-      summary: 'etcd raised the NOSPACE alarm, which rejects writes. How long it lasted is unknown.',
+      summary: 'etcd raised the NOSPACE alarm, which rejects writes. The log does not show when it ended.',
       nextStep:
         'Check that all members have the same `--quota-backend-bytes`. Then compact the history, run `etcdctl defrag` on one member at a time, and run `etcdctl alarm disarm`.',
     }),
+    isFullnessUnmeasured,
   ),
   logged(
     { kind: 'corruption' },
@@ -86,7 +112,7 @@ export const withoutMetrics: readonly Finder[] = [
       title: 'Data corruption',
       summary: 'etcd raised the CORRUPT alarm, which rejects requests. How long it lasted is unknown.',
       nextStep:
-        'Find the member that differs with `etcdctl endpoint hashkv --cluster`. Take a snapshot from a healthy member before you replace it.',
+        'Find the member that differs with `etcdctl endpoint hashkv --cluster`. Then run `etcdscope recover` for the steps to replace it.',
     }),
   ),
 ]

@@ -24,7 +24,8 @@ const groups: readonly (readonly LogKind[])[] = [
   ['connection-rejected', 'peer-unhealthy', 'peer-inactive'],
   ['election-started', 'quorum-inactive', 'late-heartbeat', 'peer-active', 'leader-elected'],
   ['slow-apply', 'slow-call'],
-  ['alarm', 'database-locked', ...membershipKinds],
+  ['alarm', 'quota-exceeded', 'database-locked', 'auth-enabled', ...membershipKinds],
+  ['apply-failed'],
 ]
 export const linesPerGroup = 3_000
 const earlierLines = 50

@@ -15,6 +15,7 @@ import { linesIn, type TimelineLogLine } from './logLines'
 import type { Outage } from './memberHistory'
 import { stepMs } from './sampleGrid'
 import type { Timeline } from './timeline'
+import { silentAdditions } from './unstarted'
 
 /** An outage is seen up to this long after the event that caused it, and log timestamps come from another clock. */
 const lagMs = 10_000
@@ -30,11 +31,14 @@ export interface MemberOutage extends Outage {
 }
 
 export function outagesOf(timeline: Timeline): MemberOutage[] {
+  const unstarted = silentAdditions(timeline).map(({ id }) => id)
+  const hasRun = (member: string, { fromMs }: Outage) =>
+    !timeline.idsAt([member], fromMs).some((id) => unstarted.includes(id))
   return timeline.histories.flatMap(({ name: member, outages }) =>
     onePerRestart(
       timeline,
       member,
-      outages.filter((one) => !wasReplaced(timeline, member, one)),
+      outages.filter((one) => hasRun(member, one) && !wasReplaced(timeline, member, one)),
     ).map((outage, index, outages) => {
       const fromMs = Math.max(outage.fromMs - lagMs, outages[index - 1]?.toMs ?? 0)
       const onset = { members: [member] as const, fromMs, toMs: Math.min(outage.toMs + 1_000, outage.fromMs + lagMs) }

@@ -84,6 +84,7 @@ export const signals = {
 
   fsync: signal(fsync, 'WAL fsync', 'seconds'),
   fsyncRate: signal(fsync, 'Completed WAL fsyncs', '1/s', { as: 'count' }),
+  fsyncTime: signal(fsync, 'Share of the time in WAL fsyncs', 'ratio', { as: 'sum' }),
   slowFsyncShare: signal(fsync, 'Share of WAL fsyncs above 16 ms', 'ratio', { as: 'slowShare' }),
   commit: signal('etcd_disk_backend_commit_duration_seconds', 'Backend commit', 'seconds'),
 
@@ -117,6 +118,10 @@ export const signals = {
   deletes: signal('etcd_mvcc_delete_total', 'Deleted keys', '1/s'),
   proposals: signal('etcd_server_proposals_committed_total', 'Committed proposals', '1/s'),
   applied: signal('etcd_server_proposals_applied_total', 'Applied proposals', '1/s'),
+  authEnabled: signal(calls, 'AuthEnable calls', '1/s', {
+    where: (labels) => labels.grpc_method === 'AuthEnable' && labels.grpc_code === 'OK',
+  }),
+  endedWatches: signal(calls, 'Ended watch streams', '1/s', method('Watch')),
   logins: signal(calls, 'Logins', '1/s', method('Authenticate')),
 
   watchers: signal('etcd_debugging_mvcc_watcher_total', 'Watchers', 'count'),
@@ -144,6 +149,12 @@ export const signals = {
   defragmentationTime: signal('etcd_disk_backend_defrag_duration_seconds', 'Defragmentation duration', 'seconds'),
 
   processStart: signal('process_start_time_seconds', 'Process start time', 'seconds', { as: 'last' }),
+  /** A leader whose Raft loop is blocked keeps reporting 1 after it was replaced. */
+  claimsLeadership: signal('etcd_server_is_leader', 'Reports itself as the leader', 'count'),
+  certificateExpiry: signal('etcdscope_certificate_expiry_time_seconds', 'Certificate expiry', 'seconds', {
+    partOf: ({ endpoint }) => endpoint,
+    as: 'last',
+  }),
   voting: signal('etcdscope_member_voting', 'Voting member', 'count'),
   /** A member has no name until it has started for the first time. */
   unstarted: signal('etcdscope_member_voting', 'Unstarted member', 'count', {

@@ -132,6 +132,10 @@ export class Timeline {
     return this.span.fromMs + step * stepMs
   }
 
+  stepAt(atMs: number): number {
+    return Math.floor((atMs - this.span.fromMs) / stepMs)
+  }
+
   /** Returns the known values in a period, oldest first. */
   within(signal: Signal, member: string, { fromMs, toMs }: TimeSpan, peer?: string): number[] {
     const first = Math.max(0, Math.floor((fromMs - this.span.fromMs) / stepMs))
@@ -171,6 +175,11 @@ export class Timeline {
       named ??
       this.logLines.find(({ member, fields }) => fields.memberId === id && this.members.includes(member))?.member
     )
+  }
+
+  /** Returns the IDs that these members had at a time. */
+  idsAt(members: readonly string[], atMs: number): string[] {
+    return members.flatMap((one) => this.historyOf(one)?.states.find(({ toMs }) => toMs > atMs)?.memberId ?? [])
   }
 
   historyOf(member: string): MemberHistory | undefined {

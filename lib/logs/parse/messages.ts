@@ -94,6 +94,7 @@ export const messageRules = [
     '<any>(data inconsistency|data corruption|mismatched hashes)',
   ),
   rule('lease-revoke-failed', 'failed to revoke (lease|<id>)'),
+  rule('auth-enabled', 'enabled authentication$', 'Authentication enabled$'),
   rule('auth-failed', 'invalid authentication (was requested|request to user <user>)'),
   rule('invalid-token', 'invalid auth token', 'failed to parse (a JWT|jwt) token', 'invalid (JWT|jwt) token'),
   rule('starting', 'starting an etcd server', 'etcd Version: <version>'),

@@ -35,7 +35,9 @@ it.each([
   expect(truth.kinds).toContain(incidents[0].causes[0].kind)
   expect(incidents[0].causes[0].members).toEqual(truth.members.toSorted())
   expect(Date.parse(incidents[0].from)).toBeGreaterThan(truth.faultFromMs - 2_000)
-  expect(Date.parse(incidents[0].to)).toBeLessThan(truth.faultToMs + 5_000)
+  // The lowered quota is never raised again, so writes fail until the logs end.
+  const endMs = truth.scenario === 'lowered-quota' ? truth.toMs : truth.faultToMs
+  expect(Date.parse(incidents[0].to)).toBeLessThan(endMs + 5_000)
 })
 
 it.each([
@@ -121,7 +123,7 @@ it('lists expensive requests, masks them on request and shows no secrets', async
   expect(await page(false)).toMatch(/Expensive requests.*<td>\/app\/pods\//s)
   expect(await page(true)).not.toMatch(/\/app|127\.0/)
   const data = await analyze([0, 1, 2].map((at) => fixture(`logs/3.5-m${at}.log.gz`)))
-  expect(titlesOf(data)).toContain('m1 cannot start: its data files are damaged')
+  expect(titlesOf(data)).toContain('The data of m0 and m1 is damaged')
   expect(reportPage(data)).not.toMatch(/SECRETVALUE|hunter2|BADTOKEN/)
 })
 

@@ -100,7 +100,7 @@ it('the impact of running out of file descriptors is unknown, even if an open co
   )
 })
 
-it('advises re-adding a member that lost its data, and lists only its successful start as an operation', async () => {
+it('advises replacing a member that lost its data, and lists only its successful start as an operation', async () => {
   const cluster = await db.addModel((signal, member, seconds) =>
     signal === 'processStart' && member === 'm2' && seconds > 60 ? (seconds > 120 ? at(119) / 1000 : null) : undefined,
   )
@@ -122,7 +122,8 @@ it('advises re-adding a member that lost its data, and lists only its successful
     line(63, 'm2', 'fatal', { error }),
   ])
   const [{ causes }] = (await incidents({ ...scope, reader }, rangeOf(cluster))).items
-  expect(causes[0].nextStep).toMatch(/m2 has lost its data.*member remove.*member add/)
+  expect(causes[0]).toMatchObject({ kind: 'data-loss', title: 'The data of m2 is missing' })
+  expect(causes[0].nextStep).toContain('etcdscope recover')
   expect((await operations({ ...scope, reader }, rangeOf(cluster))).items).toMatchObject([
     { from: '2027-01-05T12:02:00.000Z', summary: 'm2 started after failed attempts.' },
   ])

@@ -30,7 +30,13 @@ const showsFault: readonly (readonly [scenario: RegExp, quote: RegExp])[] = [
   [/^member-starts-new-cluster/, /cluster ID mismatch/],
   [/^removed-member/, /removed/],
   [/^unknown-flag/, /flag provided but not defined/],
-  [/^slow-.*disk/, /slow fdatasync|sync duration|slow disk/],
+  [/^(slow|hung)-.*disk/, /slow fdatasync|sync duration|slow disk/],
+  [/^(total-outage|cluster-never-formed|unstarted-learner)/, unreachable],
+  [/^emptied-data/, /already been bootstrapped/],
+  [/^vanished-data/, /no such file or directory/],
+  [/^two-damaged/, /failed to recover v3 backend/],
+  [/^zeroed-database/, /Page expected to be/],
+  [/^enabled-authentication/, /user name is empty/],
 ]
 
 async function replay(recordings: readonly FaultRecording[]) {

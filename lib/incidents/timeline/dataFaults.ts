@@ -1,0 +1,64 @@
+import { isStartError } from '../../logs/parse/startErrors'
+import { linesIn, type TimelineLogLine, textOf } from './logLines'
+import type { MemberOutage } from './outages'
+import type { Timeline } from './timeline'
+
+/** Finds out from a member's last lines whether its data directory is why it is down. */
+
+export interface DataFault {
+  /** `vanished` means that files disappeared under a running process, and `empty` that a known member started without any. */
+  readonly kind: 'damaged' | 'vanished' | 'empty'
+  readonly line: TimelineLogLine
+  /** False if the member has since been started, and has kept running. */
+  readonly isCurrent: boolean
+}
+
+/** The second message is a Raft panic. */
+const emptyDirectory = /has already been bootstrapped|Was the raft log corrupted, truncated, or lost/
+const missingFile = /(failed to purge|\bwal\b|\/member\/snap\b).*no such file or directory/i
+/** What etcd and bbolt log when they cannot make sense of their own files. */
+const damagedFile = new RegExp(
+  [
+    'corrupt|crc mismatch|checksum error|data inconsistency',
+    'invalid (database|page|freelist)|freepages|page \\d+ already freed|page expected to be|file size too small',
+    'snap: |failed to recover v3 backend|database file .*missing|failed to unmarshal (mvccpb|lease)',
+    'walpb|wal: (max entry|file not found|slice bounds)|failed to (read|repair) WAL',
+  ].join('|'),
+  'i',
+)
+/** These errors also mention data files, but the files may be intact. */
+const otherFault =
+  /permission denied|not permitted|no space left|read-only file system|too many open files|input\/output error|memory/
+/** A process that fails on its data does so within this time after its start. */
+const survivedMs = 20_000
+
+function kindOf(line: TimelineLogLine): DataFault['kind'] | null {
+  const text = textOf(line)
+  if (isStartError(line.message) || otherFault.test(text)) return null
+  if (emptyDirectory.test(text)) return 'empty'
+  if (missingFile.test(text)) return 'vanished'
+  return damagedFile.test(text) || line.kind === 'corruption' ? 'damaged' : null
+}
+
+/** bbolt has no fixed message for a bad page. One such panic can be a bug, but damage causes it at every start. */
+function repeatedDatabasePanics(exits: readonly TimelineLogLine[]): TimelineLogLine[] {
+  const panics = exits.filter((line) => line.fields.stack?.includes('bbolt') && !otherFault.test(textOf(line)))
+  return panics.length > 1 ? panics : []
+}
+
+export function dataFaultOf(timeline: Timeline, outage: MemberOutage): DataFault | null {
+  const { members, fromMs, toMs } = outage
+  // The exit can precede the outage by any time, as when etcdscope was restarted in between.
+  const readyMs = linesIn(timeline, { fromMs: 0, toMs: fromMs, members }, 'ready').at(-1)?.atMs ?? fromMs
+  const exits = linesIn(timeline, { fromMs: Math.min(readyMs, fromMs - 10_000), toMs, members }, 'panic', 'fatal')
+  const known = [...exits, ...linesIn(timeline, outage, 'corruption')].filter((one) => kindOf(one) !== null)
+  const lines = known.length > 0 ? known : repeatedDatabasePanics(exits)
+  // Go repeats the message of a panic without the field that holds its reason.
+  const line = lines.find(({ atMs, fields }) => atMs === lines[0]?.atMs && fields.error !== undefined) ?? lines[0]
+  if (line === undefined) return null
+  const afterwards = { fromMs: Math.max(...exits.map(({ atMs }) => atMs), line.atMs) + 1, toMs: toMs - survivedMs }
+  const isCurrent = linesIn(timeline, { ...afterwards, members }, 'starting').length === 0
+  const kind = kindOf(line) ?? 'damaged'
+  const before = linesIn(timeline, { fromMs: 0, toMs: line.atMs, members }, 'starting', 'ready').at(-1)
+  return { kind: kind === 'vanished' && before?.kind === 'starting' ? 'empty' : kind, line, isCurrent }
+}

@@ -1,0 +1,39 @@
+import { lengthOf } from '../../core/time/timeSpan'
+import { type Episode, episodesOf } from './episodes'
+import type { Timeline } from './timeline'
+
+/** Finds members that were added and have never started. The member list shows that, and so do the peers' logs. */
+
+/** The peers log their first failure to reach a new member within this time. Until then, it is assumed to be up. */
+const firstProbeMs = 15_000
+
+/** Returns the logged additions of members that have shown no sign of life. */
+export function silentAdditions(timeline: Timeline) {
+  return timeline.seatChanges.filter(({ id, from }) => {
+    if (from !== null) return false
+    const states = timeline.histories.flatMap((one) => one.states).filter(({ memberId }) => memberId === id)
+    const wasUp = states.some((one) => one.state !== 'down' && (one.term !== null || lengthOf(one) > firstProbeMs))
+    const wasHeard = timeline.logLines.some(
+      ({ kind, fields }) => fields.memberId === id || (kind === 'peer-active' && fields.peer === id),
+    )
+    return states.some(({ state }) => state === 'down') && !wasUp && !wasHeard
+  })
+}
+
+export function unstartedOf(timeline: Timeline, seat: 'voter' | 'learner'): (Episode & { readonly id: string })[] {
+  const ids = timeline.namesOf('unstarted', 'member')
+  const listed = ids.flatMap((id) =>
+    episodesOf(timeline, id, (step) => {
+      const voting = timeline.at('unstarted', id, step)
+      return seat === 'voter' ? voting > 0 : voting === 0
+    }).map((episode) => ({ ...episode, id })),
+  )
+  const logged = silentAdditions(timeline)
+    .filter(({ id, to }) => to === seat && !ids.includes(id))
+    .flatMap(({ id, atMs }) => {
+      const name = timeline.nameOf(id) ?? id
+      const absences = timeline.historyOf(name)?.down.filter(({ toMs }) => toMs > atMs) ?? []
+      return absences.map((span) => ({ ...span, id, members: [name], activeMs: lengthOf(span) }))
+    })
+  return [...listed, ...logged]
+}
