@@ -13,6 +13,8 @@ export interface ListedObject extends ServedObject {
 export interface ListPage {
   readonly objects: readonly ListedObject[]
   readonly isLast: boolean
+  /** False if the server ignored the requested revision, as an aggregated API or a stale cache can. */
+  readonly isExact: boolean
 }
 
 /**
@@ -45,7 +47,7 @@ export async function* listResource(
       const objectText = withKind(item, text.slice(span.from, span.to), { apiVersion, kind: resource.kind })
       return [{ ...servedObject(item), value: storedValueOf(objectText) }]
     })
-    yield { objects, isLast: next === null }
+    yield { objects, isLast: next === null, isExact: metadata.resourceVersion === pinned.resourceVersion }
   }
 }
 

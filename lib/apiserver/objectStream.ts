@@ -66,6 +66,16 @@ export class ObjectStream {
     return this.#known.get(name)?.createRevision || null
   }
 
+  /** The revision of the object's last known version. Null if it is deleted or was never seen. */
+  modRevisionOf(name: string): bigint | null {
+    return this.#known.get(name)?.modRevision ?? null
+  }
+
+  /** False for an object that the scope excludes. */
+  isRecorded(name: string): boolean {
+    return this.#isRecorded(Buffer.from(this.keyPrefix + name))
+  }
+
   /** Converts a watch event. Returns null for a duplicate from this or an earlier watch. */
   accept({ type, object, text }: Change): ObjectEvent | null {
     const { revision } = object

@@ -6,8 +6,9 @@ import type { ApiClient } from './apiClient'
 import { namespacedPrefix, type ObjectEvent } from './apiEvent'
 import { rolledBackError } from './callFailure'
 import type { ApiLimits } from './limits'
-import { listResource } from './listResource'
-import type { ObjectStream } from './objectStream'
+import { type ListedObject, listResource } from './listResource'
+import { keyTail, type ObjectStream } from './objectStream'
+import { RestoredError, revertedError, undeletedError } from './restoreEvidence'
 import type { SourceItem } from './sourceItem'
 
 const highChurnResources = new Set(['events', 'leases'])
@@ -37,6 +38,7 @@ export interface RelistContext<W extends RelistTarget> {
   /** The total number of watched resources. */
   readonly watched: () => number
   readonly readHead: () => Promise<bigint>
+  readonly hasChangeAt: (revision: bigint) => Promise<boolean>
   readonly onGap: (gap: Extract<SourceItem, { kind: 'gap' }>) => void
   readonly push: (target: W, event: ObjectEvent) => Promise<void>
   readonly onError: (target: W, error: AppError) => void
@@ -50,13 +52,15 @@ export interface RelistContext<W extends RelistTarget> {
  * from its list is recorded as deleted at that revision.
  *
  * A gap in history is reported before the first changed object. ADR 0007 specifies which resources the gap covers.
- * Retries until all resources are listed or the signal aborts. Rejects if the cluster was rolled back.
+ * Retries until all resources are listed or the signal aborts. Rejects if the cluster was restored. Any list can prove
+ * that, so the results are held until all are read. Otherwise, the restored state would enter the old epoch.
  */
 export async function relist<W extends RelistTarget>(targets: readonly W[], context: RelistContext<W>): Promise<void> {
   const { signal, clock, backoff, deliveredThrough } = context
   let waiting = [...targets]
   while (waiting.length > 0 && !signal.aborted) {
     let first: AppError | null = null
+    const held = createHeldResults(context.limits.heldBytes)
     try {
       // Read the delivered revision before the head revision. Other watches keep delivering, so a later reading could
       // exceed the head and look like a rollback.
@@ -70,13 +74,14 @@ export async function relist<W extends RelistTarget>(targets: readonly W[], cont
       const reportGap = (about: readonly W[]) => {
         const losses = about.flatMap((one) => lost.get(one) ?? [])
         for (const one of about) lost.delete(one)
-        for (const group of sharingGaps(losses)) context.onGap(gapOf(group, pinned))
+        for (const gap of sharingGaps(losses).map((group) => gapOf(group, pinned))) held.add(() => context.onGap(gap))
       }
       const nowMs = clock.nowMs()
       const wasBrief = ({ watchedMs }: W) => watchedMs !== null && nowMs - watchedMs < briefMs
       const push = (target: W, event: ObjectEvent) => {
         reportGap(isLowChurn(target) ? listed.filter((one) => one === target || !wasBrief(one)) : [target])
-        return context.push(target, event)
+        held.add(() => context.push(target, event), event.key.byteLength + event.value.byteLength)
+        return held.releaseIfFull()
       }
       const canDeferGap = (one: W) =>
         one.stream.resource.plural === 'events' ||
@@ -87,13 +92,17 @@ export async function relist<W extends RelistTarget>(targets: readonly W[], cont
         first = await relistOne(each, pinned, { ...context, push })
         if (first !== null) break
         waiting = waiting.filter((one) => one !== each)
-        context.onListed(each)
+        held.add(() => {
+          each.stream.bookmark(pinned)
+          context.onListed(each)
+        })
       }
     } catch (error) {
       if (signal.aborted) return
       if (error instanceof AppError && error.code === 'NOT_COVERED') throw error
       first = toAppError(error)
     }
+    await held.release()
     const failure = first
     if (failure === null) continue
     for (const each of waiting) context.onError(each, failure)
@@ -109,18 +118,57 @@ async function relistOne<W extends RelistTarget>(target: W, pinned: bigint, cont
     if (!target.isGone) {
       for await (const page of listResource(context.client, stream.resource, pinned, context.limits, context.signal)) {
         for (const object of page.objects) {
+          if (page.isExact) await verifyListed(stream, object, pinned, context)
           const event = stream.acceptListed(object, alive)
           if (event !== null) await context.push(target, event)
         }
       }
     }
   } catch (error) {
+    if (error instanceof RestoredError) throw error
     // The caller retries at a newer revision. By then, discovery may have found a new version or removed the resource.
     return toAppError(error)
   }
   for (const event of stream.deleteUnlisted(alive, pinned)) await context.push(target, event)
-  stream.bookmark(pinned)
   return null
+}
+
+/** Rejects with a `RestoredError` if the recorded history rules out this version of an object at `pinned`. */
+async function verifyListed(
+  stream: ObjectStream,
+  object: ListedObject,
+  pinned: bigint,
+  { hasChangeAt }: Pick<RelistContext<RelistTarget>, 'hasChangeAt'>,
+): Promise<void> {
+  const name = keyTail(object)
+  const known = stream.modRevisionOf(name)
+  if (known !== null) {
+    if (object.revision < known && known <= pinned) throw revertedError(stream.keyPrefix + name, known, object.revision)
+    return
+  }
+  // A watch can lose an event, so an unknown object is no proof by itself. A change that is recorded at its revision is:
+  // either that is this version, which was deleted later, or the revision was used twice.
+  const isPast = object.revision <= stream.frontier && stream.frontier < pinned
+  if (isPast && stream.isRecorded(name) && (await hasChangeAt(object.revision)))
+    throw undeletedError(stream.keyPrefix + name, object.revision)
+}
+
+/** Defers the effects of a re-list, in their order. Above the limit, they are released early. */
+function createHeldResults(limitBytes: number) {
+  const effects: (() => void | Promise<void>)[] = []
+  let heldBytes = 0
+  async function release(): Promise<void> {
+    heldBytes = 0
+    for (const effect of effects.splice(0)) await effect()
+  }
+  return {
+    add(effect: () => void | Promise<void>, bytes = 0): void {
+      effects.push(effect)
+      heldBytes += bytes
+    },
+    release,
+    releaseIfFull: async () => (heldBytes > limitBytes ? release() : undefined),
+  }
 }
 
 function toAppError(error: unknown): AppError {

@@ -31,6 +31,8 @@ export interface WatchClusterOptions {
     watched: ReadonlyMap<string, ObjectStream>,
   ) => Promise<{ readonly streams: readonly ObjectStream[]; readonly head: bigint }>
   readonly readHead: (signal: AbortSignal) => Promise<bigint>
+  /** Whether the recorded history has a change at this revision. */
+  readonly hasChangeAt: (revision: bigint) => Promise<boolean>
   /** Receives a message while a resource cannot be read, and null otherwise. */
   readonly onError: (errorText: string | null) => void
   readonly log: (message: string) => void
@@ -181,6 +183,7 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       deliveredThrough: () => deliveredThrough,
       watched: () => watches.size,
       readHead: () => options.readHead(signal),
+      hasChangeAt: options.hasChangeAt,
       onGap: (gap) => {
         controlItems.push(gap)
         wake()
@@ -325,6 +328,8 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   for (const stream of options.gone) addWatch(stream, true)
   try {
     while (!signal.aborted) {
+      // After a restore, the events that wait in the merger can belong to the new history.
+      if (fatalErrors.length > 0) throw fatalErrors[0]
       const now = clock.nowMs()
       const released = merger.take(now)
       const frontiers = now >= frontiersAtMs ? frontiersAt(released.through) : null
@@ -337,7 +342,6 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
         frontiersAtMs = now + limits.frontiersEveryMs
         yield { kind: 'frontiers', frontiers }
       }
-      if (fatalErrors.length > 0) throw fatalErrors[0]
       const dueMs = runDueTasks(now)
       const untilMs = Math.min(released.wakeAtMs ?? dueMs, dueMs)
       if (!sleepAbort.signal.aborted) await clock.sleep(Math.max(1, untilMs - clock.nowMs()), sleepAbort.signal)

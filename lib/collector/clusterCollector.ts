@@ -17,6 +17,7 @@ import { createEtcdSource } from './etcd/etcdSource'
 import { Membership } from './etcd/membership'
 import type { Ingest } from './ingest/ingest'
 import { type MembersView, startMembers } from './members'
+import { withLastKnown } from './members/lastKnown'
 import type { NamedMetrics } from './members/metrics/namedMetrics'
 import { withScrapedMembers } from './members/scraped/withScrapedMembers'
 import type { Overload } from './overload'
@@ -94,6 +95,9 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   const noteActivity = (atMs: number) => endpoint !== null && members.noteActivity(endpoint, atMs)
   const renewals = new LeaseRenewals(settings.kubernetesPrefixes, () => void noteActivity(clock.nowMs()))
 
+  const stored = clusterSnapshot
+    .pick({ members: true, formerMembers: true, lastSeen: true })
+    .safeParse(lastSnapshot).data
   const status = createCollectorStatus(
     () => clock.nowMs(),
     () => {
@@ -101,6 +105,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       periodicWrites.now()
     },
     renewals,
+    stored?.lastSeen?.map(({ epoch, at, revision }) => [epoch, { atMs: Date.parse(at), revision: BigInt(revision) }]),
   )
   const ownSnapshot = (): ClusterSnapshot => ({
     ...snapshotOf(members.view(), status, members.headRevision()),
@@ -117,7 +122,13 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       hasFileRetention: settings.retention !== undefined,
     },
   })
-  const snapshot = createSnapshotWriter(context, cluster, () => prometheus?.complete(ownSnapshot()) ?? ownSnapshot())
+  let knownMembers = stored?.formerMembers ?? stored?.members ?? []
+  const snapshot = createSnapshotWriter(context, cluster, () => {
+    const document = prometheus?.complete(ownSnapshot()) ?? ownSnapshot()
+    if (document.members.length === 0) return { ...document, formerMembers: knownMembers }
+    knownMembers = withLastKnown(document.members, knownMembers)
+    return { ...document, members: knownMembers }
+  })
   const api = sourceOf(settings) === 'apiserver' ? createApiView() : null
   const { kubernetes } = settings
   const scraped =
@@ -288,6 +299,9 @@ function createSnapshotWriter(
   }
 }
 
+/** An older epoch is readable by time only up to its last write. */
+const maxSeenEpochs = 20
+
 const isoOf = (ms: number) => new Date(ms).toISOString()
 
 export function snapshotOf(
@@ -313,6 +327,9 @@ export function snapshotOf(
     compactRevision: view?.compactRevision?.toString() ?? null,
     storedRevision: collector.storedRevision?.toString() ?? null,
     lagMs: collector.lagMs,
+    lastSeen: [...status.lastSeen()]
+      .slice(-maxSeenEpochs)
+      .map(([epoch, { atMs, revision }]) => ({ epoch, at: isoOf(atMs), revision: String(revision) })),
     ...(collector.backfill && { backfill: collector.backfill }),
     eventsPerSecond: collector.eventsPerSecond,
     healthy: view?.healthy ?? null,

@@ -3,6 +3,7 @@ import { errorMessage } from '../core/errors'
 import type { WatchItem } from '../etcd'
 import type { LeaseRenewals } from './recording/leaseRenewals'
 import type { DurableProgress } from './recording/recorder'
+import type { LastSeen } from './recording/revisionBump'
 
 /** The collector's own status: its state, last error, stored revision and lag. It uses no timers, only `nowMs`. */
 
@@ -25,7 +26,7 @@ export interface CollectorView {
 export interface CollectorStatus {
   failed(error: unknown): void
   /** Called after each successful contact with the source. */
-  reached(storedRevision: bigint, headRevision: bigint): void
+  reached(storedRevision: bigint, headRevision: bigint, epoch?: number): void
   /** Reports the progress of a full keyspace read. */
   resyncing(keys: Backfill['keys']): void
   throttled(latency: Backfill['heldBack']): void
@@ -33,6 +34,8 @@ export interface CollectorStatus {
   durable(progress: DurableProgress): void
   stopped(): void
   view(headRevision: bigint | null): CollectorView
+  /** By epoch, oldest first. It advances with each `view`. */
+  lastSeen(): ReadonlyMap<number, LastSeen>
 }
 
 /** The event rate is averaged over this window. The lag of the last write is also reported for this long. */
@@ -46,7 +49,10 @@ export function createCollectorStatus(
   nowMs: () => number,
   onStateChange: () => void,
   renewals?: Pick<LeaseRenewals, 'dueRevision'>,
+  seenBefore: Iterable<readonly [number, LastSeen]> = [],
 ): CollectorStatus {
+  const lastSeen = new Map(seenBefore)
+  let epoch = 1
   let state: CollectorState = 'reconnecting'
   let sinceMs = nowMs()
   let error: string | null = null
@@ -88,7 +94,10 @@ export function createCollectorStatus(
       connected = false
       enter('reconnecting')
     },
-    reached(storedRevision, headRevision) {
+    reached(storedRevision, headRevision, reachedEpoch = epoch) {
+      // Until its watch opens, nothing shows that a new epoch is complete.
+      if (reachedEpoch !== epoch) connected = false
+      epoch = reachedEpoch
       stored = storedRevision
       headAtContact = headRevision
       backfill = initialBackfill
@@ -126,11 +135,14 @@ export function createCollectorStatus(
       connected = false
       enter('stopped')
     },
+    lastSeen: () => lastSeen,
     view(polled) {
       const head = renewals ? renewals.dueRevision(polled, stored) : polled
       const now = nowMs()
       const behindSinceMs = oldestUnstoredMs(head)
       if (state === 'backfilling' && connected && isNear(head ?? headAtContact)) enter('live')
+      if (state === 'live' && connected && stored !== null)
+        lastSeen.set(epoch, { atMs: behindSinceMs ?? now, revision: stored })
       const windowed = recent.filter((r) => r.atMs >= now - rateWindowMs)
       // When every revision is stored, the lag is 0 if nothing was written recently, or if the last write ended a
       // backlog. That write has a large lag, and reporting it would suggest that the backlog continues.

@@ -6,6 +6,7 @@ import {
   createApiClient,
   namespacedPrefix,
   ObjectStream,
+  RestoredError,
   readHeadRevision,
   resourceName,
   watchCluster,
@@ -16,12 +17,15 @@ import { earlierScope, mayRecordUnder } from '../../core/cluster/recordingScope'
 import type { Log } from '../../core/log'
 import { scopeFilter, storagePrefix } from '../../kubernetes'
 import type { ClusterRef, Cursor, Ownership, StoreWriter } from '../../store'
+import type { CollectorStatus } from '../collectorStatus'
 import type { SessionItem } from '../recording/recorder'
 import type { KeyspaceSnapshot, RecordSource } from '../recording/recordSource'
+import { revisionBump } from '../recording/revisionBump'
 import { type ApiInventory, clusterIdOf, takeInventory, versionOf } from './apiInventory'
 import { apiPages, prefixEnd, type ResourcePrefix } from './apiPages'
 import type { ApiView } from './apiView'
 import { sessionItems } from './sessionItems'
+import { verifyHistory } from './verifyHistory'
 
 export interface ApiSourceOptions {
   readonly settings: ClusterSettings
@@ -30,6 +34,7 @@ export interface ApiSourceOptions {
   readonly ownership: () => Ownership
   readonly writer: StoreWriter
   readonly view: ApiView
+  readonly status: Pick<CollectorStatus, 'lastSeen'>
   readonly clock: Clock
   readonly log: Log
   readonly limits?: ApiLimits
@@ -70,14 +75,15 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
           const snapshot = initialSnapshot(shared, { ...inventory, head: resumesAfter }, cursor.epoch, signal)
           return { ...snapshot, gapReason: earlierScope }
         },
-        // A restore is detected only if the kube-system UID changed or the head is below the recorded revision. Old
-        // objects cannot be compared, because an API server serves past revisions for only a few minutes.
         async *watch(cursor, until) {
-          if (head >= cursor.revision) yield* watch(shared, inventory, cursor, until)
-          else {
-            const reason = `restored from a backup: the newest revision fell from ${cursor.revision} to ${head}`
+          try {
+            if (head < cursor.revision)
+              throw new RestoredError(`the newest revision fell from ${cursor.revision} to ${head}`)
+            yield* watch(shared, inventory, cursor, until)
+          } catch (error) {
+            if (!(error instanceof RestoredError)) throw error
             const etcdClusterId = clusterId ?? cursor.etcdClusterId ?? 'unknown'
-            yield { kind: 'restored', etcdClusterId, headRevision: head, reason }
+            yield { kind: 'restored', etcdClusterId, headRevision: head, reason: error.reason }
           }
         },
       }
@@ -146,6 +152,12 @@ async function* watch(
   let unreadable = inventory.unreadable
   let watchError: string | null = null
   const reportError = () => view.setError(watchError ?? unreadableMessage(unreadable))
+  async function readHead(until: AbortSignal): Promise<bigint> {
+    const head = await readHeadRevision(client, inventory.reference, until)
+    const bump = revisionBump(shared.status.lastSeen().get(cursor.epoch), head, clock.nowMs())
+    if (bump !== null) throw new RestoredError(bump)
+    return head
+  }
   const items = watchCluster({
     client,
     clock,
@@ -155,7 +167,11 @@ async function* watch(
     head: inventory.head,
     streams,
     gone,
-    readHead: (now) => readHeadRevision(client, inventory.reference, now),
+    readHead,
+    async hasChangeAt(revision) {
+      const [newest] = await writer.lastChanged(cluster, cursor.epoch, revision, 1)
+      return newest?.revision === revision && !newest.isDelete
+    },
     async rediscover(watched) {
       const now = await takeInventory(client, limits, signal, new Set(watched.keys()), inScope(shared.settings))
       unreadable = now.unreadable
@@ -176,6 +192,10 @@ async function* watch(
   yield* sessionItems(items, {
     view,
     server: client.server,
+    onOpen() {
+      const readable = streams.filter(({ resource }) => !unreadable.has(resourceName(resource)))
+      return verifyHistory(shared, readable, () => readHead(signal), signal)
+    },
     onLost: (error) => log(`${cluster.name}: ${error.message}`, 'warn'),
     saveFrontiers: (frontiers) =>
       writer.saveResourceCursors(cluster, cursor.epoch, shared.ownership(), new Map([...parked, ...frontiers])),

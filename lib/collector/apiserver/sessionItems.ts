@@ -8,6 +8,8 @@ export async function* sessionItems(
   on: {
     readonly view: Pick<ApiView, 'reached'>
     readonly server: () => string | null
+    /** Awaited before the items of a new connection are passed on. */
+    readonly onOpen?: () => Promise<void>
     readonly onLost: (error: AppError) => void
     readonly saveFrontiers: (frontiers: ReadonlyMap<string, bigint>) => Promise<void>
   },
@@ -15,6 +17,7 @@ export async function* sessionItems(
   for await (const item of items) {
     if (item.kind === 'connection') {
       if (item.error !== null) on.onLost(item.error)
+      else await on.onOpen?.()
       yield { ...item, endpoint: on.server() ?? 'apiserver', etcdClusterId: null }
     } else if (item.kind === 'frontiers') {
       yield { kind: 'after', run: () => on.saveFrontiers(item.frontiers) }

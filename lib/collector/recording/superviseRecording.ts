@@ -13,6 +13,7 @@ import { type BackfillThrottle, createBackfillThrottle } from './backfillThrottl
 import { type RecorderContext, recordSession, type SessionEnd } from './recorder'
 import type { KeyspaceSnapshot, RecordSource, SourceContact } from './recordSource'
 import { resync } from './resync'
+import { revisionBump } from './revisionBump'
 import type { HeadAt } from './writeTimes'
 
 /**
@@ -98,7 +99,7 @@ async function recordOnce(
   const atMs = clock.nowMs()
   const contact = await source.contact(context.signal)
   const cursor = await resolveEpoch(contact, await applyScopeChange(known, context), context)
-  status.reached(cursor.revision, contact.headRevision)
+  status.reached(cursor.revision, contact.headRevision, cursor.epoch)
   if (lastRevision !== undefined && cursor.revision >= lastRevision) return cursor
   const missed = await contact.missed(cursor)
   if (missed !== null) {
@@ -120,10 +121,15 @@ async function applyScopeChange(cursor: Cursor, context: RecordingContext): Prom
   return writer.changeScope(cluster, context.ownership(), { scope, reason, atMs: clock.nowMs() })
 }
 
-/** Returns the cursor to continue from. A different cluster ID starts a new epoch. */
-async function resolveEpoch({ clusterId }: SourceContact, cursor: Cursor, context: RecordingContext): Promise<Cursor> {
-  const { writer, cluster } = context
-  if (clusterId === null || cursor.etcdClusterId === clusterId) return cursor
+/** Returns the cursor to continue from. A different cluster ID or a revision bump starts a new epoch. */
+async function resolveEpoch(contact: SourceContact, cursor: Cursor, context: RecordingContext): Promise<Cursor> {
+  const { writer, cluster, status, clock } = context
+  const { clusterId, headRevision } = contact
+  if (clusterId === null || cursor.etcdClusterId === clusterId) {
+    const bump = revisionBump(status.lastSeen().get(cursor.epoch), headRevision, clock.nowMs())
+    if (bump === null) return cursor
+    return openEpoch(cursor.etcdClusterId ?? 'unknown', `restored from a backup: ${bump}`, context)
+  }
   if (cursor.etcdClusterId !== null) {
     return openEpoch(clusterId, `cluster id changed from ${cursor.etcdClusterId} to ${clusterId}`, context)
   }

@@ -52,6 +52,17 @@ export const member = z.object({
     .describe('Whether the member matches the majority by revision and, if permitted, by hash. Null if not compared.'),
   difference: z.string().nullable().default(null).describe('How the data differs from that of the other members.'),
   seenAt: time.nullable().describe('When the member last responded.'),
+  lastKnown: z
+    .object({
+      at: time,
+      role: z.enum(['leader', 'follower', 'learner', 'no leader']),
+      raftIndex: int64.nullable(),
+      revision: int64.nullable(),
+      version: z.string().nullable(),
+      dbSizeBytes: z.number().nullable(),
+    })
+    .optional()
+    .describe('What the member reported last. It stays while the member is silent. Absent if it has never responded.'),
   knownBugs: z
     .array(
       z.object({

@@ -31,6 +31,8 @@ export const clusterSnapshot = z.object({
   compactRevision: int64.nullable(),
   storedRevision: int64.nullable(),
   lagMs: z.number().nullable(),
+  /** For each recent epoch, when the recording last had every write, and the newest revision then. */
+  lastSeen: z.array(z.object({ epoch: z.number().int(), at: time, revision: int64 })).optional(),
   backfill: backfill.optional(),
   /** Set while the collector is overloaded. Its next snapshot can then be late. */
   overloaded: z.boolean().optional(),
@@ -41,6 +43,8 @@ export const clusterSnapshot = z.object({
   eventsPerSecond: z.number().nullable(),
   healthy: z.boolean().nullable().describe('Whether a linearizable read succeeded. Null if unknown.'),
   members: z.array(member),
+  /** Set while `members` is empty, as before the first poll, so that their last known facts survive. */
+  formerMembers: z.array(member).optional(),
   foreign: z.array(foreignEndpoint).optional(),
   alarms: z.array(alarm),
   alarmsKnown: z.boolean().default(true),

@@ -38,7 +38,7 @@ export function changeCoverage(row: ClusterRow): CoveredRange[] {
 export function stateCoverage(row: ClusterRow, snapshot: RecordedSnapshot | null): CoveredStateRange[] {
   return row.epochs.flatMap((epoch, index) => {
     const newest = index === row.epochs.length - 1
-    const untilMs = newest ? maxMs(epoch.lastMs, seenUntilMs(epoch, snapshot)) : epoch.lastMs
+    const untilMs = maxMs(lastSeenMs(epoch, snapshot), newest ? seenUntilMs(epoch, snapshot) : null)
     return rangesBetweenGaps(epoch, gapsOf(row, epoch.epoch), 0n).map((s) => ({
       epoch: epoch.epoch,
       fromRevision: s.fromRevision,
@@ -97,6 +97,14 @@ export function gapsOf(row: ClusterRow, epoch: number): GapRow[] {
   return row.gaps
     .filter((gap) => gap.epoch === epoch)
     .sort((a, b) => (a.fromRevision < b.fromRevision ? -1 : a.fromRevision > b.fromRevision ? 1 : 0))
+}
+
+/** Returns when the epoch was last known to be completely recorded. That is at least the time of its last write. */
+export function lastSeenMs(epoch: EpochRow, snapshot: RecordedSnapshot | null): number | null {
+  const seen = snapshot?.document.lastSeen?.find((one) => one.epoch === epoch.epoch)
+  // A database failover can lose revisions that the collector had counted as stored.
+  const isStored = seen !== undefined && BigInt(seen.revision) <= epoch.storedRevision
+  return maxMs(epoch.lastMs, isStored ? Date.parse(seen.at) : null)
 }
 
 /** Returns the time up to which a running collector has recorded all changes: its last report time minus its lag. */

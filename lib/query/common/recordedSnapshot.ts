@@ -55,6 +55,7 @@ function archivedSnapshot(last: ClusterSnapshot | undefined, atMs: number): Reco
     ...{ state: 'archived', since: timeOf(atMs), version, clusterId, storedRevision, revision: storedRevision, labels },
     ...{ error: null, leader: null, raftTerm: null, compactRevision: null, lagMs: null, eventsPerSecond: null },
     ...{ healthy: null, members: [], alarms: [], alarmsKnown: false, endpoint: null, restrictions: [] },
+    lastSeen: last?.lastSeen,
   }
   return { document, atMs, fresh: true }
 }

@@ -39,6 +39,8 @@ export interface FakeApiserver {
   endWatches(): void
   /** Rejects watches that start below the revision, with HTTP 410 or with an error event in the stream. */
   expireBelow(below: bigint, how: 'status' | 'event'): void
+  /** Answers lists of the path at an exact revision from a cache that stopped at `revision`. */
+  staleLists(path: string, revision: bigint): void
   /** Pauses or resumes the delivery of events on the watches of the path. */
   stall(path: string, on: boolean): void
   refuse(refusal: Refusal): void
@@ -67,6 +69,7 @@ export async function startApiserver(
   const refusals: Refusal[] = []
   const watches = new Set<OpenWatch>()
   const stalled = new Set<string>()
+  const staleAt = new Map<string, bigint>()
   const requests: string[] = []
   const discoveryMode = { aggregated: true }
 
@@ -83,6 +86,10 @@ export async function startApiserver(
     if (request.method !== 'GET') return void status(response, 405)
     const kind = model.kinds.get(url.pathname)
     if (kind !== undefined) return void (watch ? openWatch(kind, url, response) : list(kind, url, response))
+    // A list of one object is answered with all objects of its kind, among which the client finds it.
+    const ofOne = url.searchParams.has('fieldSelector') && url.pathname.replace(/\/namespaces\/[^/]+\//, '/')
+    const kindOfOne = ofOne && model.kinds.get(ofOne)
+    if (kindOfOne) return void list(kindOfOne, url, response)
     const isAggregated = discoveryMode.aggregated && (request.headers.accept ?? '').includes('APIGroupDiscoveryList')
     const found = discovery(url.pathname, model, isAggregated) ?? single(url.pathname, model, through)
     return void (found === null ? status(response, 404) : json(response, found))
@@ -92,8 +99,8 @@ export async function startApiserver(
     const [pinned, offset] = (url.searchParams.get('continue') ?? '').split(':')
     const exact = url.searchParams.get('resourceVersionMatch') === 'Exact'
     const wanted = pinned || (exact ? url.searchParams.get('resourceVersion') : null)
-    const revision = wanted ? BigInt(wanted) : through
-    if (exact && revision < oldest.below) return void status(response, 410)
+    if (exact && BigInt(wanted ?? 0) < oldest.below) return void status(response, 410)
+    const revision = wanted ? (staleAt.get(kind.path) ?? BigInt(wanted)) : through
     const limit = Number(url.searchParams.get('limit') ?? '0') || Number.MAX_SAFE_INTEGER
     const state = model.stateAt(kind.path, revision)
     const from = Number(offset ?? '0')
@@ -171,6 +178,7 @@ export async function startApiserver(
       for (const watch of [...watches]) watch.response.end()
       watches.clear()
     },
+    staleLists: (path, revision) => void staleAt.set(path, revision),
     expireBelow(below, how) {
       oldest = { below, how }
     },

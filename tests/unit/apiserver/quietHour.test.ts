@@ -133,6 +133,7 @@ describe('a mostly idle hour', () => {
           await new Promise((resolve) => setTimeout(resolve, discoveryMs))
           return { streams, head }
         },
+        hasChangeAt: async () => false,
         readHead: async () => server.head,
         onError: (message: string | null) => errors.add(message),
         log: () => {},
