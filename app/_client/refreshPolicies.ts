@@ -28,6 +28,8 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   leaderChanges: { topic: 'leader' },
   backups: { topic: 'members' },
   restorePreview: polled(60_000),
+  recovery: { topic: 'members', topics: ['state', 'leader'], everyMs: 3000, pollMs: 30_000 },
+  lostWrites: { everyMs: 30_000 },
   series: { topic: 'metrics' },
   incident,
   incidents: incident,

@@ -20,3 +20,8 @@ export function parseRevisionOrTime(
 ): string | undefined {
   return text === undefined ? undefined : (readRevision(text) ?? parseTimeOption(text, option))
 }
+
+/** Revision numbers repeat after a restore. A time finds its epoch by itself. */
+export const epochOption = {
+  epoch: { value: 'N', help: 'the epoch that a revision refers to (default: the newest)' },
+} as const

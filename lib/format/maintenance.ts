@@ -1,27 +1,36 @@
-import { type Cluster, healthOf, type Member, roleOf } from '../contract/plain'
+import {
+  type Cluster,
+  healthOf,
+  type Member,
+  type RecoveryPlan,
+  roleOf,
+  type RecoveryStep as Step,
+} from '../contract/plain'
 import { hasFreeSpace, isFullOfLiveKeys, wasNeverCompacted } from './clusterHealth'
-import { shellQuote } from './shellQuote'
+import { clientUrl, etcdctl, initialCluster, longTimeout, saveSnapshot } from './etcdctl'
+import { type Distribution, distributions } from './recovery/distributions'
+import { fillSteps } from './recovery/fillSteps'
 
 /** Maintenance procedures as etcdctl commands for the operator to run. etcdscope never runs them. */
-
-interface Step {
-  readonly text: string
-  /** The command line that performs the step, quoted for a POSIX shell. */
-  readonly command?: string
-}
 
 export interface Procedure {
   readonly title: string
   /** True if the cluster rejects writes or serves wrong data until the procedure is complete. */
   readonly isUrgent: boolean
+  /** True if it fixes a fault, and is not routine. */
+  readonly isRepair: boolean
   readonly steps: readonly Step[]
 }
 
-export const etcdctlSetup =
-  'Run one step at a time and stop if one fails. Unset ETCDCTL_ENDPOINTS first. If etcd needs credentials, set ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY or ETCDCTL_USER.'
-
-/** Lists the applicable procedures, most urgent first. Without a confirmed quorum, none is known to be safe. */
-export function maintenanceProcedures(cluster: Cluster, members: readonly Member[]): readonly Procedure[] {
+/**
+ * Lists the applicable procedures, most urgent first. Without a confirmed quorum, none is known to be safe.
+ * The recovery plan supplies the distribution, and the members that the operator has given up.
+ */
+export function maintenanceProcedures(
+  cluster: Cluster,
+  members: readonly Member[],
+  plan?: Pick<RecoveryPlan, 'distribution' | 'members'>,
+): readonly Procedure[] {
   if (members.length === 0 || cluster.quorum.state !== 'available' || cluster.state === 'archived') return []
   if (cluster.quorum.isPartial) return []
   const healthyVoters = members
@@ -44,12 +53,13 @@ export function maintenanceProcedures(cluster: Cluster, members: readonly Member
         ? [{ ...disarm(members), text: 'Disarm the alarm only when all members have the same data.' }]
         : []),
     ]
-    return [{ title: 'Compare the members', isUrgent: true, steps }]
+    return [{ title: 'Compare the members', isUrgent: true, isRepair: true, steps }]
   }
+  const distribution = distributions[plan?.distribution.id ?? 'plain']
   return [
-    ...replaceMember(cluster, members, healthyVoters, source),
-    reclaimSpace(cluster, healthyVoters, source),
-    { title: 'Back up', isUrgent: false, steps: [snapshot(source)] },
+    ...replaceMember(cluster, members, healthyVoters, source, plan),
+    reclaimSpace(cluster, healthyVoters, source, distribution),
+    { title: 'Back up', isUrgent: false, isRepair: false, steps: [snapshot(source)] },
   ].sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent))
 }
 
@@ -59,48 +69,78 @@ function replaceMember(
   members: readonly Member[],
   healthyVoters: readonly Member[],
   source: Member,
+  plan: Pick<RecoveryPlan, 'distribution' | 'members'> | undefined,
 ): Procedure[] {
+  const isGivenUp = (one: Member) =>
+    plan?.members.some(({ id, state }) => id === one.id && (state === 'damaged' || state === 'gone')) === true
   const isForeign = (one: Member) =>
     !one.healthy && cluster.foreign.some(({ endpoint }) => one.clientUrls.includes(endpoint))
   const member =
     members.find(isForeign) ??
+    members.find((one) => !one.healthy && isGivenUp(one)) ??
     members.find((one) => healthOf(one) === 'unhealthy') ??
     members.find((one) => one.agrees === false)
-  if (member === undefined || member.peerUrls.length === 0) return []
+  const { replace } = distributions[plan?.distribution.id ?? 'plain']
+  if (member === undefined || (member.peerUrls.length === 0 && replace === undefined)) return []
   const { id, name, peerUrls, agrees } = member
   const isUrgent = agrees === false || isForeign(member)
   if (!isUrgent && roleOf(member, true) === 'no leader') return [reconnect(member)]
   const title =
     name === ''
       ? `Remove ${id} if it will not be started`
-      : `Replace ${name}${isUrgent ? '' : ' if it cannot be restarted'}`
+      : `Replace ${name}${isUrgent || isGivenUp(member) ? '' : ' if it cannot be restarted'}`
   if (healthyVoters.length < cluster.quorum.needed) {
     const text = 'Too few other members are known to be healthy to change the membership safely. Recover them first.'
-    return [{ title, isUrgent, steps: [{ text }] }]
+    return [{ title, isUrgent, isRepair: true, steps: [{ text }] }]
   }
   const remove = {
     text: 'Remove the member from the cluster.',
     command: etcdctl(healthyVoters, 'member', 'remove', id),
   }
-  if (name === '') return [{ title, isUrgent: false, steps: [remove] }]
-  const steps = [
+  if (name === '') return [{ title, isUrgent: false, isRepair: true, steps: [remove] }]
+  const alsoDown = members.filter((one) => one !== member && !one.isLearner && healthOf(one) === 'unhealthy')
+  const preparation = [
     snapshot(source),
+    ...(alsoDown.length === 0
+      ? []
+      : [
+          {
+            text: `Start or remove ${alsoDown.map((one) => one.name || one.id).join(' and ')} first. etcd can refuse to add a member while another voter is down.`,
+          },
+        ]),
+  ]
+  const disarming =
+    hasAlarm(cluster, 'CORRUPT') && cluster.diverged.every(({ memberId }) => memberId === id)
+      ? [disarm(healthyVoters)]
+      : []
+  if (replace !== undefined) {
+    const note = { text: plan?.distribution.note ?? '' }
+    const steps = [note, ...preparation, ...fillSteps(replace, member, healthyVoters), ...disarming]
+    return [{ title, isUrgent, isRepair: true, steps }]
+  }
+  // etcd checks the list against the cluster, so it must not have members that were removed in the meantime.
+  const settings =
+    alsoDown.length > 0 || members.some((one) => one.name === '')
+      ? 'the initial cluster that the previous command printed and --initial-cluster-state=existing'
+      : `--initial-cluster=${initialCluster(members)} --initial-cluster-state=existing`
+  const steps = [
+    ...preparation,
     { text: `Stop etcd on ${name} and move its data directory to a safe place.` },
     remove,
     {
       text: 'Add it again as a learner, which does not count towards quorum.',
       command: etcdctl(healthyVoters, 'member', 'add', '--learner', `--peer-urls=${peerUrls.join(',')}`, '--', name),
     },
-    { text: `Start etcd on ${name} with the settings that the previous command printed.` },
+    {
+      text: `Start etcd on ${name} with ${settings}. Change these two settings where the member has them now, because etcd rejects a variable that repeats a flag, and ignores both with a configuration file.`,
+    },
     {
       text: 'When it has caught up, promote it. Replace NEW_ID with the ID that member add printed.',
       command: etcdctl(healthyVoters, 'member', 'promote', 'NEW_ID'),
     },
-    ...(hasAlarm(cluster, 'CORRUPT') && cluster.diverged.every(({ memberId }) => memberId === id)
-      ? [disarm(healthyVoters)]
-      : []),
+    ...disarming,
   ]
-  return [{ title, isUrgent, steps }]
+  return [{ title, isUrgent, isRepair: true, steps }]
 }
 
 /** A member that responds but has no leader is cut off from its peers. Restarting or replacing it does not help. */
@@ -111,13 +151,23 @@ function reconnect({ name, peerUrls }: Member): Procedure {
     },
     { text: `Look for rejected peer certificates in the logs of ${name} and the leader.` },
   ]
-  return { title: `Reconnect ${name} to its peers`, isUrgent: false, steps }
+  return { title: `Reconnect ${name} to its peers`, isUrgent: false, isRepair: true, steps }
 }
 
-function reclaimSpace(cluster: Cluster, healthyVoters: readonly Member[], source: Member): Procedure {
+function reclaimSpace(
+  cluster: Cluster,
+  healthyVoters: readonly Member[],
+  source: Member,
+  distribution: Distribution,
+): Procedure {
   const isFull = hasAlarm(cluster, 'NOSPACE')
   const procedure = (...steps: Step[]) => {
-    return { title: isFull ? 'Clear the NOSPACE alarm' : 'Compact and defragment', isUrgent: isFull, steps }
+    return {
+      title: isFull ? 'Clear the NOSPACE alarm' : 'Compact and defragment',
+      isUrgent: isFull,
+      isRepair: isFull,
+      steps,
+    }
   }
   // With a NOSPACE alarm, the cluster already rejects writes, so the procedure does not wait for unhealthy members.
   const isWeakened = healthyVoters.length < cluster.quorum.voters || cluster.degraded !== undefined
@@ -133,7 +183,7 @@ function reclaimSpace(cluster: Cluster, healthyVoters: readonly Member[], source
     snapshot(source),
     ...(isFullOfLiveKeys(cluster) ? [{ text: deleteKeys }] : []),
     ...compact(cluster, source),
-    ...healthyVoters.map((member) => defragment(member, healthyVoters)),
+    ...healthyVoters.map((member) => defragment(member, healthyVoters, distribution)),
     {
       text: `Check the new sizes. ${stillFull}`,
       command: etcdctl(healthyVoters, 'endpoint', 'status', '--write-out=table'),
@@ -150,39 +200,24 @@ function compact({ storedRevision, compactRevision }: Cluster, source: Member): 
   return [{ text: "Discard etcd's history up to the last revision that etcdscope has recorded.", command }]
 }
 
-function defragment(member: Member, members: readonly Member[]): Step {
+function defragment(member: Member, members: readonly Member[], { defragment: command }: Distribution): Step {
   const isShared = members.some((other) => other !== member && clientUrl(other) === clientUrl(member))
   const name = member.isLeader && members.length > 1 ? `the leader, ${member.name}, last` : member.name
   const where = isShared ? " Several members share this URL: replace it with the member's own." : ''
   return {
     text: `Defragment ${name}. It serves no requests until the command finishes.${where}`,
-    command: etcdctl([member], longTimeout, 'defrag'),
+    command:
+      (command && fillSteps([{ text: '', command }], member, [])[0]?.command) ??
+      etcdctl([member], longTimeout, 'defrag'),
   }
 }
 
 function snapshot(source: Member): Step {
-  // The timestamp keeps a repeated procedure from overwriting an earlier snapshot.
-  const command = `${etcdctl([source], 'snapshot', 'save')} "etcd-$(date +%Y%m%d-%H%M%S).db"`
-  return { text: `Save a snapshot from ${source.name}.`, command }
+  return { text: `Save a snapshot from ${source.name}.`, command: saveSnapshot(source) }
 }
 
 function disarm(members: readonly Member[]): Step {
   return { text: 'Disarm the alarm so that etcd accepts writes.', command: etcdctl(members, 'alarm', 'disarm') }
 }
 
-/** By default, etcdctl gives up after 5 s while etcd keeps working. The next step would then block a second member. */
-const longTimeout = '--command-timeout=10m'
-
 const hasAlarm = ({ alarms }: Cluster, type: 'NOSPACE' | 'CORRUPT') => alarms.some((alarm) => alarm.type === type)
-
-/** Prefers a URL that also works from other hosts. */
-function clientUrl({ clientUrls, peerUrls, name }: Member): string | undefined {
-  // A member that is known only from its metrics has no URLs.
-  if (clientUrls.length === 0 && peerUrls.length === 0) return `CLIENT_URL_OF_${name}`
-  return clientUrls.find((url) => !/^unix|\/\/(localhost:|127\.|0\.0\.0\.0|\[::1?\])/.test(url)) ?? clientUrls[0]
-}
-
-function etcdctl(members: readonly Member[], ...args: string[]): string {
-  const endpoints = new Set(members.flatMap((member) => clientUrl(member) ?? []))
-  return ['etcdctl', `--endpoints=${[...endpoints].join(',')}`, ...args].map(shellQuote).join(' ')
-}

@@ -5,6 +5,7 @@ import { useDenialReason } from '@/app/_client/session'
 import type { Alert, AlertRule } from '@/lib/contract'
 import { GrowthPanel } from '../GrowthPanel'
 import { MaintenancePanel } from '../members/MaintenancePanel'
+import { RecoveryPanel } from '../members/RecoveryPanel'
 import { AlertLeaderChanges } from './AlertLeaderChanges'
 import { ChangedBefore } from './ChangedBefore'
 
@@ -29,5 +30,11 @@ export function AlertEvidence({ alert, rule }: { alert: Alert; rule: AlertRule |
 
 function Maintenance({ cluster }: { cluster: string }) {
   const members = useMembers(cluster).data
-  return members === undefined ? null : <MaintenancePanel name={cluster} members={members} />
+  if (members === undefined) return null
+  return (
+    <>
+      <RecoveryPanel cluster={cluster} />
+      <MaintenancePanel name={cluster} members={members} />
+    </>
+  )
 }

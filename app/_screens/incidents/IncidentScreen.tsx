@@ -11,9 +11,10 @@ import { Headline } from '@/app/_ui/Headline'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { IncidentCause, IncidentDetail } from '@/lib/contract'
-import { incidentHref, leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/plain'
+import { incidentHref, leaderChangeHref, leaderChangeId, recoveryHref, screenHref } from '@/lib/contract/plain'
 import { incidentChartSpan, incidentDuration, noteHeading } from '@/lib/format/incident'
 import { leaderMoveText } from '@/lib/format/leaderMove'
+import { needsRecovery } from '@/lib/format/recovery/needsRecovery'
 import { severityTone } from '@/lib/format/severity'
 import { SilenceIncident } from '../alerts/silences/SilenceIncident'
 import { ExpensiveRequestsPanel } from '../members/log/ExpensiveRequestsPanel'
@@ -24,6 +25,7 @@ import { IncidentChanges } from './IncidentChanges'
 import { IncidentCharts } from './IncidentCharts'
 import { IncidentHistory } from './IncidentHistory'
 import { IncidentNotes } from './IncidentNotes'
+import { LostWritesPanel } from './LostWritesPanel'
 import { ReportMenu } from './ReportMenu'
 import './incidents.css'
 
@@ -46,6 +48,9 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         reasons={`Started ${start}, ${incident.to === null ? '' : 'lasted '}${incidentDuration(incident, nowMs)}. ${incident.impact.summary}`}
         actions={
           <>
+            {incident.to === null && needsRecovery(incident) && (
+              <LinkButton href={recoveryHref(cluster)}>Recovery plan</LinkButton>
+            )}
             <SilenceIncident cluster={cluster} incident={incident} />
             <ReportMenu of={{ cluster, incident: incident.id }} />
             <LinkButton href={screenHref(cluster, 'incidents')}>All incidents</LinkButton>
@@ -69,6 +74,9 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         </p>
       )}
       <IncidentCauses incident={incident} />
+      {incident.causes.some(({ kind }) => kind === 'restore') && (
+        <LostWritesPanel cluster={cluster} incident={incident} />
+      )}
       <IncidentHistory incident={incident} />
       <IncidentCharts cluster={cluster} incident={incident} />
       <IncidentChanges incident={incident} />

@@ -9,7 +9,7 @@ import { Status } from '@/app/_ui/StatusMark'
 import type { BackupCheck } from '@/lib/contract'
 import { restoreCompareHref, restorePreviewLines } from '@/lib/format/restorePreview'
 import { formatTimestamp, plural } from '@/lib/format/units'
-import './maintenance.css'
+import { Lines } from './ProcedureList'
 
 /** The last good backup that a job reported, what restoring it would undo now, and a later failed check. */
 export function BackupPanel({ cluster }: { cluster: string }) {
@@ -59,11 +59,3 @@ export function BackupPanel({ cluster }: { cluster: string }) {
     </Panel>
   )
 }
-
-const Lines = ({ lines }: { lines: readonly string[] }) => (
-  <ul>
-    {[...new Set(lines)].map((line) => (
-      <li key={line}>{line}</li>
-    ))}
-  </ul>
-)

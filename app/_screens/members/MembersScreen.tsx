@@ -20,6 +20,7 @@ import { MembersHeadline } from './MembersHeadline'
 import { MembersTable } from './MembersTable'
 import { sortMembers } from './memberNames'
 import { leaderSince } from './prepareMembersSummary'
+import { RecoveryPanel } from './RecoveryPanel'
 import { RoundTripPanel } from './RoundTripPanel'
 import './members.css'
 
@@ -45,6 +46,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
   return (
     <div className="stack members">
       <MembersHeadline name={name} members={ordered} changes={changes.data} />
+      <RecoveryPanel cluster={name} />
       <PrometheusNote cluster={name} always />
       {cluster.source === 'apiserver' && (
         <p className="recording-note mid">

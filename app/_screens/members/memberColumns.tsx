@@ -4,6 +4,7 @@ import { Bytes, Revision, Time } from '@/app/_ui/Figures'
 import { QuotaBar } from '@/app/_ui/QuotaBar'
 import { Status } from '@/app/_ui/StatusMark'
 import { missingQuotaLabel } from '@/lib/format/clusterStatus'
+import { factsOfSilent } from '@/lib/format/recovery/lastKnown'
 import { warnThresholdSeconds } from './memberMetrics'
 import { memberName } from './memberNames'
 import type { MemberRow } from './prepareMembers'
@@ -14,6 +15,17 @@ const QUOTA_WARN_SHARE = 0.8
 const QUOTA_CRITICAL_SHARE = 0.95
 
 const Missing = ({ label = 'unknown' }: { label?: string }) => <span className="dim">{label}</span>
+
+/** The value of a member that is silent. The line below the table has its time. */
+function LastKnown({ value }: { value: string | null | undefined }) {
+  if (value == null) return <Missing />
+  return (
+    <span className="dim">
+      {value}
+      <small>last known</small>
+    </span>
+  )
+}
 
 function Seconds({ value, warn }: { value: number | null; warn: number }) {
   if (value === null) return <Missing label="none" />
@@ -103,7 +115,12 @@ export function memberColumns(nowMs: number): readonly Column<MemberRow>[] {
       head: 'Version',
       width: 'minmax(74px, 0.8fr)',
       sort: ({ member }) => member.version,
-      cell: ({ member }) => <VersionCell member={member} />,
+      cell: ({ member }) =>
+        member.version === null ? (
+          <LastKnown value={factsOfSilent(member)?.version} />
+        ) : (
+          <VersionCell member={member} />
+        ),
     },
     {
       id: 'hash',
@@ -155,7 +172,10 @@ const shareOf = (member: MemberRow['member']) =>
 /** Shows the file size, the bytes in use and the share of the quota. */
 function Database({ member }: { member: MemberRow['member'] }) {
   const { dbSizeBytes, dbSizeInUseBytes, quotaBytes } = member
-  if (dbSizeBytes === null) return <Missing />
+  if (dbSizeBytes === null) {
+    const lastBytes = factsOfSilent(member)?.dbSizeBytes
+    return <LastKnown value={lastBytes == null ? null : formatBytes(lastBytes)} />
+  }
   const share = shareOf(member)
   const tone =
     share === null || share < QUOTA_WARN_SHARE ? 'neutral' : share < QUOTA_CRITICAL_SHARE ? 'warn' : 'critical'

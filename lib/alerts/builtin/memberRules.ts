@@ -1,3 +1,4 @@
+import { recoveryAdvice } from '../../format/recovery/distributions'
 import {
   type BuiltInRule,
   both,
@@ -49,10 +50,7 @@ export const memberRules: readonly BuiltInRule[] = [
       'Open Members to see which member is down and since when.',
       'Check the etcd process, its log, the host and the network between the members.',
     ],
-    mitigation: [
-      'Restart the member or repair its host.',
-      'If the member cannot be recovered, run `etcdctl member remove` and then `etcdctl member add`. Replace one member at a time.',
-    ],
+    mitigation: ['Restart the member or repair its host.', recoveryAdvice.replace],
   }),
   rule('etcdInsufficientMembers', expression(state('quorum-lost')), '>', [['critical', 0, 3 * minute]], {
     summary: '{{ cluster }}: quorum lost',
@@ -66,10 +64,7 @@ export const memberRules: readonly BuiltInRule[] = [
       'Open Members to see which members are down.',
       'Run `etcdctl endpoint health` from another host to rule out a network problem between etcdscope and the cluster.',
     ],
-    mitigation: [
-      'Restart the failed members with their existing data until a majority is up.',
-      'If a majority is permanently lost, restore the cluster from a snapshot. Do not use `--force-new-cluster` while the old majority could still return.',
-    ],
+    mitigation: [recoveryAdvice.keepOptions, recoveryAdvice.plan, recoveryAdvice.restore],
   }),
   rule(
     'etcdQuorumAtRisk',
@@ -103,7 +98,7 @@ export const memberRules: readonly BuiltInRule[] = [
     ],
     mitigation: [
       'Stop the member and move its data directory to a safe place. It may contain writes that the original cluster lacks.',
-      'Run `etcdctl member remove` and `etcdctl member add` against the original cluster, then start the member with `--initial-cluster-state=existing`.',
+      recoveryAdvice.replace,
       "If the endpoint is meant to serve another cluster, remove it from this cluster's endpoints in etcdscope.",
     ],
   }),
@@ -131,9 +126,9 @@ export const memberRules: readonly BuiltInRule[] = [
     ],
     mitigation: [
       'Run `etcdctl snapshot save` against a member of the majority.',
-      'Stop the affected member and move its data directory to a safe place.',
-      'Run `etcdctl member remove` and `etcdctl member add`, then start the member with `--initial-cluster-state=existing`.',
-      "If there is no majority, compare the members' data and restore the whole cluster from a snapshot of the correct member.",
+      recoveryAdvice.replace,
+      "If there is no majority, compare the members' data. Then run `etcdscope recover --option rebuild:NAME` with the correct member.",
+      recoveryAdvice.restore,
     ],
   }),
 ]

@@ -33,6 +33,8 @@ export const notifiedAlert = z.object({
   health: z.string().optional(),
   /** The likely cause or related events. Payloads and channel templates also call this field `surroundings`. */
   surroundings: z.string().optional(),
+  /** True if the cluster has lost its quorum or has a damaged member. The message then links to the recovery plan. */
+  needsRecovery: z.boolean().optional(),
   acknowledged: z.object({ by: z.string(), note: z.string(), atMs: z.number() }).nullable(),
 })
 export type NotifiedAlert = z.infer<typeof notifiedAlert>

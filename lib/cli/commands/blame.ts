@@ -6,7 +6,7 @@ import { isManagedField, managedFieldsOption } from '../managedFields'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
-import { parseRevisionOrTime } from '../timeOptions'
+import { epochOption, parseRevisionOrTime } from '../timeOptions'
 
 export const blame = queryCommand(
   {
@@ -16,18 +16,20 @@ export const blame = queryCommand(
     arguments: { key: keyArgument },
     options: {
       at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
+      ...epochOption,
       ...namespaceOption,
       ...clusterOption,
       ...managedFieldsOption,
     },
     examples: [{ line: 'etcdscope blame deploy/web -n shop', description: 'show who wrote each line of a Deployment' }],
   },
-  async ({ key, at, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
+  async ({ key, at, epoch, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
     const response = await source.request('blame', {
       ...(await resolveKey(source, name, key, namespace)),
       cluster: name,
       at: parseRevisionOrTime(at, 'at'),
+      epoch,
     })
     if (asJson) return printJson(response)
     const isShown = ({ path }: Line) => more['show-managed-fields'] || !isManagedField(path)

@@ -6,7 +6,7 @@ import { allPages } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
 import { visibleJson } from '../terminal/visibleText'
-import { parseRevisionOrTime } from '../timeOptions'
+import { epochOption, parseRevisionOrTime } from '../timeOptions'
 
 export const compare = queryCommand(
   {
@@ -23,6 +23,7 @@ export const compare = queryCommand(
       },
       to: { value: 'REV|TIME', help: 'revision or time to compare with (default: now)' },
       with: { value: 'NAME', help: 'second cluster, which --to refers to', completes: 'cluster' },
+      ...epochOption,
       ...clusterOption,
     },
     examples: [
@@ -38,13 +39,16 @@ export const compare = queryCommand(
     exitCodes: { 0: 'no differences', 1: 'differences found', 4: 'configuration, database or server error' },
     failureCode: 4,
   },
-  async ({ prefix, from, to, cluster, with: other }, { source, terminal, asJson }) => {
+  async ({ prefix, from, to, epoch, cluster, with: other }, { source, terminal, asJson }) => {
     if (from === undefined && other === undefined) {
       throw badRequest('--from', 'compare requires --from or --with.')
     }
     const { name } = await chosenCluster(source, cluster)
     const parameters = {
-      ...{ cluster: name, with: other, prefix },
+      cluster: name,
+      with: other,
+      prefix,
+      epoch,
       from: from === undefined ? 'now' : parseRevisionOrTime(from, 'from'),
       to: parseRevisionOrTime(to, 'to'),
     }

@@ -7,7 +7,7 @@ import { queryCommand } from '../queryCommand'
 import type { Source } from '../source/source'
 import type { Paint, Tone } from '../terminal/terminal'
 import { visibleLines } from '../terminal/visibleText'
-import { parseRevisionOrTime } from '../timeOptions'
+import { epochOption, parseRevisionOrTime } from '../timeOptions'
 
 export const diff = queryCommand(
   {
@@ -18,6 +18,7 @@ export const diff = queryCommand(
     options: {
       from: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
       to: { value: 'REV|TIME', help: 'revision or time to compare with (default: now)' },
+      ...epochOption,
       ...namespaceOption,
       ...clusterOption,
       ...managedFieldsOption,
@@ -32,14 +33,14 @@ export const diff = queryCommand(
     exitCodes: { 0: 'no differences', 1: 'differences found', 4: 'configuration, database or server error' },
     failureCode: 4,
   },
-  async ({ key, from, to, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
+  async ({ key, from, to, epoch, namespace, cluster, ...more }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
     const keyName = await resolveKey(source, name, key, namespace)
     const until = parseRevisionOrTime(to, 'to')
     const range =
       from === undefined
-        ? await latestChangeRange(source, { ...keyName, cluster: name }, until)
-        : { from: parseRevisionOrTime(from, 'from'), to: until }
+        ? await latestChangeRange(source, { ...keyName, cluster: name, epoch }, until)
+        : { from: parseRevisionOrTime(from, 'from'), to: until, epoch }
     const response = await source.request('diff', { ...keyName, ...range, cluster: name })
     const isSame = response.unified === '' && response.changes.length === 0
     if (asJson) {
@@ -56,7 +57,7 @@ export const diff = queryCommand(
 /** Returns the revisions before and after the key's latest change up to `until`. That change may be a deletion. */
 export async function latestChangeRange(
   source: Source,
-  of: KeyArgument & { cluster: string },
+  of: KeyArgument & { cluster: string; epoch?: string | undefined },
   until: string | undefined,
 ) {
   const bound = /^\d+$/.test(until ?? '') ? { toRevision: until } : { to: until }

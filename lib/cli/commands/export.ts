@@ -1,7 +1,9 @@
+import { badRequest } from '../../core/errors'
 import { chosenCluster, clusterOption } from '../chosenCluster'
+import { lostWritesLines } from '../lostWritesText'
 import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
-import { parseRevisionOrTime } from '../timeOptions'
+import { epochOption, parseRevisionOrTime } from '../timeOptions'
 
 export const exportKeys = sourceCommand(
   {
@@ -31,11 +33,13 @@ export const exportKeys = sourceCommand(
         help: 'export one application (identified by Helm, Argo CD, Flux or labels) and the objects its Pods use; requires --namespace',
       },
       owned: { help: 'include finished Jobs and Pods, and objects that their owner would re-create' },
+      lost: { help: 'export the writes that the last restore or reset lost, or those of --epoch' },
       format: {
         value: 'FORMAT',
         choices: ['yaml', 'ndjson', 'txn', 'txn-script'],
         help: 'yaml (default) for kubectl, ndjson for one recorded key per line, txn for etcdctl txn, or txn-script for several transactions',
       },
+      ...epochOption,
       ...clusterOption,
     },
     examples: [
@@ -51,12 +55,34 @@ export const exportKeys = sourceCommand(
         line: 'etcdscope export /apisix/routes/ --at 1h --format txn > routes.txn',
         description: 'export a rollback of plain keys for etcdctl txn',
       },
+      {
+        line: 'etcdscope export --lost > lost.yaml',
+        description: 'export what the last restore lost, in the format that suits the keys',
+      },
     ],
   },
-  async ({ prefix, key, at, format, namespace, app, owned, cluster }, { source, terminal, abort }) => {
+  async ({ prefix, key, at, epoch, format, namespace, app, owned, lost, cluster }, context) => {
+    const { source, terminal, abort } = context
     const { name } = await chosenCluster(source, cluster)
-    const parameters = { prefix, key, namespace, app, owned: owned ? ('true' as const) : undefined, format }
-    const chunks = source.download('export', { cluster: name, ...parameters, at: parseRevisionOrTime(at, 'at') })
-    await writeDownload(chunks, terminal, abort.signal)
+    const selection = { cluster: name, prefix, epoch }
+    if (lost && [key, at, namespace, app].some((one) => one !== undefined))
+      throw badRequest('--lost', '--lost cannot be combined with --at, --key, --namespace or --app.')
+    const summary = lost ? await source.request('lostWrites', selection) : null
+    for (const line of summary === null ? [] : lostWritesLines(summary)) terminal.note(line)
+    if (summary?.restore === null) return
+    const chosen = format ?? summary?.formats[0]
+    const other = summary?.formats.find((one) => (one === 'yaml') !== (chosen === 'yaml'))
+    if (other !== undefined) terminal.note(`Some keys are not in this file. Export them with --format ${other}.`)
+    const flags = { owned: owned ? 'true' : undefined, lost: lost ? 'true' : undefined }
+    const parameters = {
+      ...selection,
+      ...flags,
+      key,
+      namespace,
+      app,
+      format: chosen,
+      at: parseRevisionOrTime(at, 'at'),
+    }
+    await writeDownload(source.download('export', parameters), terminal, abort.signal)
   },
 )

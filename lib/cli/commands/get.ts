@@ -5,7 +5,7 @@ import { managedFieldsOption, withoutManagedFields } from '../managedFields'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
 import { visibleLines } from '../terminal/visibleText'
-import { parseRevisionOrTime } from '../timeOptions'
+import { epochOption, parseRevisionOrTime } from '../timeOptions'
 
 export const get = queryCommand(
   {
@@ -16,6 +16,7 @@ export const get = queryCommand(
     arguments: { key: keyArgument },
     options: {
       at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
+      ...epochOption,
       ...namespaceOption,
       ...clusterOption,
       ...managedFieldsOption,
@@ -29,7 +30,7 @@ export const get = queryCommand(
       },
     ],
   },
-  async ({ key, at, namespace, cluster, raw, ...more }, { source, terminal, asJson, printJson }) => {
+  async ({ key, at, epoch, namespace, cluster, raw, ...more }, { source, terminal, asJson, printJson }) => {
     if (raw && terminal.columns !== null) {
       const message = '--raw output can contain terminal control characters. Redirect it to a file or a pipe.'
       throw badRequest('--raw', message)
@@ -39,6 +40,7 @@ export const get = queryCommand(
       ...(await resolveKey(source, name, key, namespace)),
       cluster: name,
       at: parseRevisionOrTime(at, 'at'),
+      epoch,
       raw: raw ? 'true' : undefined,
     })
     if (raw) return terminal.write(bytesOf(response))

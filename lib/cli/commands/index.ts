@@ -25,6 +25,7 @@ import { logs } from './logs'
 import { mcp } from './mcp'
 import { migrateStore } from './migrateStore'
 import { purge } from './purge'
+import { recover } from './recover'
 import { report } from './report'
 import { restore } from './restore'
 import { rollback } from './rollback'
@@ -43,6 +44,7 @@ export const commands: readonly Command[] = [
   checkConfig,
   status,
   incidents,
+  recover,
   report,
   analyze,
   alerts,

@@ -4,7 +4,7 @@ import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { Table, type TerminalColumn } from '../terminal/table'
-import { parseRevisionOrTime } from '../timeOptions'
+import { epochOption, parseRevisionOrTime } from '../timeOptions'
 
 export const keys = queryCommand(
   {
@@ -15,6 +15,7 @@ export const keys = queryCommand(
       at: { value: 'REV|TIME', help: 'a revision (12345) or a time (1h, yesterday, 2026-01-31 14:00)' },
       recursive: { short: 'R', help: 'list all keys instead of only the next level' },
       limit: { ...limitOption, help: 'maximum number of rows (default: all)' },
+      ...epochOption,
       ...clusterOption,
     },
     examples: [
@@ -25,10 +26,10 @@ export const keys = queryCommand(
       },
     ],
   },
-  async ({ prefix, at, recursive, limit, cluster }, { source, terminal, asJson, printJson }) => {
+  async ({ prefix, at, epoch, recursive, limit, cluster }, { source, terminal, asJson, printJson }) => {
     const { name } = await chosenCluster(source, cluster)
     const delimiter = recursive ? undefined : '/'
-    const parameters = { cluster: name, prefix, at: parseRevisionOrTime(at, 'at'), delimiter }
+    const parameters = { cluster: name, prefix, at: parseRevisionOrTime(at, 'at'), epoch, delimiter }
     const { items, nextCursor, first } = await firstItems(
       (page) => source.request('keys', { ...parameters, ...page }),
       Number(limit ?? Number.POSITIVE_INFINITY),

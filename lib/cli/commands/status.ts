@@ -5,6 +5,7 @@ import {
   type Incident,
   type Member,
   noMetricsMessage,
+  type RecoveryPlan,
   roleOf,
 } from '../../contract'
 import { isMissing } from '../../contract/history/gaps'
@@ -13,9 +14,11 @@ import { scopeText } from '../../core/cluster/recordingScope'
 import { AppError } from '../../core/errors'
 import { clusterHealth, clusterProblems, formatHealth } from '../../format/clusterHealth'
 import { formatBackupStatus, formatRecordingStatus, quotaStatus, recordedSince } from '../../format/clusterStatus'
-import { etcdctlSetup, maintenanceProcedures, type Procedure } from '../../format/maintenance'
+import { etcdctlSetup } from '../../format/etcdctl'
+import { maintenanceProcedures, type Procedure } from '../../format/maintenance'
 import { attentionReasons, incidentProblems } from '../../format/overviewSummary'
 import { prometheusNote } from '../../format/prometheusStatus'
+import { factsOfSilent, lastKnownText } from '../../format/recovery/lastKnown'
 import { severitiesDescending, unsuppressed } from '../../format/severity'
 import type { StatusTone } from '../../format/statusTone'
 import { formatBytes, formatDuration, formatSpan, formatTimestamp } from '../../format/units'
@@ -25,6 +28,7 @@ import { firstItems } from '../pages'
 import { queryCommand } from '../queryCommand'
 import { severityTones } from '../severityTones'
 import type { Source } from '../source/source'
+import { stepsText } from '../terminal/stepsText'
 import { Table, type TerminalColumn } from '../terminal/table'
 import type { Terminal, Tone } from '../terminal/terminal'
 import { visibleText } from '../terminal/visibleText'
@@ -88,10 +92,19 @@ export const status = queryCommand(
     for (const cluster of clusters) found.push(await readClusterStatus(source, cluster))
     if (asJson) await printJson(found)
     else if (found.length === 0) terminal.note('No cluster has been recorded yet.')
-    else await terminal.write(found.map((one) => formatClusterStatus(one, terminal)).join('\n'))
+    else {
+      const texts = found.map(async (one) => formatClusterStatus(one, await planFor(source, one), terminal))
+      await terminal.write((await Promise.all(texts)).join('\n'))
+    }
     return check && !found.every(isHealthy) ? 1 : 0
   },
 )
+
+/** An urgent procedure depends on the distribution, which the plan names. An older server has no plan. */
+async function planFor(source: Source, { cluster, members }: ClusterStatus): Promise<RecoveryPlan | undefined> {
+  if (!maintenanceProcedures(cluster, members).some(({ isUrgent }) => isUrgent)) return undefined
+  return source.request('recovery', { cluster: cluster.name }).catch((error) => void emptyIfUnsupported(error))
+}
 
 const tones: Readonly<Record<StatusTone, Tone | null>> = {
   ok: 'good',
@@ -111,6 +124,7 @@ function isHealthy({ cluster, firing }: ClusterStatus): boolean {
 
 function formatClusterStatus(
   { cluster, members, firing, pending, incidents }: ClusterStatus,
+  plan: RecoveryPlan | undefined,
   terminal: Terminal,
 ): string {
   const { paint } = terminal
@@ -146,7 +160,16 @@ function formatClusterStatus(
     ...lines.map(([name, text]) => `  ${paint('dim', name.padEnd(8))}  ${visibleText(text)}\n`),
     indented(alerts.lines(inOrder.slice(0, maxListedAlerts)), 12),
     members.length === 0 ? '' : `\n${indented(new Table(memberColumns(cluster, members), terminal).lines(members), 2)}`,
-    ...maintenanceProcedures(cluster, members)
+    ...members.flatMap((member) => {
+      const facts = factsOfSilent(member)
+      return facts
+        ? `  ${visibleText(`${member.name || member.id} last reported: ${lastKnownText(facts, nowMs)}`)}\n`
+        : []
+    }),
+    cluster.quorum.state === 'lost'
+      ? '\n  Run `etcdscope recover` for a plan. Do not restart a member that still runs.\n'
+      : '',
+    ...maintenanceProcedures(cluster, members, plan)
       .filter(({ isUrgent }) => isUrgent)
       .map(procedureText),
   ].join('')
@@ -159,8 +182,7 @@ function formatAlertCounts(firing: readonly Alert[], pending: readonly Alert[]):
 }
 
 function procedureText({ title, steps }: Procedure): string {
-  const lines = steps.flatMap(({ text, command }, at) => [`${at + 1}. ${text}`, ...(command ? [`   ${command}`] : [])])
-  return `\n${[title, etcdctlSetup, ...lines].map((line) => `  ${visibleText(line)}\n`).join('')}`
+  return `\n  ${visibleText(title)}\n  ${etcdctlSetup}\n${stepsText(steps)}`
 }
 
 function indented(lines: string, by: number): string {
@@ -211,6 +233,9 @@ function formatLatency({ readLatencyMs, latencyMs }: Member): string {
   return shownMs === null ? 'unknown' : formatDuration(shownMs)
 }
 
+const lastKnown = (text: string | null | undefined) => (text == null ? 'unknown' : `was ${text}`)
+const sizeText = (bytes: number | null | undefined) => (bytes == null ? null : formatBytes(bytes))
+
 const healthTones = { healthy: 'good', degraded: 'warn', unhealthy: 'bad', unknown: 'dim' } as const
 
 /** The REASON column appears only if a member has a problem. */
@@ -221,8 +246,11 @@ function memberColumns({ state, leader }: Cluster, members: readonly Member[]): 
     { head: 'MEMBER', text: ({ name, id }) => name || id, minWidth: 10 },
     { head: 'ROLE', text: (member) => roleOf(member, leader !== null) },
     { head: 'HEALTH', text: healthOf, tone: (member) => healthTones[healthOf(member)] },
-    { head: 'VERSION', text: ({ version }) => version ?? 'unknown' },
-    { head: 'DATABASE', text: ({ dbSizeBytes }) => (dbSizeBytes === null ? 'unknown' : formatBytes(dbSizeBytes)) },
+    { head: 'VERSION', text: (member) => member.version ?? lastKnown(factsOfSilent(member)?.version) },
+    {
+      head: 'DATABASE',
+      text: (member) => sizeText(member.dbSizeBytes) ?? lastKnown(sizeText(factsOfSilent(member)?.dbSizeBytes)),
+    },
     { head: 'LATENCY', text: formatLatency },
     ...(members.some((member) => problemOf(member) !== '')
       ? [{ head: 'REASON', text: problemOf, minWidth: 20 } satisfies TerminalColumn<Member>]

@@ -16,7 +16,7 @@ const queries: Handlers<QueryEndpoint, Scope> = handlers
 
 /** Short enough for `--follow` to appear immediate. */
 const pollIntervalMs = 100
-const incidentReads = ['incidents', 'incident', 'report']
+const incidentReads = ['incidents', 'incident', 'report', 'recovery']
 /** A running server reports its evaluations more often than this. */
 const engineSilenceMs = 30_000
 

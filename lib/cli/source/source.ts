@@ -15,6 +15,8 @@ export const queryEndpoints = [
   'blame',
   'rollback',
   'restorePreview',
+  'recovery',
+  'lostWrites',
   'workloads',
   'explain',
   'alerts',

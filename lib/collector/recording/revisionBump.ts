@@ -1,12 +1,13 @@
+import { minRevisionBump } from '../../core/cluster/epochReason'
+
 /** When the recording last had every write of an epoch, and the newest revision then. */
 export interface LastSeen {
   readonly atMs: number
   readonly revision: bigint
 }
 
-/** Both limits must be exceeded together. The bump that etcd recommends is then noticed after an outage of 12 hours. */
+/** The writes that an outage can hide. The bump that etcd recommends is still noticed after an outage of 12 hours. */
 const maxRevisionsPerSecond = 20_000
-const minBump = 100_000_000n
 
 /**
  * Detects a restore with `--bump-revision` from a revision that writes cannot have reached. No key shows such a restore
@@ -15,6 +16,6 @@ const minBump = 100_000_000n
 export function revisionBump(seen: LastSeen | undefined, head: bigint, nowMs: number): string | null {
   if (seen === undefined) return null
   const seconds = Math.ceil(Math.max(0, nowMs - seen.atMs) / 1000)
-  if (head - seen.revision <= minBump + BigInt(seconds * maxRevisionsPerSecond)) return null
+  if (head - seen.revision <= minRevisionBump + BigInt(seconds * maxRevisionsPerSecond)) return null
   return `the revision was bumped from ${seen.revision} to ${head} within ${seconds} s`
 }

@@ -67,6 +67,7 @@ import {
   kubeContextsResponse,
 } from '../clusters/liveEtcd'
 import { leaderChange, member, memberState } from '../clusters/member'
+import { lostWrites, lostWritesQuery, recoveryPlan, recoveryQuery } from '../clusters/recovery'
 import {
   activityQuery,
   growthQuery,
@@ -337,6 +338,11 @@ export const endpoints = {
       restorePreviewQuery,
       restorePreview,
     ),
+    slotPool: 'costly',
+  },
+  recovery: clusterEndpoint(routes.recovery, 'Plan the recovery of a cluster', recoveryQuery, recoveryPlan),
+  lostWrites: {
+    ...clusterEndpoint(routes.lostWrites, 'List the writes that a restore or reset lost', lostWritesQuery, lostWrites),
     slotPool: 'costly',
   },
   report: {

@@ -75,6 +75,8 @@ export function workloadHref(cluster: string, item: WorkloadName & { readonly gr
   return screenHref(cluster, workloadScreen(workloadName(item)), {}, shared)
 }
 
+export const recoveryHref = (cluster: string): string => `${screenHref(cluster, 'members')}#recovery`
+
 export function incidentHref(cluster: string, id: string): string {
   return screenHref(cluster, `incidents/${encodeURIComponent(id)}`)
 }

@@ -51,6 +51,8 @@ export const routes = {
   backups: { path: '/api/v1/clusters/{cluster}/backups', ...viewerOfAll },
   reportBackup: { method: 'POST', path: '/api/v1/clusters/{cluster}/backups', ...editorOfAll },
   restorePreview: { path: '/api/v1/clusters/{cluster}/restore-preview', ...viewerOfAll },
+  recovery: { path: '/api/v1/clusters/{cluster}/recovery', ...viewerOfAll },
+  lostWrites: { path: '/api/v1/clusters/{cluster}/lost-writes', ...viewerOfAll },
   leases: { path: '/api/v1/clusters/{cluster}/leases', ...viewerOfAll },
   leaseHolders: { path: '/api/v1/clusters/{cluster}/lease-holders', ...viewerOfAll },
   applications: { path: '/api/v1/clusters/{cluster}/applications', ...viewerOfAll },

@@ -80,6 +80,10 @@ export const exportQuery = z.object({
     .describe(
       'For YAML, also exports finished Jobs and Pods, and objects that an owner or the control plane would re-create.',
     ),
+  lost: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('Exports the writes that a restore or reset lost. `epoch` is then the epoch that it ended.'),
   at: atParam.default('now'),
   epoch: epochParam,
   format: z

@@ -1,3 +1,6 @@
 /** Whether an epoch began because etcd's history changed. The first epoch, a new scope and a new demo do not count. */
 export const isRestoreReason = (reason: string | null): boolean =>
   reason !== null && !/^the (scope changed|demo started over)/.test(reason)
+
+/** A revision that rises by more than this across an outage was probably bumped by a restore. */
+export const minRevisionBump = 100_000_000n

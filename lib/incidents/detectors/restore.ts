@@ -44,7 +44,7 @@ export const restore: Detector = {
         isConfirmed: true,
         title: lost > 0 && !isDiverged ? `${title}: at least ${count} lost` : title,
         summary: `${fact} ${isDiverged ? 'Writes that only that member applied are not in the cluster.' : loss}`,
-        nextStep: `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then decide which lost writes to repeat. The previous epoch of the history has them up to revision ${fromRevision}.`,
+        nextStep: `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then run \`etcdscope export --lost\`, which brings back the lost writes up to revision ${fromRevision}. The incident's page lists them.`,
         clues: [
           { weight: 0.99, source: 'history', text: `${fact} The recorded history ended at revision ${fromRevision}.` },
         ],

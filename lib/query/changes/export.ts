@@ -5,6 +5,7 @@ import type { ClusterRow } from '../../store/store'
 import { scopeNotice } from '../common/recordedScope'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
+import { exportLost } from '../recovery/exportLost'
 import { type AppMembers, appMembersOf, isSelected } from '../restore/appMembers'
 import {
   type ExportSelection,
@@ -26,7 +27,7 @@ export interface Export {
   readonly pieces: AsyncGenerator<string>
 }
 
-type Selection = Omit<InputOf<'export'>, 'format' | 'owned'>
+type Selection = Omit<InputOf<'export'>, 'format' | 'owned' | 'lost'>
 
 interface Source extends ExportTarget {
   /** A label for the file name. */
@@ -39,6 +40,7 @@ interface Source extends ExportTarget {
  */
 export async function exportKeys(scope: Scope, input: InputOf<'export'>): Promise<Export> {
   const cluster = await clusterOf(scope, input.cluster)
+  if (input.lost === 'true') return exportLost(scope, cluster, input)
   if (input.format === 'txn' || input.format === 'txn-script') return exportTransaction(scope, cluster, input)
   const source = await exportSourceOf(scope, cluster, input)
   const isYaml = input.format === 'yaml'

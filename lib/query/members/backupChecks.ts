@@ -15,7 +15,7 @@ export async function backupChecksUntil(reader: StoreReader, cluster: ClusterRef
     .flatMap((one): BackupCheck[] => (one.kind === 'good backup' || one.kind === 'failed backup' ? [one.document] : []))
 }
 
-export async function backups(scope: Scope, input: InputOf<'backups'>): Promise<ResponseOf<'backups'>> {
+export async function backups(scope: Scope, input: { readonly cluster: string }): Promise<ResponseOf<'backups'>> {
   const checks = await backupChecksUntil(
     scope.reader,
     await clusterOf(scope, input.cluster),

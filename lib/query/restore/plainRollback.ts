@@ -25,6 +25,11 @@ export interface RollbackPlan {
 /** The plan's size is limited, because it is built in memory so that nothing is sent before it is complete. */
 const limits = { keys: 20_000, bytes: 64 * 1024 * 1024 } as const
 
+export function requireWithinLimits(keys: number, bytes: number): void {
+  if (bytes > limits.bytes || keys > limits.keys)
+    throw badRequest('prefix', 'The rollback has more than 20,000 keys or 64 MiB. Choose a longer prefix.')
+}
+
 /** Plans the writes that return a range of plain keys from the newest recorded state to an earlier one. */
 export async function planRollback(
   scope: Scope,
@@ -53,22 +58,26 @@ export async function planRollback(
       if (reason !== null) leftOut.push({ key, reason })
       else writes.push({ key, value: earlier?.value ?? null, modRevision: now?.revision ?? 0n })
       bytes += reason === null ? (earlier?.valueBytes ?? 0) : 0
-      if (bytes > limits.bytes || writes.length + leftOut.length > limits.keys) {
-        throw badRequest('prefix', 'The rollback has more than 20,000 keys or 64 MiB. Choose a longer prefix.')
-      }
+      requireWithinLimits(writes.length + leftOut.length, bytes)
     }
     fromKey = page.nextKey
   }
   return { from, to, writes, leftOut }
 }
 
-async function versionOf(scope: Scope, cluster: ClusterRow, side: DifferenceRow['before']): Promise<ValueRow | null> {
+export async function versionOf(
+  scope: Scope,
+  cluster: ClusterRow,
+  side: DifferenceRow['before'],
+): Promise<ValueRow | null> {
   return side === null || side.op === 'delete'
     ? null
     : scope.reader.valueAt(cluster, side.epoch, side.key, side.revision)
 }
 
-function skipReason(
+export const applicationStateReason = 'state that the application maintains'
+
+export function skipReason(
   cluster: ClusterRow,
   earlier: ValueRow | null,
   now: ValueRow | null,
@@ -84,5 +93,5 @@ function skipReason(
   if (earlier === null && now?.fingerprint != null) return 'redacted and created later, delete it yourself'
   const found = recognizeVersions(cluster, versions)
   const isState = found !== null && typeOf(found.rule) !== 'configuration'
-  return isState && !isOneKey ? 'state that the application maintains' : null
+  return isState && !isOneKey ? applicationStateReason : null
 }

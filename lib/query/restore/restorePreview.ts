@@ -18,8 +18,15 @@ import { clusterOf, type Scope } from '../common/scope'
 const maxRows = 10_000
 const maxListed = 5
 
-/** Summarizes what restoring a backup of a revision would undo now. Status updates and heartbeats do not count. */
-export async function restorePreview(scope: Scope, input: InputOf<'restorePreview'>): Promise<RestorePreview> {
+/**
+ * Summarizes what restoring a backup of a revision would undo now. Status updates and heartbeats do not count.
+ * `isCaughtUp` says that the history has every known write, although it is not live.
+ */
+export async function restorePreview(
+  scope: Scope,
+  input: InputOf<'restorePreview'>,
+  isCaughtUp = false,
+): Promise<RestorePreview> {
   const { reader } = scope
   const cluster = await clusterOf(scope, input.cluster)
   const to = await resolveCoveredPoint(scope, cluster, 'now')
@@ -71,7 +78,7 @@ export async function restorePreview(scope: Scope, input: InputOf<'restorePrevie
   )
   const hasGap = cluster.gaps.some((gap) => gap.epoch > epoch || (gap.epoch === epoch && gap.toRevision > wanted))
   const status = snapshotOf(cluster, scope.nowMs)
-  const isCurrent = status?.fresh === true && ['live', 'archived'].includes(status.document.state)
+  const isCurrent = isCaughtUp || (status?.fresh === true && ['live', 'archived'].includes(status.document.state))
   const isPruned = (await prunedAt(scope, cluster, [from])).some((one) => one.class === 'configuration')
   return {
     epoch,

@@ -9,7 +9,7 @@ import { type EtcdBinaries, type EtcdVersion, etcdBinary } from './etcdBinaries'
 import { EtcdMember } from './etcdMember'
 import { type PeerLinks, startPeerLinks } from './peerLinks'
 
-/** Starts real etcd clusters of one or three members on free loopback ports. */
+/** Starts real etcd clusters of one, three or five members on free loopback ports. */
 
 const run = promisify(execFile)
 /** Lowers the bcrypt cost, because every etcdctl call logs in and the default cost takes 64 times as much CPU. */
@@ -17,7 +17,7 @@ const cheapPasswordHashes = ['--bcrypt-cost', '4']
 
 export interface StartEtcdOptions {
   readonly version: EtcdVersion
-  readonly members?: 1 | 3
+  readonly members?: 1 | 3 | 5
   /** Creates user `root` with this password and enables auth. */
   readonly auth?: { readonly password: string }
   /** `server` enables HTTPS. `mutual` also requires a client certificate. */

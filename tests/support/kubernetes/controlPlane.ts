@@ -19,6 +19,9 @@ export interface ControlPlane {
   tryKubectl(args: readonly string[], input?: string): Promise<KubectlResult>
   /** Restarts the API server with these additional flags. */
   restartApiserver(flags?: readonly string[], signal?: NodeJS.Signals): Promise<void>
+  /** Kills the API server and the controllers, and leaves etcd as it is. */
+  stopComponents(): Promise<void>
+  startComponents(): Promise<void>
   stop(): Promise<void>
 }
 
@@ -154,16 +157,18 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
       await end(apiserver, signal)
       await startApiserver(extraFlags)
     },
+    stopComponents: async () => void (await Promise.all([...running].map((child) => end(child)))),
+    startComponents,
     async stop() {
-      await Promise.all([...running].map((child) => end(child)))
+      await plane.stopComponents()
       process.off('exit', killAll)
       await etcd.stop()
     },
   }
-  try {
+  async function startComponents(): Promise<void> {
     await startApiserver(options.apiserverFlags ?? [])
     const { withControllers = options.snapshot === undefined, withScheduler = false } = options
-    if (!withControllers) return plane
+    if (!withControllers) return
     const kubeconfigFor = async (name: string) => {
       await writeFile(file(`${name}.kubeconfig`), kubeconfigOf(address, certificates.caFile, `token-of-system:${name}`))
       return file(`${name}.kubeconfig`)
@@ -184,6 +189,9 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
       start(program('kube-scheduler'), flags, 'scheduler')
     }
     await until('the controllers to run', () => responds('/api/v1/namespaces/default/serviceaccounts/default'))
+  }
+  try {
+    await startComponents()
   } catch (error) {
     await plane.stop()
     throw error

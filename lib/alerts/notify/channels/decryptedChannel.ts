@@ -1,4 +1,4 @@
-import { alertHref, type ChannelInput, type ChannelTarget } from '../../../contract'
+import { alertHref, type ChannelInput, type ChannelTarget, recoveryHref } from '../../../contract'
 import { externalHref } from '../../../core/basePath'
 import { runbookOf } from '../../builtin'
 import type { Network } from '../network/postJson'
@@ -39,3 +39,6 @@ export const alertUrl = (externalUrl: string, alert: Pick<NotifiedAlert, 'cluste
 export function runbookUrlOf(externalUrl: string, alert: NotifiedAlert): string | null {
   return alert.runbookUrl ?? (runbookOf(alert.rule) === null ? null : `${alertUrl(externalUrl, alert)}#runbook`)
 }
+
+export const recoveryUrlOf = (externalUrl: string, alert: NotifiedAlert): string | null =>
+  alert.needsRecovery ? externalHref(externalUrl, recoveryHref(alert.cluster)) : null

@@ -1,6 +1,12 @@
 import { escapeBidi } from '../../../core/text/escapeBidi'
 import { fillTemplate, valueText } from '../../rules/template'
-import { alertUrl, type DecryptedChannel, type Delivery, runbookUrlOf } from '../channels/decryptedChannel'
+import {
+  alertUrl,
+  type DecryptedChannel,
+  type Delivery,
+  recoveryUrlOf,
+  runbookUrlOf,
+} from '../channels/decryptedChannel'
 import { commonLabels, detailLines, isoOf, type NotifiedAlert } from '../notification'
 
 /** A notification as plain text, for receivers that display text. */
@@ -100,7 +106,9 @@ function referenceLines(alert: NotifiedAlert, externalUrl: string): string[] {
   const period =
     firing || endsMs === null ? `Firing since ${isoOf(startsMs)}` : `Fired from ${isoOf(startsMs)} to ${isoOf(endsMs)}`
   const runbookUrl = runbookUrlOf(externalUrl, alert)
+  const recoveryUrl = recoveryUrlOf(externalUrl, alert)
   return [
+    ...(recoveryUrl === null ? [] : [`Recovery plan: ${recoveryUrl}`]),
     `Details: ${alertUrl(externalUrl, alert)}`,
     ...(runbookUrl === null ? [] : [`Runbook: ${runbookUrl}`]),
     `Rule: ${alert.rule} (${alert.severity}) on ${alert.cluster}, value ${measured}`,

@@ -1,6 +1,7 @@
 import type { Cluster } from '../../../contract'
 import type { FailureLog } from '../../../core/failureLog'
 import { clusterHealth, clusterProblems, formatHealth, quotaProblems, timeToQuota } from '../../../format/clusterHealth'
+import { needsRecovery } from '../../../format/recovery/needsRecovery'
 import { clusterOf } from '../../../query/common/scope'
 import { clusterItem } from '../../../query/service/clusters'
 import type { StoreReader } from '../../../store'
@@ -18,7 +19,7 @@ import { workloadContext } from './workloadContext'
 export type WithContext = (alert: NotifiedAlert) => Promise<NotifiedAlert>
 
 /** The fields of an alert that are set or replaced once its likely cause is known. */
-type Explanation = Partial<Pick<NotifiedAlert, 'surroundings' | 'summary' | 'annotations'>>
+type Explanation = Partial<Pick<NotifiedAlert, 'surroundings' | 'summary' | 'annotations' | 'needsRecovery'>>
 
 const problemsLimit = 3
 /** The timeout is long because the first read of a cause also loads Prisma, which takes seconds on a busy machine. */
@@ -63,7 +64,8 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const { summary, annotations } = rule.annotations.summary === incidentSummary ? summarized(title) : alert
     // The incident's own text replaces the rule's generic description.
     const specific = Object.entries(annotations).filter(([, text]) => text !== incidentDescription)
-    return { surroundings: incidentText(incident), summary, annotations: Object.fromEntries(specific) }
+    const recovery = incident.to === null && needsRecovery(incident) && { needsRecovery: true }
+    return { surroundings: incidentText(incident), summary, annotations: Object.fromEntries(specific), ...recovery }
   }
   return async (alert) => {
     const cluster = await clusters(alert.cluster, async () => clusterItem(scope, await clusterOf(scope, alert.cluster)))
@@ -75,6 +77,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     return {
       ...alert,
       health: healthLine(cluster, nowMs, explanation?.surroundings ?? ''),
+      ...(alert.firing && cluster.quorum.state === 'lost' && { needsRecovery: true }),
       ...explanation,
     }
   }

@@ -1,4 +1,4 @@
-import { alertUrl, type ChannelOf, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
+import { alertUrl, type ChannelOf, recoveryUrlOf, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
 import { postJson } from '../network/postJson'
 import { annotationsOf, isoOf, type NotifiedAlert } from '../notification'
 import { type SendOutcome, sent } from '../sendOutcome'
@@ -49,10 +49,13 @@ function alertsUrl(configured: string): string {
 }
 
 function postable(alert: NotifiedAlert, externalUrl: string, nowMs: number) {
-  const runbookUrl = runbookUrlOf(externalUrl, alert)
+  const links = {
+    runbook_url: runbookUrlOf(externalUrl, alert) ?? '',
+    recovery_url: recoveryUrlOf(externalUrl, alert) ?? '',
+  }
   return {
     labels: nonEmpty(alert.labels),
-    annotations: nonEmpty({ ...annotationsOf(alert), ...(runbookUrl === null ? {} : { runbook_url: runbookUrl }) }),
+    annotations: nonEmpty({ ...annotationsOf(alert), ...nonEmpty(links) }),
     startsAt: isoOf(alert.startsMs),
     endsAt: isoOf(alert.firing ? nowMs + validForMs : (alert.endsMs ?? nowMs)),
     generatorURL: alertUrl(externalUrl, alert),

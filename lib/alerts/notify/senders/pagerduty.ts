@@ -1,4 +1,11 @@
-import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
+import {
+  alertUrl,
+  type ChannelOf,
+  type Delivery,
+  recoveryUrlOf,
+  runbookUrlOf,
+  type Sender,
+} from '../channels/decryptedChannel'
 import { messageText, truncate } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { isoOf } from '../notification'
@@ -49,6 +56,7 @@ function triggerBody(
       links: shown
         .flatMap((alert) => [
           { href: alertUrl(externalUrl, alert), text: alert.rule },
+          { href: recoveryUrlOf(externalUrl, alert), text: 'Recovery plan' },
           { href: runbookUrlOf(externalUrl, alert), text: `Runbook for ${alert.rule}` },
         ])
         .filter(({ href }) => href !== null)

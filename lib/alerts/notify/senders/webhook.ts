@@ -1,5 +1,12 @@
 import { createHmac } from 'node:crypto'
-import { alertUrl, type ChannelOf, type Delivery, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
+import {
+  alertUrl,
+  type ChannelOf,
+  type Delivery,
+  recoveryUrlOf,
+  runbookUrlOf,
+  type Sender,
+} from '../channels/decryptedChannel'
 import { messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { annotationsOf, commonLabels, isoOf } from '../notification'
@@ -68,6 +75,7 @@ function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
       threshold: alert.threshold,
       comparison: alert.comparison,
       unit: alert.unit,
+      ...(alert.needsRecovery && { recoveryURL: recoveryUrlOf(externalUrl, alert) }),
       runbookURL: runbookUrlOf(externalUrl, alert),
       acknowledgedBy: alert.acknowledged?.by ?? null,
     })),

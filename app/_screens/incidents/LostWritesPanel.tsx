@@ -1,0 +1,83 @@
+'use client'
+
+import { endpointHref } from '@/app/_client/api'
+import { useCluster } from '@/app/_client/queries'
+import { useApi } from '@/app/_client/useApi'
+import { Button } from '@/app/_ui/Button'
+import { Panel } from '@/app/_ui/Panel'
+import { download } from '@/app/_ui/SaveButton'
+import { queryState } from '@/app/_ui/States'
+import { type Incident, type LostOutcome, type LostWrites, objectHref } from '@/lib/contract/plain'
+import { isRestoreReason } from '@/lib/core/cluster/epochReason'
+import { lostOutcomeLabels, lostWritesSummary } from '@/lib/format/recovery/lostWrites'
+import { formatCount } from '@/lib/format/units'
+import { Lines } from '../members/ProcedureList'
+
+const formatLabels = { yaml: 'Manifest', 'txn-script': 'etcdctl script' } as const
+
+/** What the restore of an incident lost and the cluster still lacks, with the file of `etcdscope export --lost`. */
+export function LostWritesPanel({ cluster, incident }: { cluster: string; incident: Incident }) {
+  const epochs = useCluster(cluster).data?.epochs ?? []
+  const [fromMs, toMs] = [Date.parse(incident.from), incident.to === null ? Infinity : Date.parse(incident.to)]
+  const started = epochs.findLastIndex(
+    ({ reason, startedAt }) =>
+      isRestoreReason(reason) && fromMs <= Date.parse(startedAt) && Date.parse(startedAt) <= toMs,
+  )
+  const epoch = epochs[started - 1]?.epoch
+  const query = useApi('lostWrites', epoch === undefined ? null : { cluster, epoch })
+  if (epoch === undefined) return null
+  const lost = query.data
+  return (
+    <Panel
+      title="Lost writes"
+      note="compared with the cluster now"
+      actions={lost?.formats.map((format) => (
+        <Button
+          key={format}
+          icon="download"
+          onClick={() => download(endpointHref('export', { cluster, lost: 'true', epoch, format }))}
+        >
+          {formatLabels[format]}
+        </Button>
+      ))}
+    >
+      {lost === undefined ? (
+        queryState(query, { failed: 'The lost writes could not be loaded' })
+      ) : (
+        <div className="maintenance">
+          <b>{lostWritesSummary(lost)}</b>
+          {[...new Set(lost.items.map(({ outcome }) => outcome))].map((outcome) => (
+            <Outcome key={outcome} cluster={cluster} lost={lost} outcome={outcome} />
+          ))}
+          <Lines lines={lost.notes} />
+        </div>
+      )}
+    </Panel>
+  )
+}
+
+/** A longer list starts closed, so that the cause stays in view. */
+const maxOpenItems = 5
+
+function Outcome({ cluster, lost, outcome }: { cluster: string; lost: LostWrites; outcome: LostOutcome }) {
+  const items = lost.items.filter((one) => one.outcome === outcome)
+  const count = lost.counts[outcome]
+  return (
+    <details open={outcome !== 'automatic' && count <= maxOpenItems}>
+      <summary>
+        {lostOutcomeLabels[outcome]}: {formatCount(count)}
+      </summary>
+      <ul>
+        {items.map((item) => (
+          <li key={item.key ?? item.keyBase64}>
+            <a className="link mono underline" href={objectHref(cluster, item, {})}>
+              {item.name}
+            </a>
+            {item.reason !== null && `: ${item.reason}`}
+          </li>
+        ))}
+        {count > items.length && <li>and {formatCount(count - items.length)} more</li>}
+      </ul>
+    </details>
+  )
+}

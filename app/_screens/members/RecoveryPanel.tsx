@@ -1,0 +1,123 @@
+'use client'
+
+import { useCluster } from '@/app/_client/queries'
+import { useRange } from '@/app/_client/range'
+import { Button } from '@/app/_ui/Button'
+import { Panel } from '@/app/_ui/Panel'
+import { Select } from '@/app/_ui/Select'
+import { queryState } from '@/app/_ui/States'
+import { Status } from '@/app/_ui/StatusMark'
+import { type Cluster, distributionIds, type RecoveryMember, type RecoveryOption } from '@/lib/contract/plain'
+import { etcdctlSetup } from '@/lib/format/etcdctl'
+import { distributions } from '@/lib/format/recovery/distributions'
+import { lastKnownText } from '@/lib/format/recovery/lastKnown'
+import { Lines, type ListedProcedure, ProcedureList, Steps, useOpenProcedure } from './ProcedureList'
+import { type Mark, useRecoveryPlan } from './useRecoveryPlan'
+
+const distributionOptions = distributionIds.map((value) => ({ value, label: distributions[value].name }))
+const markOptions = [
+  { value: 'intact', label: 'Has its data' },
+  { value: 'damaged', label: 'Data is lost' },
+  { value: 'gone', label: 'Host is gone' },
+] as const
+
+/** An unknown quorum is normal while the history is recorded, if the members are not observed. */
+const mayBeDown = ({ quorum, state }: Cluster) =>
+  quorum.state === 'lost' ||
+  (quorum.state === 'unknown' && (state === 'reconnecting' || (state === 'live' && quorum.voters > 0)))
+
+/** The plan of `etcdscope recover`. It stays while an option is open, because steps follow the return of the quorum. */
+export function RecoveryPanel({ cluster }: { cluster: string }) {
+  const status = useCluster(cluster).data
+  const { query, mark, clear, setDistribution } = useRecoveryPlan(cluster)
+  const [open, setOpen] = useOpenProcedure()
+  if (open === null && !(status && mayBeDown(status))) return null
+  const plan = query.data
+  const change = (apply: () => void) => {
+    setOpen(null)
+    apply()
+  }
+  return (
+    <Panel
+      title="Recovery plan"
+      actions={
+        plan ? (
+          <Select
+            label="Distribution"
+            value={plan.distribution.id}
+            options={distributionOptions}
+            onChange={(id) => change(() => setDistribution(id))}
+          />
+        ) : (
+          query.isError && <Button onClick={clear}>Reset the members</Button>
+        )
+      }
+    >
+      {plan === undefined ? (
+        queryState(query, { failed: 'The recovery plan could not be loaded' })
+      ) : (
+        <div id="recovery" className="maintenance">
+          <Status tone={plan.quorum === 'lost' ? 'critical' : plan.quorum === 'available' ? 'ok' : 'unknown'}>
+            {plan.summary}
+          </Status>
+          {plan.quorum !== 'available' && (
+            <>
+              <Lines lines={[...plan.notes, ...(plan.distribution.note === null ? [] : [plan.distribution.note])]} />
+              <div className="recovery-members">
+                {plan.members.map((member) => (
+                  <MemberRow
+                    key={member.id ?? member.name}
+                    member={member}
+                    onMark={(to) => change(() => mark(member.name || String(member.id), to))}
+                  />
+                ))}
+              </div>
+              <h3>First, keep your options open</h3>
+              <p>{etcdctlSetup}</p>
+              <Steps steps={plan.first} />
+              <h3>Options, from the least loss</h3>
+            </>
+          )}
+          <ProcedureList procedures={plan.options.map(procedureOf)} open={open} onOpen={setOpen} />
+        </div>
+      )}
+    </Panel>
+  )
+}
+
+function MemberRow({ member, onMark }: { member: RecoveryMember; onMark: (mark: Mark) => void }) {
+  const { nowMs } = useRange()
+  const { id, name, state, reason, lastKnown } = member
+  return (
+    <>
+      <b className="mono">{name || id}</b>
+      <span>
+        <span className={state === 'responding' ? undefined : 'tone-critical'}>{state}</span>
+        {reason !== null && `: ${reason}`}
+        <small>{lastKnown ? `Last reported: ${lastKnownText(lastKnown, nowMs)}` : 'It has reported nothing.'}</small>
+      </span>
+      <Select
+        label={`What you know of ${name || id}`}
+        value={state === 'gone' || state === 'damaged' ? state : 'intact'}
+        options={markOptions}
+        onChange={onMark}
+      />
+    </>
+  )
+}
+
+const procedureOf = ({ id, title, loss, details, steps }: RecoveryOption): ListedProcedure => ({
+  id,
+  summary: (
+    <>
+      {title}. <span className="recovery-loss">{loss}</span>
+    </>
+  ),
+  intro: (
+    <>
+      <Lines lines={details} />
+      <p>These steps reflect the cluster when you opened them.</p>
+    </>
+  ),
+  steps,
+})

@@ -1,0 +1,113 @@
+import type { InputOf } from '../../contract'
+import { AppError, badRequest } from '../../core/errors'
+import { type KeyBounds, prefixOf, prefixRange } from '../../core/text/keyBytes'
+import { restoreRank } from '../../kubernetes/restore/restoreOrder'
+import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
+import { comment, restorePart } from '../changes/exportLines'
+import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
+import type { Scope } from '../common/scope'
+import { deleteCommandOf } from '../restore/deleteCommand'
+import { latestStateOf } from '../restore/exportTarget'
+import { type RollbackPlan, type RollbackWrite, requireWithinLimits } from '../restore/plainRollback'
+import { prefixOfInstances } from '../restore/prerequisites'
+import { waitCommandOf } from '../restore/restoreFile'
+import { txnFile, txnScript } from '../restore/txnFile'
+import { lostChanges, requireCaughtUp } from './lostChanges'
+import { isExported, limitsOf, nameOf, remarksOf } from './lostWrites'
+import { type RestorePoint, restorePointOf } from './restorePoint'
+
+/** Exports the writes that a restore or reset lost, in the formats of a rollback. */
+export async function exportLost(scope: Scope, cluster: ClusterRow, input: InputOf<'export'>) {
+  const { format, key, keyBase64, namespace, app, at } = input
+  if ([key, keyBase64, namespace, app].some((one) => one !== undefined) || at !== 'now')
+    throw badRequest('lost', 'lost can be combined only with prefix, epoch and format.')
+  if (format === 'ndjson') throw badRequest('format', 'Lost writes are exported as yaml, txn or txn-script.')
+  if (format !== 'yaml' && cluster.source !== 'etcd')
+    throw badRequest('format', 'The txn formats are for plain keys. Use yaml for Kubernetes objects.')
+  const point = await restorePointOf(scope, cluster, input.epoch)
+  if (point === null)
+    throw new AppError('NOT_FOUND', `No restore or reset of ${cluster.name} is recorded.`, { subject: 'lost' })
+  requireCaughtUp(point, scope.nowMs)
+  const range = prefixRange(prefixOf(input))
+  const heading = [
+    `etcdscope ${scope.version}: the writes that cluster ${cluster.name} lost at the end of epoch ${point.before.epoch}. Review them before use.`,
+    ...limitsOf(point, range),
+    ...remarksOf(scope, point),
+  ]
+  const stem = `${cluster.name}-lost-e${point.before.epoch}`
+  if (format === 'yaml') {
+    const pieces = manifest(scope, point, range, heading)
+    return { fileName: `${stem}.yaml`, mediaType: 'application/yaml; charset=utf-8', pieces }
+  }
+  const text = (format === 'txn' ? txnFile : txnScript)(await transactionPlan(scope, point, range), heading)
+  return {
+    fileName: `${stem}.${format === 'txn' ? 'txn' : 'sh'}`,
+    mediaType: 'text/plain; charset=utf-8',
+    pieces: (async function* () {
+      yield text
+    })(),
+  }
+}
+
+async function transactionPlan(scope: Scope, point: RestorePoint, range: KeyBounds): Promise<RollbackPlan> {
+  const writes: RollbackWrite[] = []
+  const leftOut: RollbackPlan['leftOut'][number][] = []
+  let bytes = 0
+  for await (const { change, outcome, reason, isKubernetes, earlier, now } of lostChanges(scope, point, range)) {
+    const { key } = change
+    if (outcome === 'automatic') continue
+    if (!isExported(outcome)) leftOut.push({ key, reason: `${outcome === 'conflict' ? 'conflict: ' : ''}${reason}` })
+    else if (isKubernetes) leftOut.push({ key, reason: 'a Kubernetes object, use the YAML format' })
+    else {
+      writes.push({ key, value: earlier?.value ?? null, modRevision: now?.revision ?? 0n })
+      bytes += earlier?.valueBytes ?? 0
+    }
+    requireWithinLimits(writes.length + leftOut.length, bytes)
+  }
+  return { from: point.now, to: point.before, writes, leftOut }
+}
+
+/** Values are read again as they are written, so that a lost cluster is never in memory as a whole. */
+async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, heading: readonly string[]) {
+  const { cluster } = point
+  const prefixes = kubernetesPrefixesOf(scope, cluster)
+  const written: ChangeRow[] = []
+  const definitions: ValueRow[] = []
+  const [deletions, exceptions]: [string[], string[]] = [[], []]
+  let automatic = 0
+  for await (const { change, outcome, reason, isKubernetes, earlier, now } of lostChanges(scope, point, range)) {
+    const name = nameOf(change, isKubernetes)
+    if (outcome === 'automatic') automatic += 1
+    else if (outcome === 'conflict') exceptions.push(`conflict, left alone: ${name}: ${reason}`)
+    else if (outcome === 'unavailable') exceptions.push(`cannot come back: ${name}: ${reason}`)
+    else if (!isKubernetes) exceptions.push(`left out: ${name}: not a Kubernetes object, use the format txn-script`)
+    else if (outcome === 'delete') deletions.push(`  ${now && deleteCommandOf(now, prefixes)?.text}`)
+    // The part of a withheld object is a commented-out template, which the user can complete.
+    if (isKubernetes && earlier !== null && (isExported(outcome) || outcome === 'unavailable')) written.push(change)
+    if (outcome === 'create' && earlier !== null && prefixOfInstances(change.key) !== null) definitions.push(earlier)
+  }
+  const wait = waitCommandOf(definitions)
+  yield [
+    ...heading,
+    'apply it soon, because kubectl does not check whether an object has changed since this export:',
+    '  kubectl replace -f FILE; kubectl create -f FILE',
+    ...(wait === null ? [] : [`  ${wait}; kubectl create -f FILE`]),
+    'expect "not found" errors from replace and "already exists" errors from create',
+    ...(deletions.length === 0 ? [] : ['the restore brought back these deleted objects, so delete them again:']),
+    ...deletions,
+    ...exceptions,
+  ]
+    .map(comment)
+    .join('')
+  let objects = 0
+  for (const { key, epoch, revision } of written.sort(
+    (a, b) => restoreRank(a.key, prefixes) - restoreRank(b.key, prefixes),
+  )) {
+    const row = await scope.reader.valueAt(cluster, epoch, key, revision)
+    if (row === null) continue
+    const part = restorePart(row, await latestStateOf(scope, { cluster }, row), false)
+    objects += Number(part.kind === 'object')
+    yield part.text
+  }
+  yield `# end: objects ${objects}, to delete ${deletions.length}, exceptions ${exceptions.length}, left to their owners ${automatic}\n`
+}

@@ -1,0 +1,92 @@
+import { type InputOf, type LostOutcome, type LostWrites, lostOutcomes } from '../../contract'
+import { type KeyBounds, keyFieldsOf, prefixRange } from '../../core/text/keyBytes'
+import { timeOf } from '../../core/time/instant'
+import type { ChangeRow } from '../../store/store'
+import { lastSeenMs, withGapsOf } from '../common/coverage'
+import { scopeNotice } from '../common/recordedScope'
+import { snapshotOf } from '../common/recordedSnapshot'
+import { clusterOf, type Scope } from '../common/scope'
+import { lostChanges, requireCaughtUp } from './lostChanges'
+import { endedByRestore, type RestorePoint, restorePointOf } from './restorePoint'
+
+const maxKeys = 100_000
+const maxListed = 100
+/** Restores within this time of each other are probably attempts at one recovery. */
+const sameRecoveryMs = 24 * 3_600_000
+
+export const isExported = (outcome: LostOutcome) => outcome === 'create' || outcome === 'revert' || outcome === 'delete'
+
+/** Summarizes what a restore or reset lost and the cluster still lacks. */
+export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Promise<LostWrites> {
+  const point = await restorePointOf(scope, await clusterOf(scope, input.cluster), input.epoch)
+  const counts = { create: 0, revert: 0, delete: 0, conflict: 0, unavailable: 0, automatic: 0 }
+  if (point === null) return { restore: null, counts, items: [], formats: [], notes: [], isComplete: true }
+  requireCaughtUp(point, scope.nowMs)
+  const range = prefixRange(input.prefix ?? '')
+  const items: LostWrites['items'] = []
+  const formats = new Set<LostWrites['formats'][number]>()
+  let total = 0
+  for await (const { change, outcome, reason, isKubernetes } of lostChanges(scope, point, range)) {
+    if (++total > maxKeys) break
+    if (++counts[outcome] <= maxListed)
+      items.push({ ...keyFieldsOf(change.key), name: nameOf(change, isKubernetes), outcome, reason })
+    if (isExported(outcome)) formats.add(isKubernetes ? 'yaml' : 'txn-script')
+  }
+  const limits = [
+    ...limitsOf(point, range),
+    ...(total > maxKeys ? ['Only the first 100,000 keys are counted. Choose a prefix to see the others.'] : []),
+  ]
+  return {
+    restore: {
+      epoch: point.before.epoch,
+      at: timeOf(point.started.startedMs),
+      lastRevision: String(point.before.revision),
+      keptRevision: point.kept === 0n ? null : String(point.kept),
+    },
+    counts,
+    items: lostOutcomes.flatMap((outcome) => items.filter((one) => one.outcome === outcome)),
+    formats: [...formats].sort().reverse(),
+    notes: [...limits, ...remarksOf(scope, point)],
+    isComplete: limits.length === 0,
+  }
+}
+
+export const nameOf = ({ key, resource, namespace, name }: ChangeRow, isKubernetes: boolean) =>
+  name === null || !isKubernetes
+    ? Buffer.from(key).toString()
+    : `${resource} ${[namespace, name].filter(Boolean).join('/')}`
+
+/** Says why more can be lost than is listed. A gap that was followed by a full read hides no key's last state. */
+export function limitsOf({ cluster, before, kept }: RestorePoint, range: KeyBounds): string[] {
+  const gaps = withGapsOf(cluster, range).gaps.filter(
+    ({ epoch, fromRevision, toRevision }) => epoch === before.epoch && fromRevision > 1n && toRevision > kept,
+  )
+  return [
+    ...gaps.map(
+      ({ fromRevision, toRevision }) =>
+        `Revisions ${fromRevision} to ${toRevision} are not recorded. Of their writes, only the resulting state is known.`,
+    ),
+    ...[scopeNotice(cluster, before.epoch) ?? []].flat(),
+  ]
+}
+
+/** Says what the history cannot know, however complete it is. */
+export function remarksOf(scope: Scope, { cluster, before, started }: RestorePoint): string[] {
+  const snapshot = snapshotOf(cluster, scope.nowMs)
+  const old = cluster.epochs.find(({ epoch }) => epoch === before.epoch)
+  const seenMs = old && lastSeenMs(old, snapshot)
+  const attempts = endedByRestore(cluster).filter(({ epoch }) => {
+    const next = cluster.epochs.find((one) => one.epoch > epoch)
+    return epoch < before.epoch && next !== undefined && started.startedMs - next.startedMs < sameRecoveryMs
+  })
+  const isLive = snapshot?.fresh === true && snapshot.document.state === 'live'
+  return [
+    `Epoch ${before.epoch} was last seen at revision ${before.revision}${seenMs ? `, at ${timeOf(seenMs)}` : ''}. Any later write is not recorded.`,
+    ...(cluster.source === 'etcd' ? ["etcd's users, roles and leases are not recorded."] : []),
+    ...(isLive ? [] : ['The cluster is not being recorded now, so a newer write to a key can be unknown.']),
+    ...attempts.map(
+      ({ epoch }) =>
+        `Another restore or reset ended epoch ${epoch} shortly before. Use --epoch ${epoch} for its losses.`,
+    ),
+  ]
+}

@@ -1,0 +1,152 @@
+import type { InputOf, RecoveryPlan, RecoveryStep } from '../../contract'
+import { timeOf } from '../../core/time/instant'
+import { saveSnapshot } from '../../format/etcdctl'
+import { distributions } from '../../format/recovery/distributions'
+import { fillSteps } from '../../format/recovery/fillSteps'
+import { plural } from '../../format/units'
+import type { ClusterRow } from '../../store/store'
+import { lastSeenMs } from '../common/coverage'
+import { snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
+import { clusterOf, type Scope } from '../common/scope'
+import { membersOf } from '../members/members'
+import { clusterItem } from '../service/clusters'
+import { type Installation, installationOf } from './installation'
+import { ago, hasData, majorityOf, recoveryOptions } from './recoveryOptions'
+import { canBump, healthCheck, namesOf, newMembersOf } from './restoreSteps'
+import { type Situation, situationOf } from './situation'
+
+/** Plans the recovery of a cluster from what was recorded. It needs no connection to the cluster (ADR 0063). */
+export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promise<RecoveryPlan> {
+  const row = await clusterOf(scope, input.cluster)
+  const cluster = await clusterItem(scope, row)
+  const snapshot = snapshotOf(row, scope.nowMs)
+  const current = membersOf(snapshot, stalenessMessage(row, snapshot, scope.nowMs))
+  const former = (snapshot?.document.formerMembers ?? []).map((one) => {
+    return { ...one, healthy: false, observed: false, latencyMs: null }
+  })
+  const members = current.length > 0 ? current : former
+  const installation = await installationOf(scope, row, members)
+  const situation = await situationOf(scope, { row, cluster, members, installation }, input)
+  const quorum = cluster.quorum.state
+  const isPlanned = quorum !== 'available' || input.all === 'true'
+  const canRestore = situation.members.length === 0 || newMembersOf(situation).length > 0
+  const planned = situation.members.length === 0 ? { ...situation, members: [placeholder] } : situation
+  return {
+    quorum,
+    summary: summaryOf(situation),
+    distribution: distributionOf(installation, input),
+    members: situation.members.map(({ id, name, isLearner, state, reason, lastKnown }) => {
+      return { id, name, isLearner, state, reason, lastKnown }
+    }),
+    notes: isPlanned ? notesOf(scope, row, situation, canRestore) : [],
+    first: isPlanned ? firstSteps(situation) : [],
+    options: isPlanned && canRestore ? await recoveryOptions(scope, planned, input) : [],
+  }
+}
+
+/** Stands for the members of a cluster that shows none, so that the restore of a backup can still be described. */
+const placeholder: Situation['members'][number] = {
+  id: null,
+  name: 'MEMBER',
+  isLearner: false,
+  state: 'damaged',
+  reason: null,
+  clientUrls: [],
+  peerUrls: [],
+  dataDirectory: null,
+}
+
+function summaryOf(situation: Situation): string {
+  const { cluster, members } = situation
+  if (cluster.quorum.state === 'available') return 'The cluster has a quorum, so it needs no rebuild or restore.'
+  if (cluster.state === 'stopped')
+    return 'The quorum is unknown, because no collector is running. This plan uses the last recorded state.'
+  if (members.every(({ id }) => id === null))
+    return `The quorum is unknown, because etcd's members are not observed.${cluster.state === 'live' ? ' The watches of the API server are open.' : ''}`
+  const voters = members.filter(({ isLearner }) => !isLearner)
+  const responding = voters.filter(({ state }) => state === 'responding').length
+  const counts = `${responding} of ${plural(voters.length, 'voting member')} ${responding === 1 ? 'responds' : 'respond'}, and a quorum needs ${majorityOf(situation)}.`
+  if (responding === 0) return `No member responds. Either the quorum is lost, or etcdscope cannot reach the cluster.`
+  return `${cluster.quorum.state === 'lost' ? 'The quorum is lost.' : 'The quorum is not confirmed.'} ${counts}`
+}
+
+function distributionOf(
+  { distribution, sign }: Installation,
+  input: InputOf<'recovery'>,
+): RecoveryPlan['distribution'] {
+  const id = input.distribution ?? distribution
+  const { name, source } = distributions[id]
+  if (source === undefined) return { id, name, note: null }
+  const recognized = input.distribution ? '' : `The cluster appears to use ${name}, judging by ${sign}. `
+  return {
+    id,
+    name,
+    note: `${recognized}The steps for ${name} have not been run by this project. Compare them with ${source}.`,
+  }
+}
+
+function notesOf(scope: Scope, row: ClusterRow, situation: Situation, canRestore: boolean): string[] {
+  const { cluster, members, distribution, newestRevision, version } = situation
+  const epoch = row.epochs.at(-1)
+  const seenMs = epoch && lastSeenMs(epoch, snapshotOf(row, scope.nowMs))
+  const usable = members.filter((one) => hasData(one) && !one.isLearner)
+  const hasPlaceholders = members.length === 0 || newMembersOf(situation).some(({ peerUrls }) => peerUrls.length === 0)
+  return [
+    ...(seenMs && cluster.quorum.state !== 'available'
+      ? [
+          `The newest known revision is ${newestRevision}. The cluster was last recorded ${ago(scope, timeOf(seenMs))}, and any later write is not counted.`,
+        ]
+      : []),
+    ...(members.length > 0 && usable.length < majorityOf(situation)
+      ? [
+          `Starting members cannot bring the quorum back. It needs ${plural(majorityOf(situation), 'voting member')} with data, and ${usable.length === 0 ? 'none is' : `only ${namesOf(usable)} ${usable.length === 1 ? 'is' : 'are'}`} left.`,
+        ]
+      : []),
+    ...(cluster.quorum.isPartial ? ['The list of members can be incomplete. Compare it with your configuration.'] : []),
+    ...(hasPlaceholders
+      ? [
+          "etcdscope does not know the members' URLs, so the commands have placeholders in capitals. A direct connection or etcd's log would supply them.",
+        ]
+      : []),
+    ...(canBump(situation)
+      ? []
+      : [`etcd ${version} cannot bump the revision in a restore. That needs 3.4.27 or 3.5.10.`]),
+    ...(distribution.rebuild === null ? [`${distribution.name} has no supported way to rebuild from a survivor.`] : []),
+    ...(canRestore
+      ? []
+      : [
+          'Every host is marked as gone. Set up new hosts with the same names and URLs, and mark the members as damaged instead.',
+        ]),
+  ]
+}
+
+function firstSteps(situation: Situation): RecoveryStep[] {
+  const { cluster, members, distribution } = situation
+  const survivors = members.filter(({ state }) => state === 'responding')
+  const damaged = members.filter(({ state }) => state === 'damaged')
+  const reachable = members.filter((one) => hasData(one) && !one.isLearner)
+  const isDoubtful =
+    cluster.quorum.state !== 'available' && (survivors.length === 0 || cluster.quorum.state === 'unknown')
+  const confirm =
+    'From a host of the cluster, check that it is really down. If a member is healthy, stop here and repair the connection of etcdscope.'
+  return [
+    ...(distribution.first ?? []),
+    ...(isDoubtful && reachable.length > 0 ? [healthCheck(reachable, confirm)] : []),
+    ...(survivors.length === 0 || cluster.quorum.state === 'available'
+      ? []
+      : [
+          {
+            text: `Do not restart ${namesOf(survivors)}. Without a quorum, a restarted member serves no status and no snapshot.`,
+          },
+        ]),
+    ...survivors.flatMap((member) => {
+      if (distribution.snapshot) return fillSteps([distribution.snapshot], member, members)
+      const text = `Save a snapshot from ${member.name}, in case its host fails too. A login with a password needs a quorum, so skip this step if it fails.`
+      return { text, command: saveSnapshot(member) }
+    }),
+    {
+      text: 'Do not delete or empty any data directory, and do not use --force-new-cluster. Stop any automation that replaces hosts or rotates backups.',
+    },
+    ...(damaged.length === 0 ? [] : [{ text: `Keep ${namesOf(damaged)} stopped until a step says otherwise.` }]),
+  ]
+}

@@ -1,0 +1,142 @@
+import { type Cluster, healthOf, type Incident, type InputOf, type Member, type RecoveryMember } from '../../contract'
+import { isRestoreReason } from '../../core/cluster/epochReason'
+import { badRequest } from '../../core/errors'
+import { maxBigInt } from '../../core/int64'
+import { type Distribution, distributions } from '../../format/recovery/distributions'
+import { findIncidents } from '../../incidents/findIncidents'
+import type { ClusterRow } from '../../store/store'
+import type { Scope } from '../common/scope'
+import type { Installation } from './installation'
+
+/** What is known about a cluster that may need recovery. */
+export interface Situation {
+  readonly cluster: Cluster
+  readonly members: readonly Candidate[]
+  readonly distribution: Distribution
+  readonly isKubernetes: boolean
+  /** The lowest version among the members, which the operator's tools probably have. */
+  readonly version: string | null
+  /** The newest revision that is known in the current epoch. */
+  readonly newestRevision: bigint
+  /** The highest revision in any epoch, which a client can still remember. */
+  readonly highestRevision: bigint
+  /** The new cluster token. It stays the same during an outage, because every member must be given the same one. */
+  readonly token: string
+}
+
+export interface Candidate extends RecoveryMember, Pick<Member, 'clientUrls' | 'peerUrls'> {
+  readonly dataDirectory: string | null
+}
+
+interface Known {
+  readonly row: ClusterRow
+  readonly cluster: Cluster
+  readonly members: readonly Member[]
+  readonly installation: Installation
+}
+
+export async function situationOf(scope: Scope, known: Known, input: InputOf<'recovery'>): Promise<Situation> {
+  const { row, cluster, installation } = known
+  const incidents = await findIncidents(scope, row, { fromMs: scope.nowMs, toMs: scope.nowMs }, 20)
+  const open = incidents.filter(({ to }) => to === null)
+  const observed = await Promise.all(known.members.map((member) => candidateOf(scope, known, member, open)))
+  const listed = observed.length > 0 ? observed : installation.pods.map(candidateOfPod)
+  // A page that was open during the recovery still names the members that were left out.
+  const isStrict = cluster.quorum.state !== 'available' || input.all === 'true'
+  const gone = named(listed, input.gone, 'gone', isStrict)
+  const damaged = named(listed, input.damaged, 'damaged', isStrict)
+  const members = listed
+    .map((one): Candidate => {
+      if (gone.has(one)) return { ...one, state: 'gone' }
+      return damaged.has(one) ? { ...one, state: 'damaged', reason: one.reason ?? 'You marked it as damaged.' } : one
+    })
+    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
+  const versions = members.flatMap(({ lastKnown }) => lastKnown?.version ?? [])
+  const newestRevision = listed
+    .filter(({ state }) => state !== 'damaged')
+    .map(({ lastKnown }) => BigInt(lastKnown?.revision ?? 0))
+    .reduce(maxBigInt, BigInt(cluster.storedRevision ?? 0))
+  return {
+    cluster,
+    members,
+    distribution: distributions[input.distribution ?? installation.distribution],
+    isKubernetes: installation.isKubernetes,
+    version: versions.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))[0] ?? null,
+    newestRevision,
+    highestRevision: row.epochs.map(({ storedRevision }) => storedRevision).reduce(maxBigInt, newestRevision),
+    token: `recovery-${cluster.epoch}-${(cluster.clusterId ?? 'etcd').slice(0, 8)}`,
+  }
+}
+
+/** A restore can keep the member IDs. Members are polled up to this long before its epoch starts. */
+const epochSlackMs = 10_000
+
+async function candidateOf(scope: Scope, known: Known, member: Member, open: readonly Incident[]): Promise<Candidate> {
+  const { id, name, isLearner, lastKnown } = member
+  const flags = await startFlagsOf(scope, known, name)
+  const restoredMs = known.row.epochs.findLast(({ reason }) => isRestoreReason(reason))?.startedMs ?? 0
+  const isCurrent = lastKnown !== undefined && Date.parse(lastKnown.at) >= restoredMs - epochSlackMs
+  const reason = damageOf(known.cluster, member, open)
+  const silence = healthOf(member) === 'unknown' ? 'unknown' : 'silent'
+  const urls = candidateOfPod({ node: name, flags })
+  return {
+    id,
+    name,
+    isLearner,
+    state: reason !== null ? 'damaged' : member.latencyMs === null ? silence : 'responding',
+    reason,
+    ...(isCurrent && { lastKnown }),
+    clientUrls: member.clientUrls.length > 0 ? member.clientUrls : urls.clientUrls,
+    peerUrls: member.peerUrls.length > 0 ? member.peerUrls : urls.peerUrls,
+    dataDirectory: urls.dataDirectory,
+  }
+}
+
+/** A member that is known only from its metrics has no URLs. Its Pod or the first line of its log has them. */
+async function startFlagsOf({ reader, nowMs }: Scope, { row, installation }: Known, name: string) {
+  const pod = installation.pods.find(({ node, flags }) => node === name || flags.name === name)
+  const query = { fromMs: 0, toMs: nowMs, limit: 1, kinds: ['starting'], member: name, order: 'desc' } as const
+  const [line] = await reader.logEntries(row, query)
+  return { ...line?.fields.details, ...pod?.flags }
+}
+
+function candidateOfPod({ node, flags }: Installation['pods'][number]): Candidate {
+  const urlsIn = (flag: string) => (flags[flag] ?? '').split(/,\s*/).filter((url) => URL.canParse(url))
+  return {
+    id: null,
+    name: flags.name ?? node,
+    isLearner: false,
+    state: 'unknown',
+    reason: null,
+    clientUrls: urlsIn('advertise-client-urls'),
+    peerUrls: urlsIn('initial-advertise-peer-urls'),
+    dataDirectory: flags['data-dir'] ?? null,
+  }
+}
+
+function damageOf({ foreign }: Cluster, member: Member, open: readonly Incident[]): string | null {
+  if (member.agrees === false) return 'Its data differs from that of the other members.'
+  if (member.latencyMs !== null) return null
+  if (foreign.some(({ endpoint }) => member.clientUrls.includes(endpoint)))
+    return 'Another cluster responds at its address, so it has probably lost its data.'
+  const cause = open.flatMap(({ causes }) => causes).find((one) => one.damagedMemberIds?.includes(member.id))
+  return cause === undefined ? null : `${cause.title}.`
+}
+
+/** Resolves a comma-separated list of names or IDs. */
+function named(
+  members: readonly Candidate[],
+  list: string | undefined,
+  parameter: string,
+  isStrict: boolean,
+): Set<Candidate> {
+  const words = (list ?? '').split(/[,\s]+/).filter((word) => word !== '')
+  return new Set(
+    words.flatMap((word) => {
+      const found = members.find(({ name, id }) => name === word || id === word)
+      if (found !== undefined || !isStrict) return found ?? []
+      const names = members.map(({ name, id }) => name || id).join(', ')
+      throw badRequest(parameter, `There is no member ${JSON.stringify(word)}. The members are: ${names || 'unknown'}.`)
+    }),
+  )
+}

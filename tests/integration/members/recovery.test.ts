@@ -1,0 +1,268 @@
+// @module-tag etcd
+import { rm, truncate } from 'node:fs/promises'
+import path from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import type { RecoveryPlan } from '@/lib/contract'
+import { createCollectorHarness } from '../../support/collector/collectorHarness'
+import { etcdBinary } from '../../support/etcd/etcdBinaries'
+import type { EtcdMember } from '../../support/etcd/etcdMember'
+import { type StartEtcdOptions, startEtcd } from '../../support/etcd/etcdServer'
+import { createOperator } from '../../support/product/operator'
+import { runCli } from '../../support/product/runCli'
+import { until } from '../../support/until'
+
+/** Breaks real clusters, runs the commands of `etcdscope recover`, and compares the keys with those from before. */
+
+const patienceMs = 45_000
+
+async function startRecorded({
+  withLogs = false,
+  ...options
+}: Partial<StartEtcdOptions> & { withLogs?: boolean } = {}) {
+  const etcd = await startEtcd({ version: '3.5', members: 3, ...options })
+  const collector = await createCollectorHarness(etcd)
+  onTestFinished(async () => {
+    await collector.dispose()
+    await etcd.stop()
+  })
+  const settings = withLogs ? { logs: etcd.members.map(({ name, logFile }) => ({ member: name, file: logFile })) } : {}
+  await collector.start(settings)
+  const env = { DATABASE_URL: collector.databaseUrl }
+  const cli = (...args: string[]) => runCli(args, { env })
+  const json = async (...args: string[]) => JSON.parse((await cli(...args, '--json')).out || 'null')
+  const running = () => etcd.members.filter(({ pid }) => pid !== null)
+  const etcdctl = (...args: string[]) =>
+    etcd.etcdctl(`--endpoints=${running().map(({ endpoint }) => endpoint)}`, ...args)
+  const revision = async () => JSON.parse(await etcdctl('get', 'none', '-w', 'json')).header.revision as number
+  const planWhen = (what: string, test: (plan: RecoveryPlan) => boolean, ...flags: string[]) =>
+    until(
+      what,
+      async () => {
+        const plan: RecoveryPlan | null = await json('recover', ...flags)
+        return plan !== null && test(plan) && plan
+      },
+      patienceMs,
+    )
+  /** Waits until the history has every write, and every running member has reported the newest revision. */
+  async function settle() {
+    const head = await until('a leader', () => revision().catch(() => null), patienceMs)
+    await collector.recorded(BigInt(head))
+    await planWhen('the members to report', ({ members }) =>
+      running().every(({ name }) =>
+        members.some((one) => one.name === name && one.lastKnown?.revision === String(head)),
+      ),
+    )
+    return head
+  }
+  const recorded = () =>
+    until(
+      'the new epoch to be live',
+      async () => {
+        const [{ cluster }] = await json('status')
+        return cluster.epoch > 1 && cluster.state === 'live'
+      },
+      patienceMs,
+    )
+  const operator = await createOperator({ etcd, binaries: await etcdBinary(options.version ?? '3.5'), env, recorded })
+  for (const name of ['kept', 'changed', 'deleted', 'contested']) await etcdctl('put', `/app/${name}`, 'old')
+  await settle()
+  return {
+    etcd,
+    operator,
+    cli,
+    etcdctl,
+    settle,
+    planWhen,
+    recorded,
+    restartEtcdscope: () => collector.stop().then(() => collector.start(settings)),
+    lost: async (): Promise<string> => (await cli('export', '--lost')).err,
+    /** Makes five revisions. */
+    async write() {
+      await until('a leader', () => revision().catch(() => null), patienceMs)
+      await etcdctl('put', '/app/changed', 'new "value"\nwith $(two) lines')
+      await etcdctl('del', '/app/deleted')
+      await etcdctl('put', '/app/created', 'new')
+      await etcdctl('put', '/app/contested', 'new')
+      const lease = /lease (\w+) granted/.exec(await etcdctl('lease', 'grant', '600'))?.[1]
+      await etcdctl('put', '/app/leased', 'new', `--lease=${lease}`)
+      return settle()
+    },
+    async keys(): Promise<Record<string, string>> {
+      const { kvs = [] } = JSON.parse(await etcdctl('get', '', '--prefix', '-w', 'json'))
+      return Object.fromEntries(kvs.map(({ key, value }) => [atob(key), atob(value)]))
+    },
+    applyLost: () => operator.shell(`sh lost.sh --endpoints=${running()[0].endpoint}`),
+  }
+}
+
+const kill = (...members: EtcdMember[]) => Promise.all(members.map((member) => member.kill('SIGKILL')))
+const isDown = ({ quorum, members }: RecoveryPlan) =>
+  quorum === 'lost' && members.every(({ state }) => state !== 'responding' && state !== 'unknown')
+const losses = ({ options }: RecoveryPlan) =>
+  Object.fromEntries(options.map(({ id, lostRevisions }) => [id, lostRevisions]))
+const optionOf = ({ options }: RecoveryPlan, id: string) => options.find((one) => one.id === id)
+const withoutLeased = ({ '/app/leased': _, ...keys }: Record<string, string>) => keys
+const oldKeys = { '/app/kept': 'old', '/app/changed': 'old', '/app/deleted': 'old', '/app/contested': 'old' }
+
+it('starts a majority again, and knows each member after a restart of etcdscope', async () => {
+  const { etcd, operator, cli, write, keys, planWhen, restartEtcdscope } = await startRecorded()
+  const [m1, m2, m3] = etcd.members
+  await kill(m3)
+  const head = await write()
+  const before = await keys()
+  await kill(m1, m2)
+  m3.spawn()
+  await planWhen('the outage', isDown)
+  await restartEtcdscope()
+  const plan = await planWhen('the outage after the restart', isDown)
+
+  expect(plan.members.map(({ lastKnown }) => lastKnown.revision)).toEqual([head, head, head - 5].map(String))
+  expect(losses(plan)).toEqual({
+    start: '0',
+    'rebuild:m1': '0',
+    'rebuild:m2': '0',
+    'rebuild:m3': '5',
+    backup: null,
+    history: null,
+  })
+  expect(plan.options[0].title).toBe('Start 2 of m1, m2 and m3')
+  expect((await cli('status')).out).toMatch(
+    new RegExp(`m3 last reported: (follower|leader) at .*, revision ${head - 5}, Raft index \\d+, etcd 3\\.`),
+  )
+  await operator.follow([...plan.first, ...plan.options[0].steps], { gone: ['m2'] })
+  expect(await keys()).toEqual(before)
+  expect(await cli('export', '--lost')).toMatchObject({
+    code: 0,
+    out: '',
+    err: expect.stringContaining('No restore or reset'),
+  })
+})
+
+it('rebuilds from a stale survivor, and brings back all but the listed exceptions', async () => {
+  const { etcd, operator, cli, etcdctl, write, settle, keys, planWhen, lost, applyLost } = await startRecorded()
+  const [m1, m2, m3] = etcd.members
+  await kill(m3)
+  const head = await write()
+  const before = await keys()
+  const lastWriteMs = Date.now()
+  await planWhen('a later poll', ({ members }) => Date.parse(members[0].lastKnown.at) > lastWriteMs + 4500)
+  await kill(m1, m2)
+  for (const { dataDir } of [m1, m2]) await rm(dataDir, { recursive: true })
+  const plan = await planWhen('the outage', isDown, '--damaged', 'm1,m2')
+
+  expect(plan.options[0]).toMatchObject({ id: 'rebuild:m3', lostRevisions: '5' })
+  expect(plan.options[0].details.join('\n')).toMatch(
+    /vanish: \/app\/created, \/app\/leased\.\n.*return: \/app\/deleted\.\n.*revert: \/app\/changed, \/app\/contested\.$/,
+  )
+  await operator.follow([...plan.first, ...plan.options[0].steps])
+  expect(await keys()).toEqual(oldKeys)
+
+  // The old epoch stays readable up to the outage, by time and by revision.
+  const quietTime = new Date(lastWriteMs + 1000).toISOString()
+  expect((await cli('compare', '--from', quietTime)).out).toContain('/app/created')
+  expect((await cli('get', '/app/created', '--at', String(head), '--epoch', '1')).out.trim()).toBe('new')
+
+  await etcdctl('put', '/app/contested', 'after')
+  await etcdctl('put', '/app/unrelated', 'after')
+  await settle()
+  await expect(applyLost()).rejects.toThrow('A key has changed since the export')
+  await operator.shell('etcdscope export --lost > lost.sh')
+  expect(await lost()).toMatch(
+    /Conflicts, left alone: 1\n {2}\/app\/contested .*\nCannot come back: 1\n {2}\/app\/leased \(leased\)/,
+  )
+  await applyLost()
+  expect(await keys()).toEqual({ ...withoutLeased(before), '/app/contested': 'after', '/app/unrelated': 'after' })
+  await settle()
+  expect(await lost()).toContain('The cluster lacks the last write to 2 keys. The export brings back none of them.')
+})
+
+it('names two damaged members of three, and rebuilds from the one that still runs', async () => {
+  const { etcd, operator, write, keys, planWhen, lost } = await startRecorded({ withLogs: true })
+  const [, m2, m3] = etcd.members
+  await write()
+  const before = await keys()
+  await kill(m2, m3)
+  for (const member of [m2, m3]) {
+    await truncate(path.join(member.dataDir, 'member/snap/db'), 6000)
+    member.spawn()
+  }
+  const states = ({ members }: RecoveryPlan) => members.map(({ state }) => state).join()
+  const plan = await planWhen(
+    'the damage',
+    (one) => states(one) === 'responding,damaged,damaged' && one.quorum === 'lost',
+  )
+
+  expect(losses(plan)).toEqual({ 'rebuild:m1': '0', backup: null, history: null })
+  expect(plan.first[0].text).toMatch(/^Do not restart m1/)
+  await operator.follow([...plan.first, ...plan.options[0].steps])
+  expect((await operator.shell('ls etcd-*.db')).stdout).toMatch(/^etcd-\d+-\d+\.db\n$/)
+  expect(await keys()).toEqual(before)
+  expect(await lost()).toContain('No recorded write is missing.')
+})
+
+it('leaves out three lost hosts of five that all crashed', async () => {
+  const { etcd, operator, etcdctl, write, keys, planWhen, applyLost } = await startRecorded({ members: 5 })
+  await write()
+  const before = await keys()
+  await kill(...etcd.members)
+  const gone = ['m1', 'm3', 'm5']
+  const plan = await planWhen('the outage', isDown, '--gone', gone.join())
+
+  expect(Object.keys(losses(plan)).sort()).toEqual(['backup', 'history', 'rebuild:m2', 'rebuild:m4'])
+  await operator.follow([...plan.first, ...plan.options[0].steps], { gone })
+  expect(await etcdctl('member', 'list')).toMatch(/^(.*, m[24], .*\n){2}$/)
+  // A member that crashes can lose the writes of its last 100 ms.
+  await applyLost()
+  expect(withoutLeased(await keys())).toEqual(withoutLeased(before))
+})
+
+it.each(['3.4', '3.5'] as const)('restores a backup as the only option on etcd %s', async (version) => {
+  const { etcd, operator, cli, write, keys, planWhen, applyLost } = await startRecorded({ version })
+  const backup = path.join(etcd.folder, 'nightly backup.db')
+  await etcd.etcdctl(`--endpoints=${etcd.endpoints[0]}`, 'snapshot', 'save', backup)
+  await write()
+  const before = await keys()
+  await kill(...etcd.members)
+  for (const { dataDir } of etcd.members) await rm(dataDir, { recursive: true })
+  const flags = ['--damaged', 'm1, m2, m3', '--backup', backup]
+  const plan = await planWhen('the outage', isDown, ...flags)
+
+  expect(losses(plan)).toEqual({ backup: '5', history: null })
+  const printed = (await cli('recover', ...flags)).out.split('\n').map((line) => line.trim())
+  expect(printed).toEqual(expect.arrayContaining(plan.options[0].steps.flatMap(({ command }) => command ?? [])))
+  await operator.follow([...plan.first, ...plan.options[0].steps], { backup })
+  expect(await keys()).toEqual(oldKeys)
+  await applyLost()
+  expect(await keys()).toEqual(withoutLeased(before))
+})
+
+it('writes the history back after a full wipe', async () => {
+  const { etcd, operator, write, keys, planWhen, applyLost } = await startRecorded()
+  await write()
+  const before = await keys()
+  await kill(...etcd.members)
+  for (const { dataDir } of etcd.members) await rm(dataDir, { recursive: true })
+  const plan = await planWhen('the outage', isDown, '--damaged', 'm1,m2,m3')
+
+  await operator.follow(optionOf(plan, 'history').steps)
+  expect(await keys()).toEqual({})
+  await applyLost()
+  expect(await keys()).toEqual(withoutLeased(before))
+})
+
+it('tells a write after a wipe from a restored key, although it reuses a revision', async () => {
+  const { etcd, operator, cli, etcdctl, write, settle, keys, recorded, applyLost } = await startRecorded({ members: 1 })
+  await write()
+  const before = await keys()
+  await kill(...etcd.members)
+  await rm(etcd.members[0].dataDir, { recursive: true })
+  await etcd.members[0].start()
+  await etcdctl('put', '/app/kept', 'after')
+  await recorded()
+  await settle()
+
+  expect((await cli('recover')).out).toContain('The cluster kept none of its recorded data.')
+  await operator.shell('etcdscope export --lost > lost.sh')
+  await applyLost()
+  expect(await keys()).toEqual({ ...withoutLeased(before), '/app/kept': 'after' })
+})
