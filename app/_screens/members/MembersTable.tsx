@@ -12,6 +12,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { StaleNote } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import { healthOf, type Member, screenHref } from '@/lib/contract/plain'
+import { factsOfSilent, lastKnownText } from '@/lib/format/recovery/lastKnown'
 import { memberColumns } from './memberColumns'
 import { memberMetrics, recentRange } from './memberMetrics'
 import { memberName } from './memberNames'
@@ -51,6 +52,7 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
       foot={
         <div className="member-troubles">
           <MemberProblems cluster={cluster} members={members} nowMs={nowMs} />
+          <LastReports members={members} nowMs={nowMs} />
           <Restrictions of={cluster} />
         </div>
       }
@@ -114,6 +116,13 @@ function MemberProblems({
       ))}
     </ul>
   )
+}
+
+function LastReports({ members, nowMs }: { members: readonly Member[]; nowMs: number }) {
+  return members.map((member) => {
+    const facts = factsOfSilent(member)
+    return facts && <span key={member.id}>{`${memberName(member)} last reported: ${lastKnownText(facts, nowMs)}`}</span>
+  })
 }
 
 /** Names only the most severe data loss bug, and counts the others. The popover in the table lists all of them. */

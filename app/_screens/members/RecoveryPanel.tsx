@@ -16,7 +16,7 @@ import { type Mark, useRecoveryPlan } from './useRecoveryPlan'
 
 const distributionOptions = distributionIds.map((value) => ({ value, label: distributions[value].name }))
 const markOptions = [
-  { value: 'intact', label: 'Has its data' },
+  { value: 'intact', label: 'May have data' },
   { value: 'damaged', label: 'Data is lost' },
   { value: 'gone', label: 'Host is gone' },
 ] as const

@@ -4,7 +4,6 @@ import type { SteadyCluster } from '@/app/_client/queries'
 import type { StatusTone } from '@/app/_ui/StatusMark'
 import { type Cluster, clusterWideMemberId, type LeaderChange, type Member } from '@/lib/contract/plain'
 import { clusterHealth, clusterProblems, formatHealth } from '@/lib/format/clusterHealth'
-import { factsOfSilent, lastKnownText } from '@/lib/format/recovery/lastKnown'
 import { memberName } from './memberNames'
 
 /** The headline of the members screen. `sentence` states the most severe problem, and `notes` has the rest. */
@@ -100,8 +99,6 @@ export function formatLeaderChangeCounts(changes: readonly LeaderChange[], range
 export function describeMemberProblem(member: Member, nowMs: number): string {
   if (member.degraded) return `${memberName(member)} is degraded. ${member.degraded}`
   const what = member.error === null ? 'not healthy' : stripFinalPeriod(member.error)
-  const facts = factsOfSilent(member)
-  if (facts) return `${memberName(member)}: ${what}. Last reported: ${lastKnownText(facts, nowMs)}`
   const last =
     isResponding(member) || member.seenAt === null
       ? ''

@@ -7,8 +7,10 @@ import type { Member } from '../../contract'
 export function withLastKnown(members: readonly Member[], previous: readonly Member[]): Member[] {
   return members.map((member) => {
     const before = previous.find(({ id }) => id === member.id)
+    // A member keeps its last status through one missed poll, in which it has already lost its role.
+    const isNew = member.seenAt !== before?.lastKnown?.at
     // A status document of an earlier release has no `lastKnown`, but it can have the member's last response.
-    const lastKnown = factsOf(member) ?? before?.lastKnown ?? (before && factsOf(before))
+    const lastKnown = (isNew ? factsOf(member) : undefined) ?? before?.lastKnown ?? (before && factsOf(before))
     return lastKnown ? { ...member, lastKnown, seenAt: member.seenAt ?? lastKnown.at } : member
   })
 }

@@ -94,6 +94,8 @@ export const clusterMismatch: Detector = {
   quietWhen: {},
   isChronic: true,
   isClusterWide: true,
+  // Restored members have a new cluster ID, and count as foreign until the new epoch starts.
+  effectOf: ['restore'],
   detect: (timeline) =>
     timeline.namesOf('foreignEndpoint', 'peer').flatMap((endpoint) =>
       episodesOf(timeline, '', (step) => timeline.at('foreignEndpoint', '', step, endpoint) > 0).map((episode) => ({

@@ -30,7 +30,7 @@ export const restore: Detector = {
       const loss =
         lost > 0
           ? `The revision fell from ${fromRevision} to ${toRevision}, so acknowledged writes of at least ${count} are gone.`
-          : `Any writes that were acknowledged after the backup are gone. Their number is unknown, because the revision was not seen to fall below ${fromRevision}.`
+          : `Any writes that the restored data lacks are gone. The revision does not show their number, because it was not seen to fall below ${fromRevision}.`
       const moment = { fromMs: atMs, toMs: Math.min(timeline.span.toMs, atMs + openMs) }
       const outages = timeline.histories
         .flatMap((one) => one.outages)

@@ -15,18 +15,16 @@ import { until } from '../../support/until'
 
 const patienceMs = 45_000
 
-async function startRecorded({
-  withLogs = false,
-  ...options
-}: Partial<StartEtcdOptions> & { withLogs?: boolean } = {}) {
+async function startRecorded(options: Partial<StartEtcdOptions> = {}, withLogs = false) {
   const etcd = await startEtcd({ version: '3.5', members: 3, ...options })
   const collector = await createCollectorHarness(etcd)
   onTestFinished(async () => {
     await collector.dispose()
     await etcd.stop()
   })
-  const settings = withLogs ? { logs: etcd.members.map(({ name, logFile }) => ({ member: name, file: logFile })) } : {}
-  await collector.start(settings)
+  await collector.start(
+    withLogs ? { logs: etcd.members.map(({ name, logFile }) => ({ member: name, file: logFile })) } : {},
+  )
   const env = { DATABASE_URL: collector.databaseUrl }
   const cli = (...args: string[]) => runCli(args, { env })
   const json = async (...args: string[]) => JSON.parse((await cli(...args, '--json')).out || 'null')
@@ -74,7 +72,7 @@ async function startRecorded({
     settle,
     planWhen,
     recorded,
-    restartEtcdscope: () => collector.stop().then(() => collector.start(settings)),
+    restartEtcdscope: () => collector.stop().then(() => collector.start()),
     lost: async (): Promise<string> => (await cli('export', '--lost')).err,
     /** Makes five revisions. */
     async write() {
@@ -177,7 +175,7 @@ it('rebuilds from a stale survivor, and brings back all but the listed exception
 })
 
 it('names two damaged members of three, and rebuilds from the one that still runs', async () => {
-  const { etcd, operator, write, keys, planWhen, lost } = await startRecorded({ withLogs: true })
+  const { etcd, operator, write, keys, planWhen, lost } = await startRecorded({}, true)
   const [, m2, m3] = etcd.members
   await write()
   const before = await keys()

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { type Collector, startCollector } from '../../../lib/collector'
 import type { ClusterSettings } from '../../../lib/config/settings'
 import { systemClock } from '../../../lib/core/clock'
-import { openReader, openWriter, type StoreReader } from '../../../lib/store'
+import { openAuditStore, openReader, openWriter, type StoreReader } from '../../../lib/store'
 import type { EtcdCluster } from '../etcd/etcdServer'
 import { until } from '../until'
 
@@ -69,14 +69,19 @@ export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoin
     async start(overrides = {}) {
       if (running !== null) throw new Error('the collector is already running')
       const writer = await openWriter({ databaseUrl, clock: systemClock })
+      const logs = overrides.logs && {
+        store: await openAuditStore({ databaseUrl, clock: systemClock }),
+        reader: await openedReader(),
+      }
       const collector = startCollector({
+        ...(logs && { audit: () => logs }),
         clusters: [clusterSettings(cluster.endpoints, overrides)],
         writer,
         fingerprintKey: Buffer.alloc(32, 7),
         clock: systemClock,
         log: (message) => log.push(message),
       })
-      running = { collector, close: () => writer.close() }
+      running = { collector, close: () => writer.close().then(() => logs?.store.close()) }
     },
     async recorded(revision, deadlineMs) {
       const from = await openedReader()
