@@ -3,7 +3,7 @@
 import { useState } from 'react'
 import { leaderChangeLabels, termText } from '@/app/_charts/leaderChangeLabels'
 import { formatClock, formatTimestamp } from '@/app/_client/format'
-import { useIncident } from '@/app/_client/incidentQueries'
+import { useHasIncidents, useIncident } from '@/app/_client/incidentQueries'
 import { useRange, useScreenDefaultRange } from '@/app/_client/range'
 import type { ScreenProps } from '@/app/_screens/screenPaths'
 import { LinkButton } from '@/app/_ui/Button'
@@ -39,6 +39,8 @@ export function IncidentScreen({ cluster, parts: [id = ''] }: ScreenProps) {
 function Incident({ cluster, incident }: { cluster: string; incident: IncidentDetail }) {
   const { nowMs, params } = useRange()
   useRangeAround(incident)
+  // A mass deletion is also found in a cluster whose members cannot be observed.
+  const hasMembers = useHasIncidents(cluster)
   const start = formatTimestamp(Date.parse(incident.from), nowMs)
   return (
     <div className="stack">
@@ -78,7 +80,7 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
         <LostWritesPanel cluster={cluster} incident={incident} />
       )}
       <IncidentHistory incident={incident} />
-      <IncidentCharts cluster={cluster} incident={incident} />
+      {hasMembers && <IncidentCharts cluster={cluster} incident={incident} />}
       <IncidentChanges incident={incident} />
       <IncidentNotes cluster={cluster} incident={incident} />
       {incident.leaderChanges.length > 0 && (

@@ -108,7 +108,7 @@ function describe(
   const named = (id: string) => (names.has(id) && names.get(id) !== id ? `${id} (${names.get(id)})` : id)
   // The key, user and client differ from line to line, and a report could not recognize them to mask them.
   const { key, isKeyHidden, remote, user, peer, error, ...fields } = sample.fields
-  const facts = logFacts({ message: sample.message, fields })
+  const facts = rootErrorOf(sample) === null || isLarge(sample) ? logFacts({ message: sample.message, fields }) : ''
   const whole = facts === '' ? textOf(sample) : `${textOf(sample)} [${facts}]`
   // Cutting at a space keeps addresses whole, so that a report can still recognize and mask them.
   const quote = whole.length > maxQuoteLength ? `${whole.slice(0, maxQuoteLength).replace(/ \S*$/, '')} …` : whole
