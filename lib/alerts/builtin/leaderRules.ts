@@ -55,7 +55,8 @@ export const leaderRules: readonly BuiltInRule[] = [
       ['critical', 6, 30 * second],
     ],
     {
-      summary: '{{ cluster }}: {{ labels.changes }} in the last {{ window }} (threshold {{ threshold }})',
+      summary:
+        '{{ cluster }}: {{ labels.changes }} in the last {{ window }} (threshold {{ threshold }}){{ labels.cause }}',
       description: 'Handovers that were seen to be planned are not counted. Changes of unknown type are.',
       meaning:
         'The cluster keeps electing new leaders, and maintenance does not explain it. Crashes of the leader count, and so do changes of unknown type, unless etcdscope was stopped or overloaded at the time.',

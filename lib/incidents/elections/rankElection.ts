@@ -1,5 +1,8 @@
 import type { LeaderChange } from '../../contract'
+import { contains, widened } from '../../core/time/timeSpan'
 import { detectorOf } from '../detectors'
+import { convincingScore, type DetectorFinding } from '../finding'
+import { stepMs } from '../timeline/sampleGrid'
 import type { Election } from './election'
 import { eventRules } from './eventRules'
 
@@ -28,10 +31,10 @@ export function rankElection(election: Election): ElectionCause[] {
     const { electionCause: kind, rivals } = detectorOf[finding.kind]
     const isOnLeader = detector.isClusterWide || members.includes(change.fromName ?? '')
     const factor = findingFactor * (isOnLeader ? 1 : followerFactor)
-    // Even a confirmed condition may only have coincided with the election.
-    const check =
+    const doubt =
       (!finding.isConfirmed && (finding.rivals ?? rivals)?.[1]) ||
       'Check whether the elections stop when this condition has ended.'
+    const check = observed.length === 0 && isSoleCause(finding, election) ? null : doubt
     return kind === null ? [] : [{ kind, score: score * factor, evidence: summary.replace(/\.$/, ''), check }]
   })
   const isExplained = observed.some(({ score }) => score >= conclusiveScore)
@@ -48,6 +51,27 @@ export function rankElection(election: Election): ElectionCause[] {
   return causes.length > 0
     ? causes
     : [{ kind: 'unknown', score: 0, confidence: 'possible', check: null, evidence: noEvidenceText(election) }]
+}
+
+/**
+ * Even a confirmed condition may only have coincided with the election. It is the cause if it was on the old leader, had
+ * already begun, was bad enough to notify, and nothing else on that leader can cause an election.
+ */
+function isSoleCause(finding: DetectorFinding, { change, findings, lastLedMs }: Election): boolean {
+  const suspects = findings.filter(
+    ({ kind, score, members, detector }) =>
+      detectorOf[kind].electionCause !== null &&
+      score >= convincingScore &&
+      (detector.isClusterWide || members.includes(change.fromName ?? '')),
+  )
+  return (
+    finding.isConfirmed === true &&
+    !finding.detector.isClusterWide &&
+    finding.members.includes(change.fromName ?? '') &&
+    contains(widened(finding, stepMs), lastLedMs) &&
+    (finding.opens === 'warning' || finding.opens === 'critical') &&
+    suspects.every((one) => one === finding)
+  )
 }
 
 function noEvidenceText({ hasMetrics, change }: Election): string {

@@ -286,8 +286,15 @@ it.each<[LeaderTransition, string]>([
 describe('confidence', () => {
   const silent = { transition: 'unresponsive', m1: { down: [span(-2, 5)] } } as const
   const confirmed = (kind: CauseKind) => [{ ...finding(kind, 'm1'), isConfirmed: true }]
+  const slowDisk = { ...confirmed('slow-disk')[0], ...span(-60, 60), opens: 'warning' }
+  const timeoutWith = (...findings) => ({ transition: 'timeout', findings }) as const
 
   it.each<[string, Incident, string]>([
+    ['a slow disk of the leader', timeoutWith(slowDisk), 'wal-fsync confirmed'],
+    ['a slow disk of a follower', timeoutWith({ ...slowDisk, members: ['m3'] }), 'wal-fsync possible'],
+    ['a disk that is only a little slow', timeoutWith({ ...slowDisk, opens: 'info' }), 'wal-fsync possible'],
+    ['a disk that became slow afterwards', timeoutWith({ ...slowDisk, ...span(4, 60) }), 'wal-fsync possible'],
+    ['a slow disk with a rival', timeoutWith(slowDisk, finding('peer-latency', 'm1', 0.6)), 'wal-fsync possible'],
     ['a handover', { transition: 'transfer' }, 'planned-move confirmed'],
     ['a silent leader', silent, 'freeze possible'],
     ['a silent leader that was paused', { ...silent, findings: confirmed('cpu-starvation') }, 'freeze confirmed'],

@@ -1,7 +1,7 @@
 import { classificationOf } from '@/lib/contract/clusters/leaderTransition'
 import { formatCount, plural } from '@/lib/format/units'
 import { type RoleReport, scrapedChanges } from '@/lib/members/scrapedChanges'
-import type { LeaderChangeInput } from '@/lib/store'
+import type { ClusterRef, LeaderChangeInput, StoreReader } from '@/lib/store'
 import type { Measured } from '../measured'
 import type { SampleSeries } from '../view'
 import type { RecordedState, StateView } from './state'
@@ -44,6 +44,7 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
     async read(reader, cluster, { fromMs, toMs, windowMs, isNow }) {
       // Live rows are reused until the next leader change, so they must include any that a fast clock dated later.
       const rows = await reader.leaderChanges(cluster, fromMs - windowMs, isNow ? Number.MAX_SAFE_INTEGER : toMs)
+      const causes = await confirmedCauses(reader, cluster, rows)
       return (view) => {
         const within = (atMs: number) => atMs > view.nowMs - windowMs && atMs <= view.nowMs
         const recorded = rows.filter(({ atMs }) => within(atMs))
@@ -59,14 +60,35 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
         )
         const all = [...recorded, ...inferred]
         const found = all.filter((change) => counts(change, view))
-        return [{ labels: {}, value: found.length, ...detailsOf(found, all.length) }]
+        return [{ labels: {}, value: found.length, ...detailsOf(found, all.length, causes) }]
       }
     },
   }
 }
 
+/** Returns the title of the incident behind each change, by its time, if both have a confirmed cause. */
+async function confirmedCauses(reader: StoreReader, cluster: ClusterRef, changes: readonly LeaderChangeInput[]) {
+  const causes = new Map<number, string>()
+  const timesMs = changes.flatMap(({ planned, atMs }) => (planned ? [] : atMs))
+  if (timesMs.length === 0) return causes
+  const span = { fromMs: timesMs[0] ?? 0, toMs: timesMs.at(-1) ?? 0 }
+  const incidents = await reader.incidents(cluster, span, timesMs.length)
+  for (const { kind, atMs, document } of await reader.analysisResults(cluster, 'election', span, changes.length)) {
+    const { diagnosis } =
+      incidents.find(({ diagnosis }) => diagnosis.leaderChanges.some(({ at }) => Date.parse(at) === atMs)) ?? {}
+    const isConfirmed =
+      kind === 'election' && [document[0], diagnosis?.causes[0]].every((one) => one?.confidence === 'confirmed')
+    if (isConfirmed && diagnosis && timesMs.includes(atMs)) causes.set(atMs, diagnosis.title)
+  }
+  return causes
+}
+
 /** Builds the alert's text. A leader change of unknown type is labelled "unknown", as on the Members screen. */
-function detailsOf(found: readonly LeaderChangeInput[], total: number): Pick<Measured, 'details'> {
+function detailsOf(
+  found: readonly LeaderChangeInput[],
+  total: number,
+  causes: ReadonlyMap<number, string>,
+): Pick<Measured, 'details'> {
   const newest = found.at(-1)
   if (newest === undefined) return {}
   const { term, fromName, toName } = newest
@@ -77,8 +99,11 @@ function detailsOf(found: readonly LeaderChangeInput[], total: number): Pick<Mea
   const changes = found.every((change) => classificationOf(change) === 'unplanned')
     ? plural(found.length, 'unplanned leader change')
     : `${plural(found.length, 'leader change')} (${types.join(', ')})`
+  const cause = causes.get(newest.atMs)
+  const caused = found.filter(({ atMs }) => causes.get(atMs) === cause).length
   return {
     details: {
+      ...(cause && { cause: `. Cause${caused < found.length ? ` of ${formatCount(caused)}` : ''}: ${cause}` }),
       ...(term > 0n ? { term: String(term) } : {}),
       from: fromName ?? 'unknown',
       to: toName,

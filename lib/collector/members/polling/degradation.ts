@@ -17,13 +17,13 @@ export function degradationOf(
   reads: readonly ProbedRead[],
   restarts: number,
 ): Pick<Member, 'degraded' | 'readLatencyMs'> {
-  if (member.healthy !== true) return { degraded: null, readLatencyMs: null }
+  // A member that rejects etcdscope's credentials may serve its other clients well.
+  if (member.healthy !== true || member.isLockedOut) return { degraded: null, readLatencyMs: null }
   const latenciesMs = reads.flatMap(({ latencyMs }) => latencyMs ?? []).sort((a, b) => a - b)
   const medianMs = latenciesMs[latenciesMs.length >> 1]
   const readLatencyMs = medianMs === undefined ? null : Math.round(medianMs * 100) / 100
   // A null latency with a known status means that the member is running but has stopped responding to Status.
   if (member.latencyMs !== null || member.status === null) return { degraded: reason(), readLatencyMs }
-  // The error tells a silent member from one that refuses etcdscope, as after authentication is enabled.
   const silence = member.error?.replace(/ to Status requests$/, '') ?? 'Running, but not responding'
   const degraded = member.isDefragmenting ? 'Busy with defragmentation' : (reason() ?? silence)
   return { degraded, readLatencyMs: null }

@@ -2,8 +2,10 @@
 
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { healthOf } from '../../../lib/contract'
 import { watchMembers } from '../../support/collector/memberWatching'
 import { startEtcd } from '../../support/etcd/etcdServer'
+import { freePorts } from '../../support/network/freePorts'
 import { until } from '../../support/until'
 
 it('stores the new leader after a restore that uses the same term again', async () => {
@@ -27,4 +29,26 @@ it('stores the new leader after a restore that uses the same term again', async 
   await until('the new leader', () => storedLeader()?.name === 'm2')
   expect(storedLeader()).toMatchObject({ name: 'm2', term: 2n })
   expect(watching.writer.changes).toEqual([])
+})
+
+it('counts no member as down after authentication is enabled, with or without its metrics', async () => {
+  const cluster = await startEtcd({ version: '3.5', members: 3 })
+  onTestFinished(() => cluster.stop())
+  const [unused] = await freePorts(1)
+  const both = [watchMembers(cluster), watchMembers(cluster, { metricsUrls: [`http://127.0.0.1:${unused}`] })]
+  for (const { watch } of both) onTestFinished(() => watch.stop())
+  for (const { settled } of both) await settled()
+  for (const command of ['user add root:secret', 'user grant-role root root', 'auth enable'])
+    await cluster.etcdctl(...command.split(' '))
+
+  for (const { writer } of both) {
+    const lockouts = () =>
+      writer.samples.filter(({ samples }) => samples.some(({ labels }) => labels.reason === 'auth'))
+    await until('several polls without a user', () => lockouts().length >= 5)
+    expect(writer.polls.flatMap(({ states }) => states.filter(({ state }) => state === 'down'))).toEqual([])
+  }
+  expect(both.map(({ view }) => view().members.map(healthOf).join())).toEqual([
+    'healthy,healthy,healthy',
+    'unknown,unknown,unknown',
+  ])
 })
