@@ -1,5 +1,4 @@
 import { widened } from '../../core/time/timeSpan'
-import { memberFailure } from '../explainedInputs'
 import { type Detector, listText, logClue, metricClue, type Suspicion } from '../finding'
 import { episodesOf, episodesWhere, joined } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
@@ -11,7 +10,7 @@ export const corruption: Detector = {
   rivals: null,
   slowsClients: 'indirectly',
   electionCause: null,
-  explains: [memberFailure, { inputs: /^(alarm CORRUPT|hash-divergence)$/ }],
+  explains: [{ inputs: /^(alarm CORRUPT|hash-divergence)$/ }],
   quietWhen: {},
   isChronic: true,
   detect: (timeline) => [...divergences(timeline), ...unusableData(timeline, ['damaged'])],
