@@ -53,14 +53,17 @@ async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
   const causes = (await Promise.all(candidates.map((change) => firstCause(input, change)))).filter(
     (one) => one !== null,
   )
-  const unknown = changes.filter((change) => classificationOf(change) === 'unknown').length
+  const counts = (['unplanned', 'unknown', 'planned'] as const).flatMap((type) => {
+    const count = changes.filter((change) => classificationOf(change) === type).length
+    return count === 0 ? [] : `${count} ${type === 'unknown' ? 'of unknown type' : type}`
+  })
   const frequency = (kind: string) => causes.filter((one) => one.kind === kind).length
   const [cause] = causes.toSorted((a, b) => frequency(b.kind) - frequency(a.kind))
   return [
     cause === undefined ? 'The cause is unknown.' : `${causeLabels[cause.confidence]}: ${cause.evidence}.`,
     ...(cause?.check ? [cause.check.replaceAll('`', '')] : []),
-    ...(changes.length > 1 ? [`Planned changes: ${changes.length - notPlanned.length} of ${changes.length}.`] : []),
-    ...(unknown > 0 ? [`Changes that could not be classified: ${unknown}.`] : []),
+    // The summary has the count from when the alert fired, which can be minutes before it is sent.
+    `Changes by now (${utcTime(input.nowMs)}): ${counts.join(', ')}.`,
     `Latest change: ${describeLeaderChange(latest)}`,
   ].join(' ')
 }
