@@ -37,7 +37,9 @@ export const authRequired: Detector = {
     const logged = episodesOfLines(anonymous, 30_000).filter((one) => lengthOf(one) >= sustainedMs)
     const surges = errorSurgesOf(timeline).filter(
       (one) =>
+        // A failed login has a user, and may be etcdscope's own.
         one.code === 'InvalidArgument' &&
+        one.method !== 'Authenticate' &&
         (one.method !== 'Range' ||
           sumOf(one.members.map((member) => timeline.mean('errors', member, one, one.part))) >
             ownReadsPerS * one.members.length) &&

@@ -7,7 +7,7 @@ import { refusing } from '../timeline/blindness'
 import { type Certificate, expiredFor } from '../timeline/certificates'
 import { sustainedMs } from '../timeline/episodes'
 import { sameStartMs } from '../timeline/memberHistory'
-import { failedFirst, outagesOf, receivingPeers, severityOfOutage } from '../timeline/outages'
+import { failedFirst, isPolled, outagesOf, receivingPeers, severityOfOutage } from '../timeline/outages'
 import { variesLessThan } from '../timeline/quietLimits'
 import { stepMs } from '../timeline/sampleGrid'
 
@@ -109,6 +109,7 @@ export const memberDown: Detector = {
         const receivers = end === 'restarted' ? [] : receivingPeers(timeline, member, outage)
         const middleMs = (outage.fromMs + outage.toMs) / 2
         const mayBeBlind =
+          isPolled(timeline, member) &&
           timeline.othersThan(member).every((other) => timeline.stateAt(other, middleMs) === 'down') &&
           failedFirst(timeline, middleMs).length + refusing(timeline, timeline.members, outage).length === 0
         const reasons = timeline

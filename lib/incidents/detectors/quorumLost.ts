@@ -5,7 +5,7 @@ import { compareWithBaseline, type Detector, listText, stateClue } from '../find
 import { refusing } from '../timeline/blindness'
 import { linesIn, textOf } from '../timeline/logLines'
 import { bridgedMs, type MemberHistory } from '../timeline/memberHistory'
-import { failedFirst, lacksQuorum, quorumLossAt, unstartedAt, votersAt } from '../timeline/outages'
+import { failedFirst, isPolled, lacksQuorum, quorumLossAt, unstartedAt, votersAt } from '../timeline/outages'
 import type { Timeline } from '../timeline/timeline'
 import { type Obstacle, obstaclesOf } from './obstacles'
 
@@ -56,6 +56,8 @@ export const quorumLost: Detector = {
         ...(first.length > 0 ? [`${listText(first)} failed first, while others still responded.`] : []),
         ...(closed.length > 0 ? [`The advertised client port of ${listText(closed)} refused connections.`] : []),
       ]
+      if (signs.length === 0 && down.length > 0 && down.every((member) => !isPolled(timeline, member)))
+        signs.push('Their hosts, peers or logs show that they were down.')
       const obstacles = isMajorityDown ? obstaclesOf(timeline, down, span) : []
       const hasEnded = hasRestarted || obstacles.length > 0
       const isSilent = leaderless.length === 0 && !hasEnded

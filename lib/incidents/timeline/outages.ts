@@ -147,6 +147,10 @@ export function failedFirst(timeline: Timeline, atMs: number): string[] {
   return failures.filter(({ fromMs }) => fromMs <= lastMs - earlierMs).map(({ name }) => name)
 }
 
+/** Whether a member is polled. Without polls, it is stored as down only if its host, its peers or its log show that. */
+export const isPolled = (timeline: Timeline, member: string) =>
+  timeline.historyOf(member)?.states.every(({ state, term }) => state === 'down' || term !== null) ?? true
+
 /** Returns the periods in which a running member had no leader. */
 export function leaderlessSpans(timeline: Timeline, member: string): TimeSpan[] {
   return chained(timeline.historyOf(member)?.leaderless ?? [], 3_000).map(hullOf)

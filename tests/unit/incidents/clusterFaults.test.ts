@@ -3,6 +3,7 @@ import path from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, describe, expect, it } from 'vitest'
 import { createLogParser } from '@/lib/logs/parse/logParser'
+import { describeCluster } from '@/lib/members/describeCluster'
 import { analyzeFiles } from '@/lib/runtime/analyzeFiles'
 import { openAuditStore } from '@/lib/store'
 import { faultFixtures } from '../../support/history/faultRecording'
@@ -68,6 +69,27 @@ describe('when no member responds', () => {
     expect(incidents[0].causes[0]).toMatchObject({ kind: 'quorum-lost', confidence, members: ['m0', 'm1', 'm2'] })
     expect(incidents[0].causes[0].nextStep).toContain('etcdscope recover')
     expect(JSON.stringify(incidents)).not.toMatch(/own network|may have been cut off/)
+  })
+
+  it('members that are only scraped, and whose hosts refuse the scrapes, have lost the quorum', async () => {
+    const scrapesOf = (state: string) =>
+      Array.from({ length: 17 }, (_, step) => ({
+        atMs: at(5 * step),
+        ...(step < 12 ? { state, changesSeen: 1, processStart: 1, handovers: 0 } : { state: null, isRefused: true }),
+      }))
+    const members = ['leader', 'follower', 'follower'].map((state, index) => ({
+      name: `m${index}`,
+      ids: [`id-m${index}`],
+      scrapes: scrapesOf(state),
+      lines: [],
+    }))
+    const cluster = await db.writer.ensureCluster('scraped', 'apiserver', false)
+    const states = describeCluster(members).members.flatMap((one) => one.states)
+    await db.writer.importMemberStates(cluster, { fromMs: at(0), toMs: at(80) }, states)
+    const incidents = await incidentsOf(cluster, at(0), at(80))
+    expect(incidents).toMatchObject([{ severity: 'critical' }])
+    expect(incidents[0].causes[0]).toMatchObject({ kind: 'quorum-lost', members: ['m0', 'm1', 'm2'] })
+    expect(JSON.stringify(incidents)).not.toContain('may have been cut off')
   })
 
   it.each(['lost-link', 'closed-tunnel'])('%s does not notify', async (name) => {
