@@ -144,8 +144,15 @@ async function readTotals(reader: StoreReader, cluster: ClusterRef, span: TimeSp
   const count = Math.ceil((maxSamplesPerRead * (isLong ? rollupMs : stepMs)) / (range.toMs - range.afterMs))
   const readings: Reading[] = []
   for (let first = 0; first < metrics.length; first += count) {
-    const query = { ...range, metrics: metrics.slice(first, first + count), ...(isLong && ({ rollupMs } as const)) }
-    for (const { metric, kind, labels, samples } of await reader.samples(cluster, query, signal)) {
+    const query = { ...range, metrics: metrics.slice(first, first + count) }
+    const rolled = isLong ? await reader.samples(cluster, { ...query, rollupMs }, signal) : []
+    // The newest samples are not rolled up yet.
+    const afterMs = rolled.reduce((ms, { samples }) => Math.max(ms, samples.at(-1)?.atMs ?? 0), range.afterMs)
+    const raw = await reader.samples(cluster, { ...query, afterMs }, signal)
+    for (const [series, later] of groupBy([...rolled, ...raw], ({ id }) => id).values()) {
+      if (series === undefined) continue
+      const { metric, kind, labels } = series
+      const samples = series.samples.concat(later?.samples ?? [])
       // The last step is left out, because a problem may have started in it.
       const before = totalOf(
         kind,

@@ -137,3 +137,15 @@ it('errors that began long before a problem keep an incident of their own', asyn
     { title: "New errors in etcd's log", logGroups: [{ text: 'something new' }] },
   ])
 })
+
+it('compares a range of several hours from rollups, and from the samples that are not rolled up yet', async () => {
+  const start = Math.floor((Date.now() - at(0)) / 600_000) * 600 - 9_000
+  const cluster = await db.addModel(
+    (signal, member, seconds) => (signal === 'fsync' && member === 'm1' && seconds > start ? 0.4 : undefined),
+    { from: start - 10_800, to: start + 10_800, interval: 120 },
+  )
+  const range = { cluster: cluster.name, from: String(at(start)), to: String(at(start + 10_800)) }
+  const [first, ...others] = (await whatChanged({ ...scope, nowMs: at(start + 10_800) }, range)).changedSeries
+  expect(others).toEqual([])
+  expect(first.members[1]).toMatchObject({ member: 'm1', before: expect.closeTo(0.002), during: expect.closeTo(0.4) })
+})
