@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { deserialize, serialize } from 'node:v8'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import { terminateBetweenCalls } from '../../core/system/nativeCalls'
 import { bundleFile } from '../sql/engine/bundleFile'
 import { type DriverName, isPostgres, sharePostgresDriver } from '../sql/engine/postgresql/openPostgres'
 import { batched, type CallTarget, errorOf, type Reply, type Request, type ThreadData } from './messages'
@@ -18,6 +19,7 @@ export class StoreThread {
   #worker: Worker | MessagePort | null = null
   #lastId = 0
   #isClosed = false
+  #isConnected = false
   readonly #waiting = new Map<number, Waiting>()
   readonly #cancelled = new Int32Array(new SharedArrayBuffer(4))
   readonly #send = batched<Request>((requests, transferred) => {
@@ -55,6 +57,7 @@ export class StoreThread {
   /** Returns a port through which another thread can call this one. The port closes when this thread stops. */
   connect(): MessagePort {
     const { port1, port2 } = new MessageChannel()
+    this.#isConnected = true
     this.#send({ connect: port1 })
     return port2
   }
@@ -69,11 +72,13 @@ export class StoreThread {
     const worker = this.#worker
     this.#isClosed = true
     if (!(worker instanceof Worker)) return worker?.close()
+    const wasIdle = this.#waiting.size === 0 && !this.#isConnected && this.program === 'store.js'
     const id = ++this.#lastId
     const closed = new Promise((resolve) => this.#waiting.set(id, { resolve, reject: resolve }))
     this.#send({ close: id })
     await Promise.race([closed, sleep(closeWithinMs, undefined, { ref: false })])
-    await worker.terminate()
+    // The pool closes idle threads while others work, and must not make those wait.
+    await (wasIdle && this.#waiting.size === 0 ? worker.terminate() : terminateBetweenCalls(worker))
   }
 
   #receive(reply: Reply): void {

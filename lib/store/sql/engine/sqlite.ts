@@ -1,4 +1,5 @@
 import { DatabaseSync, type DatabaseSyncInstance, type StatementSyncInstance } from '@photostructure/sqlite'
+import { nativeCall } from '@/lib/core/system/nativeCalls'
 import { traced } from '@/lib/core/tracing'
 import { throwIfCancelled } from './cancellation'
 import type { Cell, Database, Insert, OpenOptions, Row, Statement } from './database'
@@ -10,45 +11,47 @@ import { createRowBuffer } from './rowBuffer'
 const rowsPerStatement = 64
 
 export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: OpenOptions): Database {
-  const db = new DatabaseSync(path, { readOnly, timeout: busyTimeoutMs })
+  const db = nativeCall(() => new DatabaseSync(path, { readOnly, timeout: busyTimeoutMs }))
+  const exec = (sql: string) => nativeCall(() => db.exec(sql))
+  const isInTransaction = () => nativeCall(() => db.isTransaction)
   const number = (sql: string) => Number(new PreparedStatement(db, sql, false).get()?.[0])
   const buffer = createRowBuffer(rowsPerStatement, createRowStore(db))
   return {
     engine: 'sqlite',
     get open() {
-      return db.isOpen
+      return nativeCall(() => db.isOpen)
     },
     prepare: (sql, bigIntegers = false) => new PreparedStatement(db, sql, bigIntegers, buffer.flush),
     inserter: buffer.inserter,
     exec(sql) {
       buffer.flush()
-      db.exec(sql)
+      exec(sql)
     },
     *batch(queries) {
       for (const [statement, ...values] of queries) yield statement.all(...values)
     },
     writeTransaction: (work) =>
       traced('store transaction', { attributes: { 'db.system.name': 'sqlite' } }, () => {
-        db.exec('BEGIN IMMEDIATE')
+        exec('BEGIN IMMEDIATE')
         try {
           const result = work()
           buffer.flush()
-          db.exec('COMMIT')
+          exec('COMMIT')
           return result
         } catch (error) {
           buffer.drop()
           // Some errors, such as a full disk, have already rolled the transaction back.
-          if (db.isTransaction) db.exec('ROLLBACK')
+          if (isInTransaction()) exec('ROLLBACK')
           throw error
         }
       }),
     readTransaction(work) {
-      if (db.isTransaction) return work()
-      db.exec('BEGIN')
+      if (isInTransaction()) return work()
+      exec('BEGIN')
       try {
         return work()
       } finally {
-        if (db.isTransaction) db.exec('COMMIT')
+        if (isInTransaction()) exec('COMMIT')
       }
     },
     lock: () => undefined,
@@ -84,7 +87,7 @@ export function openSqlite(path: string, { readOnly = false, busyTimeoutMs }: Op
       return { databaseBytes: pages * bytes, usedBytes: (pages - free) * bytes }
     },
     serverMs: () => null,
-    close: () => void (db.isOpen && db.close()),
+    close: () => nativeCall(() => void (db.isOpen && db.close())),
   }
 }
 
@@ -133,31 +136,38 @@ class PreparedStatement implements Statement {
   }
 
   run(...values: unknown[]) {
-    return this.#statementFor(values).run(...values)
+    const statement = this.#statementFor(values)
+    return nativeCall(() => statement.run(...values))
   }
 
   get(...values: unknown[]): Row | undefined {
-    return this.#statementFor(values).get(...values)
+    const statement = this.#statementFor(values)
+    return nativeCall(() => statement.get(...values))
   }
 
   all(...values: unknown[]): Row[] {
-    return this.#statementFor(values).all(...values)
+    const statement = this.#statementFor(values)
+    return nativeCall(() => statement.all(...values))
   }
 
   *iterate(...values: unknown[]): IterableIterator<Row> {
-    yield* this.#statementFor(values).iterate(...values)
+    const statement = this.#statementFor(values)
+    const rows = nativeCall(() => statement.iterate(...values))
+    try {
+      for (let next = nativeCall(() => rows.next()); !next.done; next = nativeCall(() => rows.next())) yield next.value
+    } finally {
+      nativeCall(() => rows.return?.())
+    }
   }
 
   columns() {
-    return this.#statement.columns()
+    return nativeCall(() => this.#statement.columns())
   }
 
   #prepare(sql: string): StatementSyncInstance {
     // SQLite recompiles a statement whenever a bare LIMIT parameter is bound. The `+` prevents that.
-    return this.#db.prepare(sql.replaceAll('LIMIT ?', 'LIMIT +?'), {
-      returnArrays: true,
-      readBigInts: this.#bigIntegers,
-    })
+    const options = { returnArrays: true, readBigInts: this.#bigIntegers }
+    return nativeCall(() => this.#db.prepare(sql.replaceAll('LIMIT ?', 'LIMIT +?'), options))
   }
 
   /**
