@@ -14,8 +14,14 @@ export function tolerates(toleration: JsonObject, taint: JsonObject): boolean {
   return (
     (effect === '' || effect === taint.effect) &&
     (key === '' || key === taint.key) &&
-    (toleration.operator === 'Exists' || textIn(toleration, 'value') === textIn(taint, 'value'))
+    matchesValue(toleration.operator, textIn(toleration, 'value'), textIn(taint, 'value'))
   )
+}
+
+function matchesValue(operator: unknown, tolerated: string, value: string): boolean {
+  if (operator !== 'Lt' && operator !== 'Gt') return operator === 'Exists' || tolerated === value
+  if (![tolerated, value].every((text) => /^(0|-?[1-9]\d{0,18})$/.test(text))) return false
+  return operator === 'Lt' ? BigInt(value) < BigInt(tolerated) : BigInt(value) > BigInt(tolerated)
 }
 
 /** Whether the Node matches any node selector term. An empty list matches every Node, an empty term none. */
@@ -42,7 +48,7 @@ export function fitsNode(spec: JsonObject, node: JsonObject): boolean {
   const taints = [...objectsIn(node, 'spec.taints'), ...(isCordoned(node) ? [cordonTaint] : [])]
   const tolerations = objectsIn(spec, 'tolerations')
   const allocatable = objectIn(node, 'status.allocatable')
-  const requested = containersOf(spec).flatMap((one) =>
+  const requested = [spec, ...containersOf(spec)].flatMap((one) =>
     Object.keys({ ...objectIn(one, 'resources.requests'), ...objectIn(one, 'resources.limits') }),
   )
   return (

@@ -40,7 +40,9 @@ export function demandOf(spec: JsonObject, resource: string): number {
     else initPeak = Math.max(initPeak, sidecars + of(container))
   }
   const running = objectsIn(spec, 'containers').reduce((sum, one) => sum + of(one), sidecars)
-  const total = Math.max(initPeak, running)
+  // The Pod's own amount replaces the sum. Without an own request, Kubernetes uses its containers', or else its limit.
+  const own = objectIn(spec, resource.startsWith('limits.') ? 'resources.limits' : 'resources.requests')[name]
+  const total = own === undefined ? Math.max(initPeak, running) || of(spec) : amountOf(own)
   // The overhead of a RuntimeClass does not give an unlimited Pod a limit.
   return total === 0 && resource.startsWith('limits.') ? 0 : total + amountOf(objectIn(spec, 'overhead')[name])
 }

@@ -7,19 +7,16 @@ import type { Significance } from '../../contract/history/change'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { controllerOf } from '../decode/identity'
 import type { Difference } from './differences'
+import { hasOnlyElectionState, isRenewal, leaderAnnotation, mayBeElectionRecord } from './electionRecords'
 import { managersOf } from './managedFields'
 import type { ObjectDifferences } from './objectChange'
 
 const heartbeatResources = new Set(['events', 'leasecandidates', 'leases', 'masterleases', 'peerserverleases'])
 /** These resources count as status if a controller writes them, and as configuration if a user does. */
 const endpointResources = new Set(['endpoints', 'endpointslices'])
-const heartbeatName = /-(lock|lease|leader-election|heartbeat)$|^cluster-autoscaler-status$/
 
-/** Matches resources that are always noise, including election records in ConfigMaps and custom resources. */
-function isHeartbeat(resource: string, name: string): boolean {
-  if (heartbeatResources.has(resource)) return true
-  return (resource === 'configmaps' || resource.includes('.')) && heartbeatName.test(name)
-}
+const isHeartbeat = (resource: string, name: string) =>
+  heartbeatResources.has(resource) || (resource === 'configmaps' && name === 'cluster-autoscaler-status')
 
 /** Resources that controllers generate in bulk from an owner's configuration. */
 const derivedResources = new Set(['controllerrevisions', 'jobs', 'pods', 'replicasets'])
@@ -60,10 +57,12 @@ export function routineSignificance(
   object: JsonObject | null,
   manager: string | null,
 ): 'heartbeat' | 'status' | null {
-  if (!endpointResources.has(resource)) return isHeartbeat(resource, name) ? 'heartbeat' : null
+  if (isHeartbeat(resource, name)) return 'heartbeat'
+  if (mayBeElectionRecord(resource, name)) return object !== null && hasOnlyElectionState(object) ? 'heartbeat' : null
+  if (!endpointResources.has(resource)) return null
   if (object === null) return 'status'
   // Older components use Endpoints for leader election.
-  if (metadataMap(object, 'annotations')['control-plane.alpha.kubernetes.io/leader'] !== undefined) return 'heartbeat'
+  if (metadataMap(object, 'annotations')[leaderAnnotation] !== undefined) return 'heartbeat'
   return isControllerManaged(object, manager) ? 'status' : null
 }
 
@@ -118,7 +117,9 @@ export function significanceOfUpdate(
   manager: string | null,
 ): Significance {
   const { desired, metadata, status } = change
-  const routine = routineSignificance(resource, name, after, manager)
+  const isRecord = mayBeElectionRecord(resource, name)
+  if (isRecord && isRenewal(change, after, manager)) return 'heartbeat'
+  const routine = isRecord ? null : routineSignificance(resource, name, after, manager)
   if (routine === 'heartbeat') return changesHolder(resource, change) ? 'metadata' : 'heartbeat'
   if (desired.length + metadata.length + status.length === 0) return 'none'
   if (routine !== null) return routine

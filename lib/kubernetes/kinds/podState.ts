@@ -120,7 +120,8 @@ function crashLoopOf(pod: JsonObject, containers: readonly ContainerState[], isR
 function mustKeepRunning(pod: JsonObject, name: string): boolean {
   const spec = objectAt(pod, 'spec')
   const init = objectsAt(spec, 'initContainers').find((one) => one.name === name)
-  return (init ?? spec).restartPolicy === 'Always'
+  const own = objectsAt(spec, 'containers').find((one) => one.name === name)?.restartPolicy
+  return (init === undefined ? (own ?? spec.restartPolicy) : init.restartPolicy) === 'Always'
 }
 
 /** A Pod is `Stuck` after its grace period. Within a long grace period it is only `Slow`, as it may be draining. */

@@ -346,6 +346,22 @@ describe('updates of Kubernetes objects', () => {
       'annotation l added',
     ],
     [
+      'an edit of configuration that is named like a lock',
+      '/registry/configmaps/ns/deploy-lock',
+      object('ConfigMap', { data: { frozen: 'false' } }),
+      object('ConfigMap', { data: { frozen: 'true' } }),
+      'spec',
+      expect.stringContaining('frozen'),
+    ],
+    [
+      'the renewal of a heartbeat',
+      '/registry/configmaps/ns/agent-heartbeat',
+      object('ConfigMap', { data: { zone: 'a', seen: '2026-01-01T00:00:00Z' } }),
+      object('ConfigMap', { data: { zone: 'a', seen: '2026-01-01T00:00:10Z' } }),
+      'heartbeat',
+      expect.stringContaining('seen'),
+    ],
+    [
       'endpoints',
       '/registry/services/endpoints/ns/e',
       object('Endpoints', { subsets: [] }),

@@ -150,3 +150,16 @@ it('reports the crash details and the total restarts of all containers', () => {
   expect(problem?.detail).toBe('container app, OOMKilled, exit code 137')
   expect(restarts).toBe(6)
 })
+
+it.each([
+  ['Never', 'Always', 'PodsCrashing'],
+  ['Always', 'OnFailure', 'PodsNotReady'],
+])("lets a container's restart policy override %s with %s when it exits with 0", (restartPolicy, own, problem) => {
+  const run = { exitCode: 0, startedAt: '2026-11-22T12:10:00Z', finishedAt: '2026-11-22T12:10:01Z' }
+  const status = container({ terminated: run }, { restartCount: 3, lastState: { terminated: run } })
+  const pod = {
+    ...podWith({ phase: 'Running', conditions: [unready], containerStatuses: [status] }),
+    spec: { restartPolicy, containers: [{ name: 'app', restartPolicy: own }] },
+  }
+  expect(podStateOf(pod, conditionsOf(pod) ?? []).problem?.kind).toBe(problem)
+})

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { matchesTerms, withRuntimeClass } from '@/lib/kubernetes/dependencies/nodeFit'
+import { matchesTerms, tolerates, withRuntimeClass } from '@/lib/kubernetes/dependencies/nodeFit'
 import { demandOf } from '@/lib/kubernetes/dependencies/podSpec'
 
 // The expected values are from the quota admission and the scheduler of Kubernetes 1.34.
@@ -26,4 +26,19 @@ it('adds the overhead of a RuntimeClass to requests, and to limits that are set'
   expect(['cpu', 'limits.cpu', 'memory', 'limits.memory'].map((name) => demandOf(spec, name))).toEqual([
     2.25, 2.25, 1024, 0,
   ])
+})
+
+it("uses the Pod's own resources in place of those of its containers", () => {
+  const containers = [{ resources: { requests: { cpu: '1' } } }]
+  const spec = { containers, resources: { requests: { cpu: '4' }, limits: { memory: '2' } } }
+  expect(['cpu', 'memory', 'limits.memory', 'limits.cpu'].map((name) => demandOf(spec, name))).toEqual([4, 2, 2, 0])
+})
+
+it.each([
+  ['Gt', '900', '950', true],
+  ['Gt', '950', '950', false],
+  ['Lt', '1000', '950', true],
+  ['Lt', '1000', 'high', false],
+])('compares a toleration %s %s with the taint value %s as numbers', (operator, value, tainted, expected) => {
+  expect(tolerates({ key: 'sla', operator, value }, { key: 'sla', value: tainted, effect: 'NoSchedule' })).toBe(expected)
 })
