@@ -11,6 +11,7 @@ export interface ArchiveEntry {
   readonly name: string
   /** The first bytes, which identify the format. */
   readonly head: Buffer
+  readonly refusal?: string | undefined
   open(): AsyncIterable<Buffer>
 }
 
@@ -22,14 +23,19 @@ const maxEntries = 10_000
 export async function archiveEntries(path: string, form: ArchiveFormat, signal: AbortSignal): Promise<ArchiveEntry[]> {
   const entries: ArchiveEntry[] = []
   try {
-    for await (const { name, read } of archiveReaders[form](path, signal)) {
+    for await (const { name, read, refusal } of archiveReaders[form](path, signal)) {
       const index = entries.length
       if (index === maxEntries) {
         throw new AppError('UNSUPPORTED', `contains more than ${maxEntries} files. Unpack it first`)
       }
       // tar-stream reaches the next file only after this one has been read to its end.
       const head = await headOf(await read(), { drain: form === 'tar' })
-      entries.push({ name, head, open: () => contentOf(path, form, index, signal) })
+      entries.push({
+        name,
+        head: refusal ? Buffer.alloc(0) : head,
+        refusal,
+        open: () => contentOf(path, form, index, signal),
+      })
     }
   } catch (error) {
     throw toUnpackError(error)
@@ -72,6 +78,8 @@ function toUnpackError(error: unknown): unknown {
 /** A file within an archive that is being read. It is valid only until the next file is requested. */
 interface OpenFile {
   readonly name: string
+  /** Why the content is not that of the file. */
+  readonly refusal?: string | undefined
   read(): Promise<AsyncIterable<Buffer>>
   skip?(): void
 }
@@ -89,8 +97,12 @@ async function* tarFiles(path: string, signal: AbortSignal, isGzipped = false): 
     for await (const entry of archive) {
       // tar-stream's types do not say that an entry yields Buffers.
       const content = entry as AsyncIterable<Buffer>
-      if (entry.header.type !== 'file') entry.resume()
-      else yield { name: entry.header.name, read: async () => content, skip: () => entry.resume() }
+      const { name, type } = entry.header
+      // tar-stream has no name for the type of GNU's sparse files. The POSIX format gives them a special directory.
+      const isSparse = !type || name.includes('GNUSparseFile.')
+      const refusal = isSparse ? 'is stored as a sparse file: unpack the archive first with tar x' : undefined
+      if (type !== 'file' && !isSparse) entry.resume()
+      else yield { name, refusal, read: async () => content, skip: () => entry.resume() }
     }
   } finally {
     source.destroy()

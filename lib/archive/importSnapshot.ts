@@ -12,7 +12,7 @@ import { every } from '../core/time/scheduler'
 import { withLease } from '../core/time/withLease'
 import type { ClusterRef, Ownership, StoreReader, StoreWriter } from '../store'
 import { createDeriver } from '../workloads/deriver'
-import { badFile } from './badFile'
+import { badFile, DamagedFile } from './badFile'
 import { type Snapshot, withSnapshot } from './snapshot/readSnapshot'
 import { snapshotSource } from './snapshot/snapshotSource'
 
@@ -49,6 +49,10 @@ export async function importSnapshot(options: ImportOptions): Promise<ImportResu
   await checkNotWatched(settings.name, reader)
   log(`Reading ${options.file} …`)
   return withSnapshot(options.file, options, async (snapshot) => {
+    if (snapshot.missingRecord !== null)
+      throw new DamagedFile(
+        `${options.file} is damaged: ${snapshot.missingRecord}. It was probably copied while etcd was running.`,
+      )
     const { revision } = snapshot
     if (snapshot.hasDamagedMeta) log('A meta page is damaged, so the last transaction may be missing.')
     const known = await storedThrough(settings.name, reader)

@@ -9,6 +9,8 @@ import { AppError, errorMessage, systemErrorCode } from '../core/errors'
 import { findProgram } from '../core/system/findProgram'
 import { type ArchiveEntry, archiveEntries } from './archiveEntries'
 import { badFile, DamagedFile } from './badFile'
+import { findInFolder } from './findInFolder'
+import { likelySnapshots } from './selectSnapshot'
 import { formatOf, headBytes, type SnapshotFormat, type Unpacker } from './snapshotFormats'
 
 /**
@@ -19,6 +21,10 @@ export interface PlainSnapshot {
   readonly file: string
   /** The path under which etcd's tools can read the database. Null if it must be unpacked first. */
   readonly source: string | null
+  /** The file that was read within a directory or an archive. Null if the input is that file. */
+  readonly entry: string | null
+  /** The number of older backups in the directory. */
+  readonly olderFiles: number
   /** `etcdctl snapshot save` appends a checksum. A copied database has none. */
   readonly hasChecksum: boolean
   /** The file's modification time, which no write in the snapshot is later than. Undefined if it is implausible. */
@@ -43,28 +49,41 @@ const firstRelease = Date.UTC(2016, 5, 30)
 const maxDatabaseBytes = 64 * 1024 ** 3
 
 export async function openSnapshot(inputPath: string, options: OpenOptions): Promise<PlainSnapshot> {
-  const { source, mtimeMs } = await findDatabase(inputPath)
+  const { source, mtimeMs, others: olderFiles, ...inFolder } = await findDatabase(inputPath, options.signal)
+  const names: string[] = [...inFolder.names]
   const notAfterMs = mtimeMs < firstRelease ? undefined : Math.ceil(mtimeMs)
+  const entryOf = () => (names.length === 0 ? null : names.join('/'))
   let file = source
   for (let layer = 0; ; layer++) {
+    const label = labelOf(inputPath, entryOf())
     const format = await recognise(file)
-    if (format === null) throw new DamagedFile(`${inputPath} is not an etcd snapshot.`)
-    if (format.kind === 'refused') throw unsupportedFile(inputPath, format.why)
+    if (format === null) {
+      if ((await stat(file)).size === 0) throw new DamagedFile(`${label} is empty, so it is not an etcd snapshot.`)
+      throw unsupportedFile(label, `is not an etcd snapshot. ${unknownFormat}`)
+    }
+    if (format.kind === 'refused') throw unsupportedFile(label, format.why)
     if (format.kind === 'database') break
-    if (layer === maxLayers) throw unsupportedFile(inputPath, 'has too many nested archives. Unpack it first')
-    if (layer === 0) options.log(`Unpacking ${inputPath} …`)
+    if (layer === maxLayers) throw unsupportedFile(label, 'has too many nested archives. Unpack it first')
+    if (layer === 0) options.log(`Unpacking ${label} …`)
     const unpacked = join(options.folder, `unpacked-${layer}`)
-    await unpack(format, file, unpacked, inputPath, options)
+    names.push(...(await unpack(format, file, unpacked, label, options)))
     if (file !== source) await rm(file)
     file = unpacked
   }
-  const hasChecksum = await detectChecksum(file, inputPath)
-  const found = { source: file === source ? source : null, hasChecksum, notAfterMs }
+  const entry = entryOf()
+  if (entry !== null) options.log(`Reading ${labelOf(inputPath, entry)}.`)
+  const hasChecksum = await detectChecksum(file, labelOf(inputPath, entry))
+  const found = { source: file === source ? source : null, entry, olderFiles, hasChecksum, notAfterMs }
   if (hasChecksum) return { file, ...found }
   if (file === source) file = await copyIfUnused(source, options)
   options.log(`${inputPath} has no checksum, which is normal for a copied database file. Corruption may go undetected.`)
   return { file, ...found }
 }
+
+export const labelOf = (inputPath: string, entry: string | null) =>
+  entry === null ? inputPath : `${entry} in ${inputPath}`
+
+const unknownFormat = 'If it is encrypted or packed in another way, decrypt or unpack it first'
 
 function unsupportedFile(inputPath: string, why: string): AppError {
   return new AppError('UNSUPPORTED', `${inputPath} ${why}.`, { subject: 'FILE' })
@@ -84,25 +103,19 @@ function unreadable(path: string, error: unknown): AppError {
   return badFile(`${path} cannot be read: ${errorMessage(error)}`)
 }
 
-/**
- * Where to look for the database if the user gives a directory. That can be etcd's data directory, its `member` or
- * `snap` subdirectory, or the k3s or RKE2 directory that contains the data directory.
- */
-const databasePaths = ['member/snap/db', 'snap/db', 'db', 'etcd/member/snap/db', 'db/etcd/member/snap/db']
-
-async function findDatabase(inputPath: string): Promise<{ source: string; mtimeMs: number }> {
+async function findDatabase(inputPath: string, signal: AbortSignal) {
   const named = await statOf(inputPath)
   if (named === null) throw badFile(`The snapshot ${inputPath} does not exist.`)
-  if (named.isFile()) return { source: inputPath, mtimeMs: named.mtimeMs }
+  if (named.isFile()) return { source: inputPath, mtimeMs: named.mtimeMs, names: [], others: 0 }
   if (!named.isDirectory()) throw unsupportedFile(inputPath, 'is not a regular file. Save it to a file first')
-  for (const relativePath of databasePaths) {
-    const found = await statOf(join(inputPath, relativePath))
-    if (found?.isFile()) return { source: join(inputPath, relativePath), mtimeMs: found.mtimeMs }
+  try {
+    const { name, mtimeMs, others } = await findInFolder(inputPath, signal)
+    return { source: join(inputPath, name), mtimeMs, names: [name], others }
+  } catch (error) {
+    signal.throwIfAborted()
+    if (!(error instanceof AppError)) throw unreadable(inputPath, error)
+    throw unsupportedFile(inputPath, `is a directory that ${error.message}. Specify a snapshot file`)
   }
-  throw unsupportedFile(
-    inputPath,
-    'is a directory, but not an etcd data directory (it has no member/snap/db). Specify a snapshot file',
-  )
 }
 
 async function recognise(path: string): Promise<SnapshotFormat | null> {
@@ -111,7 +124,9 @@ async function recognise(path: string): Promise<SnapshotFormat | null> {
   })
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(headBytes), 0, headBytes, 0)
-    return formatOf(buffer.subarray(0, bytesRead))
+    // A database whose first page is damaged is still recognized by its second.
+    const second = formatOf((await file.read(Buffer.alloc(32), 0, 32, 4096)).buffer)
+    return formatOf(buffer.subarray(0, bytesRead)) ?? (second?.kind === 'database' ? second : null)
   } finally {
     await file.close()
   }
@@ -168,21 +183,22 @@ function tooLarge(inputPath: string, { folder }: OpenOptions): AppError {
 
 type Packed = Extract<SnapshotFormat, { kind: 'compressed' | 'archive' }>
 
+/** Returns the name of the file that it took from an archive. */
 async function unpack(
   format: Packed,
   from: string,
   to: string,
   inputPath: string,
   options: OpenOptions,
-): Promise<void> {
+): Promise<string[]> {
   const { signal, env } = options
   try {
-    const [packed, decoder] =
-      format.kind === 'archive'
-        ? [selectSnapshot(await archiveEntries(from, format.form, signal)).open(), pass]
-        : [createReadStream(from), decoderOf(format.program, env)]
+    const entry = format.kind === 'archive' ? onlySnapshot(await archiveEntries(from, format.form, signal)) : null
+    const packed = entry?.open() ?? createReadStream(from)
+    const decoder = format.kind === 'compressed' ? decoderOf(format.program, env) : pass
     const checked = validateUnpacked(await maxUnpackedBytes(options), () => tooLarge(inputPath, options))
     await pipeline(packed, decoder, checked, createWriteStream(to), { signal })
+    return entry === null ? [] : [entry.name]
   } catch (error) {
     signal.throwIfAborted()
     const why = error instanceof AppError ? error.message : `cannot be unpacked: ${errorMessage(error)}`
@@ -192,11 +208,11 @@ async function unpack(
   }
 }
 
-type Decoder = (source: AsyncIterable<Buffer>) => AsyncIterable<Buffer>
+export type Decoder = (source: AsyncIterable<Buffer>) => AsyncIterable<Buffer>
 
 const pass: Decoder = (source) => source
 
-function decoderOf(program: Unpacker, env: OpenOptions['env']): Transform | Decoder {
+export function decoderOf(program: Unpacker, env: OpenOptions['env']): Transform | Decoder {
   if (program === 'gzip') return createUnzip()
   const path = findProgram(program, env.PATH)
   if (path === null) {
@@ -229,9 +245,11 @@ function validateUnpacked(roomBytes: number, tooMuch: () => AppError): Transform
   let bytes = 0
   const check = (enough: boolean) => {
     if (head === null || (!enough && head.length < headBytes)) return null
-    const known = formatOf(head) !== null
+    const [known, isEmpty] = [formatOf(head) !== null, head.length === 0]
     head = null
-    return known ? null : new DamagedFile('contains no etcd snapshot')
+    // A job that pipes a failed `snapshot save` into gzip leaves an empty file.
+    if (isEmpty) return new DamagedFile('is empty, so it contains no etcd snapshot')
+    return known ? null : new AppError('UNSUPPORTED', `contains no etcd snapshot. ${unknownFormat}`)
   }
   return new Transform({
     transform(chunk: Buffer, _, done) {
@@ -245,26 +263,11 @@ function validateUnpacked(roomBytes: number, tooMuch: () => AppError): Transform
   })
 }
 
-function selectSnapshot(entries: readonly ArchiveEntry[]): ArchiveEntry {
-  const known = entries.flatMap((entry) => {
-    const format = formatOf(entry.head)
-    return format === null ? [] : [{ entry, format }]
-  })
-  const databases = known.filter(({ format }) => format.kind === 'database')
-  const ofMembers = databases.filter(({ entry }) => /(^|\/)snap\/db$/.test(entry.name))
-  const packed = known.filter(({ format }) => format.kind === 'compressed' || format.kind === 'archive')
-  const found = [ofMembers, databases, packed].find((some) => some.length > 0) ?? []
-  if (found.length > 1) {
-    const names = found.slice(0, 3).map(({ entry }) => entry.name)
-    const rest = found.length > 3 ? ` and ${found.length - 3} more` : ''
-    throw new AppError(
-      'UNSUPPORTED',
-      `contains several snapshots (${names.join(', ')}${rest}). Unpack it and import them oldest first`,
-    )
-  }
-  const [only] = found
-  if (only !== undefined) return only.entry
-  const refusal = known.find(({ format }) => format.kind === 'refused')
-  if (refusal?.format.kind !== 'refused') throw new DamagedFile('contains no etcd snapshot')
-  throw new AppError('UNSUPPORTED', `contains ${refusal.entry.name}, which ${refusal.format.why}`)
+function onlySnapshot(entries: readonly ArchiveEntry[]): ArchiveEntry {
+  const found = likelySnapshots(entries)
+  if (found.length === 1) return found[0]
+  const names = found.slice(0, 3).map(({ name }) => name)
+  const rest = found.length > 3 ? ` and ${found.length - 3} more` : ''
+  const message = `contains several snapshots (${names.join(', ')}${rest}). Unpack it and import them oldest first`
+  throw new AppError('UNSUPPORTED', message)
 }

@@ -10,7 +10,7 @@ export type SnapshotFormat =
 export type Unpacker = 'gzip' | 'zstd' | 'xz' | 'bzip2' | 'lz4'
 
 /** The number of bytes that format detection needs. */
-export const headBytes = 512
+export const headBytes = 1024
 
 type Magic = readonly [offset: number, hex: string, format: SnapshotFormat]
 
@@ -20,6 +20,8 @@ const readable: readonly Magic[] = [
   [16, 'ed0cdaed', { kind: 'database' }],
   [0, '1f8b', { kind: 'compressed', program: 'gzip' }],
   [0, '28b52ffd', { kind: 'compressed', program: 'zstd' }],
+  // pzstd begins with a frame that other programs skip.
+  [0, '502a4d18', { kind: 'compressed', program: 'zstd' }],
   [0, 'fd377a585a00', { kind: 'compressed', program: 'xz' }],
   [0, '425a68', { kind: 'compressed', program: 'bzip2' }],
   [0, '04224d18', { kind: 'compressed', program: 'lz4' }],
@@ -38,10 +40,14 @@ const refused: readonly Magic[] = (
     [textHex('age-encryption.org/'), age],
     [textHex('-----BEGIN AGE'), age],
     [textHex('-----BEGIN PGP'), gnupg],
-    // GnuPG with a passphrase, and with RSA keys of 2048 and 4096 bits.
-    ['8c0d04', gnupg],
-    ['85010c03', gnupg],
-    ['85020c03', gnupg],
+    // GnuPG with a passphrase, with RSA keys of 2048, 3072 and 4096 bits, and with Curve25519.
+    ...['8c0d04', '85010c03', '85018c03', '85020c03', '845e03'].map((hex) => [hex, gnupg] as const),
+    // The code that clears the table, and then the zero with which a database begins.
+    [
+      '0001',
+      "seems to be compressed with Gardener's LZW, which only etcdbrctl reads. Use gzip or zlib for its backups",
+    ],
+    [textHex('[{"etcdEvent"'), 'is a delta snapshot of Gardener, which is not checked. Use the full snapshot'],
     [textHex('Salted__'), 'is encrypted with OpenSSL: decrypt it first with openssl enc -d'],
     [
       textHex('SQLite format 3'),

@@ -3,7 +3,7 @@ import { formatCount, formatSpan, plural } from './units'
 
 /** Says what a restore would undo, with one sentence for each fact. */
 export function restorePreviewLines(preview: RestorePreview): string[] {
-  const { changes, lostMs, authors, isComplete, scope } = preview
+  const { changes, lostMs, authors, isComplete, scope, leftOut } = preview
   const bound = isComplete ? '' : 'at least '
   const period = lostMs === null ? '' : `${formatSpan(lostMs)} of history, with `
   const objects = ({ count, examples }: RestorePreview['vanishing'], verb: string, change: string) => {
@@ -17,6 +17,14 @@ export function restorePreviewLines(preview: RestorePreview): string[] {
     ...objects(preview.vanishing, 'vanish', 'last changed'),
     ...objects(preview.returning, 'return', 'deleted'),
     ...objects(preview.reverting, 'revert', 'last changed'),
+    ...(leftOut?.status
+      ? [
+          `${plural(leftOut.status, 'other object')} would revert only in fields that controllers write, such as the status.`,
+        ]
+      : []),
+    ...(leftOut?.shortLived
+      ? [`Events and Leases are not counted above. ${formatCount(leftOut.shortLived)} of them would change.`]
+      : []),
     ...(authors.some(({ name }) => name !== null) ? [`The most active authors are ${counts.join(', ')}.`] : []),
     ...(isComplete
       ? []

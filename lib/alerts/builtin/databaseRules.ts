@@ -135,6 +135,18 @@ export const databaseRules: readonly BuiltInRule[] = [
     },
     { enabled: false },
   ),
+  rule('etcdBackupDataTooOld', { kind: 'state', state: 'backup-data-age-hours' }, '>', [['warning', 26, 10 * minute]], {
+    summary: '{{ cluster }}: the last good backup lacks the changes of {{ value }}',
+    description: 'No newer good backup has been reported. The backup job or its check may have stopped.',
+    meaning:
+      'The age counts from the first change that the last good backup lacks. The rule applies once `etcdscope check-backup` has reported a good backup. The default threshold suits a daily backup.',
+    impact: 'A restore would lose every change of that time.',
+    diagnosis: [
+      'Open Members. Backups shows the last good backup and when it was checked.',
+      'Check that the backup job and its check still run, and that the job does not read from a member that is behind.',
+    ],
+    mitigation: ['Save a snapshot, and check it with `etcdscope check-backup --server`.', 'Repair the job.'],
+  }),
   rule('etcdBackupCheckFailed', { kind: 'state', state: 'backup-check-failed' }, '>', [['warning', 0, 0]], {
     summary: '{{ cluster }}: the backup {{ labels.file }} failed its check',
     description: 'The backup is bad or could not be checked.',

@@ -4,10 +4,11 @@ import path from 'node:path'
 import { PassThrough, type Transform } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
-import { constants, createGunzip, gunzipSync } from 'node:zlib'
+import { constants, gunzipSync } from 'node:zlib'
 import { errorMessage } from '../../core/errors'
 import { archiveReaders } from '../archiveEntries'
 import { badFile } from '../badFile'
+import { type Decoder, decoderOf } from '../openSnapshot'
 import { formatOf } from '../snapshotFormats'
 
 export interface InputFile {
@@ -37,7 +38,8 @@ export async function attempt({ signal, progress, report }: InputContext, file: 
   await work().catch((error) => {
     const text =
       error?.code === 'ENOENT' ? 'It does not exist.' : errorMessage(error).replace(file.path, () => file.name)
-    if (!signal.aborted) report(file.name, text)
+    // The errors of a decoder continue a sentence about the file.
+    if (!signal.aborted) report(file.name, /^is /.test(text) ? `It ${text}.` : text)
   })
   signal.throwIfAborted()
 }
@@ -58,7 +60,7 @@ export async function inputFiles(paths: readonly string[], outer: InputContext):
     name: string,
     content: AsyncIterable<Buffer>,
     depth: number,
-    decoder: Transform = new PassThrough(),
+    decoder: Transform | Decoder = new PassThrough(),
   ) {
     const copy = path.join(outer.folder, `input-${files++}`)
     async function* counted(chunks: AsyncIterable<Buffer>) {
@@ -93,10 +95,14 @@ export async function inputFiles(paths: readonly string[], outer: InputContext):
       count(depth === 0 ? stats.size : 0)
       return found.push(file)
     }
-    if (depth === maxDepth || format?.kind === 'compressed') throw badFile('It must be unpacked first.')
-    if (format === null) return unpack(file.name, createReadStream(file.path), depth, createGunzip())
-    for await (const { name, read, skip } of archiveReaders[format.form](file.path, signal, isGzip)) {
-      if (unrelated.test(name)) skip?.()
+    if (depth === maxDepth) throw badFile('It must be unpacked first.')
+    if (format?.kind !== 'archive') {
+      const decoder = decoderOf(isGzip || format === null ? 'gzip' : format.program, process.env)
+      return unpack(file.name, createReadStream(file.path), depth, decoder)
+    }
+    for await (const { name, read, skip, refusal } of archiveReaders[format.form](file.path, signal, isGzip)) {
+      if (refusal !== undefined) outer.report(`${file.name}/${name}`, `It ${refusal}.`)
+      if (refusal !== undefined || unrelated.test(name)) skip?.()
       else await unpack(`${file.name}/${name}`, await read(), depth)
     }
   }

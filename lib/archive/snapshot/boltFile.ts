@@ -115,6 +115,11 @@ export function openBolt(descriptor: number, damaged: (fault: string) => Error) 
     pages,
     /** bbolt falls back to the other meta page, which can describe an older state. */
     hasDamagedMeta: metas.filter(({ hasHeader }) => hasHeader).length < 2,
+    /** A snapshot has only the pages in use, and both meta pages describe them. A live file has room to grow. */
+    isLaidOutAsSnapshot:
+      fileBytes === pages * pageBytes &&
+      metas.length === 2 &&
+      metas.every((one) => one.root === root && one.freelist === freelist && one.pages === pages),
     /** Yields the entries of a bucket in key order, or the top-level buckets for null. It marks pages in `claimed`. */
     entries(bucket: BoltEntry | null, claimed = new Uint8Array(pages)): Generator<BoltEntry> {
       if (bucket === null) return treeAt(root, claimed)

@@ -7,10 +7,12 @@ import { byteText } from '../../core/text/byteText'
 import type { KeyEvent } from '../../etcd'
 import { readStoredKeyValue } from '../../etcd/wire/keyValue'
 import { WireError } from '../../etcd/wire/reader'
-import { DamagedFile } from '../badFile'
-import { type OpenOptions, openSnapshot } from '../openSnapshot'
+import { badFile, DamagedFile } from '../badFile'
+import { labelOf, type OpenOptions, openSnapshot } from '../openSnapshot'
+import { isMemberFile } from '../selectSnapshot'
 import { type BoltEntry, openBolt } from './boltFile'
 import { readMetadata, revisionOf } from './metadata'
+import { createRecordCheck } from './missingRecords'
 
 /** Reads an etcd database without etcd. Memory use grows with the number of keys, but not with their values. */
 
@@ -36,7 +38,7 @@ export async function withSnapshot<T>(path: string, options: SnapshotOptions, us
   try {
     const plain = await openSnapshot(path, { ...options, folder })
     handle = await open(plain.file)
-    return await use(await readSnapshot(path, handle, plain, options))
+    return await use(await readSnapshot(labelOf(path, plain.entry), handle, plain, options))
   } finally {
     await handle?.close()
     await rm(folder, { recursive: true, force: true })
@@ -61,8 +63,11 @@ async function readSnapshot(
   const claimed = new Uint8Array(bolt.pages)
   const buckets = new Map([...bolt.entries(null, claimed)].map((entry) => [byteText(entry.key), entry]))
   const keyBucket = buckets.get('key')
-  if (keyBucket === undefined || !buckets.has('meta'))
-    throw new DamagedFile(`${path} is not an etcd snapshot: it lacks the key or meta bucket.`)
+  if (keyBucket === undefined || !buckets.has('meta')) {
+    const why = 'it lacks the key or meta bucket'
+    // Other programs use bbolt too, and so does a backup of etcd's version 2 data.
+    throw buckets.has('lease') ? damaged(why) : badFile(`${path} is not an etcd snapshot: ${why}.`)
+  }
   buckets.delete('key')
   const metadata = readMetadata(buckets, (bucket) => bolt.entries(bucket, claimed), damaged)
 
@@ -106,10 +111,12 @@ async function readSnapshot(
     }
   }
 
+  const records = createRecordCheck(metadata.compactRevision)
   async function keyspaceAt(revision?: bigint): Promise<Keyspace> {
     const keyspace: Keyspace = new Map()
     const isCheck = revision === undefined
     const apply = (event: KeyEvent, id: string, position: number) => {
+      if (isCheck) records.add(event, keyspace.has(id))
       if (event.type === 'put') keyspace.set(id, position)
       else keyspace.delete(id)
       if (isCheck) onRecord?.(event, id)
@@ -129,6 +136,9 @@ async function readSnapshot(
     fileBytes: bolt.fileBytes,
     freeBytes: bolt.pages * bolt.pageBytes - usedBytes,
     hasDamagedMeta: bolt.hasDamagedMeta,
+    hasLostChecksum: !plain.hasChecksum && bolt.isLaidOutAsSnapshot && !isMemberFile(plain.source ?? plain.entry ?? ''),
+    /** Null if no record is known to be missing. */
+    missingRecord: records.problem(),
     keyspace,
     keyspaceAt,
     scan,

@@ -2,100 +2,91 @@ import { DamagedFile } from '../../archive/badFile'
 import { type Snapshot, type SnapshotOptions, withSnapshot } from '../../archive/snapshot/readSnapshot'
 import type { BackupReport, RestorePreview } from '../../contract'
 import { errorMessage } from '../../core/errors'
-import type { KeyEvent } from '../../etcd'
-import { plural } from '../../format/units'
-import { bufferOf, isKubernetesProtobuf, kindOfValue } from '../../kubernetes/decode/decodeObject'
-import { parseKey } from '../../kubernetes/decode/parseKey'
+import { timeOrNull } from '../../core/time/instant'
 import type { History } from './compareWithHistory'
+import { createContents } from './contents'
+import {
+  ageFindings,
+  ageText,
+  collapseFindings,
+  dataAgeOf,
+  encryptionFindings,
+  type Finding,
+  fileFindings,
+} from './findings'
 import { judgeContent } from './judgeContent'
 import { restoreCommand } from './restoreCommand'
 
 export interface CheckResult extends BackupReport {
   /** Null if the file could not be read. */
-  readonly snapshot: Pick<Snapshot, 'version' | 'fileBytes' | 'hasChecksum' | 'alarms'> | null
+  readonly snapshot: Pick<Snapshot, 'version' | 'fileBytes' | 'hasChecksum' | 'alarms' | 'entry'> | null
   /** Null if the content was not compared. */
   readonly equalKeys: number | null
+  /** The age of the data as a sentence. Null if the file could not be read. */
+  readonly age: string | null
   readonly undo: RestorePreview | null
   /** Null unless the backup could be restored. */
   readonly restore: ReturnType<typeof restoreCommand> | null
 }
 
-/** Checks a backup, and compares it with the history if there is one. A failure becomes the verdict. */
-export async function checkFile(file: string, history: History | null, options: SnapshotOptions): Promise<CheckResult> {
-  let result: CheckResult = {
-    ...{ verdict: 'unknown', file, revision: null, epoch: null, keys: null, problems: [], notes: [] },
-    ...{ snapshot: null, equalKeys: null, undo: null, restore: null },
-  }
-  const undecodable = new Set<string>()
-  let isKubernetes = false
-  function onRecord({ key, value }: KeyEvent, id: string): void {
-    isKubernetes ||= isKubernetesProtobuf(value) || parseKey(key, noPrefixes) !== null
-    if (isDecodable(key, value)) undecodable.delete(id)
-    else undecodable.add(id)
-  }
-  try {
-    await withSnapshot(file, { ...options, onRecord }, async (snapshot) => {
-      const { revision, keyspace, version, fileBytes, hasChecksum, alarms } = snapshot
-      const [example] = undecodable
-      const problems = [
-        ...(snapshot.hasDamagedMeta ? ['A meta page is damaged, so the last transaction may be missing.'] : []),
-        ...(history?.cluster.source === 'apiserver' && !isKubernetes
-          ? [`The backup has no Kubernetes objects, but ${history.cluster.name} is a Kubernetes cluster.`]
-          : []),
-        ...(example === undefined
-          ? []
-          : [
-              `${plural(undecodable.size, 'Kubernetes object')} cannot be decoded, such as ${Buffer.from(example, 'latin1')}.`,
-            ]),
-      ]
-      const notes = [
-        ...(hasChecksum ? [] : [noChecksum]),
-        ...alarms.map(
-          (alarm) => `The file has a ${alarm} alarm. A restored cluster rejects writes until it is disarmed.`,
-        ),
-      ]
-      const verdict = problems.length > 0 ? 'bad' : 'good'
-      const restore = restoreCommand(snapshot, isKubernetes, history?.cluster)
-      result = { ...result, verdict, revision: String(revision), keys: keyspace.size, problems, notes, restore }
-      result = { ...result, snapshot: { version, fileBytes, hasChecksum, alarms } }
-      if (keyspace.size === 0) {
-        // The file is intact, but a restore would delete everything.
-        const isBehind = BigInt(history?.cluster.storedRevision ?? 0) > revision
-        problems.push('The backup has no keys. It may be from a member that started with an empty data directory.')
-        result = { ...result, verdict: verdict === 'bad' || isBehind ? 'bad' : 'unknown', restore: null }
-        return
-      }
-      if (history === null) {
-        notes.push('The content was not compared with a recorded cluster.')
-        if (verdict !== 'good' || !alarms.includes('CORRUPT')) return
-        result = { ...result, verdict: 'unknown', problems: ['The CORRUPT alarm means that the data may be wrong.'] }
-        return
-      }
-      const content = await judgeContent(snapshot, history, options.signal)
-      problems.push(...content.problems)
-      notes.push(...content.notes)
-      const epoch = content.undo?.epoch ?? null
-      result = { ...result, ...content, verdict: verdict === 'bad' ? verdict : content.verdict, problems, notes, epoch }
-    })
-  } catch (error) {
-    options.signal.throwIfAborted()
-    const verdict = error instanceof DamagedFile || result.verdict === 'bad' ? 'bad' : 'unknown'
-    result = { ...result, verdict, problems: [...result.problems, errorMessage(error)] }
-  }
-  return result.verdict === 'bad' ? { ...result, restore: null } : result
+export interface CheckOptions extends SnapshotOptions {
+  readonly maxAgeMs?: number | undefined
+  readonly acceptsFewerKeys?: boolean
 }
 
-const noPrefixes: readonly string[] = []
-const noChecksum =
-  "The file has no checksum, so a restore needs --skip-hash-check and damage to a value can go undetected. Writes that are only in a member's WAL are not included."
-
-/** Checks the values that are marked as Kubernetes objects. The API server cannot list a resource that has a bad one. */
-function isDecodable(key: Uint8Array, value: Uint8Array): boolean {
-  if (isKubernetesProtobuf(value)) return kindOfValue(value) !== null
-  if (value[0] !== 0x7b || !/^\{"(apiVersion|kind)":/.test(bufferOf(value).toString('latin1', 0, 16))) return true
+/** Checks a backup, and compares it with the history if there is one. A failure becomes the verdict. */
+export async function checkFile(file: string, history: History | null, options: CheckOptions): Promise<CheckResult> {
+  let facts: Omit<CheckResult, 'verdict' | 'problems' | 'notes'> = {
+    file,
+    revision: null,
+    epoch: null,
+    keys: null,
+    snapshot: null,
+    equalKeys: null,
+    age: null,
+    undo: null,
+    restore: null,
+  }
+  const findings: Finding[] = []
+  const contents = createContents()
+  async function judge(snapshot: Snapshot): Promise<void> {
+    const { revision, keyspace, version, fileBytes, hasChecksum, alarms, entry } = snapshot
+    const unleasedKeys = keyspace.size - contents.leased.size
+    facts = { ...facts, revision: String(revision), keys: keyspace.size, unleasedKeys }
+    facts = { ...facts, snapshot: { version, fileBytes, hasChecksum, alarms, entry } }
+    findings.push(...fileFindings(snapshot, contents, history))
+    if (keyspace.size === 0) {
+      // The file is intact, but a restore would delete everything.
+      const isBehind = BigInt(history?.cluster.storedRevision ?? 0) > revision
+      const text = 'The backup has no keys. It may be from a member that started with an empty data directory.'
+      return void findings.push({ verdict: isBehind ? 'bad' : 'unknown', text })
+    }
+    facts = { ...facts, restore: restoreCommand(snapshot, contents.isKubernetes, history?.cluster) }
+    if (history !== null) {
+      const { verdict, problems, notes, equalKeys, undo } = await judgeContent(snapshot, history, options.signal)
+      if (verdict !== 'good') findings.push(...problems.map((text) => ({ verdict, text })))
+      findings.push(...notes.map((text) => ({ text })))
+      facts = { ...facts, equalKeys, undo, epoch: undo?.epoch ?? null }
+      if (undo !== null && !options.acceptsFewerKeys)
+        findings.push(...(await collapseFindings(history, undo, unleasedKeys)))
+    }
+    const [age, nowMs] = [dataAgeOf(snapshot, contents, facts.undo), Date.now()]
+    facts = { ...facts, age: ageText(age, nowMs), ...(age && { outdatedAt: timeOrNull(age.sinceMs) }) }
+    findings.push(...ageFindings(age, options.maxAgeMs, nowMs), ...(await encryptionFindings(contents, history)))
+  }
   try {
-    return parseKey(key, noPrefixes) === null || JSON.parse(bufferOf(value).toString()) !== null
-  } catch {
-    return false
+    await withSnapshot(file, { ...options, onRecord: contents.onRecord }, judge)
+  } catch (error) {
+    options.signal.throwIfAborted()
+    findings.push({ verdict: error instanceof DamagedFile ? 'bad' : 'unknown', text: errorMessage(error) })
+  }
+  const having = (verdict: Finding['verdict']) => findings.filter((one) => one.verdict === verdict)
+  const [bad, unknown, notes] = [having('bad'), having('unknown'), having(undefined)]
+  return {
+    verdict: bad.length > 0 ? 'bad' : unknown.length > 0 ? 'unknown' : 'good',
+    ...facts,
+    problems: [...bad, ...unknown].map(({ text }) => text),
+    notes: notes.map(({ text }) => text),
+    restore: bad.every(({ isRestorable }) => isRestorable) ? facts.restore : null,
   }
 }

@@ -32,9 +32,10 @@ const limits = {
 export async function compareWithHistory(snapshot: Snapshot, point: RestorePreview, history: History) {
   const { source, cluster, fingerprintKey } = history
   const isApi = cluster.source === 'apiserver'
+  const prefixes = [...(isApi ? storagePrefixesOf(snapshot) : []), ...point.kubernetesPrefixes]
   /** The API server does not reveal its storage prefix, so its objects are matched by name. */
   const identify = (key: Uint8Array) => {
-    const parsed = isApi ? parseKey(key, point.kubernetesPrefixes) : null
+    const parsed = isApi ? parseKey(key, prefixes) : null
     return parsed === null ? byteText(key) : `${parsed.resource} ${parsed.namespace} ${parsed.name}`
   }
   const resourceOf = (id: string) => id.slice(0, id.indexOf(' '))
@@ -92,7 +93,7 @@ export async function compareWithHistory(snapshot: Snapshot, point: RestorePrevi
       }
     }
   }
-  const isRecorded = scopeFilter(point.scope ?? null, point.kubernetesPrefixes)
+  const isRecorded = scopeFilter(point.scope ?? null, prefixes)
   for (const [id, position] of unseen) {
     const { key } = snapshot.read(position)
     if (!isRecorded(key) || (isApi && !recordedResources.has(resourceOf(id)))) limit('scope')
@@ -103,4 +104,10 @@ export async function compareWithHistory(snapshot: Snapshot, point: RestorePrevi
   }
   const notes = [...limited].map(([reason, count]) => `${plural(count, 'key')} ${limits[reason]}.`)
   return { ...found, notes, point }
+}
+
+/** Finds the API server's `--etcd-prefix` from a Namespace that every cluster has. */
+function storagePrefixesOf({ keyspace }: Snapshot): string[] {
+  const namespace = '/namespaces/kube-system'
+  return [...keyspace.keys()].filter((id) => id.endsWith(namespace)).map((id) => id.slice(0, -namespace.length))
 }

@@ -14,7 +14,7 @@ export interface ContentVerdict extends Pick<BackupReport, 'verdict' | 'problems
 /** Selects the epoch to compare a snapshot with, and decides what the comparison proves. */
 export async function judgeContent(snapshot: Snapshot, history: History, signal: AbortSignal): Promise<ContentVerdict> {
   const { source } = history
-  const { name, epochs, storedRevision } = await caughtUp(snapshot.revision, history, signal)
+  const { name, epochs, storedRevision, state } = await caughtUp(snapshot.revision, history, signal)
   const revision = String(snapshot.revision)
   const points: RestorePreview[] = []
   for (const { epoch } of epochs.toReversed()) {
@@ -38,9 +38,14 @@ export async function judgeContent(snapshot: Snapshot, history: History, signal:
 
   if (best === null || best.equal + best.different === 0) {
     const ids = (await source.request('members', { cluster: name })).items.map(({ id }) => id)
+    // Every member can have been replaced since an old backup, but not since one that is ahead of a live cluster.
+    const isAhead = state === 'live' && snapshot.revision > BigInt(storedRevision ?? 0)
     // Metrics do not always have the member IDs.
     const isForeign =
-      history.cluster.source === 'etcd' && ids.length > 0 && !ids.some((id) => snapshot.memberIds.includes(id))
+      isAhead &&
+      history.cluster.source === 'etcd' &&
+      ids.length > 0 &&
+      !ids.some((id) => snapshot.memberIds.includes(id))
     const why = `No key could be compared at revision ${revision}. ${name} is recorded up to revision ${storedRevision ?? 0}.`
     return isForeign ? failed('bad', `The backup has none of the members of ${name}.`, why) : failed('unknown', why)
   }

@@ -17,7 +17,8 @@ export function restoreCommand(snapshot: Snapshot, isKubernetes: boolean, cluste
   ]
   const notes = [
     ...(source === null ? ['Unpack the backup to snapshot.db first.'] : []),
-    "Run it for each member, with that member's --name, --initial-advertise-peer-urls and --initial-cluster.",
+    "Run it for each member, with that member's --name, --initial-advertise-peer-urls and --initial-cluster, and a new --initial-cluster-token.",
+    ...(cluster ? ['`etcdscope recover --option backup --backup FILE` prints every step for this cluster.'] : []),
     ...(isKubernetes ? ['The revision bump makes Kubernetes controllers discard their caches.'] : []),
     ...(isKubernetes && /^3\.[0-5]$/.test(version ?? '')
       ? ['If the program rejects --bump-revision, use its latest patch release.']

@@ -12,12 +12,14 @@ export interface UndoLinks {
 const headings = { good: ['good', 'GOOD'], bad: ['bad', 'BAD'], unknown: ['warn', 'NOT CHECKED'] } as const
 
 export function resultText(result: CheckResult, links: UndoLinks | null, paint: Paint): string {
-  const { verdict, file, snapshot, revision, keys, equalKeys, problems, notes, undo, restore } = result
+  const { verdict, file, snapshot, revision, keys, equalKeys, problems, notes, age, undo, restore } = result
   const section = (heading: string, lines: readonly string[]) =>
     `${heading}\n${lines.map((line) => `  ${visibleText(line)}\n`).join('')}`
   const [tone, word] = headings[verdict]
   const facts = snapshot && [
+    ...(snapshot.entry === null ? [] : [`The file that was read is ${snapshot.entry}.`]),
     `Revision ${revision}, ${plural(keys ?? 0, 'key')}, ${formatBytes(snapshot.fileBytes)}, etcd ${snapshot.version ?? 'of unknown version'}.`,
+    ...(age === null ? [] : [age]),
     ...(verdict === 'bad' ? [] : [`The ${snapshot.hasChecksum ? 'checksum, pages' : 'pages'} and records are valid.`]),
     ...(!equalKeys ? [] : [`The recorded history agrees with ${plural(equalKeys, 'key')}.`]),
   ]

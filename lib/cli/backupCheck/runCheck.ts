@@ -13,16 +13,19 @@ import type { CommandContext } from '../command'
 import { openSource } from '../source/openSource'
 import type { Source } from '../source/source'
 import { visibleJson, visibleText } from '../terminal/visibleText'
-import { type CheckResult, checkFile } from './checkFile'
+import { type CheckOptions, type CheckResult, checkFile } from './checkFile'
 import { resultText, type UndoLinks } from './resultText'
 
-type Flags = Record<'cluster' | 'server' | 'token', string | undefined> & Record<'asJson' | 'isReported', boolean>
+type Flags = Record<'cluster' | 'server' | 'token', string | undefined> &
+  Record<'asJson' | 'isReported' | 'acceptsFewerKeys', boolean> &
+  Pick<CheckOptions, 'maxAgeMs'>
 
 /** Implements `etcdscope check-backup`, and returns its exit code. */
 export async function runCheck(file: string, flags: Flags, context: CommandContext): Promise<number> {
   const { terminal, env, abort } = context
   const { progress } = terminal
-  const options = { env, signal: abort.signal, progress, log: () => undefined }
+  const { maxAgeMs, acceptsFewerKeys } = flags
+  const options = { env, signal: abort.signal, progress, log: () => undefined, maxAgeMs, acceptsFewerKeys }
   async function print(result: CheckResult, links: UndoLinks | null = null, isReported = false) {
     progress(null)
     const json = { ...result, undo: result.undo && { ...result.undo, ...links }, isReported }
@@ -64,12 +67,17 @@ export async function runCheck(file: string, flags: Flags, context: CommandConte
       const [problems = [], notes = []] = [result.problems, result.notes].map((all) =>
         all.slice(0, maxBackupFindings).map(cut),
       )
-      const { verdict, revision, epoch, keys } = result
+      const { verdict, revision, epoch, keys, unleasedKeys, outdatedAt } = result
+      const report = { verdict, file: cut(file), revision, epoch, keys, unleasedKeys, outdatedAt, problems, notes }
       try {
-        await server.reportBackup(cluster.name, { verdict, file: cut(file), revision, epoch, keys, problems, notes })
+        await server.reportBackup(cluster.name, report)
         isReported = true
       } catch (error) {
-        terminal.note(visibleText(`etcdscope: The verdict was not reported. ${errorMessage(error)}`))
+        terminal.note(
+          visibleText(
+            `etcdscope: The verdict was not reported. ${errorMessage(error)} Use --no-report to check without reporting.`,
+          ),
+        )
       }
     }
     const baseUrl = server?.url ?? settings.externalUrls[0] ?? `http://localhost:${settings.port}`
@@ -85,7 +93,9 @@ export async function runCheck(file: string, flags: Flags, context: CommandConte
         exportCommand: `etcdscope export-changes ${words.map(shellQuote).join(' ')} > undone.csv`,
       }
     }
-    return await print(result, result.undo && linksOf(result.undo), isReported)
+    const code = await print(result, result.undo && linksOf(result.undo), isReported)
+    // Nobody would notice a job whose reports do not arrive.
+    return server && flags.isReported && !isReported ? 1 : code
   } finally {
     await source.close()
   }

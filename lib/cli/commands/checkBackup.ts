@@ -1,3 +1,5 @@
+import { badRequest } from '../../core/errors'
+import { readDuration } from '../../core/parse/quantity'
 import { clusterOption } from '../chosenCluster'
 import { command } from '../command'
 import { formatOptions, sourceOptions } from '../queryCommand'
@@ -13,12 +15,14 @@ export const checkBackup = command(
     arguments: {
       file: {
         placeholder: 'FILE',
-        help: 'a snapshot (optionally compressed), or the data directory of a stopped member',
+        help: 'a snapshot, an archive or a directory that has one, or the data directory of a stopped member',
         completes: 'file',
       },
     },
     options: {
       cluster: { ...clusterOption.cluster, help: 'recorded cluster to compare with' },
+      'max-age': { value: 'DURATION', help: 'fail if the data is older than this, such as 26h' },
+      'accept-fewer-keys': { help: 'accept a backup that has far fewer keys than the last good one' },
       'no-report': { help: 'do not report the verdict to the server' },
       ...formatOptions,
       ...sourceOptions,
@@ -27,16 +31,27 @@ export const checkBackup = command(
       { line: 'etcdscope check-backup monday.db', description: 'check only the file' },
       { line: 'etcdscope check-backup monday.db --cluster prod', description: 'also compare it with the history' },
     ],
-    exitCodes: { 0: 'the backup is good', 1: 'the backup is bad or could not be checked' },
+    exitCodes: {
+      0: 'the backup is good',
+      1: 'the backup is bad or could not be checked, or the server refused the report',
+    },
   },
   ({ file, json, output, 'no-report': noReport, ...flags }, context) =>
     runWithCleanup(context.abort, async () => {
       const { runCheck } = await import('../backupCheck/runCheck')
       const asJson = json || output === 'json'
-      return runCheck(file, { ...flags, asJson, isReported: !noReport }, context).catch((error: unknown) => {
+      const limits = { maxAgeMs: maxAgeMsOf(flags['max-age']), acceptsFewerKeys: flags['accept-fewer-keys'] }
+      return runCheck(file, { ...flags, ...limits, asJson, isReported: !noReport }, context).catch((error: unknown) => {
         // An aborted command would otherwise exit with 0, which means a good backup.
         if (context.abort.signal.aborted) return 1
         throw error
       })
     }),
 )
+
+function maxAgeMsOf(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined
+  const read = readDuration(text)
+  if ('fault' in read) throw badRequest('--max-age', `--max-age ${read.fault}.`)
+  return read.value
+}

@@ -69,7 +69,7 @@ export const recover = queryCommand(
 async function checkedBackup(file: string, cluster: Cluster, { source, terminal, env, abort }: QueryContext) {
   const { checkFile } = await import('../backupCheck/checkFile')
   const { progress } = terminal
-  const options = { env, signal: abort.signal, progress, log: () => undefined }
+  const options = { env, signal: abort.signal, progress, log: () => undefined, acceptsFewerKeys: true }
   const result = await checkFile(file, { source, cluster, fingerprintKey: null, progress }, options)
   progress(null)
   const problems = result.problems.slice(0, 3).join(' ')

@@ -14,6 +14,8 @@ export const queryEndpoints = [
   'compare',
   'blame',
   'rollback',
+  'backups',
+  'encryption',
   'restorePreview',
   'recovery',
   'lostWrites',

@@ -78,6 +78,11 @@ export const alertStateCatalogue = {
   'backup-age-hours': hours('Hours since etcd last served a snapshot', 'hours since etcd last served a snapshot', {
     value: 26,
   }),
+  'backup-data-age-hours': hours(
+    'Age of the last good backup in hours',
+    'hours since the first change that the last good backup lacks',
+    { value: 26 },
+  ),
   'backup-check-failed': count(
     'Failed backup check',
     '1 while the last reported backup is bad or could not be checked',

@@ -7,11 +7,16 @@ import { readRevision, readTime } from '../../core/parse/readTime'
  * milliseconds. Series use epoch milliseconds. Size fields end in Bytes and duration fields in Ms.
  */
 
-/** Used for revisions, Raft terms and indexes, and lease IDs. Never negative. */
+/** Used for revisions, Raft terms and indexes. Never negative. */
 export const int64 = z
   .string()
   .regex(/^\d{1,19}$/, 'a decimal number')
   .describe('An int64 as a decimal string.')
+/** A client can choose a negative lease ID. It is given as the unsigned number with the same bits. */
+export const leaseId = z
+  .string()
+  .regex(/^\d{1,20}$/, 'a decimal number')
+  .describe('A 64-bit lease ID as an unsigned decimal string.')
 /** A member or cluster ID. */
 export const hexId = z
   .string()

@@ -14,6 +14,8 @@ export const backupReport = z.object({
   revision: int64.nullable(),
   epoch: z.number().int().min(1).nullable().describe('The epoch that the backup was compared with.'),
   keys: count.nullable(),
+  unleasedKeys: count.optional().describe('The keys without a lease, by which a collapse is judged.'),
+  outdatedAt: time.nullable().optional().describe('The age of the data counts from here. Null if it was current.'),
   problems: z.array(text).max(maxBackupFindings).describe('Why the verdict is not good.'),
   notes: z.array(text).max(maxBackupFindings).describe('Warnings, and what could not be compared.'),
 })
@@ -45,10 +47,22 @@ export const restorePreview = z.object({
   kubernetesPrefixes: z.array(z.string()).readonly(),
   at: time.nullable().describe('The time of the last change that a restore keeps.'),
   lostMs: z.number().nullable().describe('The time from then to the newest recorded change.'),
+  outdatedAt: time
+    .nullable()
+    .optional()
+    .describe('The time of the first change that a restore undoes. Null if there is none, and absent if unknown.'),
   changes: count.describe('Later changes to spec or metadata.'),
   vanishing: objects,
   returning: objects,
   reverting: objects,
+  leftOut: z
+    .object({
+      shortLived: count.describe('Events and Leases that differ.'),
+      status: count.describe(
+        'Objects that differ only in a status, a heartbeat or other fields that controllers write.',
+      ),
+    })
+    .optional(),
   authors: z.array(z.object({ name: z.string().nullable(), changes: count })).describe('The five most active.'),
   isComplete: z.boolean().describe('False if missing history or a size limit makes the counts lower bounds.'),
 })

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { int64, keyFields, time } from '../api/common'
+import { keyFields, leaseId, time } from '../api/common'
 import { apiServerSteps, connectionSteps, prometheusSteps } from '../api/constants'
 
 /** Fields shared by responses that are read from etcd on demand. This data is not recorded. */
@@ -9,7 +9,7 @@ const liveReadFields = {
 }
 
 export const lease = z.object({
-  leaseId: int64,
+  leaseId,
   ttlSeconds: z.number().describe('Time until the lease expires, unless it is renewed.'),
   grantedTtlSeconds: z.number().describe('TTL granted by each renewal.'),
   keys: z.number().int().describe('Number of attached keys.'),

@@ -6,6 +6,7 @@ import {
   instantParam,
   int64,
   keyFields,
+  leaseId,
   meant,
   pageOf,
   pageParams,
@@ -48,7 +49,7 @@ export const change = z.object({
     'Number of writes since the key was created. 0 for deletions, or if the API server did not expose it.',
   ),
   createRevision: int64.describe('0 for deletions, or if the creation was not seen through the API server.'),
-  leaseId: int64.nullable(),
+  leaseId: leaseId.nullable(),
   valueBytes: z.number().int(),
   redacted: z.boolean(),
   summary: z.string(),
@@ -128,7 +129,7 @@ export const keyItem = z.union([
     modRevision: int64,
     createRevision: int64,
     version: int64,
-    leaseId: int64.nullable(),
+    leaseId: leaseId.nullable(),
     valueBytes: z.number().int(),
     unknown: z
       .boolean()
@@ -163,7 +164,7 @@ export const valueResponse = z.object({
   modRevision: int64,
   createRevision: int64,
   version: int64,
-  leaseId: int64.nullable(),
+  leaseId: leaseId.nullable(),
   at: time,
   encoding: z.enum(['text', 'json', 'kubernetes', 'encrypted', 'binary']),
   redacted: z

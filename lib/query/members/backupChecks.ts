@@ -22,11 +22,15 @@ export async function backups(scope: Scope, input: { readonly cluster: string })
     Number.MAX_SAFE_INTEGER,
     100,
   )
-  // Checking an old file again must not make it the last good backup.
+  return { last: checks[0] ?? null, lastGood: lastGoodOf(checks) }
+}
+
+/** Checking an old file again must not make it the last good backup. */
+export function lastGoodOf(checks: readonly BackupCheck[]): BackupCheck | null {
   const [lastGood = null] = checks
     .filter(({ verdict }) => verdict === 'good')
     .sort((a, b) => Number(b.epoch) - Number(a.epoch) || Number(BigInt(b.revision ?? 0) - BigInt(a.revision ?? 0)))
-  return { last: checks[0] ?? null, lastGood }
+  return lastGood
 }
 
 export async function reportBackup(scope: WriteScope, { body, ...input }: InputOf<'reportBackup'>) {

@@ -76,7 +76,7 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
   const [deletions, exceptions]: [string[], string[]] = [[], []]
   let automatic = 0
   for await (const { change, outcome, reason, isKubernetes, earlier, now } of lostChanges(scope, point, range)) {
-    const name = nameOf(change, isKubernetes)
+    const name = nameOf(change)
     if (outcome === 'automatic') automatic += 1
     else if (outcome === 'conflict') exceptions.push(`conflict, left alone: ${name}: ${reason}`)
     else if (outcome === 'unavailable') exceptions.push(`cannot come back: ${name}: ${reason}`)

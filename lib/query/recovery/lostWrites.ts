@@ -1,4 +1,5 @@
 import { type InputOf, type LostOutcome, type LostWrites, lostOutcomes } from '../../contract'
+import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { type KeyBounds, keyFieldsOf, prefixRange } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
 import type { ChangeRow } from '../../store/store'
@@ -29,7 +30,7 @@ export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Pr
   for await (const { change, outcome, reason, isKubernetes } of lostChanges(scope, point, range)) {
     if (++total > maxKeys) break
     if (++counts[outcome] <= maxListed)
-      items.push({ ...keyFieldsOf(change.key), name: nameOf(change, isKubernetes), outcome, reason })
+      items.push({ ...keyFieldsOf(change.key), name: nameOf(change), outcome, reason })
     if (isExported(outcome)) formats.add(isKubernetes ? 'yaml' : 'txn-script')
   }
   const limits = [
@@ -51,10 +52,12 @@ export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Pr
   }
 }
 
-export const nameOf = ({ key, resource, namespace, name }: ChangeRow, isKubernetes: boolean) =>
-  name === null || !isKubernetes
-    ? Buffer.from(key).toString()
-    : `${resource} ${[namespace, name].filter(Boolean).join('/')}`
+export function nameOf(change: ChangeRow): string {
+  const { key, resource, namespace, name } = change
+  return isKubernetesObject(change)
+    ? `${resource} ${[namespace, name].filter(Boolean).join('/')}`
+    : Buffer.from(key).toString()
+}
 
 /** Says why more can be lost than is listed. A gap that was followed by a full read hides no key's last state. */
 export function limitsOf({ cluster, before, kept }: RestorePoint, range: KeyBounds): string[] {

@@ -121,6 +121,7 @@ async function backupOption(scope: Scope, situation: Situation, input: InputOf<'
       ? []
       : [
           `It was checked ${ago(scope, lastGood.at)}.`,
+          ...lastGood.notes,
           ...(last?.verdict === 'bad' ? [`The newer check of ${last.file} failed.`] : []),
         ]
   const title = `Restore ${given || lastGood === null ? 'the given backup' : `the backup ${lastGood.file}`}`

@@ -4,6 +4,7 @@ import { maxBigInt } from '../../core/int64'
 import { byteText } from '../../core/text/byteText'
 import { prefixRange } from '../../core/text/keyBytes'
 import { timeOrNull } from '../../core/time/instant'
+import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, DifferenceRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import { stateCoverage } from '../common/coverage'
@@ -13,13 +14,16 @@ import { recordedIn } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { resolveCoveredPoint } from '../common/resolvePoint'
 import { clusterOf, type Scope } from '../common/scope'
+import { outdatedSinceMs } from '../members/backupAge'
+import { nameOf } from '../recovery/lostWrites'
+import { endedByRestore, restorePointOf } from '../recovery/restorePoint'
 
 /** The limit on changes, and on differing keys. */
 const maxRows = 10_000
 const maxListed = 5
 
 /**
- * Summarizes what restoring a backup of a revision would undo now. Status updates and heartbeats do not count.
+ * Summarizes what restoring a backup of a revision would undo now. What controllers maintain is counted separately.
  * `isCaughtUp` says that the history has every known write, although it is not live.
  */
 export async function restorePreview(
@@ -58,21 +62,41 @@ export async function restorePreview(
   } while (fromKey !== null && rows.length < maxRows)
   // An earlier restore has already undone the changes of the keys that no longer differ.
   const differing = new Set(rows.flatMap(({ before, after }) => after ?? before ?? []).map(({ key }) => byteText(key)))
-  const undone = changes.filter((one) => !isReread(one) && (one.epoch === to.epoch || differing.has(byteText(one.key))))
+  // After a restore without a bump, the new epoch repeats the changes that it kept.
+  const restore = endedByRestore(cluster).some((one) => one.epoch === epoch)
+    ? await restorePointOf(scope, cluster, epoch)
+    : null
+  const isStillApplied = (one: ChangeRow) => restore === null || (one.epoch === epoch) === one.revision <= restore.kept
+  const undone = changes.filter(
+    (one) => !isReread(one) && isStillApplied(one) && (one.epoch === to.epoch || differing.has(byteText(one.key))),
+  )
   const isRecorded = recordedIn(scope, cluster, [epoch, to.epoch])
+  const prefixes = kubernetesPrefixesOf(scope, cluster)
   const exists = (side: ChangeRow | null) => side !== null && side.op !== 'delete'
-  function objects(existed: boolean, existsNow: boolean) {
-    const found = rows
-      .filter(({ before, after, unknown }) => !unknown && exists(before) === existed && exists(after) === existsNow)
-      .flatMap(({ before, after }) => after ?? before ?? [])
-      // A key that an earlier restore removed has no change.
-      .filter(
-        (row) => isRecorded(row.key) && (lastAuthors.has(byteText(row.key)) || (row.epoch < to.epoch && isSpec(row))),
-      )
+  // A key that an earlier restore removed has no change.
+  const isConfigured = (row: ChangeRow) => lastAuthors.has(byteText(row.key)) || (row.epoch < to.epoch && isSpec(row))
+  const effects = groupBy(
+    rows.flatMap(({ before, after, unknown }) => {
+      const row = after ?? before
+      return unknown || row === null || !isRecorded(row.key)
+        ? []
+        : { row, existed: exists(before), existsNow: exists(after) }
+    }),
+    ({ row, existed, existsNow }) => {
+      if (isShortLivedResource(row.key, prefixes)) return 'shortLived'
+      if (existed !== existsNow) return existed ? 'returning' : 'vanishing'
+      return isConfigured(row) ? 'reverting' : 'status'
+    },
+  )
+  function objects(effect: 'vanishing' | 'returning' | 'reverting') {
+    const found = (effects.get(effect) ?? [])
+      .map(({ row }) => row)
+      .sort((a, b) => Number(isConfigured(b)) - Number(isConfigured(a)))
     const example = (row: ChangeRow) => ({ name: nameOf(row), by: lastAuthors.get(byteText(row.key)) ?? null })
     return { count: found.length, examples: found.slice(0, maxListed).map(example) }
   }
 
+  const outdatedMs = await outdatedSinceMs(reader, cluster, { epoch, revision: wanted })
   const [atMs = null, lastMs = null] = await Promise.all(
     [from, to].map((at) => reader.timeOf(cluster, at.epoch, at.revision)),
   )
@@ -85,13 +109,15 @@ export async function restorePreview(
     revision: String(revision),
     isCurrentEpoch: epoch === to.epoch,
     scope: cluster.epochs.find((one) => one.epoch === epoch)?.scope,
-    kubernetesPrefixes: kubernetesPrefixesOf(scope, cluster),
+    kubernetesPrefixes: prefixes,
     at: revision === wanted ? timeOrNull(atMs) : null,
     lostMs: revision !== wanted || atMs === null || lastMs === null ? null : Math.max(0, lastMs - atMs),
     changes: undone.length,
-    vanishing: objects(false, true),
-    returning: objects(true, false),
-    reverting: objects(true, true),
+    ...((outdatedMs !== null || isCurrent) && { outdatedAt: timeOrNull(outdatedMs) }),
+    vanishing: objects('vanishing'),
+    returning: objects('returning'),
+    reverting: objects('reverting'),
+    leftOut: { shortLived: effects.get('shortLived')?.length ?? 0, status: effects.get('status')?.length ?? 0 },
     authors: [...groupBy(undone, authorOf)]
       .map(([name, { length }]) => ({ name, changes: length }))
       .sort((a, b) => b.changes - a.changes)
@@ -101,6 +127,3 @@ export async function restorePreview(
 }
 
 const isSpec = ({ significance }: ChangeRow) => significance === 'spec' || significance === 'metadata'
-
-const nameOf = ({ key, resource, namespace, name }: ChangeRow) =>
-  name === null || namespace === null ? Buffer.from(key).toString() : `${resource} ${namespace}/${name}`

@@ -1,10 +1,18 @@
 // @module-tag etcd
 
 import { createHash } from 'node:crypto'
-import { readFile, writeFile } from 'node:fs/promises'
+import { once } from 'node:events'
+import { readFile, utimes, writeFile } from 'node:fs/promises'
+import { createServer, request as httpRequest } from 'node:http'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
+import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
+import { builtInRules } from '@/lib/alerts/builtin'
+import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
+import { evaluate } from '@/lib/alerts/evaluation/evaluate'
+import { prepareRule } from '@/lib/alerts/evaluation/preparedRule'
+import { openReader } from '@/lib/store'
 import { headRevision } from '../../support/etcd/etcdOracle'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { type Product, startProduct } from '../../support/product/product'
@@ -165,6 +173,61 @@ it('remembers verdicts, and alerts until a good backup is reported', async () =>
   await until('the alert to resolve', async () => (await firing()) === undefined)
 })
 
+it('counts the age from the first change that a backup lacks', async () => {
+  await etcd.etcdctl('snapshot', 'save', at('current.db'))
+  await utimes(at('current.db'), 1_780_000_000, 1_780_000_000)
+  await recorded()
+  const current = await until('the live status', async () => {
+    const result = await check('current.db', sources.database, '--max-age', '1ms')
+    return result.outdatedAt === null && result
+  })
+  expect(current).toMatchObject({ code: 0, age: expect.stringContaining('is current') })
+  const [first] = (await get(`clusters/prod/changes?fromRevision=${revision + 1n}&toRevision=${revision + 1n}`)).items
+  const behind = await check('good.db', sources.database, '--max-age', '1ms')
+  expect(behind).toMatchObject({
+    code: 1,
+    verdict: 'bad',
+    outdatedAt: first.at,
+    problems: [expect.stringContaining('older than')],
+  })
+
+  // The rule sees the same age, although no further check is reported.
+  const reader = await openReader({ databaseUrl: product.databaseUrl })
+  onTestFinished(() => reader.close())
+  const rule = prepareRule(builtInRules.find(({ name, enabled }) => name === 'etcdBackupDataTooOld' && enabled))
+  const view = openClusterView(reader, await reader.cluster('prod'))
+  view.setDependencies([rule.dependencies])
+  const laterMs = Date.parse(first.at) + 27 * 3_600_000
+  expect(evaluate(rule.expression, await view.at(laterMs))).toMatchObject([{ value: 27 }])
+})
+
+it('reads a key whose lease has a negative ID', async () => {
+  const client = new Etcd3({ hosts: [...etcd.endpoints] })
+  onTestFinished(() => client.close())
+  await client.leaseClient.leaseGrant({ ID: '-5', TTL: 600 })
+  await client.put('app/leased').value('a').lease('-5')
+  await etcd.etcdctl('snapshot', 'save', at('leased.db'))
+  await recorded()
+  expect(await check('leased.db', sources.http, '--no-report')).toMatchObject({ verdict: 'good' })
+  expect((await runCli(['history', 'app/leased'], { env: sources.http })).code).toBe(0)
+  await client.leaseClient.leaseRevoke({ ID: '-5' })
+})
+
+it('fails if the server refuses the report', async () => {
+  const proxy = createServer((request, response) => {
+    if (request.method === 'POST') return void response.writeHead(403).end()
+    request.pipe(
+      httpRequest(`${product.address}${request.url}`, (answer) =>
+        answer.pipe(response.writeHead(answer.statusCode, answer.headers)),
+      ),
+    )
+  })
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void proxy.close())
+  const env = { ETCDSCOPE_URL: `http://127.0.0.1:${proxy.address().port}` }
+  expect(await check('good.db', env)).toMatchObject({ code: 1, verdict: 'good', isReported: false })
+})
+
 it('finds the epoch of a backup from before a restore', async () => {
   await etcd.etcdctl('snapshot', 'save', at('lost.db'))
   await etcd.restoreSnapshot(at('good.db'), { token: 'restored' })
@@ -175,6 +238,22 @@ it('finds the epoch of a backup from before a restore', async () => {
   expect(result.undo.returning.examples).toMatchObject([{ name: 'configmaps shop/added' }])
   // The keys that the new epoch read again are no changes, and the restore has already undone the earlier ones.
   const { undo } = await check('good.db', sources.database)
-  expect(undo.changes).toBeLessThanOrEqual(5)
+  expect(undo.changes).toBe(4)
   expect([undo.vanishing.count, undo.returning.count]).toEqual([0, 0])
+})
+
+it('keeps the full backup as the last good one after the keys have collapsed', async () => {
+  for (let key = 0; key < 20; key++) await etcd.etcdctl('put', `app/${key}`, 'a')
+  await etcd.etcdctl('snapshot', 'save', at('full.db'))
+  await etcd.etcdctl('del', '', '--prefix')
+  await etcd.etcdctl('put', 'app/mode', 'first')
+  await etcd.etcdctl('snapshot', 'save', at('collapsed.db'))
+  await recorded()
+  expect(await check('full.db', sources.http)).toMatchObject({ verdict: 'good' })
+  const problems = [expect.stringMatching(/collapsed from 26 in the last good backup, .*full\.db, to 1\./)]
+  expect(await check('collapsed.db', sources.http)).toMatchObject({ code: 1, verdict: 'bad', problems })
+  const { options } = await get('clusters/prod/recovery?all=true')
+  expect(options.find(({ id }) => id === 'backup').title).toContain('full.db')
+  expect(await check('collapsed.db', sources.http, '--accept-fewer-keys')).toMatchObject({ code: 0 })
+  expect((await get('clusters/prod/backups')).lastGood.file).toBe(at('collapsed.db'))
 })

@@ -159,7 +159,9 @@ describeEachEtcd('reading snapshots of etcd %s', (version) => {
           await writeFile(file, damage())
           const { code, verdict, problems, restore } = await check(file)
           const label = `${name} in round ${round}: ${problems}`
-          if (verdict !== 'good' || !name.includes('checksum')) expect([code, verdict], label).toEqual([1, 'bad'])
+          // A snapshot without its checksum is never good, but it still gets a restore command.
+          const isAccepted = name.includes('checksum') && restore !== null
+          if (!isAccepted) expect([code, verdict], label).toEqual([1, 'bad'])
           else {
             const flags = restore.command.match(/--skip-hash-check/) ?? []
             expect([await restores(file, ...flags), await succeeds('status', file)], label).toEqual([true, true])

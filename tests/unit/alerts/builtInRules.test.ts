@@ -122,6 +122,8 @@ interface Case {
   readonly silent: (record: FakeHistory) => void
 }
 
+const outdatedFrom = (minute: number) => ({ epoch: 1, outdatedAt: new Date(atMinute(minute)).toISOString() })
+
 const cases: Readonly<Record<string, Case>> = {
   etcdMembersDown: {
     fires: (r) => up(r, { c: from(0, 1) }),
@@ -147,6 +149,12 @@ const cases: Readonly<Record<string, Case>> = {
     fires: (r) => r.backupCheck('good', 10).backupCheck('bad', faultMinute).backupCheck('good', 60),
     at: ['warning 30'],
     silent: (r) => r.backupCheck('bad', -20).backupCheck('good', -10),
+  },
+  etcdBackupDataTooOld: {
+    fires: (r) => r.backupCheck('good', -20, outdatedFrom(faultMinute - 0.5 - 26 * 60)),
+    at: ['warning 40'],
+    silent: (r) =>
+      r.backupCheck('good', -20, outdatedFrom(faultMinute - 26 * 60)).backupCheck('good', faultMinute, outdatedFrom(0)),
   },
   etcdNoLeader: {
     fires: (r) => r.gauge('etcd_server_has_leader', memberLabels('c'), from(0, 1)),

@@ -112,9 +112,10 @@ export class FakeHistory {
     return this
   }
 
-  backupCheck(verdict: 'good' | 'bad', minute: number): this {
+  backupCheck(verdict: 'good' | 'bad', minute: number, more: object = {}): this {
     const [kind, atMs] = [verdict === 'good' ? 'good backup' : 'failed backup', atMinute(minute)]
-    this.#backupChecks.unshift({ kind, atMs, document: { verdict, file: 'a.db', at: new Date(atMs).toISOString() } })
+    const document = { verdict, file: 'a.db', at: new Date(atMs).toISOString(), ...more }
+    this.#backupChecks.unshift({ kind, atMs, document })
     return this
   }
 

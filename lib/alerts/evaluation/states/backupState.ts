@@ -1,5 +1,7 @@
+import type { BackupCheck } from '@/lib/contract'
 import { backupHistory, scrapeMarker, snapshotTimes } from '@/lib/query/members/backup'
-import { backupChecksUntil } from '@/lib/query/members/backupChecks'
+import { outdatedSinceMs } from '@/lib/query/members/backupAge'
+import { backupChecksUntil, lastGoodOf } from '@/lib/query/members/backupChecks'
 import { lookbackMs } from '../dependencies'
 import { newestWithin } from './sampledStates'
 import type { RecordedState } from './state'
@@ -31,6 +33,30 @@ export const backupCheckFailed: RecordedState = {
     return ({ nowMs }) => {
       const last = checks.find(({ at }) => isNow || Date.parse(at) <= nowMs)
       return last ? [{ labels: {}, value: Number(last.verdict !== 'good'), details: { file: last.file } }] : []
+    }
+  },
+}
+
+/** Hours since the first change that the last good backup lacks. No value before a good backup is reported. */
+export const backupDataAgeHours: RecordedState = {
+  kind: 'record',
+  changesWhenQuiet: true,
+  metrics: () => ({}),
+  async read(reader, cluster, { toMs, isNow }) {
+    const checks = await backupChecksUntil(reader, cluster, isNow ? Number.MAX_SAFE_INTEGER : toMs, isNow ? 100 : 1_000)
+    const goodAt = (nowMs: number) => lastGoodOf(checks.filter(({ at }) => isNow || Date.parse(at) <= nowMs))
+    const row = checks.length === 0 ? null : await reader.cluster(cluster.name)
+    const sinceMs = new Map<BackupCheck, number | null>()
+    for (const good of new Set((isNow ? checks.slice(0, 1) : checks).map(({ at }) => goodAt(Date.parse(at))))) {
+      if (good === null || row === null) continue
+      const point = { epoch: Number(good.epoch), revision: BigInt(good.revision ?? 0) }
+      sinceMs.set(good, good.outdatedAt ? Date.parse(good.outdatedAt) : await outdatedSinceMs(reader, row, point))
+    }
+    return ({ nowMs }) => {
+      const good = goodAt(nowMs)
+      if (good === null) return []
+      const value = Math.max(0, nowMs - (sinceMs.get(good) ?? nowMs)) / 3_600_000
+      return [{ labels: {}, value, details: { file: good.file } }]
     }
   },
 }

@@ -6,7 +6,7 @@ import {
   unplannedApplicationLeaderChanges,
 } from './applicationStates'
 import { requestsOf } from './auditStates'
-import { backupAgeHours, backupCheckFailed } from './backupState'
+import { backupAgeHours, backupCheckFailed, backupDataAgeHours } from './backupState'
 import { outsideWrites, rbacWidened } from './changeStates'
 import { deletionHangsSeconds } from './deletionState'
 import { gapRevisions, writerShare } from './historyStates'
@@ -47,6 +47,7 @@ export const stateTable: StateTable = {
   'quorum-lost': quorumLost,
   'cluster-id-mismatch': clusterIdMismatch,
   'backup-age-hours': backupAgeHours,
+  'backup-data-age-hours': backupDataAgeHours,
   'backup-check-failed': backupCheckFailed,
   'failures-tolerated': failuresTolerated,
   'applied-lag': appliedLag,
