@@ -1,5 +1,5 @@
 import { alerts } from '../alerts/handlers/alerts'
-import type { Incident, InputOf, KubernetesProblem, ProblemSymptom, ResponseOf, TriageItem } from '../contract'
+import type { Alert, Incident, InputOf, KubernetesProblem, ProblemSymptom, ResponseOf, TriageItem } from '../contract'
 import {
   alertHref,
   alertsHref,
@@ -43,7 +43,7 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   const items = [
     ...open.map(toItem),
     ...rankProblems(cluster, found.items),
-    ...alertItems(cluster, firing),
+    ...alertItems(cluster, firing, recent),
     ...ended.slice(0, Math.max(0, minIncidents - open.length)).map(toItem),
   ].sort(bySeverity)
   const otherProblems = found.items.filter(({ symptoms }) => symptoms[0]?.type !== 'workload').length
@@ -110,15 +110,27 @@ function rankProblems(cluster: string, found: readonly KubernetesProblem[]): Tri
   })
 }
 
+/** The name of the rule for leader changes calls them unexplained, even if the list has their cause. */
+function alertText({ rule, leaderChangeTerm }: Alert, incidents: readonly Incident[]): string {
+  const incident = incidents.find(({ leaderChanges }) => leaderChanges.some(({ term }) => term === leaderChangeTerm))
+  return incident?.causes[0]?.confidence === 'confirmed' ? `${rule} (incident: ${incident.title})` : rule
+}
+
 /** All firing alerts share one item, because most of them repeat an incident or a problem. */
-function alertItems(cluster: string, { items, nextCursor }: ResponseOf<'alerts'>): TriageItem[] {
+function alertItems(
+  cluster: string,
+  { items, nextCursor }: ResponseOf<'alerts'>,
+  incidents: readonly Incident[],
+): TriageItem[] {
   const firing = unsuppressed(items).toSorted(bySeverity)
   const [worst] = firing
   if (worst === undefined) return []
   const href = alertsHref(cluster, 'firing')
   const subject = { text: `${nextCursor === null ? '' : 'At least '}${plural(firing.length, 'alert')} firing`, href }
   const related = [...groupBy(firing, ({ rule }) => rule)].map(([rule, [first = worst, ...others]]) =>
-    others.length === 0 ? { text: rule, href: alertHref(first) } : { text: `${rule} (${others.length + 1})`, href },
+    others.length === 0
+      ? { text: alertText(first, incidents), href: alertHref(first) }
+      : { text: `${rule} (${others.length + 1})`, href },
   )
   const since = firing.map(({ startsAt }) => startsAt).sort()[0] ?? worst.startsAt
   return [{ id: 'alerts', type: 'alerts', severity: worst.severity, since, subject, symptom: '', cause: null, related }]

@@ -1,5 +1,9 @@
-import { afterAll, expect, it } from 'vitest'
+import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { unplannedLeaderChanges } from '@/lib/alerts/evaluation/states/leaderStates'
+import { triage } from '@/lib/api/triage'
+import { endpoints } from '@/lib/contract'
+import { recordAlerts } from '@/lib/demo/history/recordAlerts'
+import { openAlertStore } from '@/lib/store'
 import { faultRecordings, replayFault } from '../../support/history/recordedFaults'
 import { openIncidentDatabase } from '../incidents/modelCluster'
 
@@ -23,4 +27,19 @@ it.each([
   const [{ value, details }] = evaluate({ nowMs, series: () => [] })
   expect(value).toBeGreaterThan(0)
   expect(details.cause ?? '').toMatch(cause)
+})
+
+it('the overview names the incident beside the rule that calls its elections unexplained', async () => {
+  const [recording] = faultRecordings('killed-leaders-1')
+  const nowMs = recording.truth.toMs + 180_000
+  const cluster = await replayFault(db.writer, { ...recording, truth: { ...recording.truth, seed: 0 }, changes: [] })
+  await db.analyze({ reader: db.reader, nowMs }, cluster.name)
+  const store = await openAlertStore(db.options)
+  onTestFinished(() => store.close())
+  await recordAlerts({ cluster, toMs: nowMs }, db.reader, store, new AbortController().signal)
+  const scope = { reader: db.reader, caller: { role: 'viewer', clusters: null, namespaces: null }, nowMs, version: '' }
+  const { items } = await triage(scope, { cluster: cluster.name, ...endpoints.triage.query.parse({}) })
+  expect(items.flatMap(({ related }) => related.map(({ text }) => text))).toContain(
+    'etcdUnexplainedLeaderChurn (incident: 3 crashes: m0 twice and m1 once)',
+  )
 })

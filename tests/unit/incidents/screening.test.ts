@@ -90,7 +90,8 @@ function withPrelude(recording: FaultRecording): FaultRecording {
 
 const recordings = shortOrLong(
   () => ['watcher-leak-1', 'mass-lease-expiry-1'].flatMap((name) => faultRecordings(name)),
-  faultRecordings,
+  // A cluster that never formed has no metrics to roll up.
+  () => faultRecordings().filter(({ states }) => states.length > 0),
 )()
 
 it.each(recordings.map((one) => [`${one.truth.scenario}-${one.truth.seed}`, one] as const))(
