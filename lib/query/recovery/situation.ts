@@ -28,6 +28,8 @@ export interface Candidate extends RecoveryMember, Pick<Member, 'clientUrls' | '
   readonly dataDirectory: string | null
 }
 
+type StartFlags = Installation['pods'][number]['flags']
+
 interface Known {
   readonly row: ClusterRow
   readonly cluster: Cluster
@@ -37,14 +39,20 @@ interface Known {
 
 export async function situationOf(scope: Scope, known: Known, input: InputOf<'recovery'>): Promise<Situation> {
   const { row, cluster, installation } = known
+  const isPlanned = cluster.quorum.state !== 'available' || input.all === 'true'
   const incidents = await findIncidents(scope, row, { fromMs: scope.nowMs, toMs: scope.nowMs }, 20)
   const open = incidents.filter(({ to }) => to === null)
-  const observed = await Promise.all(known.members.map((member) => candidateOf(scope, known, member, open)))
+  const observed = await Promise.all(
+    known.members.map(async (member) => {
+      // Members shows the plan of a healthy cluster too, which has no commands and must not search the log.
+      const flags = isPlanned ? await startFlagsOf(scope, known, member.name) : {}
+      return candidateOf(known, member, flags, open)
+    }),
+  )
   const listed = observed.length > 0 ? observed : installation.pods.map(candidateOfPod)
   // A page that was open during the recovery still names the members that were left out.
-  const isStrict = cluster.quorum.state !== 'available' || input.all === 'true'
-  const gone = named(listed, input.gone, 'gone', isStrict)
-  const damaged = named(listed, input.damaged, 'damaged', isStrict)
+  const gone = named(listed, input.gone, 'gone', isPlanned)
+  const damaged = named(listed, input.damaged, 'damaged', isPlanned)
   const members = listed
     .map((one): Candidate => {
       if (gone.has(one)) return { ...one, state: 'gone' }
@@ -71,9 +79,8 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
 /** A restore can keep the member IDs. Members are polled up to this long before its epoch starts. */
 const epochSlackMs = 10_000
 
-async function candidateOf(scope: Scope, known: Known, member: Member, open: readonly Incident[]): Promise<Candidate> {
+function candidateOf(known: Known, member: Member, flags: StartFlags, open: readonly Incident[]): Candidate {
   const { id, name, isLearner, lastKnown } = member
-  const flags = await startFlagsOf(scope, known, name)
   const restoredMs = known.row.epochs.findLast(({ reason }) => isRestoreReason(reason))?.startedMs ?? 0
   const isCurrent = lastKnown !== undefined && Date.parse(lastKnown.at) >= restoredMs - epochSlackMs
   const reason = damageOf(known.cluster, member, open)
