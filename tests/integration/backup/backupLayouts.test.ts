@@ -125,3 +125,16 @@ it("dates a backup by its file if nothing else does, and keeps an old one's rest
     err: expect.stringContaining('--max-age'),
   })
 })
+
+// The revision and the number of keys are those that etcd 3.6.14 reported.
+it.each([
+  ['etcd-3.6', true],
+  ['etcd-3.6-member', false],
+])('reads %s', async (name, hasChecksum) => {
+  expect(await checkBytes(fixture(name))).toMatchObject({
+    verdict: 'good',
+    revision: '86',
+    keys: 62,
+    snapshot: { version: '3.6', hasChecksum },
+  })
+})

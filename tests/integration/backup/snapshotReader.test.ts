@@ -124,7 +124,7 @@ describeEachEtcd('reading snapshots of etcd %s', (version) => {
     expect(await check(at('full.db'))).toMatchObject({ keys: 0, revision: '1', snapshot: { alarms: ['NOSPACE'] } })
   })
 
-  const fixtures = version === '3.4' ? ['etcd-3.4'] : ['etcd-3.5', 'freelist']
+  const fixtures = [`etcd-${version}`, ...(version === '3.5' ? ['freelist'] : [])]
   it.each(fixtures)(
     'gives a verdict on every damaged copy of %s, and accepts none that etcd refuses',
     async (fixture) => {
