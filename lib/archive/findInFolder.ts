@@ -29,14 +29,20 @@ export async function findInFolder(folder: string, signal: AbortSignal): Promise
   }
   await add('', 0)
   const hasOwnSnapshot = files.some(
-    ({ name, head }) => !name.includes('/') && formatOf(head)?.kind === 'database' && !isMemberFile(`snap/${name}`),
+    ({ name, head }) =>
+      !name.includes('/') &&
+      (formatOf(head)?.kind === 'database' || /^snapshot.*\.db$/.test(name)) &&
+      !isMemberFile(`snap/${name}`),
   )
   for (const name of hasOwnSnapshot ? [] : databasePaths) {
     // This also follows links, which the search does not.
     const found = await stat(join(folder, name)).catch(() => null)
     if (found?.isFile()) return { name, head: Buffer.alloc(0), mtimeMs: found.mtimeMs, others: 0 }
   }
-  const likely = likelySnapshots(files)
+  // Names that differ only in their digits are runs of one job, even if a run has left no snapshot.
+  const shapeOf = ({ name }: FolderFile) => name.replace(/\d+/g, '0')
+  const shapes = new Set(likelySnapshots(files).map(shapeOf))
+  const likely = files.filter((file) => shapes.has(shapeOf(file)))
   const newest = likely.reduce((a, b) =>
     b.mtimeMs > a.mtimeMs || (b.mtimeMs === a.mtimeMs && b.name > a.name) ? b : a,
   )

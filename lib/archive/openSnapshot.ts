@@ -268,6 +268,6 @@ function onlySnapshot(entries: readonly ArchiveEntry[]): ArchiveEntry {
   if (found.length === 1) return found[0]
   const names = found.slice(0, 3).map(({ name }) => name)
   const rest = found.length > 3 ? ` and ${found.length - 3} more` : ''
-  const message = `contains several snapshots (${names.join(', ')}${rest}). Unpack it and import them oldest first`
+  const message = `contains several snapshots (${names.join(', ')}${rest}). Unpack it and use one at a time, oldest first`
   throw new AppError('UNSUPPORTED', message)
 }

@@ -21,7 +21,7 @@ export const isMemberFile = (name: string) => /(^|\/)snap\/(db|[0-9a-f]+\.snap\.
 export function likelySnapshots<File extends Candidate>(files: readonly File[]): [File, ...File[]] {
   const known = files.map((file) => ({ file, outer: formatOf(file.head), inner: contentFormatOf(file.head) }))
   const ranks: readonly ((one: (typeof known)[number]) => boolean)[] = [
-    ({ file, inner }) => inner?.kind === 'database' && !isMemberFile(file.name),
+    ({ file, inner }) => !isMemberFile(file.name) && (inner?.kind === 'database' || isNamedAsSnapshot(file, inner)),
     ({ file, outer }) => outer?.kind === 'database' && file.name.endsWith('snap/db'),
     ({ inner }) => inner?.kind === 'compressed',
     ({ inner }) => inner?.kind === 'archive',
@@ -34,6 +34,12 @@ export function likelySnapshots<File extends Candidate>(files: readonly File[]):
   })
   throw new AppError('UNSUPPORTED', refusal ?? 'contains no etcd snapshot')
 }
+
+/** A failed job leaves a file that has the right name, and is empty or has an error message. It must not be passed over. */
+const isNamedAsSnapshot = ({ name, head, refusal }: Candidate, content: SnapshotFormat | null) =>
+  /(^|\/)[^./][^/]*\.db(\.(gz|zip|zst|xz|bz2|lz4|gpg|age|enc))?$/.test(name) &&
+  refusal === undefined &&
+  !(content?.kind === 'refused' && head.includes('SQLite format'))
 
 /** Looks into gzip and zlib, which tells a snapshot from the other compressed files of a backup. */
 function contentFormatOf(head: Buffer): SnapshotFormat | null {

@@ -5,7 +5,7 @@ import { formatCount, formatSpan, plural } from './units'
 export function restorePreviewLines(preview: RestorePreview): string[] {
   const { changes, lostMs, authors, isComplete, scope, leftOut } = preview
   const bound = isComplete ? '' : 'at least '
-  const period = lostMs === null ? '' : `${formatSpan(lostMs)} of history, with `
+  const period = lostMs === null || lostMs < 1000 ? '' : `${formatSpan(lostMs)} of history, with `
   const objects = ({ count, examples }: RestorePreview['vanishing'], verb: string, change: string) => {
     const names = examples.map(({ name, by }) => (by === null ? name : `${name} (${change} by ${by})`))
     const rest = count > names.length ? ` and ${formatCount(count - names.length)} more` : ''

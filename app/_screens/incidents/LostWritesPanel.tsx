@@ -23,9 +23,11 @@ export function LostWritesPanel({ cluster, incident }: { cluster: string; incide
     ({ reason, startedAt }) =>
       isRestoreReason(reason) && fromMs <= Date.parse(startedAt) && Date.parse(startedAt) <= toMs,
   )
-  const epoch = epochs[started - 1]?.epoch
-  const query = useApi('lostWrites', epoch === undefined ? null : { cluster, epoch })
-  if (epoch === undefined) return null
+  // For the last restore, the server selects the epoch, because it can skip that of a wipe.
+  const isLast = started === epochs.findLastIndex(({ reason }) => isRestoreReason(reason))
+  const epoch = isLast ? undefined : epochs[started - 1]?.epoch
+  const query = useApi('lostWrites', started < 1 ? null : { cluster, epoch })
+  if (started < 1) return null
   const lost = query.data
   return (
     <Panel

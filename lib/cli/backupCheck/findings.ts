@@ -1,5 +1,6 @@
 import type { Snapshot } from '../../archive/snapshot/readSnapshot'
 import type { RestorePreview } from '../../contract'
+import { isRestoreReason } from '../../core/cluster/epochReason'
 import { groupBy } from '../../core/groupBy'
 import { formatCount, formatSpan, plural } from '../../format/units'
 import type { History } from './compareWithHistory'
@@ -103,20 +104,35 @@ export function ageFindings(age: DataAge | null, maxAgeMs: number | undefined, n
 const collapsedShare = 0.25
 const minLostKeys = 10
 
+const hasCollapsed = (before: number, keys: number) => keys < before * collapsedShare && before - keys >= minLostKeys
+/** After this time, a cluster that was reset is assumed to be as its owner wants it. */
+const resetMs = 7 * 86_400_000
+
 /** Keys with a lease do not count, because Events come and go in large numbers. */
 export async function collapseFindings({ source, cluster }: History, point: RestorePreview, keys: number) {
-  const { lastGood: good } = await source.request('backups', { cluster: cluster.name })
-  const before = good?.unleasedKeys ?? good?.keys ?? 0
-  const isNewer =
-    good !== null &&
-    (point.epoch === good.epoch
-      ? BigInt(point.revision) > BigInt(good.revision ?? 0)
-      : point.epoch > Number(good.epoch))
-  return when(isNewer && keys < before * collapsedShare && before - keys >= minLostKeys, {
+  const collapsed = (from: string): Finding => ({
     verdict: 'bad',
     isRestorable: true,
-    text: `The keys have collapsed from ${formatCount(before)} in the last good backup, ${good?.file}, to ${formatCount(keys)}. The cluster may have lost its data, so keep that backup. If the keys were deleted on purpose, check once with --accept-fewer-keys.`,
+    text: `The keys have collapsed from ${from}, to ${formatCount(keys)}. The cluster may have lost its data, so keep your older backups. If the keys were deleted on purpose, check once with --accept-fewer-keys.`,
   })
+  const { lastGood: good } = await source.request('backups', { cluster: cluster.name })
+  if (good !== null) {
+    const before = good.unleasedKeys ?? good.keys ?? 0
+    const isNewer =
+      point.epoch === good.epoch
+        ? BigInt(point.revision) > BigInt(good.revision ?? 0)
+        : point.epoch > Number(good.epoch)
+    return when(
+      isNewer && hasCollapsed(before, keys),
+      collapsed(`${formatCount(before)} in the last good backup, ${good.file}`),
+    )
+  }
+  const epoch = cluster.epochs.at(-1)
+  if (!point.isCurrentEpoch || !isRestoreReason(epoch?.reason ?? null)) return []
+  if (Date.now() - Date.parse(epoch?.startedAt ?? '') > resetMs) return []
+  const { counts } = await source.request('lostWrites', { cluster: cluster.name })
+  const before = keys + counts.create
+  return when(hasCollapsed(before, keys), collapsed(`about ${formatCount(before)} before the cluster was reset`))
 }
 
 /** The API server does not become ready if it cannot decrypt a value. Only a direct connection shows the keys in use. */

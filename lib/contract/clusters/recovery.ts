@@ -60,7 +60,7 @@ const lostEpochParam = z.coerce
   .int()
   .min(1)
   .optional()
-  .describe('The epoch that a restore or reset ended. Defaults to the newest such epoch.')
+  .describe('The epoch that a restore or reset ended. Defaults to the newest one that the cluster descends from.')
 
 export const lostWritesQuery = z.object({ epoch: lostEpochParam, prefix: z.string().max(2000).optional() })
 

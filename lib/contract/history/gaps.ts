@@ -1,21 +1,26 @@
+import { minRevisionBump } from '../../core/cluster/epochReason'
 import { earlierScope } from '../../core/cluster/recordingScope'
 
 interface Gap {
   readonly reason: string
   readonly epoch: number
   readonly fromRevision: string | bigint
+  readonly toRevision: string | bigint
 }
 
 /** Whether a gap means lost history. A gap from a scope change does not, because the previous epoch covers it. */
 export const isMissing = ({ reason }: { readonly reason: string }): boolean => reason !== earlierScope
 
-/** Returns the gaps inside the recorded history. Revisions that were compacted before recording began do not count. */
+/**
+ * Returns the gaps inside the recorded history. Revisions that were compacted before recording began do not count, and
+ * neither do those that a restore skipped with its bump.
+ */
 export function gapsWithin<G extends Gap>(history: {
   readonly gaps: readonly G[]
   readonly epochs: readonly { readonly epoch: number }[]
 }): readonly G[] {
   const first = history.epochs[0]?.epoch
-  return history.gaps.filter(
-    ({ epoch, fromRevision, reason }) => reason !== earlierScope && (epoch !== first || BigInt(fromRevision) > 1n),
-  )
+  const isStart = ({ epoch, fromRevision, toRevision }: G) =>
+    BigInt(fromRevision) <= 1n && (epoch === first || BigInt(toRevision) > minRevisionBump)
+  return history.gaps.filter((gap) => gap.reason !== earlierScope && !isStart(gap))
 }

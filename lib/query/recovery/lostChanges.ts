@@ -63,8 +63,10 @@ async function classify(scope: Scope, point: RestorePoint, row: DifferenceRow): 
   const { cluster, kept } = point
   const change = changeOf(row)
   const isRestored = row.after !== null && row.after.revision <= restoredThrough(point)
-  // A key that the old epoch never had was deleted before it began, which only an even older backup can undo.
-  const isOlderBackup = kept <= firstReadOf(cluster, point.before.epoch)
+  // A key that the old epoch never had counts as deleted only if the backup predates the recording. A later epoch can
+  // lack a key because of an earlier restore or wipe, and that must not be repeated.
+  const isOlderBackup =
+    point.before.epoch === cluster.epochs[0]?.epoch && kept <= firstReadOf(cluster, point.before.epoch)
   if (row.before === null ? !(isRestored && isOlderBackup) : row.before.revision <= kept) return null
 
   const prefixes = kubernetesPrefixesOf(scope, cluster)
@@ -101,11 +103,12 @@ async function classify(scope: Scope, point: RestorePoint, row: DifferenceRow): 
 
 /** After a bump, no new write reuses an old revision. Otherwise, only the shared changes are known to be old. */
 function restoredThrough({ cluster, before, now, kept }: RestorePoint): bigint {
-  return firstReadOf(cluster, now.epoch) > before.revision + minRevisionBump ? before.revision : kept
+  // Without a shared change, the histories may be unrelated, and their revisions cannot be compared.
+  return kept > 0n && firstReadOf(cluster, now.epoch) > before.revision + minRevisionBump ? before.revision : kept
 }
 
 /** The revision at which an epoch began by reading all keys, or 0n if it has every revision. */
-const firstReadOf = ({ gaps }: ClusterRow, epoch: number) =>
+export const firstReadOf = ({ gaps }: ClusterRow, epoch: number) =>
   gaps.find((gap) => gap.epoch === epoch && gap.fromRevision === 1n)?.toRevision ?? 0n
 
 /** The API server's compaction marker and address allocations are no objects, and it repairs them itself. */

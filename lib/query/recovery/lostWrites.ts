@@ -1,5 +1,6 @@
 import { type InputOf, type LostOutcome, type LostWrites, lostOutcomes } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
+import { AppError } from '../../core/errors'
 import { type KeyBounds, keyFieldsOf, prefixRange } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
 import type { ChangeRow } from '../../store/store'
@@ -7,7 +8,7 @@ import { lastSeenMs, withGapsOf } from '../common/coverage'
 import { scopeNotice } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
-import { lostChanges, requireCaughtUp } from './lostChanges'
+import { firstReadOf, lostChanges, requireCaughtUp } from './lostChanges'
 import { endedByRestore, type RestorePoint, restorePointOf } from './restorePoint'
 
 const maxKeys = 100_000
@@ -19,7 +20,14 @@ export const isExported = (outcome: LostOutcome) => outcome === 'create' || outc
 
 /** Summarizes what a restore or reset lost and the cluster still lacks. */
 export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Promise<LostWrites> {
-  const point = await restorePointOf(scope, await clusterOf(scope, input.cluster), input.epoch)
+  const cluster = await clusterOf(scope, input.cluster)
+  const point = await restorePointOf(scope, cluster, input.epoch)
+  const status = snapshotOf(cluster, scope.nowMs)
+  if (point === null && !(status?.fresh && ['live', 'archived'].includes(status.document.state))) {
+    const message =
+      'No restore or reset is recorded yet, but the cluster is not being recorded now. Try again when it is.'
+    throw new AppError('NOT_COVERED', message)
+  }
   const counts = { create: 0, revert: 0, delete: 0, conflict: 0, unavailable: 0, automatic: 0 }
   if (point === null) return { restore: null, counts, items: [], formats: [], notes: [], isComplete: true }
   requireCaughtUp(point, scope.nowMs)
@@ -74,22 +82,27 @@ export function limitsOf({ cluster, before, kept }: RestorePoint, range: KeyBoun
 }
 
 /** Says what the history cannot know, however complete it is. */
-export function remarksOf(scope: Scope, { cluster, before, started }: RestorePoint): string[] {
+export function remarksOf(scope: Scope, { cluster, before, started, now }: RestorePoint): string[] {
   const snapshot = snapshotOf(cluster, scope.nowMs)
   const old = cluster.epochs.find(({ epoch }) => epoch === before.epoch)
   const seenMs = old && lastSeenMs(old, snapshot)
   const attempts = endedByRestore(cluster).filter(({ epoch }) => {
     const next = cluster.epochs.find((one) => one.epoch > epoch)
-    return epoch < before.epoch && next !== undefined && started.startedMs - next.startedMs < sameRecoveryMs
+    return epoch !== before.epoch && next !== undefined && started.startedMs - next.startedMs < sameRecoveryMs
   })
+  const firstRead = firstReadOf(cluster, now.epoch)
   const isLive = snapshot?.fresh === true && snapshot.document.state === 'live'
   return [
     `Epoch ${before.epoch} was last seen at revision ${before.revision}${seenMs ? `, at ${timeOf(seenMs)}` : ''}. Any later write is not recorded.`,
+    ...(firstRead === 0n
+      ? []
+      : [
+          `The restored cluster was first read at revision ${firstRead}. If a lost key was written and deleted again before that, the export still creates it.`,
+        ]),
     ...(cluster.source === 'etcd' ? ["etcd's users, roles and leases are not recorded."] : []),
     ...(isLive ? [] : ['The cluster is not being recorded now, so a newer write to a key can be unknown.']),
     ...attempts.map(
-      ({ epoch }) =>
-        `Another restore or reset ended epoch ${epoch} shortly before. Use --epoch ${epoch} for its losses.`,
+      ({ epoch }) => `Another restore or reset ended epoch ${epoch}. Use --epoch ${epoch} for its losses.`,
     ),
   ]
 }

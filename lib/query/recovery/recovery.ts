@@ -11,7 +11,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { membersOf } from '../members/members'
 import { clusterItem } from '../service/clusters'
 import { type Installation, installationOf } from './installation'
-import { ago, hasData, majorityOf, recoveryOptions } from './recoveryOptions'
+import { ago, canVote, hasData, majorityOf, recoveryOptions } from './recoveryOptions'
 import { canBump, healthCheck, namesOf, newMembersOf } from './restoreSteps'
 import { type Situation, situationOf } from './situation'
 
@@ -58,6 +58,8 @@ const placeholder: Situation['members'][number] = {
 
 function summaryOf(situation: Situation): string {
   const { cluster, members } = situation
+  if (cluster.quorum.state === 'available' && situation.wasWiped)
+    return 'The cluster has a quorum, but it was reset and kept none of its recorded data. Restore a backup, or export the lost writes.'
   if (cluster.quorum.state === 'available') return 'The cluster has a quorum, so it needs no rebuild or restore.'
   if (cluster.state === 'stopped')
     return 'The quorum is unknown, because no collector is running. This plan uses the last recorded state.'
@@ -89,7 +91,7 @@ function notesOf(scope: Scope, row: ClusterRow, situation: Situation, canRestore
   const { cluster, members, distribution, newestRevision, version } = situation
   const epoch = row.epochs.at(-1)
   const seenMs = epoch && lastSeenMs(epoch, snapshotOf(row, scope.nowMs))
-  const usable = members.filter((one) => hasData(one) && !one.isLearner)
+  const usable = members.filter(canVote)
   const hasPlaceholders = members.length === 0 || newMembersOf(situation).some(({ peerUrls }) => peerUrls.length === 0)
   return [
     ...(seenMs && cluster.quorum.state !== 'available'
@@ -132,11 +134,11 @@ function firstSteps(situation: Situation): RecoveryStep[] {
   return [
     ...(distribution.first ?? []),
     ...(isDoubtful && reachable.length > 0 ? [healthCheck(reachable, confirm)] : []),
-    ...(survivors.length === 0 || cluster.quorum.state === 'available'
+    ...(cluster.quorum.state === 'available'
       ? []
       : [
           {
-            text: `Do not restart ${namesOf(survivors)}. Without a quorum, a restarted member serves no status and no snapshot.`,
+            text: `Do not restart ${survivors.length === 0 ? 'a member that still runs' : namesOf(survivors)}. Without a quorum, a restarted member serves no status and no snapshot.`,
           },
         ]),
     ...survivors.flatMap((member) => {

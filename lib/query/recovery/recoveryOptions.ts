@@ -12,6 +12,9 @@ import type { Candidate, Situation } from './situation'
 
 export const hasData = ({ state, name }: Candidate) => state !== 'damaged' && state !== 'gone' && name !== ''
 
+/** A member that was added and never started has no data, but starting it restores the quorum too. */
+export const canVote = ({ state, isLearner }: Candidate) => state !== 'damaged' && state !== 'gone' && !isLearner
+
 export const majorityOf = ({ members }: Situation) =>
   Math.floor(members.filter(({ isLearner }) => !isLearner).length / 2) + 1
 
@@ -25,7 +28,9 @@ export async function recoveryOptions(scope: Scope, situation: Situation, input:
     previews.set(`${epoch}:${revision}`, known)
     return known
   }
-  const survivors = (distribution.rebuild === null ? [] : members.filter(hasData)).sort(
+  // After a wipe, the members have only the empty cluster.
+  const isEmptied = situation.wasWiped && cluster.quorum.state === 'available'
+  const survivors = (distribution.rebuild === null || isEmptied ? [] : members.filter(hasData)).sort(
     (a, b) =>
       compareValues(BigInt(a.lastKnown?.raftIndex ?? 0), BigInt(b.lastKnown?.raftIndex ?? 0), true) ||
       Number(b.state === 'responding') - Number(a.state === 'responding'),
@@ -34,7 +39,7 @@ export async function recoveryOptions(scope: Scope, situation: Situation, input:
     ...(cluster.quorum.state === 'available' ? [] : startOption(situation)),
     ...(await Promise.all(survivors.map((one) => rebuildOption(scope, situation, one, previewAt)))),
     await backupOption(scope, situation, input, previewAt),
-    ...(cluster.source === 'etcd' && distribution.source === undefined ? [historyOption(situation)] : []),
+    ...(cluster.source === 'etcd' && distribution.source === undefined && !isEmptied ? [historyOption(situation)] : []),
   ]
   const lossOf = ({ lostRevisions }: RecoveryOption) => (lostRevisions === null ? null : BigInt(lostRevisions))
   return options.sort((a, b) => compareValues(lossOf(a), lossOf(b), false))
@@ -43,7 +48,7 @@ export async function recoveryOptions(scope: Scope, situation: Situation, input:
 type PreviewAt = (revision: string, epoch?: number) => Promise<RestorePreview | null>
 
 function startOption(situation: Situation): RecoveryOption[] {
-  const voters = situation.members.filter((one) => hasData(one) && !one.isLearner)
+  const voters = situation.members.filter(canVote)
   const needed = majorityOf(situation)
   if (voters.length < needed) return []
   const stopped = voters.filter(({ state }) => state !== 'responding')
@@ -62,7 +67,7 @@ function startOption(situation: Situation): RecoveryOption[] {
     ]
     return [{ ...base, title: `Reconnect ${namesOf(voters)}`, details, steps }]
   }
-  const names = stopped.map(({ name }) => name)
+  const names = stopped.map(({ name, id }) => name || id)
   const which =
     missing === stopped.length
       ? namesOf(stopped)
@@ -74,6 +79,10 @@ function startOption(situation: Situation): RecoveryOption[] {
       text: 'On each stopped member, check that the data directory still has member/wal and member/snap/db. Do not start a member that has lost them, because it can found another cluster.',
     },
     ...stopped.map((member) => {
+      if (member.name === '')
+        return {
+          text: `Start the added member ${member.id} at ${member.peerUrls.join(', ')}, with an empty data directory and --initial-cluster-state=existing. If it was added by mistake, choose a rebuild instead.`,
+        }
       const command = startCommand(situation, member)
       return { text: `Start etcd on ${member.name} with its data, if you can.`, ...(command && { command }) }
     }),

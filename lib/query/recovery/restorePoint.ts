@@ -26,12 +26,27 @@ export interface RestorePoint {
 export const endedByRestore = ({ epochs }: ClusterRow): EpochRow[] =>
   epochs.filter((one, index) => one.storedRevision > 0n && isRestoreReason(epochs[index + 1]?.reason ?? null))
 
-/** Returns null if no restore is recorded. Rejects with NOT_COVERED until the restored cluster has been read. */
+const maxSearchedEpochs = 5
+
+/**
+ * Returns null if no restore is recorded. Without `epoch`, it takes the newest epoch that the cluster descends from.
+ * That skips the short epoch of a wipe that was followed by the restore of a backup.
+ */
 export async function restorePointOf(scope: Scope, cluster: ClusterRow, epoch?: number): Promise<RestorePoint | null> {
+  if (epoch !== undefined) return pointAtEndOf(scope, cluster, epoch)
+  let newest: RestorePoint | null = null
+  for (const ended of endedByRestore(cluster).slice(-maxSearchedEpochs).reverse()) {
+    const point = await pointAtEndOf(scope, cluster, ended.epoch)
+    if (point !== null && point.kept > 0n) return point
+    newest ??= point
+  }
+  return newest
+}
+
+async function pointAtEndOf(scope: Scope, cluster: ClusterRow, epoch: number): Promise<RestorePoint | null> {
   const ended = endedByRestore(cluster)
-  const old = epoch === undefined ? ended.at(-1) : ended.find((one) => one.epoch === epoch)
+  const old = ended.find((one) => one.epoch === epoch)
   if (old === undefined) {
-    if (epoch === undefined) return null
     const others = ended.length === 0 ? 'None is recorded.' : `Use ${ended.map((one) => one.epoch).join(' or ')}.`
     throw badRequest('epoch', `No restore or reset ended epoch ${epoch}. ${others}`)
   }

@@ -131,7 +131,10 @@ function restoreEverywhere(situation: Situation, source: string, revision: bigin
       `Start etcd on ${namesOf(members)} with the usual settings, and without --force-new-cluster.`,
       first && distribution.start && startCommand(situation, first),
     ),
-    healthCheck(members),
+    healthCheck(
+      members,
+      'Check that the members are healthy. An alarm such as NOSPACE comes back with the data, and `etcdscope recover` then prints how to clear it.',
+    ),
     ...afterwards(situation),
   ]
 }
@@ -148,11 +151,7 @@ function afterwards(situation: Situation): RecoveryStep[] {
     bringBack(situation),
     ...(leftOut.length === 0
       ? []
-      : [
-          step(
-            `The new cluster does not have ${namesOf(leftOut)}. Add a replacement for each as a learner, one at a time.`,
-          ),
-        ]),
+      : [step(`The new cluster does not have ${namesOf(leftOut)}. Add any replacement as a learner, one at a time.`)]),
   ]
 }
 

@@ -5,8 +5,10 @@ import { maxBigInt } from '../../core/int64'
 import { type Distribution, distributions } from '../../format/recovery/distributions'
 import { findIncidents } from '../../incidents/findIncidents'
 import type { ClusterRow } from '../../store/store'
+import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import type { Installation } from './installation'
+import { restorePointOf } from './restorePoint'
 
 /** What is known about a cluster that may need recovery. */
 export interface Situation {
@@ -14,6 +16,8 @@ export interface Situation {
   readonly members: readonly Candidate[]
   readonly distribution: Distribution
   readonly isKubernetes: boolean
+  /** True for a day after a reset that kept none of the recorded data. */
+  readonly wasWiped: boolean
   /** The lowest version among the members, which the operator's tools probably have. */
   readonly version: string | null
   /** The newest revision that is known in the current epoch. */
@@ -69,11 +73,20 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
     members,
     distribution: distributions[input.distribution ?? installation.distribution],
     isKubernetes: installation.isKubernetes,
+    wasWiped: await wasWiped(scope, row),
     version: versions.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))[0] ?? null,
     newestRevision,
     highestRevision: row.epochs.map(({ storedRevision }) => storedRevision).reduce(maxBigInt, newestRevision),
     token: `recovery-${cluster.epoch}-${(cluster.clusterId ?? 'etcd').slice(0, 8)}`,
   }
+}
+
+async function wasWiped(scope: Scope, row: ClusterRow): Promise<boolean> {
+  const reset = row.epochs.findLast(({ reason }) => isRestoreReason(reason))
+  if (reset === undefined || scope.nowMs - reset.startedMs > 24 * 3_600_000) return false
+  // A restored cluster has no revision either, until it has been read.
+  if (reset.storedRevision === 0n && snapshotOf(row, scope.nowMs)?.document.state !== 'live') return false
+  return (await restorePointOf(scope, row))?.kept === 0n
 }
 
 /** A restore can keep the member IDs. Members are polled up to this long before its epoch starts. */

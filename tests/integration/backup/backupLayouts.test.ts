@@ -72,6 +72,16 @@ it('checks the newest backup of a folder, even if only an older one is intact', 
   expect(result).toMatchObject({ verdict: 'bad', problems: [expect.stringMatching(/^a\.db in .* is truncated/)] })
 })
 
+it.each([
+  ['etcd-0101.db', 'etcd-0102.db', '', 'bad'],
+  ['etcd-0101.db', 'latest.db.gz', gzipSync(''), 'bad'],
+  ['1/snapshot', '2/snapshot', 'Error: context deadline exceeded', 'unknown'],
+  ['member/snap/db', 'snapshot.db', '', 'bad'],
+])('does not fall back to %s if a failed job has left %s', async (older, newer, content, verdict) => {
+  const result = await check(path.join(layout({ [older]: snapshot, [newer]: content }), 'backup'))
+  expect(result).toMatchObject({ verdict, problems: [expect.stringContaining(newer)] })
+})
+
 it("does not accept a member's database in place of the truncated snapshot beside it", async () => {
   const folder = layout({ 'member/snap/db': database, 'snapshot.db': snapshot.subarray(0, 20_480) })
   for (const result of [await check(path.join(folder, 'backup')), await checkBytes(tar(folder))])

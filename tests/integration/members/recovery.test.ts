@@ -3,7 +3,7 @@ import { rm, truncate } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import type { RecoveryPlan } from '@/lib/contract'
-import { createCollectorHarness } from '../../support/collector/collectorHarness'
+import { createCollectorHarness, testClusterName } from '../../support/collector/collectorHarness'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import type { EtcdMember } from '../../support/etcd/etcdMember'
 import { type StartEtcdOptions, startEtcd } from '../../support/etcd/etcdServer'
@@ -52,12 +52,12 @@ async function startRecorded(options: Partial<StartEtcdOptions> = {}, withLogs =
     )
     return head
   }
-  const recorded = () =>
+  const recorded = (epoch = 2) =>
     until(
       'the new epoch to be live',
       async () => {
         const [{ cluster }] = await json('status')
-        return cluster.epoch > 1 && cluster.state === 'live'
+        return cluster.epoch >= epoch && cluster.state === 'live'
       },
       patienceMs,
     )
@@ -129,6 +129,7 @@ it('starts a majority again, and knows each member after a restart of etcdscope'
   )
   await operator.follow([...plan.first, ...plan.options[0].steps], { gone: ['m2'] })
   expect(await keys()).toEqual(before)
+  await until('the live status', async () => (await cli('export', '--lost')).code === 0, patienceMs)
   expect(await cli('export', '--lost')).toMatchObject({
     code: 0,
     out: '',
@@ -263,4 +264,34 @@ it('tells a write after a wipe from a restored key, although it reuses a revisio
   await operator.shell('etcdscope export --lost > lost.sh')
   await applyLost()
   expect(await keys()).toEqual({ ...withoutLeased(before), '/app/kept': 'after' })
+})
+
+it('restores a backup over a cluster that started empty, and deletes none of its keys', async () => {
+  const { etcd, operator, cli, etcdctl, write, settle, keys, planWhen, recorded, applyLost } = await startRecorded({
+    members: 1,
+  })
+  for (let key = 0; key < 12; key++) await etcdctl('put', `/app/more/${key}`, 'old')
+  const [backup, emptied] = ['backup.db', 'emptied.db'].map((name) => path.join(etcd.folder, name))
+  await etcdctl('snapshot', 'save', backup)
+  await write()
+  const before = await keys()
+  await kill(...etcd.members)
+  await rm(etcd.members[0].dataDir, { recursive: true })
+  await etcd.members[0].start()
+  for (let beat = 0; beat < 10; beat++) await etcdctl('put', '/heartbeat', String(beat))
+  await recorded()
+  await settle()
+  await etcdctl('snapshot', 'save', emptied)
+  expect((await cli('check-backup', emptied, '-c', testClusterName)).out).toMatch(/^BAD: .*\n.*keys have collapsed/)
+
+  const plan = await planWhen('the quorum', ({ quorum }) => quorum === 'available', '--backup', backup)
+  expect(plan.summary).toContain('kept none of its recorded data')
+  expect(plan.options.map(({ id }) => id)).toEqual(['backup'])
+  await operator.follow(plan.options[0].steps.slice(0, -1), { backup })
+  await recorded(3)
+  await operator.follow(plan.options[0].steps.slice(-1))
+  await applyLost()
+  expect(await keys()).toEqual(withoutLeased(before))
+  await settle()
+  expect((await cli('export', '--lost', '--epoch', '2')).err).not.toContain('The export deletes')
 })

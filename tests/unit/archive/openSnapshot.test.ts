@@ -135,7 +135,7 @@ it.each<[string, Buffer, string | RegExp]>([
   [
     'an archive with several snapshots',
     bytesOf('twoTgz'),
-    'contains several snapshots (s.db, t.db). Unpack it and import them oldest first.',
+    'contains several snapshots (s.db, t.db). Unpack it and use one at a time, oldest first.',
   ],
   ['a password-protected zip', bytesOf('zipLocked'), 'contains s.db, which is protected by a password'],
   ['age', Buffer.from('age-encryption.org/v1\n'), 'is encrypted with age: decrypt it first with age -d.'],

@@ -113,6 +113,12 @@ describe('the recovery plan', () => {
     expect(commandsOf(plan).filter((command) => command.includes('new=https'))).toEqual([])
   })
 
+  it('offers to start a member that was added and never started', async () => {
+    const running = { ...hosts[0], latencyMs: 1 }
+    const plan = await planOf([], [running, { ...silent('', 2), lastKnown: undefined }])
+    expect(plan.options.slice(0, 2).map(({ title }) => title)).toEqual(['Start a2', 'Rebuild from cp1'])
+  })
+
   it('does not guess the loss of a member that has reported nothing', async () => {
     const plan = await planOf([], [{ ...hosts[0], lastKnown: undefined }, ...hosts.slice(1)])
     expect(plan.options.find(({ id }) => id === 'rebuild:cp1')).toMatchObject({ lostRevisions: null })
