@@ -8,8 +8,10 @@ export function logFacts({ message, fields }: Pick<LogLine, 'message' | 'fields'
   // Omit a value that the message already contains, as messages in the text log formats do.
   const named = (name: string, value: string | undefined) => value && !message.includes(value) && `${name}${value}`
   const target = fields.isKeyHidden ? '(key hidden)' : key === '' ? '(all keys)' : key
+  // For a heartbeat, etcd logs only the time by which it missed its deadline.
+  const took = message.includes('heartbeat on time') ? 'late by' : 'took'
   return [
-    tookMs !== undefined && `took ${formatDuration(tookMs)}`,
+    tookMs !== undefined && `${took} ${formatDuration(tookMs)}`,
     !!waitMs && `waited ${formatDuration(waitMs)} for Raft`,
     driftMs !== undefined && `drift ${formatDuration(driftMs)}`,
     [operation, target].filter((part) => part).join(' '),

@@ -91,10 +91,11 @@ function hangingStart(timeline: Timeline, outage: MemberOutage): Suspicion[] {
   const hasEnded = linesIn(timeline, waiting, 'ready', 'signal', 'panic', 'fatal').length > 0
   if (hasEnded || lacksQuorum(timeline, waiting.toMs)) return []
   const [locked] = linesIn(timeline, waiting, 'database-locked')
+  const mismatches = linesIn(timeline, waiting, 'cluster-mismatch')
+  // A mismatch in a request that the member received can come from a stray member of another cluster.
+  const ignored = mismatches.find(({ message }) => message.startsWith('request sent was ignored'))
   const error =
-    locked ??
-    linesIn(timeline, waiting, 'cluster-mismatch')[0] ??
-    linesIn(timeline, waiting, 'peer-unhealthy', 'peer-inactive', 'other').at(-1)
+    locked ?? ignored ?? mismatches[0] ?? linesIn(timeline, waiting, 'peer-unhealthy', 'peer-inactive', 'other').at(-1)
   const text = `${member} started, but did not become ready for ${formatDuration(toMs - start.atMs)}.`
   return [
     {
@@ -103,6 +104,12 @@ function hangingStart(timeline: Timeline, outage: MemberOutage): Suspicion[] {
       title: `${member} cannot join the cluster`,
       summary: `${text} It may be unable to reach its peers.`,
       nextStep: `Compare the peer URLs and the cluster of ${member} with \`etcdctl member list\`, and check DNS and the firewall.`,
+      ...(ignored && {
+        isConfirmed: true,
+        title: `${member} belongs to a different cluster`,
+        summary: `${text} Its peers ignore it, because its cluster ID differs from theirs.`,
+        nextStep: `Check whether ${member} started with the wrong data directory, or with an empty one and \`--initial-cluster-state=new\`. If its data is gone, run \`etcdscope recover --damaged ${member}\`.`,
+      }),
       ...(locked && {
         rivals: ['a slow disk', '`fuser` shows whether another process has the file open.'] as const,
         title: `${member} cannot open its database`,

@@ -63,6 +63,7 @@ export const fdExhaustion: Detector = {
         open >= 0 && limit > 0
           ? `${member} had ${formatCount(open)} open files${isUnderstated ? ' before its metrics became unavailable' : ''}, and its limit is ${formatCount(limit)}.${reserve}`
           : null
+      const exit = errors.find(({ kind, atMs }) => kind === 'fatal' && contains(episode, atMs))
       return {
         ...episode,
         ...hullOf([episode, ...outages]),
@@ -71,6 +72,10 @@ export const fdExhaustion: Detector = {
         title: `${names} out of file descriptors`,
         summary: `${names} has used up nearly all file descriptors, so new connections wait or fail.${usage ? ` ${usage}` : ''}`,
         nextStep: `Find the client with the most connections to ${names} with \`ss -tn\`, and raise the limit with \`LimitNOFILE\`.`,
+        ...(exit && {
+          summary: `${exit.member} exited because it ran out of file descriptors.${usage ? ` ${usage}` : ''}`,
+          nextStep: `Raise the limit with \`LimitNOFILE\`, and start etcd on ${exit.member}. Then find the client with the most connections with \`ss -tn\`.`,
+        }),
         clues: [
           usage !== null &&
             metricClue(open >= limit - reservedFiles || open >= highShare * limit ? 0.85 : 0, 'openFiles', usage),

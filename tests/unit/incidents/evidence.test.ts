@@ -176,3 +176,36 @@ it('does not confirm a snapshot transfer, which can be the repair of another pro
   )
   expect(await listOf(cluster)).toMatchObject([{ causes: [{ kind: 'snapshot-transfer', confidence: 'possible' }] }])
 })
+
+/** Returns the first cause after m2 has stopped responding at second 60 and etcd 3.5 has logged these records. */
+async function causeAfter(...records: [seconds: number, record: object][]) {
+  const cluster = await db.addModel((_, member, seconds) => (member === 'm2' && seconds > 60 ? null : undefined), {
+    lanes: {
+      m2: [
+        [0, 'follower'],
+        [60, 'down'],
+      ],
+    },
+  })
+  const lines = records.map(([seconds, record]) =>
+    JSON.stringify({ level: 'warn', ts: new Date(at(seconds)), caller: 'etcdserver/server.go:1', ...record }),
+  )
+  await logStore.appendLog(cluster, createLogParser({ member: 'm2', timeZone: 'UTC' }).parse(lines, at(150)).entries)
+  return (await listOf(cluster))[0].causes[0]
+}
+
+it.each([
+  ['request sent was ignored by remote peer due to cluster ID mismatch', 'confirmed', 'its cluster ID differs'],
+  ['request cluster ID mismatch', 'possible', 'It may be unable to reach its peers'],
+])('a member that never becomes ready and logs "%s" has a %s cause', async (msg, confidence, text) => {
+  const cause = await causeAfter([62, { level: 'info', msg: 'starting an etcd server' }], [63, { msg }])
+  expect(cause).toMatchObject({ kind: 'failed-start', confidence, summary: expect.stringContaining(text) })
+})
+
+it('a member that exited without file descriptors is to be started again', async () => {
+  const error = 'open /var/lib/etcd/member/wal: too many open files'
+  expect(await causeAfter([60, { level: 'fatal', msg: 'failed to purge wal file', error }])).toMatchObject({
+    summary: expect.stringMatching(/^m2 exited because it ran out of file descriptors\./),
+    nextStep: expect.stringContaining('start etcd on m2'),
+  })
+})

@@ -197,3 +197,24 @@ it('the summary and the text of a notification name the same cause', async () =>
     surroundings: expect.stringContaining('The disk of m2 is slow'),
   })
 })
+
+it('a critical alert names the cause of the warning that explains it', async () => {
+  const isolated: Model = (signal, member, seconds, peer) =>
+    seconds > 60 && (member === 'm2' || peer === 'm2') ? { peerBytes: 0, peerBytesOut: 0 }[signal] : undefined
+  const cluster = await db.addModel(isolated, {
+    lanes: {
+      m2: [
+        [0, 'follower'],
+        [60, 'no-leader'],
+      ],
+    },
+  })
+  await db.analyze({ reader: db.reader, nowMs: at(150) }, cluster.name)
+  const withContext = contextAt(db.reader, at(150), new FailureLog(() => {}))
+  const about = async (member: string) => {
+    const alert = { cluster: cluster.name, rule: 'etcdNoLeader', severity: 'critical', firing: true, annotations: {} }
+    return (await withContext({ ...alert, startsMs: at(120), labels: { member } } as NotifiedAlert)).surroundings ?? ''
+  }
+  expect(await about('m2')).toMatch(/^(Possible cause|Cause): m2 is running but cannot reach/)
+  expect(await about('m1')).not.toContain('cannot reach')
+})

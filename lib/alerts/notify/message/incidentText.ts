@@ -16,7 +16,7 @@ export function incidentText(incident: Incident): string {
   const omitted = precededBy.length > maxChanges ? ` (the last ${maxChanges} of ${precededBy.length} changes)` : ''
   const changes = precededBy.slice(-maxChanges).map(({ summary }) => asSentence(summary))
   return [
-    isKnown ? `${causeLabels[cause.confidence]}: ${cause.summary}` : cause.summary,
+    causeLine(incident) ?? cause.summary,
     cause.check && !cause.summary.includes(cause.check) && `To confirm: ${cause.check}`,
     ...unquotedLogGroups(incident).map((group) => `${logGroupsHeading}: ${logGroupText(group)}`),
     isKnown && `Impact: ${impact.level === 'none' ? 'No effect on clients was measured.' : impact.summary}`,
@@ -26,5 +26,11 @@ export function incidentText(incident: Incident): string {
     .flatMap((line) => (line ? asSentence(line.replaceAll('`', '')) : []))
     .join('\n')
 }
+
+/** Names the cause of an incident in the notification of an alert that it explains. */
+export const causeLine = ({ causes: [cause] }: Incident): string | null =>
+  cause === undefined || cause.kind === 'unknown'
+    ? null
+    : asSentence(`${causeLabels[cause.confidence]}: ${cause.summary}`.replaceAll('`', ''))
 
 const asSentence = (text: string) => (text.endsWith('.') ? text : `${text}.`)

@@ -2,6 +2,7 @@ import type { Cluster } from '../../../contract'
 import type { FailureLog } from '../../../core/failureLog'
 import { clusterHealth, clusterProblems, formatHealth, quotaProblems, timeToQuota } from '../../../format/clusterHealth'
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
+import { severityRank } from '../../../format/severity'
 import { clusterOf } from '../../../query/common/scope'
 import { clusterItem } from '../../../query/service/clusters'
 import type { StoreReader } from '../../../store'
@@ -9,10 +10,11 @@ import { builtInRules } from '../../builtin'
 import { quotaFullSummary } from '../../builtin/databaseRules'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { effectiveRules } from '../../rules/effectiveRules'
+import { countsLeaderChanges, explains } from '../incidents/explains'
 import { recentIncidents } from '../incidents/incidentAlerts'
 import type { NotifiedAlert } from '../notification'
 import { explain, utcTime } from './explain'
-import { incidentText } from './incidentText'
+import { causeLine, incidentText } from './incidentText'
 import { problemContext } from './problemContext'
 import { workloadContext } from './workloadContext'
 
@@ -52,7 +54,16 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       return { summary, annotations: { ...alert.annotations, summary } }
     }
     if (alert.labels.incident === undefined) {
-      const surroundings = await explain({ reader, row, cluster, rule, alert, nowMs })
+      // An alert is sent apart from a less severe incident, which its receiver may never have been told about.
+      const milder = (await recentIncidents(reader, row, nowMs).catch(() => [])).find(
+        (one) =>
+          one.to === null &&
+          severityRank[one.severity] < severityRank[alert.severity] &&
+          !countsLeaderChanges(rule.measure) &&
+          explains(one, rule.measure, alert.labels),
+      )
+      const lines = [milder && causeLine(milder), await explain({ reader, row, cluster, rule, alert, nowMs })]
+      const surroundings = lines.filter((line) => line).join('\n') || null
       const forecast = rule.annotations.summary === quotaFullSummary ? timeToQuota(cluster, nowMs) : null
       return surroundings === null
         ? null
@@ -70,8 +81,8 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
   return async (alert) => {
     const cluster = await clusters(alert.cluster, async () => clusterItem(scope, await clusterOf(scope, alert.cluster)))
     if (cluster === null) return alert
-    const subject =
-      alert.annotations.problem ?? alert.labels.incident ?? (alert.labels.kind === undefined ? null : alert.labels)
+    const { incident, kind, member = null } = alert.labels
+    const subject = alert.annotations.problem ?? incident ?? (kind === undefined ? member : alert.labels)
     const key = JSON.stringify([alert.cluster, alert.rule, alert.severity, alert.startsMs, subject])
     const explanation = alert.firing ? await explanations(key, () => explained(alert, cluster)) : null
     return {
