@@ -26,7 +26,7 @@ export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Pr
   if (point === null && !(status?.fresh && ['live', 'archived'].includes(status.document.state))) {
     const message =
       'No restore or reset is recorded yet, but the cluster is not being recorded now. Try again when it is.'
-    throw new AppError('NOT_COVERED', message)
+    throw new AppError('NOT_FOUND', message)
   }
   const counts = { create: 0, revert: 0, delete: 0, conflict: 0, unavailable: 0, automatic: 0 }
   if (point === null) return { restore: null, counts, items: [], formats: [], notes: [], isComplete: true }
