@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { deflateSync, gunzipSync, gzipSync } from 'node:zlib'
@@ -106,7 +106,7 @@ it.runIf(process.platform === 'linux').each(['gnu', 'posix'])(
   'does not blame a sparse file in a %s archive, which only GNU tar writes',
   async (format) => {
     const folder = layout({ 'member/snap/db': database })
-    execFileSync('truncate', ['-s', '+1M', path.join(folder, 'backup/member/snap/db')])
+    truncateSync(path.join(folder, 'backup/member/snap/db'), database.length + 2 ** 20)
     const result = await checkBytes(tar(folder, '-S', `--format=${format}`))
     expect(result).toMatchObject({ verdict: 'unknown', problems: [expect.stringContaining('sparse file')] })
   },

@@ -40,5 +40,7 @@ it.each([
   ['Lt', '1000', '950', true],
   ['Lt', '1000', 'high', false],
 ])('compares a toleration %s %s with the taint value %s as numbers', (operator, value, tainted, expected) => {
-  expect(tolerates({ key: 'sla', operator, value }, { key: 'sla', value: tainted, effect: 'NoSchedule' })).toBe(expected)
+  expect(tolerates({ key: 'sla', operator, value }, { key: 'sla', value: tainted, effect: 'NoSchedule' })).toBe(
+    expected,
+  )
 })
