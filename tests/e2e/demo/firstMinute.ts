@@ -43,7 +43,8 @@ it('answers why the leader changed, what broke a workload, and who changed its C
   const main = page.getByRole('main')
   await main.getByRole('row').filter({ hasText: 'Slow WAL fsync' }).first().click()
   await page.getByRole('link', { name: 'Open leader change' }).click()
-  await main.getByText(/Slow WAL fsync \(possible\): The disk of demo-1 is slow/).waitFor()
+  // The incident has confirmed the slow disk, so its elections do not call it a possibility.
+  await main.getByText(/Slow WAL fsync: The disk of demo-1 is slow/).waitFor()
   // The legend must show the high latency at the leader change, although the disk recovers by the end of the range.
   await main
     .getByRole('button', { name: /^demo-1 (\d{3} ms|[\d.]+ s)$/ })
