@@ -151,18 +151,7 @@ export class Planner {
       // An alert stays in its group after the channel's filters change. Otherwise its resolution would never be sent.
       if (!member && !route.accepts(alert.severity, labels)) continue
       merge(known, notifiedAlertOf(alert), alert.supersededBy)
-      await this.#refreshInhibition(known, labels)
       touched.set(`${route.channel.id}\n${known.groupKey}`, known)
-    }
-  }
-
-  /** Reads the other severities of a series again. No transition marks the start or the end of their inhibition. */
-  async #refreshInhibition(group: TouchedGroup, labels: Readonly<Record<string, string>>): Promise<void> {
-    for (const { alert } of group.document.members) {
-      if (!alert.firing || alert.severity === labels.severity) continue
-      if (Object.keys(labels).some((name) => name !== 'severity' && alert.labels[name] !== labels[name])) continue
-      const now = await this.#options.reader.alert(alert.id)
-      if (now?.phase === 'firing') merge(group, alert, now.supersededBy)
     }
   }
 

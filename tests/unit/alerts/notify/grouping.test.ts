@@ -331,21 +331,3 @@ describe('notification grouping', () => {
     expect(fixture.summaries()).toEqual(expected)
   })
 })
-
-it('lists a warning again only after the critical alert that supersedes it has ended', async () => {
-  const fixture = await notifyFixture([fakeChannel('hook')])
-  const notifier = fixture.start()
-  const series = { labels: { member: 'm1' }, groupKey: 'group' }
-  await fixture.alert('a', 'firing', series)
-  notifier.wake()
-  await fixture.clock.advance(minuteMs)
-  await fixture.supersede('a', 'b')
-  await fixture.alert('b', 'firing', { ...series, severity: 'critical' })
-  notifier.wake()
-  await fixture.clock.advance(minuteMs)
-  await fixture.supersede('a', null)
-  await fixture.alert('b', 'resolved')
-  notifier.wake()
-  await fixture.clock.advance(minuteMs)
-  expect(fixture.summaries()).toEqual(['0m hook firing [a] []', '1m hook firing [b] []', '2m hook changed [a] [b]'])
-})

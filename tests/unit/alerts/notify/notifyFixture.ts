@@ -26,8 +26,6 @@ export interface NotifyFixture {
   /** Writes an alert and its transition. */
   alert(id: string, kind: StoredPhase, overrides?: Partial<AlertInput>): Promise<void>
   alerts(ids: readonly string[], kind: StoredPhase): Promise<void>
-  /** Changes the inhibition of a firing alert, which is no transition. */
-  supersede(id: string, by: string | null): Promise<unknown>
   /** Records a leader change at the current time. */
   changeLeader(planned: boolean): Promise<void>
   setChannels(channels: readonly DecryptedChannel[]): Promise<void>
@@ -123,8 +121,6 @@ export async function notifyFixture(
     reader: record.reader,
     alert: (id, kind, overrides = {}) => write([alertOf(id, kind, overrides)]),
     alerts: (ids, kind) => write(ids.map((id) => alertOf(id, kind))),
-    supersede: (id, supersededBy) =>
-      store.writeEvaluation(owned, { alerts: [alertOf(id, 'firing', { supersededBy })], steps: [], faults: null }),
     changeLeader: (planned) =>
       record.writer.recordLeaderChange(record.cluster, {
         ...{ atMs: clock.nowMs(), term: 3n, fromMemberId: 'a', fromName: 'm1', toMemberId: 'b', toName: 'm2' },
