@@ -7,7 +7,7 @@ import type { Timeline } from './timeline'
 /** The peers log their first failure to reach a new member within this time. Until then, it is assumed to be up. */
 const firstProbeMs = 15_000
 
-/** Returns the logged additions of members that have shown no sign of life. */
+/** Returns the logged additions of members that have not been seen running. */
 export function silentAdditions(timeline: Timeline) {
   return timeline.seatChanges.filter(({ id, from }) => {
     if (from !== null) return false
