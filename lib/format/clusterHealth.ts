@@ -213,10 +213,10 @@ function recordingProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
 }
 
 /** Returns the time until the database reaches its quota and the urgency, or null without a forecast. */
-export function timeToQuota({ quota }: Cluster, nowMs: number) {
+export function timeToQuota({ quota, quotaGuessed }: Cluster, nowMs: number) {
   if (quota.fullAt === null) return null
   const leftMs = Math.max(0, Date.parse(quota.fullAt) - nowMs)
-  const tone = leftMs < quotaCriticalMs ? 'critical' : leftMs < quotaWarnMs ? 'warn' : 'neutral'
+  const tone = leftMs < quotaCriticalMs && !quotaGuessed ? 'critical' : leftMs < quotaWarnMs ? 'warn' : 'neutral'
   const left = leftMs < 60_000 ? 'less than a minute' : `about ${formatRoundedDuration(leftMs)}`
   return { leftMs, left, tone } as const
 }

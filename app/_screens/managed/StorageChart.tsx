@@ -6,11 +6,11 @@ import { type ChartSeries, seriesAppearance, stepForSpan } from '@/app/_charts/p
 import { useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { queryState } from '@/app/_ui/States'
-import { apiServerScrapeMs, type SeriesResponse } from '@/lib/contract/plain'
+import { apiServerScrapeMs, maxLoadSeries, type SeriesResponse } from '@/lib/contract/plain'
 import { bridgeShortGaps, isUnmeasured } from '../members/prepareMemberSeries'
 import type { MetricQuery } from '../metrics/metricPanels'
 
-const MAX_LINES = 8
+const MAX_LINES = maxLoadSeries
 
 interface StorageChartProps extends Pick<ChartProps, 'label' | 'track' | 'onPick'> {
   readonly cluster: string

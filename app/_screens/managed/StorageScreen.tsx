@@ -2,22 +2,18 @@
 
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
-import { useApiItems } from '@/app/_client/useApi'
 import { Headline } from '@/app/_ui/Headline'
-import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { storageErrorsMetric, storageLatencyMetric, storageObjectsMetric } from '@/lib/contract/plain'
 import { formatQuotaUsage } from '@/lib/format/clusterHealth'
 import { quotaStatus } from '@/lib/format/clusterStatus'
 import { memberMetrics } from '../members/memberMetrics'
-import { AlertLink } from '../metrics/AlertLink'
 import { ExplorePanel } from '../metrics/ExplorePanel'
-import type { MetricQuery } from '../metrics/metricPanels'
 import { MissingMetricsNote } from './ManagedNotes'
-import { StorageChart } from './StorageChart'
+import { LoadCards, type StorageCard, StorageCards, useStorageMetrics } from './StorageCards'
 import '../metrics/metrics.css'
 
-const panels: readonly (readonly [title: string, query: MetricQuery, note: string])[] = [
+const panels: readonly StorageCard[] = [
   ['Database size', { metric: memberMetrics.dbSize, agg: 'max' }, 'Expected: < 80% of the quota.'],
   ['Objects by resource', { metric: storageObjectsMetric, agg: 'max' }, 'Counted once a minute.'],
   [
@@ -29,11 +25,10 @@ const panels: readonly (readonly [title: string, query: MetricQuery, note: strin
   ['Failed etcd requests', { metric: storageErrorsMetric, agg: 'rate' }, 'Expected: 0.'],
 ]
 
-/** Replaces the Metrics screen if the source is the API server. Metrics that were never reported get no panel. */
+/** Replaces the Metrics screen if the source is the API server. */
 export function StorageScreen({ cluster: name }: { cluster: string }) {
   const cluster = useCluster(name).data
-  // Unlike `useMetrics`, this query refetches as samples arrive, so panels appear once access to metrics is granted.
-  const metrics = useApiItems('metrics', { cluster: name }, { refresh: { topic: 'metrics', everyMs: 5_000 } })
+  const metrics = useStorageMetrics(name)
   const { nowMs } = useRange()
   const fallback = queryState(metrics, { failed: 'The metrics could not be loaded' })
   if (fallback !== null || cluster === undefined) return fallback
@@ -45,7 +40,6 @@ export function StorageScreen({ cluster: name }: { cluster: string }) {
     cluster.quotaAssumed &&
       'The API server does not report the quota. Set it with ETCDSCOPE_ETCD_QUOTA or kubernetes.etcdQuota.',
   ]
-  const recorded = panels.filter(([, { metric }]) => metrics.data?.some((one) => one.name === metric))
   return (
     <>
       {usage !== null && (
@@ -56,16 +50,8 @@ export function StorageScreen({ cluster: name }: { cluster: string }) {
         />
       )}
       <MissingMetricsNote cluster={cluster} />
-      <section className="metric-group" aria-label="Storage">
-        {recorded.map(([title, query, note]) => (
-          <div key={title} className="metric-card">
-            <Panel title={title} actions={<AlertLink cluster={name} title={title} query={query} />}>
-              <p className="metric-normal">{note}</p>
-              <StorageChart cluster={name} label={title} query={query} />
-            </Panel>
-          </div>
-        ))}
-      </section>
+      <StorageCards cluster={name} cards={panels} title="Storage" />
+      <LoadCards cluster={name} />
       <ExplorePanel cluster={name} members={[]} />
     </>
   )

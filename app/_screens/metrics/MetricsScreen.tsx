@@ -6,13 +6,14 @@ import { MarkLegend } from '@/app/_charts/MarkLegend'
 import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { useOnScreen } from '@/app/_charts/useOnScreen'
 import { useStableValue } from '@/app/_charts/useStableValue'
-import { useMemberStates, useMembers } from '@/app/_client/queries'
+import { useMemberStates, useMembers, useSteadyCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useUrlList, useUrlParam } from '@/app/_client/useUrlState'
 import { Button } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import { queryState } from '@/app/_ui/States'
+import { LoadCards } from '../managed/StorageCards'
 import { memberName, type NamedMember, sortMembers } from '../members/memberNames'
 import { useUnobservedGaps } from '../members/useUnobservedGaps'
 import { AlertLink } from './AlertLink'
@@ -29,6 +30,7 @@ export function MetricsScreen({ cluster }: { cluster: string }) {
   const { params, span } = useRange()
   const { marks } = useChartScope()
   const query = useMembers(cluster)
+  const source = useSteadyCluster(cluster)?.source
   const members = useStableValue(sortMembers(query.data ?? []).map(({ id, name }) => ({ id, name })))
   const gaps = useUnobservedGaps(cluster, useMemberStates(cluster, params, stepForSpan(span.toMs - span.fromMs)))
   const [only, setOnly] = useUrlList('only')
@@ -68,6 +70,7 @@ export function MetricsScreen({ cluster }: { cluster: string }) {
             ))}
         </section>
       ))}
+      {source === 'apiserver' && <LoadCards cluster={cluster} />}
     </ChartScope>
   )
 }

@@ -7,7 +7,7 @@ import { evaluate } from './evaluate'
 import { FiringLog } from './firingLog'
 import type { Measured } from './measured'
 import { MeasuredPoints } from './measuredPoints'
-import { prepareRule, stepOptionsAt } from './preparedRule'
+import { conditionAt, prepareRule, stepOptionsAt } from './preparedRule'
 import type { RuleState } from './ruleState'
 import { advanceRuleState, maxStepOf, type RuleCondition, type TransitionOptions } from './stateMachine'
 
@@ -68,7 +68,7 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
     const measured = evaluate(expression, now)
     for (const metric of withoutData) if (now.series(metric).length > 0) withoutData.delete(metric)
     const stepOptions = stepOptionsAt(prepared, now, { maxStepMs: maxStepOf(intervalMs) })
-    for (const run of runs) run.advance(measured, nowMs, stepOptions)
+    for (const run of runs) run.advance(conditionAt(run.rule, prepared.dependencies, now), measured, nowMs, stepOptions)
     // Before recording began, a 0 only means that there is no data, so the chart omits it. If imported samples exist by
     // that time, the 0 is a real value and is kept.
     const isObserved =
@@ -119,16 +119,16 @@ function atThreshold(rule: AlertRuleInput, value: number): AlertRuleInput {
 /** Runs the state machine of one rule over the range. */
 class RuleReplay {
   readonly log: FiringLog
-  readonly #rule: RuleCondition
+  readonly rule: AlertRuleInput
   #state: RuleState | null = null
 
   constructor(rule: AlertRuleInput, { fromMs, toMs }: Pick<BacktestOptions, 'fromMs' | 'toMs'>) {
-    this.#rule = rule
+    this.rule = rule
     this.log = new FiringLog(rule, { fromMs, toMs })
   }
 
-  advance(measured: readonly Measured[], nowMs: number, options: TransitionOptions): void {
-    const { state, steps } = advanceRuleState(this.#rule, measured, this.#state, nowMs, options)
+  advance(condition: RuleCondition, measured: readonly Measured[], nowMs: number, options: TransitionOptions): void {
+    const { state, steps } = advanceRuleState(condition, measured, this.#state, nowMs, options)
     this.#state = state
     this.log.record(state, steps)
   }

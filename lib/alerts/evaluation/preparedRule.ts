@@ -1,10 +1,11 @@
-import type { AlertRuleInput } from '../../contract'
+import { type AlertRuleInput, quotaGuessedMetric } from '../../contract'
 import { median } from '../../core/median'
 import type { Expression } from '../../promql/expression'
 import { expressionOf } from '../rules/expressionOf'
 import { unitOf } from '../rules/unitOf'
 import { type Dependencies, lookbackMs, ruleDependencies } from './dependencies'
 import { evaluate } from './evaluate'
+import { isQuotaGuessed, readsQuota, withoutCritical } from './guessedQuota'
 import type { Measured } from './measured'
 import type { RuleState, RuleUpdate } from './ruleState'
 import { advanceRuleState, type TransitionOptions } from './stateMachine'
@@ -21,7 +22,14 @@ export interface PreparedRule {
 
 export function prepareRule(rule: AlertRuleInput): PreparedRule {
   const expression = expressionOf(rule.measure)
-  return { rule, expression, dependencies: ruleDependencies([expression]), unit: unitOf(expression) }
+  const dependencies = ruleDependencies([expression])
+  if (readsQuota(dependencies)) dependencies.metrics.set(quotaGuessedMetric, lookbackMs)
+  return { rule, expression, dependencies, unit: unitOf(expression) }
+}
+
+/** Returns the rule with the thresholds that apply to the cluster at the time of the view. */
+export function conditionAt(rule: AlertRuleInput, dependencies: Dependencies, view: MetricView): AlertRuleInput {
+  return readsQuota(dependencies) && isQuotaGuessed(view) ? withoutCritical(rule) : rule
 }
 
 export interface Evaluated extends RuleUpdate {
@@ -74,7 +82,9 @@ const detectsAbsence = /\b(absent|absent_over_time|unless|vector)\b/i
 export function lacksSamples({ rule: { measure }, dependencies }: PreparedRule, view: MetricView): boolean {
   if (measure.kind !== 'promql' || !detectsAbsence.test(measure.expr)) return false
   const isRecent = ({ rows }: SampleSeries) => (rows.at(-1)?.atMs ?? 0) > view.nowMs - lookbackMs
-  return [...dependencies.metrics.keys()].some((metric) => !view.series(metric).some(isRecent))
+  return [...dependencies.metrics.keys()].some(
+    (metric) => metric !== quotaGuessedMetric && !view.series(metric).some(isRecent),
+  )
 }
 
 /**
@@ -89,5 +99,14 @@ export function evaluateRule(
 ): Evaluated {
   const measured = evaluate(prepared.expression, view)
   const stepOptions = stepOptionsAt(prepared, view, options)
-  return { measured, ...advanceRuleState(prepared.rule, measured, previous, view.nowMs, stepOptions) }
+  return {
+    measured,
+    ...advanceRuleState(
+      conditionAt(prepared.rule, prepared.dependencies, view),
+      measured,
+      previous,
+      view.nowMs,
+      stepOptions,
+    ),
+  }
 }

@@ -1,7 +1,8 @@
-import type { ClusterSnapshot } from '../../contract'
+import { type ClusterSnapshot, quotaGuessedMetric } from '../../contract'
 import type { SampleInput } from '../../store'
 import { maxSpanMs, samplesBetween } from '../members/metrics/counterRates'
 import { gauge } from '../members/metrics/scrape'
+import { withLargestLoads } from './storageLoad'
 import type { StorageScrape } from './storageScrape'
 
 /** Converts the scrapes of the API servers behind one address to samples. ADR 0007 explains the design. */
@@ -19,23 +20,25 @@ export function createStorageSampler(configuredQuotaBytes: number | undefined) {
   const previous = new Map<number, StorageScrape>()
   let recent: readonly { readonly atMs: number; readonly bytes: number }[] = []
   let largestBytes = 0
-  return (scrape: StorageScrape, version: string | null): { samples: SampleInput[]; storage: Storage | null } => {
+  return (scrape: StorageScrape, providerBytes: number | null): { samples: SampleInput[]; storage: Storage | null } => {
     const { atMs, processStart, sizeBytes } = scrape
     for (const [start, old] of previous) if (atMs - old.atMs > maxSpanMs) previous.delete(start)
     // Without a start time, two scrapes may come from different processes, so their counters are not subtracted.
-    const samples = samplesBetween(previous.get(processStart ?? Number.NaN) ?? null, scrape)
+    const samples = withLargestLoads(samplesBetween(previous.get(processStart ?? Number.NaN) ?? null, scrape))
     if (processStart !== null) previous.set(processStart, scrape)
     if (sizeBytes === null) return { samples, storage: null }
 
     recent = [...recent.filter((one) => atMs - one.atMs < sizeWindowMs), { atMs, bytes: sizeBytes }]
     const dbSizeBytes = Math.max(...recent.map(({ bytes }) => bytes))
     largestBytes = Math.max(largestBytes, sizeBytes)
-    const quotaBytes = configuredQuotaBytes ?? assumedQuotaBytes(version, largestBytes)
+    const quotaBytes = configuredQuotaBytes ?? assumedQuotaBytes(providerBytes, largestBytes)
     samples.push(gauge('etcd_mvcc_db_total_size_in_bytes', dbSizeBytes, databaseLabels))
     // As in etcd, a negative quota tells the rules that no limit applies.
     samples.push(gauge('etcd_server_quota_backend_bytes', quotaBytes ?? -1, databaseLabels))
     const quotaAssumed = configuredQuotaBytes === undefined && quotaBytes !== null
-    return { samples, storage: { dbSizeBytes, quotaBytes, quotaAssumed } }
+    const quotaGuessed = quotaAssumed && quotaBytes !== providerBytes
+    samples.push(gauge(quotaGuessedMetric, quotaGuessed, databaseLabels))
+    return { samples, storage: { dbSizeBytes, quotaBytes, quotaAssumed, ...(quotaGuessed && { quotaGuessed }) } }
   }
 }
 
@@ -44,7 +47,6 @@ export function createStorageSampler(configuredQuotaBytes: number | undefined) {
  * etcd's default. A database cannot grow much beyond its quota, so a larger size disproves a guess. The second guess is
  * 8 GiB, etcd's suggested maximum. If the size exceeds that too, the result is null.
  */
-function assumedQuotaBytes(version: string | null, sizeBytes: number): number | null {
-  const usualGib = version?.includes('-eks') ? 8 : version?.includes('-gke') ? 6 : 2
-  return [usualGib * gib, 8 * gib].find((quota) => sizeBytes <= quota * 1.05) ?? null
+function assumedQuotaBytes(providerBytes: number | null, sizeBytes: number): number | null {
+  return [providerBytes ?? 2 * gib, 8 * gib].find((quota) => sizeBytes <= quota * 1.05) ?? null
 }

@@ -2,8 +2,9 @@ import { storageErrorsMetric, storageLatencyMetric, storageObjectsMetric } from 
 import { type MetricSeries, parseMetricsText } from '../../etcd'
 import { type Scrape, type ScrapedSeries, seriesKey } from '../members/metrics/scrape'
 import { processStartMetric } from '../members/metrics/wantedMetrics'
+import { loadFamilies, loadSeries, resourceOf } from './storageLoad'
 
-/** Reduces an API server's metrics, tens of thousands of lines, to a few dozen series about its storage. */
+/** Reduces an API server's metrics, tens of thousands of lines, to the series about its storage. */
 
 /** Kubernetes has renamed these metrics. The names are ordered from newest to oldest. */
 const sizeNames = [
@@ -17,7 +18,11 @@ const requestsName = 'etcd_requests_total'
 const wanted = new Set([
   ...sizeNames,
   ...objectNames,
-  ...[requestsName, storageLatencyMetric, storageErrorsMetric, processStartMetric],
+  ...loadFamilies,
+  requestsName,
+  storageLatencyMetric,
+  storageErrorsMetric,
+  processStartMetric,
 ])
 
 /** A cluster can have hundreds of resources. Only those with the most objects are stored. */
@@ -40,10 +45,10 @@ export function storageScrape(text: string, atMs: number): StorageScrape {
   const series: ScrapedSeries[] = firstOf(...objectNames)
     .toSorted((a, b) => b.value - a.value)
     .slice(0, maxResources)
-    .map(({ labels: { resource = '', group }, value }) => {
-      const labels = { resource: group ? `${resource}.${group}` : resource }
-      return { metric: storageObjectsMetric, kind: 'gauge', labels, value }
+    .map(({ labels, value }) => {
+      return { metric: storageObjectsMetric, kind: 'gauge', labels: { resource: resourceOf(labels) }, value }
     })
+  series.push(...loadSeries(firstOf, firstOf(...objectNames)))
   for (const [operation, total] of latencies) {
     const labels = { operation }
     if (total.histogram !== undefined)

@@ -7,6 +7,7 @@ import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import type { ClusterRef, StoreWriter } from '../../store'
 import type { ApiView } from './apiView'
+import { providerQuotaBytes } from './providerQuota'
 import { createStorageSampler } from './storageSampler'
 import { storageScrape } from './storageScrape'
 
@@ -31,6 +32,8 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
   const sample = createStorageSampler(kubernetes.etcdQuotaBytes)
   const failureLog = new FailureLog((message, level) => context.log(`${cluster.name}: ${message}`, level))
   const intervalMs = Math.max(apiServerScrapeMs, settings.metricsIntervalMs)
+  /** Undefined until the provider is known. */
+  let providerBytes: number | null | undefined
 
   async function scrape(): Promise<void> {
     const text = await client.metrics(signal).catch((error: unknown) => {
@@ -41,7 +44,9 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
     })
     if (text === null) return
     const atMs = clock.nowMs()
-    const { samples, storage } = sample(storageScrape(text, atMs), view.view()?.version ?? null)
+    if (providerBytes === undefined)
+      providerBytes = await providerQuotaBytes(client, view.view()?.version ?? null, signal)
+    const { samples, storage } = sample(storageScrape(text, atMs), providerBytes ?? null)
     const noSize = { what: `${storageMetricsMessage}: the API server reports no database size`, remedy: null }
     view.setStorage(storage, storage === null ? [noSize] : [])
     // Prometheus and the metrics ports supply each member's size and real quota, so the estimates are not stored.

@@ -40,6 +40,17 @@ export const activeStreamsMetric = 'etcdscope_grpc_active_streams'
 export const storageLatencyMetric = 'etcd_request_duration_seconds'
 export const storageErrorsMetric = 'etcd_request_errors_total'
 export const storageObjectsMetric = 'apiserver_storage_objects'
+/** What loads etcd, by resource, and the requests that flow control rejects, by flow schema. */
+export const loadMetrics = {
+  time: 'etcdscope_storage_request_seconds_total',
+  listed: 'etcdscope_storage_listed_objects_total',
+  bytes: 'etcdscope_storage_estimated_bytes',
+  rejected: 'etcdscope_flowcontrol_rejected_requests_total',
+} as const
+/** Each scrape stores only this many series of a load metric. */
+export const maxLoadSeries = 10
+/** 1 while the stored quota is only a guess from etcd's defaults. */
+export const quotaGuessedMetric = 'etcdscope_quota_guessed'
 /** An API server's metrics are megabytes of text, so they are read less often than those of etcd. */
 export const apiServerScrapeMs = 30_000
 /** The prefix of every message that explains why the API server's storage metrics are unavailable. */

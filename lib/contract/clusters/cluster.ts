@@ -143,6 +143,12 @@ export const cluster = z.object({
     .boolean()
     .optional()
     .describe('True if quotaBytes is an assumption. An API server does not report the quota of its etcd.'),
+  quotaGuessed: z
+    .boolean()
+    .optional()
+    .describe(
+      "True if the assumed quota is only a default of etcd, not a provider's limit. It is then never critical.",
+    ),
   noQuota: z
     .boolean()
     .default(false)

@@ -53,7 +53,12 @@ export const clusterSnapshot = z.object({
   restrictions: z.array(restriction).default([]),
   /** The database size and quota of a cluster whose source is the API server. */
   storage: z
-    .object({ dbSizeBytes: z.number(), quotaBytes: z.number().nullable(), quotaAssumed: z.boolean() })
+    .object({
+      dbSizeBytes: z.number(),
+      quotaBytes: z.number().nullable(),
+      quotaAssumed: z.boolean(),
+      quotaGuessed: z.boolean().optional(),
+    })
     .optional(),
   membership: storedMembership.optional(),
   prometheus: prometheusStatus.optional(),

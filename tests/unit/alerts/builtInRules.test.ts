@@ -732,6 +732,21 @@ describe('built-in rules', () => {
     },
   )
 
+  test.each(['etcdDatabaseQuotaLowSpace', 'etcdDatabaseQuotaLowSpaceOpenShift', 'etcdQuotaFullSoon'])(
+    '%s is only a warning if the quota is guessed',
+    async (name) => {
+      const severities = async (guessed: number) => {
+        const firings = await firingsOf(name, (r) => {
+          database(r, (m) => 1.9 * gib + (m * gib) / 1000, 2 * gib)
+          r.gauge('etcdscope_quota_guessed', { member: 'etcd' }, always(guessed))
+        })
+        return firings.map((one) => one.split(' ')[0])
+      }
+      expect(await severities(0)).toContain('critical')
+      expect((await severities(1)).filter((one) => one !== 'info')).toEqual(['warning'])
+    },
+  )
+
   test('etcdQuotaFullSoon uses only the growth since the last defragmentation', async () => {
     const size = (m: number) => (m < faultMinute ? 7 * gib : gib + ((m - faultMinute) * gib) / 20)
     expect(await firingsOf('etcdQuotaFullSoon', (r) => database(r, size))).toEqual(['critical 48', 'warning 68'])
