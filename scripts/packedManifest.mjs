@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 
 /** The tarball is built and contains its libraries, so npm must not act on these keys when it installs it. */
-const packedNames = { dependencies: 'inlinedDependencies', prepare: 'prepared' }
+export const packedNames = { dependencies: 'inlinedDependencies', prepare: 'prepared' }
 
 /**
  * npm cannot pack a different package.json, so the keys are renamed in place while `npm pack` runs.
