@@ -18,11 +18,11 @@ export const checks = {
 /**
  * Runs one check, which counts as one test. Its output is shown only if it fails.
  *
- * @param {{ name: string, args: string[], idle?: boolean }} check
+ * @param {{ name: string, args: string[] }} check
  * @returns {Promise<import('./testResults.mjs').Results>}
  */
-export async function runCheck({ name, args, idle }) {
-  const { code, output, ms } = await runStep(process.execPath, args, { cwd: projectDir, quiet: true, idle })
+export async function runCheck({ name, args }) {
+  const { code, output, ms } = await runStep(process.execPath, args, { cwd: projectDir, quiet: true })
   printLine(`${code === 0 ? 'ok    ' : 'FAILED'} ${name}: ${seconds(ms)}`)
   if (code !== 0) process.stderr.write(output)
   return { passed: Number(code === 0), failed: Number(code !== 0), skipped: [], files: [] }

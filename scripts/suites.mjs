@@ -15,6 +15,7 @@ export async function runSuites(projects, { args = [], env = {} } = {}) {
   rmSync(report, { force: true })
   const flags = [
     ...projects.map((project) => `--project=${project}`),
+    `--reporter=${at('scripts/webUiReporter.mjs')}`,
     `--reporter=${at('scripts/progressReporter.mjs')}`,
     '--reporter=json',
     `--outputFile.json=${report}`,

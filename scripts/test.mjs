@@ -8,11 +8,11 @@ import { summarize } from './testResults.mjs'
 const [script = 'test', ...args] = process.argv.slice(2)
 const allChecks = [...checks.typecheck, ...checks.lint]
 
-/** The suites in `productSuites` often wait for other processes, so the static checks run in the idle CPU time. */
-async function checkWhenIdle() {
-  const results = []
-  for (const check of allChecks) results.push(await runCheck({ ...check, idle: true }))
-  return results
+/** Runs the static checks, and then the tests. After a failed check, only CI continues, to report everything at once. */
+async function afterChecks(runTests) {
+  const checked = await Promise.all(allChecks.map(runCheck))
+  if (checked.some(({ failed }) => failed > 0) && !process.env.CI) return checked
+  return [...checked, ...(await runTests())]
 }
 
 /** @type {Record<string, () => Promise<import('./testResults.mjs').Results[]>>} */
@@ -20,24 +20,12 @@ const scripts = {
   lint: () => Promise.all(checks.lint.map(runCheck)),
   typecheck: () => Promise.all(checks.typecheck.map(runCheck)),
   unit: async () => [await runSuites(['unit'], { args })],
-  verify: async () => [...(await Promise.all(allChecks.map(runCheck))), await runSuites(['unit'], { args })],
-  async systems() {
-    await prepare({ webUi: true })
-    return [await runSuites(['systems'], { args })]
-  },
-  async acceptance() {
-    await prepare({ webUi: true })
-    return [await runSuites(allSuites, { args, env: { ETCDSCOPE_TEST_LONG: '1' } })]
-  },
+  verify: () => afterChecks(scripts.unit),
+  systems: async () => [await runSuites(['systems'], { args })],
+  acceptance: async () => [await runSuites(allSuites, { args, env: { ETCDSCOPE_TEST_LONG: '1' } })],
   async test() {
-    if (args.length > 0) {
-      await prepare({ webUi: true })
-      return [await runSuites(allSuites, { args })]
-    }
-    const inProcess = await runSuites(['unit', 'simulation'])
-    await prepare({ webUi: true })
-    const [checked, product] = await Promise.all([checkWhenIdle(), runSuites(productSuites)])
-    return [...checked, inProcess, product]
+    if (args.length > 0) return [await runSuites(allSuites, { args })]
+    return afterChecks(async () => [await runSuites(['unit', 'simulation']), await runSuites(productSuites)])
   },
 }
 /** These need the built product or an external program. */
