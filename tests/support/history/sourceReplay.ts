@@ -14,6 +14,7 @@ import { openAuditStore, openReader, openWriter } from '../../../lib/store'
 import { clusterSettings } from '../collector/collectorHarness'
 import { FakeClock } from '../fakes/fakeClock'
 import { analyzedQueries } from './analyzedQueries'
+import { emptyDatabase } from './emptyDatabase'
 import { replayFault } from './recordedFaults'
 import { serveSamples } from './sourcePrometheus'
 import type { SourceRecording } from './sourceRecording'
@@ -46,7 +47,7 @@ async function openReplay(recording: SourceRecording, source: Source) {
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-sources-'))
   const clock = new FakeClock()
   clock.skipTime(fromMs - clock.nowMs())
-  const database = { databaseUrl: `file:${path.join(folder, 'etcdscope.db')}`, clock }
+  const database = { databaseUrl: await emptyDatabase(folder), clock }
   const writer = await openWriter(database)
   const [reader, store] = [await openReader(database), await openAuditStore(database)]
   const kind = source === 'direct' || source === 'logs' ? 'etcd' : 'apiserver'
@@ -80,11 +81,11 @@ async function openReplay(recording: SourceRecording, source: Source) {
       const document = complete({ ...snapshotOf(view, status, null), state: 'live', error: null, labels: {} })
       return writer.writeStatusDocument(cluster, { state: 'live', document, atMs: clock.nowMs(), shouldNotify: false })
     },
-    /** Calls `step` for each second of the recording, with the time of the previous call. */
-    async run(step: (afterMs: number) => Promise<void>, endMs = toMs) {
+    /** Calls `step` every `stepMs` and before each read, with the time of the previous call. */
+    async run(step: (afterMs: number) => Promise<void>, { endMs = toMs, stepMs = 1_000 } = {}) {
       const statements = []
       for (let afterMs = 0, readMs = faultFromMs + readEveryMs; clock.nowMs() < endMs; afterMs = clock.nowMs()) {
-        await clock.advance(Math.min(1_000, readMs - clock.nowMs(), endMs - clock.nowMs()))
+        await clock.advance(Math.min(stepMs, readMs - clock.nowMs(), endMs - clock.nowMs()))
         await step(afterMs)
         if (clock.nowMs() < Math.min(readMs, endMs)) continue
         statements.push(await read())
@@ -100,13 +101,16 @@ async function openReplay(recording: SourceRecording, source: Source) {
   }
 }
 
-const direct = ({ recording, run, context: { writer, clock } }: Replay) =>
-  run(async (afterMs) => {
+function direct({ recording, run, context: { writer, clock } }: Replay) {
+  const store = async (afterMs: number) => {
     const { samples, states, leaderChanges, changes } = recording
     const rest = <T extends { atMs: number }>(rows: readonly T[]) => rows.filter(({ atMs }) => atMs > afterMs)
     const unplayed = { samples: rest(samples), states: rest(states), leaderChanges: rest(leaderChanges) }
     await replayFault(writer, { ...recording, ...unplayed, changes: rest(changes) }, clock.nowMs())
-  })
+  }
+  // The recorded rows have their own times, so those between two reads can be stored together.
+  return run(store, { stepMs: Number.POSITIVE_INFINITY })
+}
 
 async function apiserver({ recording: { api: tape, changes }, run, context, abort, saveStatus }: Replay) {
   const { clock } = context
@@ -150,10 +154,11 @@ async function prometheus({ recording, run, context, abort, saveStatus }: Replay
   })
   try {
     // Reading stays 15 s behind. The fake clock does not advance during a query.
-    return await run(async () => {
+    const step = async () => {
       while (context.clock.sleepers === 0) await new Promise((resolve) => setTimeout(resolve, 1))
       await save()
-    }, recording.truth.toMs + 15_000)
+    }
+    return await run(step, { endMs: recording.truth.toMs + 15_000 })
   } finally {
     abort.abort()
     await source.stopped

@@ -1,6 +1,6 @@
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { falseStatements, findingsOf } from '../../support/history/sourceJudge'
-import { loadSources, recordedScenarios } from '../../support/history/sourceRecording'
+import { loadSources, recordedScenarios, type SourceRecording } from '../../support/history/sourceRecording'
 import { replaySource, type Statements, sources } from '../../support/history/sourceReplay'
 import { truthOf } from '../../support/history/sourceTruth'
 
@@ -41,8 +41,16 @@ it('has a row for every recording', () => {
 })
 
 describe.each(Object.entries(matrix))('%s', (scenario, row) => {
+  let recording: SourceRecording
+  beforeAll(() => {
+    recording = loadSources(scenario)
+    // Vitest keeps this closure until the file ends.
+    return () => {
+      recording = undefined
+    }
+  })
+
   it.each(sources)('is described truthfully by %s', async (source) => {
-    const recording = loadSources(scenario)
     const [truth, timeline] = [truthOf(recording), await replaySource(recording, source)]
     expect.soft(falseStatements(truth, source, timeline)).toEqual([])
     expect(findingsOf(truth, source, timeline)).toBe(row[sources.indexOf(source)])
