@@ -1,7 +1,7 @@
 /**
  * One instance records many clusters in PostgreSQL, with the default settings. `BENCH_CLUSTERS` sets their number.
  * One etcd of three members is configured under many names, and etcdscope treats each name as a separate cluster.
- * Each has its own mTLS connections, and receives one Lease renewal per second.
+ * Each has its own connections. `BENCH_FLEET` selects what writes to that etcd, and how it is reached (see `fleets.ts`).
  * Up to 25 clusters are also monitored by Prometheus. `BENCH_REF` names a commit that runs beside the checkout.
  */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
@@ -9,22 +9,23 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setTimeout as passed } from 'node:timers/promises'
 import postgres from 'postgres'
-import { startEtcd } from '../support/etcd/etcdServer'
 import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
 import { startProduct } from '../support/product/product'
 import { until } from '../support/until'
 import { buildVersions, type Version, withCleanup } from './compare/versions'
-import { renewLeases } from './leaseRenewals'
+import { fleets } from './fleets'
 import { cpuSeconds, processesUnder, programOf, pssMiB, quantile, report } from './measure'
 import { startMixinPrometheus } from './mixinPrometheus'
 
+const fleetName = process.env.BENCH_FLEET ?? 'leases'
+if (!Object.hasOwn(fleets, fleetName)) throw new Error(`BENCH_FLEET must be one of ${Object.keys(fleets).join(', ')}.`)
 const clusters = Number(process.env.BENCH_CLUSTERS ?? 100)
 /** With more clusters, Prometheus and etcdscope would compete for two cores. */
 const withPrometheus = clusters <= 25
-/** Startup work, such as compilation, has ended after this time. */
+/** Startup work, such as compilation, has ended this long after all clusters are live. */
 const settleSeconds = Number(process.env.BENCH_SETTLE_SECONDS ?? 150)
 /** Ten minutes contain one round of the rollups. */
-const measuredSeconds = 600
+const measuredSeconds = Number(process.env.BENCH_MEASURE_SECONDS ?? 600)
 const fleetRoutes = ['overview?from=-15m&to=now', 'clusters']
 const otherRoutes = ['changes?limit=100', 'search?q=system', 'alerts', 'record-costs']
 
@@ -33,6 +34,7 @@ async function startVersion({ name, start }: Version, configFile: string, defer:
   const server = await startPostgres()
   defer(server.dispose)
   const env = { DATABASE_URL: await createDatabase(server.url), ETCDSCOPE_CONFIG: configFile }
+  const startedMs = performance.now()
   const product = await start(env)
   defer(product.dispose)
   const sql = postgres(env.DATABASE_URL, { max: 1 })
@@ -48,11 +50,22 @@ async function startVersion({ name, start }: Version, configFile: string, defer:
       web: cpuSeconds(pidsOf('web')),
       collector: cpuSeconds(pidsOf('collector')),
       postgresql: cpuSeconds(processesUnder(postmaster)),
-      ...{ bytes: Number(bytes), wal: Number(wal), commits: Number(commits) },
+      bytes: Number(bytes),
+      wal: Number(wal),
+      commits: Number(commits),
     }
   }
   const memoryMiB = () => Math.round(processesUnder(product.serverPid()).reduce((sum, pid) => sum + pssMiB(pid), 0))
-  return { name, product, sql, totals, memoryMiB }
+  const liveClusters = async () => {
+    const { collectors } = await (await fetch(`${product.address}/api/v1/health`)).json()
+    return collectors.filter(({ state }) => state === 'live').length
+  }
+  while ((await liveClusters()) < clusters) {
+    if (performance.now() - startedMs > 600_000) throw new Error(`${name} is not live after ten minutes.`)
+    await passed(1_000)
+  }
+  const startSeconds = Math.round((performance.now() - startedMs) / 1_000)
+  return { name, product, sql, totals, memoryMiB, liveClusters, startSeconds }
 }
 
 const row = (name: string, ...cells: (string | number)[]) =>
@@ -63,24 +76,17 @@ await withCleanup(async (defer) => {
   const versions = ref ? buildVersions(ref) : [{ name: 'checkout', start: startProduct }]
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-clusters-'))
   defer(() => rm(folder, { recursive: true, force: true }))
-  const etcd = await startEtcd({ version: '3.5', members: 3, tls: 'mutual', certificateDays: 365 })
-  defer(() => etcd.stop())
-  const put = async (key: string) => JSON.parse(await etcd.etcdctl('put', key, '1', '-w', 'json')).header.revision
-  await put('/system/first')
-  const { caFile, clientCertFile: certFile, clientKeyFile: keyFile } = etcd.certificates
-  const [rootCertificate, certChain, privateKey] = await Promise.all(
-    [caFile, certFile, keyFile].map((one) => readFile(one)),
-  )
-  defer(renewLeases({ hosts: etcd.endpoints[0], credentials: { rootCertificate, certChain, privateKey } }))
-  const connection = { endpoints: etcd.endpoints, tls: { caFile, certFile, keyFile } }
-  const listed = Array.from({ length: clusters }, (_, at) => ({ name: `c${at}`, ...connection }))
+  const fleet = await fleets[fleetName](defer)
+  const names = Array.from({ length: clusters }, (_, at) => `c${at}`)
+  const listed = names.map((name) => ({ name, ...fleet.connection }))
   const configFile = path.join(folder, 'clusters.yaml')
   await writeFile(configFile, JSON.stringify({ clusters: listed }))
-  const prometheus = withPrometheus ? await startMixinPrometheus(folder, listed) : null
+  const scraped = names.map((name) => ({ name, ...fleet.scraped }))
+  const prometheus = withPrometheus ? await startMixinPrometheus(folder, scraped) : null
   defer(() => prometheus?.stop())
   const started: Awaited<ReturnType<typeof startVersion>>[] = []
   for (const version of versions) started.push(await startVersion(version, configFile, defer))
-  const { product, sql } = started.at(-1)
+  const { product, sql, startSeconds, memoryMiB } = started.at(-1)
   const get = async (route: string) => {
     const response = await fetch(`${product.address}/api/v1/${route}`)
     if (!response.ok) throw new Error(`${route}: ${response.status} ${await response.text()}`)
@@ -97,26 +103,27 @@ await withCleanup(async (defer) => {
   const live: number[] = []
   for (let check = 0; check < measuredSeconds / 10; check++) {
     await passed(10_000)
-    const healths = started.map(async (one) => (await fetch(`${one.product.address}/api/v1/health`)).json())
-    live.push((await Promise.all(healths)).at(-1).collectors.filter(({ state }) => state === 'live').length)
+    live.push((await Promise.all(started.map(({ liveClusters }) => liveClusters()))).at(-1))
   }
   const after = await measure()
   const percent = (share: number) => `${(100 * share).toFixed(2)} %`
   console.log('      CPU is the share of a core per cluster. Commits and sizes are per cluster and minute.')
-  row('', 'CPU', 'collector', 'web', 'PostgreSQL', 'commits', 'WAL kB', 'stored kB', 'PSS MiB')
-  const cpu = started.map(({ name, memoryMiB }, at) => {
+  row('', 'CPU', 'collector', 'web', 'PostgreSQL', 'commits', 'WAL kB', 'stored kB', 'PSS MiB', 'live after')
+  const cpu = started.map((version, at) => {
     const [from, to] = [before.versions[at], after.versions[at]]
     const rate = (of: keyof typeof from) => (to[of] - from[of]) / (to.seconds - from.seconds) / clusters
     const shares = [rate('collector') + rate('web'), rate('collector'), rate('web'), rate('postgresql')]
     const counts = [rate('commits'), rate('wal') / 1_000, rate('bytes') / 1_000].map((one) => Math.round(60 * one))
-    row(name, ...shares.map(percent), ...counts, memoryMiB())
+    row(version.name, ...shares.map(percent), ...counts, version.memoryMiB(), `${version.startSeconds} s`)
     return shares[0]
   })
   if (prometheus !== null) {
     const share = (after.prometheus - before.prometheus) / (after.seconds - before.seconds) / clusters
     row('Prometheus', percent(share), ...Array(6).fill(''), Math.round(pssMiB(prometheus.pid)))
     const others = ref ? `${versions[0].name}: ${(cpu[0] / share).toFixed(2)}×` : ''
-    report('CPU over Prometheus', cpu.at(-1) / share, '×', { bound: 1.5, sense: 'at most' }, others)
+    report('CPU over Prometheus', cpu.at(-1) / share, '×', { bound: fleet.maxCpuRatio, sense: 'at most' }, others)
+    report('time until all clusters are live', startSeconds, ' s', { bound: 60, sense: 'at most' }, '')
+    report('memory', memoryMiB(), ' MiB', { bound: 700, sense: 'at most' }, '')
     // A Prometheus that scrapes nothing would make the ratio meaningless.
     report(
       'targets that Prometheus scrapes',
@@ -151,7 +158,7 @@ await withCleanup(async (defer) => {
     const goal = { bound: isFleet ? 500 : 5_000, sense: 'at most' } as const
     report(route, quantile(tookMs, 0.5), ' ms', goal, isFleet ? `median of ${tookMs.join(', ')}` : '')
   }
-  const revision = Number(await put('/system/second'))
+  const revision = await fleet.change()
   const isStored = async () => (await get('health')).collectors.every((one) => Number(one.storedRevision) >= revision)
   const storedMs = await timed(() => until('a change in all clusters', isStored, 120_000))
   report('a change stored for all clusters', storedMs, ' ms', { bound: 5_000, sense: 'at most' }, '')

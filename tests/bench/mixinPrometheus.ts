@@ -7,10 +7,10 @@ import { startPrometheusProgram } from '../support/prometheus/prometheusPrograms
 /** The default is the copy of etcd's monitoring mixin in Debian's etcd-server package. */
 const ruleFile = process.env.ETCDSCOPE_TEST_RULE_FILE ?? '/usr/share/doc/etcd-server/op-guide/etcd3_alert.rules.yml.gz'
 
-interface Monitored {
+export interface Monitored {
   readonly name: string
   readonly endpoints: readonly string[]
-  readonly tls: { readonly caFile: string; readonly certFile: string; readonly keyFile: string }
+  readonly tls?: { readonly caFile: string; readonly certFile: string; readonly keyFile: string }
 }
 
 /** Starts a Prometheus that scrapes the clusters and evaluates the mixin, each every 15 seconds. */
@@ -24,8 +24,8 @@ export async function startMixinPrometheus(folder: string, clusters: readonly Mo
     scrape_configs: clusters.map(({ name, endpoints, tls }) => ({
       // The mixin selects the jobs whose names contain "etcd".
       job_name: `etcd-${name}`,
-      scheme: 'https',
-      tls_config: { ca_file: tls.caFile, cert_file: tls.certFile, key_file: tls.keyFile },
+      scheme: tls ? 'https' : 'http',
+      tls_config: { ca_file: tls?.caFile, cert_file: tls?.certFile, key_file: tls?.keyFile },
       static_configs: [{ targets: endpoints.map((url) => new URL(url).host) }],
     })),
   })

@@ -46,6 +46,8 @@ export interface ControlPlaneOptions {
   readonly withControllers?: boolean
   /** Also runs the scheduler, and gives each component and controller its own user, as kubeadm does. */
   readonly withScheduler?: boolean
+  /** The controller manager and the scheduler hold Leases. It needs `withScheduler`, and slows their restart. */
+  readonly electsLeaders?: boolean
 }
 
 const components = ['system:kube-controller-manager', 'system:kube-scheduler']
@@ -169,6 +171,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
     await startApiserver(options.apiserverFlags ?? [])
     const { withControllers = options.snapshot === undefined, withScheduler = false } = options
     if (!withControllers) return
+    const election = `--leader-elect=${options.electsLeaders ?? false}`
     const kubeconfigFor = async (name: string) => {
       await writeFile(file(`${name}.kubeconfig`), kubeconfigOf(address, certificates.caFile, `token-of-system:${name}`))
       return file(`${name}.kubeconfig`)
@@ -178,14 +181,14 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
       '--bind-address=127.0.0.1',
       `--secure-port=${managerPort}`,
       `--cert-dir=${file('manager')}`,
-      '--leader-elect=false',
+      election,
       `--use-service-account-credentials=${withScheduler}`,
       `--service-account-private-key-file=${certificates.serverKeyFile}`,
       `--root-ca-file=${certificates.caFile}`,
     ]
     start(binaries.controllerManager, managerFlags, 'controller-manager')
     if (withScheduler) {
-      const flags = [`--kubeconfig=${await kubeconfigFor('kube-scheduler')}`, '--secure-port=0', '--leader-elect=false']
+      const flags = [`--kubeconfig=${await kubeconfigFor('kube-scheduler')}`, '--secure-port=0', election]
       start(program('kube-scheduler'), flags, 'scheduler')
     }
     await until('the controllers to run', () => responds('/api/v1/namespaces/default/serviceaccounts/default'))
