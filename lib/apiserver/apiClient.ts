@@ -1,5 +1,4 @@
 import { once } from 'node:events'
-import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
@@ -15,11 +14,12 @@ import { accountLogin, contextLogin, type Login, pluginOf } from './kubeconfig'
 import { parseJson } from './parseObject'
 import { credentialOf, dropCredential } from './pluginCredentials'
 import { openPortForward, type PodPort } from './portForward'
+import { type ApiResponse, SharedConnections } from './sharedConnections'
 
 /** A client for one API server. It sends only GET requests, so it changes nothing, whatever the credentials allow. */
 export interface ApiClient {
   /** Resolves when the headers arrive. The caller must read or destroy the body. Rejects unless the status is 200. */
-  open(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<IncomingMessage>
+  open(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<ApiResponse>
   /** Returns the body as text. Rejects if it exceeds the size limit. */
   text(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<string>
   json(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<JsonObject>
@@ -49,6 +49,8 @@ interface Credentials extends Login {
   /** Null for the service account of a Pod. */
   readonly context: KubeContext | null
   readonly fromPlugin: PluginCredential | null
+  /** Null if each request needs its own connection. Newer credentials have their own connections. */
+  readonly connections: SharedConnections | null
   /** When the credentials are read again, in epoch milliseconds. */
   readonly validUntilMs: number
 }
@@ -89,7 +91,9 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
       const rereadMs = clock.nowMs() + limits.credentialKeepMs
       server = login.server
       const validUntilMs = Math.min(rereadMs, fromPlugin?.renewAtMs ?? rereadMs)
-      cached = { ...login, context: used, fromPlugin, validUntilMs }
+      const isDirect = login.server.startsWith('https:') && !used?.cluster.fields['proxy-url'] && !proxyOf(used)
+      const connections = isDirect ? new SharedConnections(login.options) : null
+      cached = { ...login, context: used, fromPlugin, connections, validUntilMs }
       return cached
     } catch (error) {
       context = null
@@ -136,12 +140,16 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     try {
       const encoding = path === metricsPath && { 'accept-encoding': 'gzip' }
       const headers = { ...used.options.headers, accept, ...encoding, 'user-agent': 'etcdscope' }
-      const proxy = proxyOf(used)
-      return await sendRequest(url, { ...used.options, method: 'GET', headers, signal: requestSignal, proxy })
+      // A load balancer must be able to send each scrape to another API server.
+      const shared = path === metricsPath ? null : await used.connections?.get(url, headers, requestSignal)
+      const proxy = proxyOf(used.context)
+      return (
+        shared ?? (await sendRequest(url, { ...used.options, method: 'GET', headers, signal: requestSignal, proxy }))
+      )
     } catch (error) {
       throw transportFailure(used.server, late.signal.aborted ? late.signal.reason : error)
     } finally {
-      responded.abort()
+      responded.abort(null)
     }
   }
 
@@ -156,7 +164,7 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
 
   const portForward = (target: PodPort, signal: AbortSignal) =>
     authenticated(signal, (used) => {
-      const proxy = proxyOf(used)
+      const proxy = proxyOf(used.context)
       const options = { ...used.options, signal, headers: { ...used.options.headers, 'user-agent': 'etcdscope' } }
       const proxied = proxy && viaProxy(new URL(used.server), proxy, options)
       return openPortForward(used.server, { ...options, ...proxied }, target)
@@ -176,12 +184,12 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
 }
 
 /** In-cluster access and a kubeconfig's `proxy-url` bypass HTTPS_PROXY and the related variables. */
-const proxyOf = ({ context }: Credentials) =>
+const proxyOf = (context: KubeContext | null) =>
   context === null || context.cluster.fields['proxy-url'] ? null : proxyFor(context.server)
 
 const metricsPath = '/metrics'
 
-export async function readBody(response: IncomingMessage, limitBytes: number): Promise<string> {
+export async function readBody(response: ApiResponse, limitBytes: number): Promise<string> {
   const chunks: Buffer[] = []
   let bytes = 0
   for await (const chunk of response) {
@@ -198,7 +206,7 @@ export async function readBody(response: IncomingMessage, limitBytes: number): P
 
 const longestRetryMs = 60_000
 
-function retryAfterMs(response: IncomingMessage): number {
+function retryAfterMs(response: ApiResponse): number {
   const seconds = Number(response.headers['retry-after'] ?? '1')
   return Number.isFinite(seconds) && seconds > 0 ? Math.min(longestRetryMs, seconds * 1000) : 1000
 }

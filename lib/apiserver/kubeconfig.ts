@@ -1,3 +1,4 @@
+import type { OutgoingHttpHeaders } from 'node:http'
 import type { RequestOptions } from 'node:https'
 import { isIP } from 'node:net'
 import { dirname, resolve } from 'node:path'
@@ -14,7 +15,7 @@ import type { Plugin, PluginCredential } from './execPlugin'
 /** The address of an API server, and the request options that reach it and authenticate to it. */
 export interface Login {
   readonly server: string
-  readonly options: RequestOptions
+  readonly options: Omit<RequestOptions, 'headers'> & { readonly headers?: OutgoingHttpHeaders }
 }
 
 /** The library uses 70 MB, so it is loaded only if a cluster needs it. */
@@ -59,7 +60,7 @@ export async function contextLogin(context: KubeContext, credential: PluginCrede
     },
   )
   // kubectl trusts any certificate that the kubeconfig gives, also an intermediate CA or the server's own.
-  const options: RequestOptions = {
+  const options: Login['options'] = {
     ...tlsIdentity(serverName),
     allowPartialTrustChain: true,
     headers: impersonationOf(user?.fields ?? {}),

@@ -89,7 +89,8 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   const relists = new Set<Promise<void>>()
   let sleepAbort = new AbortController()
   const blockedProducers: (() => void)[] = []
-  const wake = () => sleepAbort.abort()
+  // Without a reason, each abort would create an error with a stack trace.
+  const wake = () => sleepAbort.abort(null)
   const someWatch = (test: (watch: Watch) => boolean) => [...watches.values()].some(test)
   const backoffOf = () => createBackoff({ firstMs: 200, limitMs: 10_000, random })
   signal.addEventListener('abort', wake)

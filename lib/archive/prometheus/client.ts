@@ -1,8 +1,7 @@
-import type { IncomingMessage } from 'node:http'
 import { pipeline, type Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { z } from 'zod'
-import { apiLimits, createApiClient } from '../../apiserver'
+import { type ApiResponse, apiLimits, createApiClient } from '../../apiserver'
 import type { PrometheusSettings } from '../../config/settings'
 import { systemClock } from '../../core/clock'
 import { AppError, errorMessage, systemErrorCode } from '../../core/errors'
@@ -108,7 +107,7 @@ export function queryClient(settings: PrometheusSettings, signal: AbortSignal): 
 }
 
 /** Returns null if the body is not JSON. */
-async function jsonOf(response: IncomingMessage): Promise<unknown> {
+async function jsonOf(response: ApiResponse): Promise<unknown> {
   const isCompressed = response.headers['content-encoding'] === 'gzip'
   // The callback can ignore errors: `pipeline` passes them to the gunzip stream, so the loop below throws them.
   const stream: Readable = isCompressed ? pipeline(response, createGunzip(), () => undefined) : response

@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import http from 'node:http'
+import http2 from 'node:http2'
 import https from 'node:https'
 import net, { type AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -45,18 +46,32 @@ async function listen(server: net.Server): Promise<string> {
 
 const respondAs = (server: string) => (request: http.IncomingMessage, response: http.ServerResponse) => {
   const socket = request.socket as Partial<TLSSocket>
-  const headers = Object.entries(request.headersDistinct).filter(([name]) => /^(authorization|impersonate)/.test(name))
-  Object.assign(received, Object.fromEntries(headers), {
+  const headers: Record<string, string[]> = {}
+  for (let at = 0; at < request.rawHeaders.length; at += 2) {
+    const name = request.rawHeaders[at].toLowerCase()
+    if (/^(authorization|impersonate)/.test(name))
+      headers[name] = [...(headers[name] ?? []), request.rawHeaders[at + 1]]
+  }
+  Object.assign(received, headers, {
     server,
     path: new URL(request.url ?? '', 'https://server').pathname,
     serverName: socket.servername,
     certificate: socket.getPeerCertificate?.().subject?.CN,
   })
-  response.writeHead(200, { 'content-type': 'application/json', connection: 'close' }).end('{"gitVersion":"v1.34.0"}')
+  response
+    .writeHead(200, {
+      'content-type': 'application/json',
+      ...(request.httpVersionMajor === 1 && { connection: 'close' }),
+    })
+    .end('{"gitVersion":"v1.34.0"}')
 }
 const tls = { cert: read(certificates.serverCertFile), key: read(certificates.serverKeyFile), ca: certificates.ca }
-const secure = async (name: string, rejectUnauthorized = false) =>
-  `https://${await listen(https.createServer({ ...tls, requestCert: true, rejectUnauthorized }, respondAs(name)))}`
+/** One of the servers offers only HTTP/1.1. */
+async function secure(name: string, rejectUnauthorized = false) {
+  const create = name === 'second' ? https.createServer : http2.createSecureServer
+  const options = { ...tls, requestCert: true, rejectUnauthorized, allowHTTP1: true }
+  return `https://${await listen(create(options, respondAs(name)))}`
+}
 const [first, second, gateway] = [await secure('first'), await secure('second'), await secure('gateway', true)]
 const plain = await listen(http.createServer(respondAs('plain')))
 

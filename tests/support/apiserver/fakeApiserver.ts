@@ -1,11 +1,12 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import { createServer as createSecureServer, type ServerOptions } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import { createSecureServer } from 'node:http2'
+import type { ServerOptions } from 'node:https'
+import type { AddressInfo, Socket } from 'node:net'
 import { type ApiserverModel, bookmarkOf, expiredLine, lineOf, type ServedKind } from './apiserverModel'
 
 /**
  * A fake API server that serves a model through discovery, paged lists and watches with bookmarks. Tests use it to
- * inject the faults of real servers and networks.
+ * inject the faults of real servers and networks. With TLS it offers HTTP/2, as a real one does.
  */
 
 interface OpenWatch {
@@ -131,7 +132,14 @@ export async function startApiserver(
   }
 
   const server =
-    options.tls === undefined ? createServer(handle) : createSecureServer({ ...options.tls, requestCert: true }, handle)
+    options.tls === undefined
+      ? createServer(handle)
+      : createSecureServer({ ...options.tls, requestCert: true, allowHTTP1: true }, handle)
+  const sockets = new Set<Socket>()
+  server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))))
+  const closeConnections = () => {
+    for (const socket of sockets) socket.destroy()
+  }
   const port = await new Promise<number>((resolve, reject) => {
     server.once('error', reject)
     server.listen(0, '127.0.0.1', () => resolve((server.address() as AddressInfo).port))
@@ -172,7 +180,7 @@ export async function startApiserver(
     cut() {
       for (const watch of [...watches]) watch.response.destroy()
       watches.clear()
-      server.closeAllConnections()
+      closeConnections()
     },
     endWatches() {
       for (const watch of [...watches]) watch.response.end()
@@ -198,7 +206,7 @@ export async function startApiserver(
     stop: () =>
       new Promise((resolve) => {
         server.close(() => resolve())
-        server.closeAllConnections()
+        closeConnections()
       }),
   }
 }
