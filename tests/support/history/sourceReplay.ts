@@ -33,10 +33,10 @@ const readEveryMs = 5_000
 const withScrapedMembers = await importScrapedMembers()
 
 /** Returns the statements over time. The last ones are made after the whole recording. */
-export async function replaySource(recording: SourceRecording, source: Source): Promise<Statements[]> {
+export async function replaySource(recording: SourceRecording, source: Source, fleetFactor = 1): Promise<Statements[]> {
   const replay = await openReplay(recording, source)
   try {
-    return await { direct, apiserver, prometheus, logs }[source](replay)
+    return await { direct, apiserver, prometheus, logs }[source](replay, fleetFactor)
   } finally {
     await replay.close()
   }
@@ -112,7 +112,10 @@ function direct({ recording, run, context: { writer, clock } }: Replay) {
   return run(store, { stepMs: Number.POSITIVE_INFINITY })
 }
 
-async function apiserver({ recording: { api: tape, changes }, run, context, abort, saveStatus }: Replay) {
+async function apiserver(
+  { recording: { api: tape, changes }, run, context, abort, saveStatus }: Replay,
+  fleetFactor = 1,
+) {
   const { clock } = context
   const metricsPods = { namespace: 'kube-system', podSelector: 'component=etcd' }
   const settings = {
@@ -120,7 +123,8 @@ async function apiserver({ recording: { api: tape, changes }, run, context, abor
     findTargets: tapedTargets(tape, clock),
   }
   const [api, kubernetes] = [createApiView(), { kubeconfig: 'unused', context: null }]
-  const members = withScrapedMembers(api, { ...context, settings, kubernetes, lastSnapshot: null })
+  const overload = { pollSlowdown: () => 1, intervalFactor: () => fleetFactor }
+  const members = withScrapedMembers(api, { ...context, settings, kubernetes, overload, lastSnapshot: null })
   const streams = Object.entries(tape.logs).map(([member, batches]) => ({
     batches,
     ingest: createLogIngest(context, { member, type: 'pod', name: `kube-system/etcd-${member}` }),

@@ -57,6 +57,18 @@ describe.each(Object.entries(matrix))('%s', (scenario, row) => {
   })
 })
 
+describe('in a fleet, which stores every third scrape through the API server', () => {
+  it.each(['crashed-follower', 'slow-member', 'handover'])('%s is found as early as otherwise', async (scenario) => {
+    const recording = loadSources(scenario)
+    const [truth, timeline] = [truthOf(recording), await replaySource(recording, 'apiserver', 3)]
+    expect.soft(falseStatements(truth, 'apiserver', timeline)).toEqual([])
+    expect(findingsOf(truth, 'apiserver', timeline)).toBe(matrix[scenario][sources.indexOf('apiserver')])
+    const timesMs = timeline.at(-1).series[0].samples.map(({ atMs }) => atMs)
+    const healthyMs = timesMs.filter((atMs) => atMs < recording.truth.faultFromMs)
+    expect(Math.round((healthyMs.at(-1) - healthyMs.at(-2)) / 5_000)).toBe(3)
+  })
+})
+
 it('finds every kind of false statement', async () => {
   const recording = loadSources('silent-leader')
   const truth = truthOf(recording)

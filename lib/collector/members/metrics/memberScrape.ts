@@ -4,7 +4,7 @@ import type { ScrapedFamily, ScrapedPoint } from '../memberTransport'
 import { derivedSeries } from './derivedSeries'
 import { namedTotalOf, noNamedMetrics } from './namedMetrics'
 import { type Scrape, type ScrapedSeries, seriesKey, sortedLabels } from './scrape'
-import { processStartMetric, serverIdMetric, type WantedMetric, wantedMetric } from './wantedMetrics'
+import { alarmsMetric, processStartMetric, serverIdMetric, type WantedMetric, wantedMetric } from './wantedMetrics'
 
 /** Selects and relabels the series to store from one member's parsed metrics. */
 
@@ -91,7 +91,7 @@ export function memberScrape(
     // etcd reports -1 until the first compaction.
     compactRevision: compacted === null ? null : BigInt(Math.max(0, Math.round(compacted))),
     indexReading: indexReadingOf(families),
-    alarms: scrapedAlarms(familyNamed(families, 'etcd_debugging_server_alarms')?.series ?? []),
+    alarms: scrapedAlarms(familyNamed(families, alarmsMetric)?.series ?? []),
   }
 }
 

@@ -113,6 +113,7 @@ const table: Readonly<Record<string, WantedMetric>> = {
 export const processStartMetric = 'process_start_time_seconds'
 /** Identifies the member. It is not stored. */
 export const serverIdMetric = 'etcd_server_id'
+export const alarmsMetric = 'etcd_debugging_server_alarms'
 
 export function wantedMetric(name: string): WantedMetric | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined

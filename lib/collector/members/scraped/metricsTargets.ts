@@ -9,6 +9,8 @@ import { parseMetricsText } from '../../../etcd/metrics/metricsText'
 import { scrapeMetrics } from '../../../etcd/metrics/scrapeMetrics'
 import { findPods } from '../../logs/podLogs'
 import type { ScrapedFamily } from '../memberTransport'
+import { scrapedMemberId } from '../metrics/memberScrape'
+import { createScrapeConnections } from '../metrics/scrapeConnections'
 import { sparseFamilies } from '../metrics/wantedMetrics'
 
 /** The metrics port of one member. Nothing is opened until the first scrape. */
@@ -32,12 +34,7 @@ export async function findMetricsTargets(
   client: ApiClient,
   signal: AbortSignal,
 ): Promise<MetricsTarget[]> {
-  if (metricsPods === undefined) {
-    return metricsUrls.map((url) => ({
-      ...{ name: new URL(url).host, address: url, close: () => undefined },
-      scrape: (wanted, stop) => scrapeMetrics(url, null, { wanted, sparse: sparseFamilies, signal: stop, deadlineMs }),
-    }))
-  }
+  if (metricsPods === undefined) return metricsUrls.map(urlTarget)
   const pods = await findPods(client, metricsPods, [], signal)
   return pods.map((pod) => ({
     ...podTarget(client, pod.member, { ...pod, port: metricsPods.port ?? pod.metricsPort ?? usualPort }),
@@ -57,6 +54,21 @@ export async function onSilentNodes(targets: readonly MetricsTarget[], client: A
     return ready === undefined || ready.status === 'True' ? [] : [name]
   })
   return new Set((await Promise.all(names)).flat())
+}
+
+function urlTarget(url: string): MetricsTarget {
+  const connections = createScrapeConnections()
+  return {
+    name: new URL(url).host,
+    address: url,
+    close: connections.close,
+    async scrape(wanted, signal) {
+      const agent = connections.agentFor(url)
+      const families = await scrapeMetrics(url, null, { wanted, sparse: sparseFamilies, signal, deadlineMs, agent })
+      connections.noteMember(url, scrapedMemberId(families))
+      return families
+    },
+  }
 }
 
 /** The port forward stays open, because the API server cannot open another one while etcd has no quorum. */

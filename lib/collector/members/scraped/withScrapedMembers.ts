@@ -15,13 +15,14 @@ import { MetricsScraper } from '../metrics/metricsScraper'
 import type { NamedMetrics } from '../metrics/namedMetrics'
 import { memberQuorumSamples } from '../metrics/quorumSamples'
 import { gauge } from '../metrics/scrape'
+import { alarmsMetric } from '../metrics/wantedMetrics'
 import { DescribedWriter } from './describedWriter'
 import { findMetricsTargets, type MetricsTarget, onSilentNodes } from './metricsTargets'
 import { ScrapedMembers, windowMs } from './scrapedMembers'
 import { scrapedView, summaryOf } from './scrapedView'
 import { type ScrapeResult, ScrapeRounds } from './scrapeRounds'
 
-interface Context extends Pick<MemberWatchOptions, 'settings' | 'cluster' | 'reader' | 'clock' | 'log'> {
+interface Context extends Pick<MemberWatchOptions, 'settings' | 'cluster' | 'reader' | 'clock' | 'log' | 'overload'> {
   readonly writer: StoreWriter
   readonly kubernetes: KubernetesSettings
   readonly lastSnapshot: unknown
@@ -61,6 +62,8 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
   let lastObserved = stored?.lastObserved
   let [revision, commitsMs] = [api.headRevision(), [] as number[]]
   let scraped = { atMs: 0, results: [] as readonly ScrapeResult[] }
+  /** The members' state at the last stored scrape, and the number of rounds since then. */
+  let sampled = { state: '', rounds: 0 }
   const taken = { scrape: async (name: string) => scraped.results.find((one) => one.name === name)?.families ?? [] }
   const scraper = new MetricsScraper(taken, [], () => scraped.atMs, context.log)
 
@@ -132,7 +135,24 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
     await described.writeChanges()
     const states = judged.flatMap((one) => one.states)
     await described.writeStates(states, { fromMs: firstMsOf(before), toMs: nowMs })
-    if (isObserved) await writeSamples(results, atMs, isPartial, named)
+    if (isObserved && isSampleDue(results, isPartial)) await writeSamples(results, atMs, isPartial, named)
+  }
+
+  /**
+   * The scrapes are the only evidence of the members' health, so a fleet keeps their interval. It stores only every Nth
+   * while the members are healthy and unchanged, which gives the series of a direct connection.
+   */
+  function isSampleDue(results: readonly ScrapeResult[], isPartial: boolean): boolean {
+    const state = JSON.stringify([
+      isPartial,
+      own.members.map(({ id, isLeader, isLearner, healthy }) => [id, isLeader, isLearner, healthy]),
+      results.map(({ families }) => families.find(({ name }) => name === alarmsMetric)?.series),
+    ])
+    const isHealthy = own.members.every(({ healthy }) => healthy) && members.all.every((one) => one.slowScrapes === 0)
+    const factor = settings.fixedIntervals?.includes('metrics') ? 1 : (context.overload?.intervalFactor() ?? 1)
+    if (isHealthy && state === sampled.state && ++sampled.rounds < factor) return false
+    sampled = { state, rounds: 0 }
+    return true
   }
 
   /** A late response is stored at its own time, so that it does not distort the rates. */
