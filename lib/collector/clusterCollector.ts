@@ -23,7 +23,7 @@ import { withScrapedMembers } from './members/scraped/withScrapedMembers'
 import type { Overload } from './overload'
 import { createPeriodicWrites, writeIntervalMs } from './periodicWrites'
 import type { PrometheusSource, StartPrometheus } from './prometheusSource'
-import { LeaseRenewals } from './recording/leaseRenewals'
+import { RenewalTracker } from './recording/renewalTracker'
 import { scopedSource } from './recording/scopedSource'
 import { superviseRecording } from './recording/superviseRecording'
 import { recordingSamples } from './recordingSamples'
@@ -93,7 +93,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   let endpoint: string | null = null
   // An endpoint that delivers events is alive, even if it does not respond to polls.
   const noteActivity = (atMs: number) => endpoint !== null && members.noteActivity(endpoint, atMs)
-  const renewals = new LeaseRenewals(settings.kubernetesPrefixes, () => void noteActivity(clock.nowMs()))
+  const renewals = new RenewalTracker(settings.kubernetesPrefixes, () => void noteActivity(clock.nowMs()))
 
   const stored = clusterSnapshot
     .pick({ members: true, formerMembers: true, lastSeen: true })
@@ -250,9 +250,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
         scope,
         commitIntervalMs: settings.commitIntervalMs ?? clusterDefaults.commitIntervalMs,
         // A configured interval applies to renewals too.
-        ...(api === null && {
-          renewals: { tracker: renewals, clock, canWait: settings.commitIntervalMs === undefined },
-        }),
+        renewals: { tracker: renewals, clock, canWait: settings.commitIntervalMs === undefined },
       },
     )
   } catch (error) {

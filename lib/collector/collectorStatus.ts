@@ -1,8 +1,8 @@
 import type { Backfill, CollectorState } from '../contract'
 import { errorMessage } from '../core/errors'
 import type { WatchItem } from '../etcd'
-import type { LeaseRenewals } from './recording/leaseRenewals'
 import type { DurableProgress } from './recording/recorder'
+import type { RenewalTracker } from './recording/renewalTracker'
 import type { LastSeen } from './recording/revisionBump'
 
 /** The collector's own status: its state, last error, stored revision and lag. It uses no timers, only `nowMs`. */
@@ -13,7 +13,7 @@ export interface CollectorView {
   readonly error: string | null
   readonly endpoint: string | null
   readonly storedRevision: bigint | null
-  /** The cluster's revision, without the Lease renewals that wait for their commit. */
+  /** The cluster's revision, without the renewals that wait for their commit. */
   readonly headRevision: bigint | null
   /** The age of the oldest revision that is not yet stored. It is 0 if there is none, and null if unknown. */
   readonly lagMs: number | null
@@ -48,7 +48,7 @@ const initialBackfill: Backfill = { keys: null, heldBack: null }
 export function createCollectorStatus(
   nowMs: () => number,
   onStateChange: () => void,
-  renewals?: Pick<LeaseRenewals, 'dueRevision'>,
+  renewals?: Pick<RenewalTracker, 'dueRevision'>,
   seenBefore: Iterable<readonly [number, LastSeen]> = [],
 ): CollectorStatus {
   const lastSeen = new Map(seenBefore)

@@ -44,7 +44,7 @@ export interface DeriverContext {
 interface AppendedBatch {
   readonly epoch: number
   readonly changes: readonly ChangeInput[]
-  /** Set if the revisions in (after, through] only renew Leases, which no workload depends on. */
+  /** Set if the revisions in (after, through] are only renewals, which no workload depends on. */
   readonly renewals?: { readonly after: bigint; readonly through: bigint }
 }
 

@@ -7,7 +7,7 @@ import type { ClusterRef, Cursor, GapInput, Ownership } from '../../store'
 import type { ChangeWriter, TimestampState, WriteTarget } from '../ingest/changeWriter'
 import { batchLimits, catchUpGatherMs, mergeDeliveries, transactionsOf, type WatchDelivery } from './eventBatch'
 import { createInbox } from './inbox'
-import { type LeaseRenewals, renewalCommitMs } from './leaseRenewals'
+import { type RenewalTracker, renewalCommitMs } from './renewalTracker'
 import { type LookaheadItem, withLookahead } from './withLookahead'
 import type { HeadAt } from './writeTimes'
 
@@ -20,10 +20,10 @@ import type { HeadAt } from './writeTimes'
 export interface DurableProgress {
   readonly through: bigint
   readonly changes: number
-  /** The time from the arrival of the changes to their commit. The planned wait of Lease renewals does not count. */
+  /** The time from the arrival of the changes to their commit. The planned wait of renewals does not count. */
   readonly lagMs: number
   readonly catchingUp: boolean
-  /** Set if the transaction began with Lease renewals that waited, and says whether it stored anything else. */
+  /** Set if the transaction began with renewals that waited, and says whether it stored anything else. */
   readonly renewals?: 'only' | 'first' | undefined
 }
 
@@ -38,8 +38,8 @@ export interface RecorderContext {
   readonly nowMs: () => number
   /** The shortest time from one live transaction to the next. */
   readonly commitIntervalMs?: number | undefined
-  /** If set, `tracker` sees every item. With `canWait`, Lease renewals wait for a tick of the clock. */
-  readonly renewals?: { readonly tracker: LeaseRenewals; readonly clock: Clock; readonly canWait: boolean } | undefined
+  /** If set, `tracker` sees every item. With `canWait`, renewals wait for a tick of the clock. */
+  readonly renewals?: { readonly tracker: RenewalTracker; readonly clock: Clock; readonly canWait: boolean } | undefined
   readonly isTimeUncertain?: () => boolean
   /** For an archive, the latest time at which its contents can have been written. */
   readonly notAfterMs?: number | undefined
@@ -171,21 +171,29 @@ async function storeOutOfBand(
   return changeWriter.finishResync(target, { through, gap: { ...missing, atMs: nowMs() } })
 }
 
-/** Merges adjacent deliveries, preserving order. A progress item becomes a delivery without events. */
+/**
+ * Merges adjacent deliveries, preserving order. A progress item becomes a delivery without events. A callback follows
+ * the deliveries around it, so that they share a commit.
+ */
 function* deliveriesOf(items: readonly (LookaheadItem | OutOfBandItem)[]): Generator<WatchDelivery | ControlItem> {
   const waiting: WatchDelivery[] = []
+  const callbacks: ControlItem[] = []
   for (const item of items) {
     if (item.kind === 'events') {
       const { events, through, receivedAtMs, catchingUp, following = [] } = item
       waiting.push({ events, through, receivedAtMs, catchingUp, following })
     } else if (item.kind === 'progress') {
       waiting.push({ events: [], through: item.through, receivedAtMs: 0, catchingUp: false })
+    } else if (item.kind === 'after') {
+      callbacks.push(item)
     } else {
       yield* mergeDeliveries(waiting.splice(0))
+      yield* callbacks.splice(0)
       yield item
     }
   }
   yield* mergeDeliveries(waiting)
+  yield* callbacks
 }
 
 function write(

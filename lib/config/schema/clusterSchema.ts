@@ -47,7 +47,7 @@ const intervals = z.strictObject({
   ),
   commit: optionalKey(
     quantity,
-    'How often to commit changes while a cluster is busy. Longer saves CPU and disk writes. If unset, Lease renewals wait for up to 5 s.',
+    'How often to commit changes while a cluster is busy. Longer saves CPU and disk writes. If unset, Lease renewals and other heartbeats wait for up to 5 s.',
     '500ms',
   ),
 })

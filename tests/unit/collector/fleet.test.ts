@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { startMembers } from '@/lib/collector/members'
 import { detectOverload } from '@/lib/collector/overload'
-import { LeaseRenewals } from '@/lib/collector/recording/leaseRenewals'
+import { RenewalTracker } from '@/lib/collector/recording/renewalTracker'
 import type { ClusterSettings } from '@/lib/config/settings'
 import { healthOf } from '@/lib/contract'
 import { untilSlotMs } from '@/lib/core/time/scheduler'
@@ -12,7 +12,7 @@ import { statusOf, threeMembers, urlOf } from '../../support/fakes/fakeMembers'
 import { leaseKey, leaseValue, writeOf } from '../../support/fakes/fakeWrites'
 
 /** Watches three healthy members until they count as quiet. */
-async function watching(settings: Partial<ClusterSettings> = {}, renewals?: LeaseRenewals) {
+async function watching(settings: Partial<ClusterSettings> = {}, renewals?: RenewalTracker) {
   const world = threeMembers()
   const stored = { changes: [] as LeaderChangeInput[], samples: [] as SampleInput[], observedMs: 0, gaps: 0 }
   const collector = { slowdown: 1, fleetFactor: 1 }
@@ -106,7 +106,7 @@ describe('a quiet cluster', () => {
 
 /** Watches a cluster that has renewed one Lease per second for some time. */
 async function renewing() {
-  const renewals = new LeaseRenewals([])
+  const renewals = new RenewalTracker([])
   const watched = await watching({}, renewals)
   const { world } = watched
   /** `ahead` adds revisions to single members. */

@@ -1,5 +1,5 @@
 import { maxBigInt, minBigInt } from '../../../core/int64'
-import type { LeaseRenewals } from '../../recording/leaseRenewals'
+import type { RenewalTracker } from '../../recording/renewalTracker'
 import type { ReadProbes } from './readProbes'
 import type { PollResult } from './statusPoller'
 import type { Timing } from './statusRound'
@@ -8,7 +8,7 @@ import type { Timing } from './statusRound'
  * Replaces most polls of a quiet cluster with one linearizable read, which the members serve in turn. Every election
  * raises the Raft term, and such a read needs the leader and a quorum. A prompt response with the known term therefore
  * proves that the leader has not changed. Any other outcome leads to a full poll at once (ADR 0045).
- * A cluster whose only writes are Lease renewals is quiet too, as long as the watch has delivered them (ADR 0061).
+ * A cluster whose only writes are renewals is quiet too, as long as the watch has delivered them (ADR 0061).
  */
 
 /** To count as quiet, a cluster must have been healthy under one leader for this long. */
@@ -20,7 +20,7 @@ const toleranceMs = 500
 /** An alarm makes etcd refuse writes, so a full poll follows once the renewals have stopped for this long. */
 const stoppedAfterMs = 1_500
 
-export type Renewals = Pick<LeaseRenewals, 'through' | 'areAll'>
+export type Renewals = Pick<RenewalTracker, 'through' | 'areAll'>
 const noRenewals: Renewals = { through: null, areAll: () => false }
 
 export class QuietCheck {

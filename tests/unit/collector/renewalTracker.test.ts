@@ -2,15 +2,15 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { createCollectorStatus } from '@/lib/collector/collectorStatus'
 import type { ChangeWriter } from '@/lib/collector/ingest/changeWriter'
 import { createInbox } from '@/lib/collector/recording/inbox'
-import { LeaseRenewals, renewalCommitMs } from '@/lib/collector/recording/leaseRenewals'
 import { recordSession, type SessionItem } from '@/lib/collector/recording/recorder'
+import { RenewalTracker, renewalCommitMs } from '@/lib/collector/recording/renewalTracker'
 import { FakeClock } from '../../support/fakes/fakeClock'
 import { leaseKey, leaseValue, writeOf } from '../../support/fakes/fakeWrites'
 
 /** Records a session in which the Lease of one Node is already known, at revision 2. */
 async function recording({ canWait = true } = {}) {
   const clock = new FakeClock()
-  const tracker = new LeaseRenewals([])
+  const tracker = new RenewalTracker([])
   const status = createCollectorStatus(clock.nowMs, () => {}, tracker)
   const source = createInbox<SessionItem>(1_000)
   const commits: { revisions: number[]; timesMs: number[] }[] = []
@@ -56,7 +56,7 @@ async function recording({ canWait = true } = {}) {
   return { clock, status, commits, database, stored, send, write, end }
 }
 
-describe('Lease renewals', () => {
+describe('renewals', () => {
   it('share one commit per interval, and keep the times of their arrival', async () => {
     const { clock, commits, write } = await recording()
     const timesMs: number[] = []
@@ -97,6 +97,35 @@ describe('Lease renewals', () => {
     await write()
     await write()
     expect(stored()).toEqual([[3], [4]])
+  })
+
+  it('wait if an API server delivers them, and its cursors are saved after them', async () => {
+    const { clock, stored, write, send } = await recording()
+    const asJson = (holderIdentity: string) =>
+      Buffer.from(JSON.stringify({ kind: 'Lease', spec: { holderIdentity, leaseDurationSeconds: 15 } }))
+    const storedAtSave: number[][] = []
+    await write(leaseKey, asJson('node'))
+    await send({ kind: 'after', run: async () => void storedAtSave.push(stored().flat()) })
+    await write(leaseKey, asJson('node'))
+    expect([stored(), storedAtSave]).toEqual([[], []])
+    await clock.advance(renewalCommitMs + 100)
+    expect([stored(), storedAtSave]).toEqual([[[3, 4]], [[3, 4]]])
+    await write(leaseKey, asJson('node'))
+    await write(leaseKey, asJson('other'))
+    expect(stored().flat()).toEqual([3, 4, 5, 6])
+  })
+
+  it('of any application wait, until its key says something new', async () => {
+    const { clock, stored, write } = await recording()
+    const report = (role: string) => write('/app/a', Buffer.from(JSON.stringify({ role, at: clock.nowMs() })))
+    for (let count = 0; count < 4; count++) {
+      await report('replica')
+      await clock.advance(10_000)
+    }
+    await report('replica')
+    expect(stored().flat()).toEqual([3, 4, 5, 6])
+    await report('primary')
+    expect(stored().flat()).toEqual([3, 4, 5, 6, 7, 8])
   })
 
   it('are committed when the session ends', async () => {
