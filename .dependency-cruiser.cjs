@@ -14,9 +14,11 @@ const may = {
   logs: ['core', 'contract', 'kubernetes', 'store'],
   members: ['core', 'contract', 'store'],
   format: ['core', 'contract'],
+  doctor: ['core', 'contract', 'format'],
   live: ['core', 'contract', 'store'],
   http: ['core', 'contract'],
   collector: [
+    'doctor',
     'members',
     'promql',
     'core',
@@ -33,9 +35,10 @@ const may = {
     'logs',
   ],
   access: ['core', 'config', 'contract', 'store'],
-  incidents: ['core', 'contract', 'store', 'format', 'logs', 'members', 'kubernetes'],
+  incidents: ['core', 'contract', 'store', 'format', 'logs', 'members', 'kubernetes', 'doctor'],
   explain: ['core', 'contract', 'kubernetes', 'store', 'workloads', 'format'],
   query: [
+    'doctor',
     'members',
     'explain',
     'workloads',
@@ -54,6 +57,7 @@ const may = {
     'logs',
   ],
   archive: [
+    'doctor',
     'members',
     'apiserver',
     'promql',

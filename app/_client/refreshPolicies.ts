@@ -27,6 +27,8 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   memberStates: { topic: 'members', topics: ['leader', 'metrics'] },
   leaderChanges: { topic: 'leader' },
   backups: { topic: 'members' },
+  // Each response can cause a survey of the cluster, so only the user asks for another one.
+  doctor: once,
   restorePreview: polled(60_000),
   recovery: { topic: 'members', topics: ['state', 'leader'], everyMs: 3000, pollMs: 30_000 },
   lostWrites: { everyMs: 30_000 },

@@ -38,6 +38,7 @@ export const handlers = {
   backups: async () => (await import('../query/members/backupChecks')).backups,
   reportBackup: async () => (await import('../query/members/backupChecks')).reportBackup,
   restorePreview: async () => (await import('../query/restore/restorePreview')).restorePreview,
+  doctor: async () => (await import('../query/members/doctor')).doctor,
   recovery: async () => (await import('../query/recovery/recovery')).recovery,
   lostWrites: async () => (await import('../query/recovery/lostWrites')).lostWrites,
   leases: async () => (await import('../query/members/liveEtcd')).leases,

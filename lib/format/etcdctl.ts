@@ -3,7 +3,7 @@ import { shellQuote } from './shellQuote'
 
 /** Builds etcdctl commands for the operator to run. etcdscope never runs them. */
 
-export type Addressed = Pick<Member, 'name' | 'clientUrls' | 'peerUrls'>
+export type Addressed = Pick<Member, 'name'> & Record<'clientUrls' | 'peerUrls', readonly string[]>
 
 export const etcdctlSetup =
   'Run one step at a time and stop if one fails. Unset ETCDCTL_ENDPOINTS first. If etcd needs credentials, set ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY or ETCDCTL_USER.'

@@ -3,15 +3,17 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { badFile } from '../archive/badFile'
 import { parseMatch } from '../archive/metrics/importedSeries'
+import { fileFacts } from '../archive/offline/fileFacts'
 import { importedLogReader } from '../archive/offline/importedLogReader'
 import { importFiles } from '../archive/offline/importFiles'
 import type { InputFile } from '../archive/offline/inputFiles'
 import { withSnapshot } from '../archive/snapshot/readSnapshot'
 import { spaceUsage } from '../archive/snapshot/spaceUsage'
 import { systemClock as clock } from '../core/clock'
-import { knownBugs } from '../etcd/knownBugs'
-import { upgradeBlockers } from '../etcd/upgradeBlockers'
+import { knownBugs } from '../doctor/knownBugs'
+import { runChecks } from '../doctor/runChecks'
 import { analyzeStored } from '../incidents/record/analyzeStored'
+import { withMeasurements } from '../query/members/recordedFacts'
 import type { FileResult } from '../query/report/fileSections'
 import { reportData } from '../query/report/report'
 import type { SnapshotUsage } from '../query/report/snapshotSection'
@@ -92,6 +94,14 @@ export async function analyzeFiles(paths: readonly string[], options: Options) {
       unidentified.map(({ name }) => name),
     )
     const withoutLog = members.flatMap(({ name, events }) => (events.length === 0 ? name : []))
+    const facts = fileFacts(members, unidentified, span?.toMs ?? clock.nowMs())
+    const measured = await withMeasurements(
+      reader,
+      cluster,
+      facts.members,
+      facts.nowMs,
+      'in the last hour of the files',
+    )
     const input = {
       files,
       snapshots,
@@ -99,7 +109,7 @@ export async function analyzeFiles(paths: readonly string[], options: Options) {
       withoutLog,
       unmatched,
       hasTimes: span !== null,
-      upgrade: upgradeBlockers(members, unidentified),
+      checks: runChecks({ ...facts, members: measured }),
     }
     return { ...data, nowMs: clock.nowMs(), input }
   } finally {

@@ -8,6 +8,7 @@ import type { Clock } from '../core/clock'
 import { AppError, badRequest, type ErrorCode, errorMessage } from '../core/errors'
 import { keyFieldsOf } from '../core/text/keyBytes'
 import { timeOf } from '../core/time/instant'
+import type { Facts } from '../doctor/facts'
 import {
   checkEndpoints,
   connectMember,
@@ -18,6 +19,7 @@ import {
   surveyAccess,
   surveyLeases,
 } from '../etcd'
+import { cacheFor } from '../query/common/readerCache'
 import type { LiveEtcd } from '../query/common/scope'
 import type { StoreReader } from '../store'
 
@@ -26,6 +28,9 @@ const leasesLimit = 500
 const firstKeys = 3
 /** The deadline is short because a user is waiting. */
 const deadlineMs = 3_000
+const surveyDeadlineMs = 20_000
+/** Viewers share a survey, so that they cannot load the cluster by reloading a page. */
+const cachedSurvey = cacheFor<Facts>(30_000)
 
 /** Every member would reject the same user, so these errors are not retried on other endpoints. */
 const authErrorCodes: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
@@ -93,6 +98,16 @@ export function createLiveEtcd(
       const call = { deadlineMs, ...(signal && { signal }) }
       const { found, problem } = await queryAnyEndpoint(name, (connection) => surveyAccess(connection, call))
       return { at: now(), problem, ...accessOf(found) }
+    },
+    async survey(name) {
+      const settings = settingsOf(name)
+      if (settings === undefined || (settings.endpoints.length === 0 && !settings.kubernetes)) return null
+      return await cachedSurvey(settings, { id: name }, '', clock.nowMs(), async () => {
+        const { surveyCluster } = await import('../collector/survey/surveyCluster')
+        const { endpoints } = new Membership(settings.endpoints, (await reader?.cluster(name))?.snapshot?.document)
+        const signal = AbortSignal.timeout(surveyDeadlineMs)
+        return await surveyCluster({ ...settings, endpoints }, { clock, signal, measuresLoad: false })
+      })
     },
     async check(input) {
       const settings = input.cluster === undefined ? clusterFromInput(input) : settingsOf(input.cluster)

@@ -256,6 +256,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
     etcd: {
       leases: async (...args) => (await liveEtcd()).leases(...args),
       users: async (...args) => (await liveEtcd()).users(...args),
+      survey: async (name) => (await liveEtcd()).survey(name),
       check: async (input) => (await liveEtcd()).check(input),
     },
     connector: webConnector(configuration, options.env, reader, clock),

@@ -26,7 +26,7 @@ const requirements = (): Requirement[] => [
   [
     'kubernetes',
     'a Kubernetes control plane, version 1.33 or later',
-    isInstalled('kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubectl'),
+    isInstalled('kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kubeadm', 'kubectl'),
     conda('kubernetes', 'kubernetes-server kubernetes-client'),
   ],
   ['kubectl', 'kubectl 1.27 or later', isInstalled('kubectl'), conda('kubectl', 'kubernetes-client')],

@@ -10,6 +10,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import { objectHref } from '@/lib/contract/plain'
+import { ChecksPanel } from '../members/ChecksPanel'
 import { nodesStatus, useNodes } from './nodes'
 
 const PrometheusLeaders = dynamic(async () => (await import('./PrometheusLeaders')).PrometheusLeaders, { ssr: false })
@@ -20,6 +21,7 @@ export function NodesScreen({ cluster }: { cluster: string }) {
   return (
     <div className="stack">
       <Nodes cluster={cluster} />
+      <ChecksPanel cluster={cluster} />
       <p className="mid">
         If etcd runs in Pods, connecting again adds its members. That needs get and create on pods/portforward. etcd's
         log needs get on pods/log, and a Prometheus in the cluster needs get on services/proxy.

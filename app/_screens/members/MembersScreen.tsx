@@ -12,6 +12,7 @@ import { queryState, UnknownState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
 import { PrometheusNote } from '../PrometheusNote'
 import { BackupPanel } from './BackupPanel'
+import { ChecksPanel } from './ChecksPanel'
 import { LeaderPanel } from './LeaderPanel'
 import { LeaderChangesList } from './leaderChanges/LeaderChangesList'
 import { useSelectedChange } from './leaderChanges/useSelectedChange'
@@ -68,6 +69,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
             members={ordered}
             leaderSince={leaderSince(cluster, changes.data ?? noChanges)}
           />
+          <ChecksPanel cluster={name} />
           <LeaderPanel
             cluster={name}
             members={named}

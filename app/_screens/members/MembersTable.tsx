@@ -2,7 +2,6 @@
 
 import { useMemo } from 'react'
 import { useIsolation } from '@/app/_charts/Legend'
-import { plural } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
 import { type SteadyCluster, useSeries } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
@@ -16,7 +15,7 @@ import { factsOfSilent, lastKnownText } from '@/lib/format/recovery/lastKnown'
 import { memberColumns } from './memberColumns'
 import { memberMetrics, recentRange } from './memberMetrics'
 import { memberName } from './memberNames'
-import { bugsByVersion, prepareMembers, type VersionBugs } from './prepareMembers'
+import { prepareMembers } from './prepareMembers'
 import { alarmMessages, describeMemberProblem } from './prepareMembersSummary'
 
 const NOW_STEP_MS = 15_000
@@ -71,7 +70,7 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
   )
 }
 
-/** Lists unhealthy, degraded and diverged members, alarms, and the known bugs of the running versions. */
+/** Lists unhealthy, degraded and diverged members, and alarms. */
 function MemberProblems({
   cluster,
   members,
@@ -86,7 +85,6 @@ function MemberProblems({
     return <Status tone="unknown">{cluster.error ?? 'The collector is not reporting'}</Status>
   const unhealthy = members.filter((member) => healthOf(member) === 'unhealthy')
   const uncertain = members.filter((member) => healthOf(member) === 'unknown' || healthOf(member) === 'degraded')
-  const versions = bugsByVersion(members)
   const diverged = members.flatMap((member) =>
     member.difference === null ? [] : [`${memberName(member)} differs from the others. ${member.difference}`],
   )
@@ -95,8 +93,7 @@ function MemberProblems({
     ...diverged,
     ...alarmMessages(cluster, members),
   ]
-  if (problems.length === 0 && uncertain.length === 0 && versions.length === 0)
-    return <span>No member problems and no known bugs in the running version</span>
+  if (problems.length === 0 && uncertain.length === 0) return <span>No member problems</span>
   return (
     <ul className="member-troubles">
       {problems.map((message) => (
@@ -109,11 +106,6 @@ function MemberProblems({
           <Status tone={member.healthy ? 'warn' : 'unknown'}>{describeMemberProblem(member, nowMs)}</Status>
         </li>
       ))}
-      {versions.map((bugs) => (
-        <li key={bugs.version}>
-          <VersionBugsLine bugs={bugs} />
-        </li>
-      ))}
     </ul>
   )
 }
@@ -123,27 +115,6 @@ function LastReports({ members, nowMs }: { members: readonly Member[]; nowMs: nu
     const facts = factsOfSilent(member)
     return facts && <span key={member.id}>{`${memberName(member)} last reported: ${lastKnownText(facts, nowMs)}`}</span>
   })
-}
-
-/** Names only the most severe data loss bug, and counts the others. The popover in the table lists all of them. */
-function VersionBugsLine({ bugs }: { bugs: VersionBugs }) {
-  const { version, members, losing: dataLossBugs, others, fixedIn, fixedCount } = bugs
-  const remedy = fixedIn === null ? 'No patch release has a fix' : `${fixedIn} fixes ${fixedCount}`
-  const who = `${version}${members === null ? '' : ` (${members})`}`
-  const [mostSevere] = dataLossBugs
-  if (mostSevere === undefined) {
-    return (
-      <Status tone="warn">
-        {who} has {plural(others.length, 'known bug')}. {remedy}
-      </Status>
-    )
-  }
-  return (
-    <Status tone="critical">
-      <b>{who} may lose data</b> because of {plural(dataLossBugs.length, 'known bug')}
-      {others.length === 0 ? '' : ` and has ${others.length} more`}. {remedy}. Most severe: {mostSevere.title}
-    </Status>
-  )
 }
 
 /** Lists what etcdscope cannot read from the cluster, which explains unknown values in the table. */

@@ -8,7 +8,7 @@ import {
   roleOf,
   type SeriesResponse,
 } from '@/lib/contract/plain'
-import { memberName, sortMembers } from './memberNames'
+import { sortMembers } from './memberNames'
 import { memberSeries } from './prepareMemberSeries'
 
 /** A row of the members table, which combines a member's current status with its metrics. */
@@ -82,49 +82,3 @@ function lagBehind(newest: bigint | null, index: string | null): bigint | null {
   const lag = newest - BigInt(index)
   return lag < 0n ? 0n : lag
 }
-
-/**
- * Whether a known bug makes this etcd version critical. That requires a bug that loses data, and one of two conditions:
- * a patch release of the same minor version fixes the bug, or the running version is older than 3.4.
- */
-export function needsPatch(version: string, { losesData, fixedIn }: Member['knownBugs'][number]): boolean {
-  return losesData && (minorVersion(fixedIn) === minorVersion(version) || compareVersions(version, '3.4') < 0)
-}
-
-export interface VersionBugs {
-  readonly version: string
-  /** The members that run this version, or null if all do. */
-  readonly members: string | null
-  readonly losing: readonly Member['knownBugs'][number][]
-  readonly others: readonly Member['knownBugs'][number][]
-  /** The patch release that fixes the most bugs. Null if every fix needs a newer minor version. */
-  readonly fixedIn: string | null
-  readonly fixedCount: number
-}
-
-/** Returns one entry per running version with known bugs. There can be several during an upgrade. */
-export function bugsByVersion(members: readonly Member[]): readonly VersionBugs[] {
-  const running = members.filter((member) => member.version !== null)
-  const versions = [...new Set(running.map((member) => member.version ?? ''))].sort(compareVersions)
-  return versions.flatMap((version) => {
-    const own = running.filter((member) => member.version === version)
-    const bugs = own[0]?.knownBugs ?? []
-    if (bugs.length === 0) return []
-    const patches = bugs.map((bug) => bug.fixedIn).filter((release) => minorVersion(release) === minorVersion(version))
-    return [
-      {
-        version,
-        members: versions.length === 1 ? null : own.map(memberName).join(', '),
-        losing: bugs.filter((bug) => needsPatch(version, bug)),
-        others: bugs.filter((bug) => !needsPatch(version, bug)),
-        fixedIn: patches.toSorted(compareVersions).at(-1) ?? null,
-        fixedCount: patches.length,
-      },
-    ]
-  })
-}
-
-const minorVersion = (release: string) => release.split('.', 2).join('.')
-
-/** Compares version components numerically, so that 3.10 sorts after 3.9. */
-const compareVersions = (a: string, b: string) => a.localeCompare(b, 'en', { numeric: true })

@@ -39,7 +39,9 @@ const endpointFacts = (url: string, problem?: string): MemberFacts => ({
   problem,
 })
 const listedFacts = (facts: MemberFacts): MemberFacts =>
-  facts.name ? facts : { ...facts, name: undefined, problem: 'was added but has not started' }
+  facts.name
+    ? { ...facts, isListed: true }
+    : { ...facts, isListed: true, name: undefined, problem: 'was added but has not started' }
 
 /** The columns differ between versions, and the plain format has no headings, so cells are recognized by their form. */
 function rowFacts(line: string): MemberFacts | undefined {

@@ -1,3 +1,4 @@
+import type { StartSettings } from '../../doctor/settings'
 import { type Identity, joinSources } from '../../members/identity'
 import type { Line } from '../../members/observations'
 import { membershipKinds } from '../../members/readLine'
@@ -13,8 +14,10 @@ export interface MemberFacts extends Identity {
   /** The sizes in etcdctl's text have two digits, so the sizes in any other file replace them. */
   rounded?: Pick<MemberFacts, 'dbSizeBytes' | 'quotaBytes'>
   isLearner?: boolean | undefined
-  /** The names of the flags and environment variables at the last start. Null if they are unknown. */
-  settings?: { flags: string[]; variables: string[] } | null
+  /** What the log shows of the command line and the environment at the last start. */
+  start?: Partial<StartSettings>
+  /** True if a saved member list has this member. */
+  isListed?: boolean
   problem?: string | undefined
   /** The target under which a metrics file has the samples. It is the file's name if they have no target label. */
   instance?: string

@@ -10,6 +10,7 @@ import { metricLines } from '../metrics/metricLines'
 import { textChunks, textLines } from '../textLines'
 import { etcdctlFacts } from './etcdctlOutput'
 import type { InputContext, InputFile } from './inputFiles'
+import { LoggedStart } from './loggedStart'
 import { LoggedIdentities, placeOf } from './logIdentity'
 import type { MemberFacts } from './memberFacts'
 
@@ -102,7 +103,8 @@ async function logFacts(file: InputFile, options: Options, origin?: string): Pro
   const log = { origin, events: [] as Line[], clusterIds: new Set<string>() }
   const facts: MemberFacts & { ids: string[] } = { ids: [], log }
   const [names, peers, identities] = [new Set<string>(), new Set<string>(), new LoggedIdentities()]
-  let [flags, variables, isEtcd, lastMs] = [null as string[] | null, new Set<string>(), false, 0]
+  let [isEtcd, lastMs] = [false, 0]
+  const start = new LoggedStart()
   for await (const lines of logLinesOf(file, options, 'Reading')) {
     for (const line of lines) {
       const [entry] = parser.parse([line], options.nowMs).entries
@@ -111,14 +113,10 @@ async function logFacts(file: InputFile, options: Options, origin?: string): Pro
       // The Raft lines of etcd 3.4 have whole seconds, which would sort them before earlier lines.
       const atMs = entry.atMs === lastMs - (lastMs % 1_000) ? lastMs : entry.atMs
       lastMs = atMs
-      // The parser drops arguments and variables, because their values can be secrets.
-      if (message.startsWith('Running:')) flags = [...line.matchAll(/"--?([\w-]{1,80})/g)].map(([, flag = '']) => flag)
-      if (message.startsWith('recognized and used environment')) variables.add(/\bETCD_\w{1,80}/.exec(line)?.[0] ?? '')
+      start.take(message, line)
       if (kind === 'starting') {
         if (fields.details?.['member-initialized'] === 'false') facts.createdMs ??= atMs
-        const hasFile = flags?.includes('config-file') || variables.has('ETCD_CONFIG_FILE')
-        facts.settings = flags && !hasFile ? { flags: [...new Set(flags)], variables: [...variables] } : null
-        ;[flags, variables] = [null, new Set()]
+        facts.start = start.finish(fields.version)
       }
       identities.take(entry, line)
       if (fields.peer && /^peer-(?!removed)/.test(kind)) peers.add(fields.peer)

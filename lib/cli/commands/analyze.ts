@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { badRequest, errorMessage } from '../../core/errors'
+import { arrangeChecks } from '../../format/doctor'
 import { logGroupText } from '../../format/logGroup'
 import { plural } from '../../format/units'
 import { command } from '../command'
@@ -55,6 +56,7 @@ export const analyze = command(
         ? 'The files have no times, so incidents are unknown.'
         : 'It shows what fills the database.'
       await terminal.write(`Wrote ${output}. ${hasTimes ? found : otherwise}\n`)
+      if (hasMembers) await terminal.write(`Checks: ${arrangeChecks(data.input.checks).counts}.\n`)
       for (const { title, logGroups = [] } of data.described) {
         const lines = [title, ...logGroups.map((group) => `  ${logGroupText(group)}`)]
         await terminal.write(visibleLines(`\n${lines.map(data.mask).join('\n')}\n`))

@@ -1,22 +1,9 @@
 import { projectDir } from '../../config/installation'
 import { AppError, badRequest } from '../../core/errors'
 import { command } from '../command'
+import { connectionOptions, flagOfSetting, installationOf, wantedCluster } from '../connectionFlags'
 import { visibleText } from '../terminal/visibleText'
 import { version } from '../version'
-
-const file = (help: string) => ({ value: 'FILE', completes: 'file', help }) as const
-const flags: Readonly<Record<string, string>> = {
-  ...{ caFile: 'cacert', certFile: 'cert', keyFile: 'key', tls: 'cacert or --cert' },
-  ...{ passwordFile: 'password-file', metricsUrls: 'metrics-urls' },
-}
-const etcdFlags = ['cacert', 'cert', 'key', 'insecure-skip-tls-verify', 'user', 'password-file'] as const
-
-/** Reads the settings without the clusters, so that a saved cluster that no longer loads can be replaced or removed. */
-async function installationOf(given: NodeJS.ProcessEnv) {
-  const { readSettings } = await import('../../runtime/readSettings')
-  const { settings, env } = readSettings({ ...given, ETCDSCOPE_DEMO: '1' })
-  return { dataDir: settings.dataDir, env }
-}
 
 export const connect = command(
   {
@@ -27,18 +14,8 @@ export const connect = command(
       'It starts the dashboard unless one is running with the same data directory. ' +
       'If ETCDSCOPE_CONFIG is set, it prints the lines to add to that file instead.',
     options: {
-      context: { value: 'NAME', help: 'kubeconfig context to record' },
-      kubeconfig: file('kubeconfig to read instead of KUBECONFIG or ~/.kube/config'),
+      ...connectionOptions,
       name: { value: 'NAME', help: 'name in the dashboard (default: from the context)' },
-      'api-only': { help: 'do not use port forwards, Pod logs or Prometheus' },
-      'metrics-urls': { value: 'URLS', help: "the members' metrics ports, separated by commas" },
-      endpoints: { value: 'URLS', help: 'etcd endpoints for a direct connection, separated by commas' },
-      cacert: file("CA certificate that verifies etcd's members"),
-      cert: file('client certificate for etcd'),
-      key: file('key of the client certificate'),
-      'insecure-skip-tls-verify': { help: "do not verify etcd's certificate" },
-      user: { value: 'NAME', help: 'etcd user, or NAME:PASSWORD' },
-      'password-file': file("file that contains the etcd user's password"),
       'no-serve': { help: 'do not start the dashboard' },
     },
     examples: [
@@ -52,29 +29,10 @@ export const connect = command(
   async (given, { terminal, env: processEnv }) => {
     const { connectCluster } = await import('../../runtime/connect/connectCluster')
     const { runningInstance } = await import('../../runtime/connect/runningInstance')
-    const { localPath } = await import('../../config/file/namedFile')
     const { dataDir, env } = await installationOf(processEnv)
-    const { endpoints, 'metrics-urls': metricsUrls, 'insecure-skip-tls-verify': skipsVerify } = given
-    const stray = endpoints === undefined && etcdFlags.find((flag) => given[flag])
-    if (stray) throw badRequest(stray, `--${stray} needs --endpoints.`)
-    if (endpoints !== undefined && !given.name && !given.context) throw badRequest('name', '--endpoints needs --name.')
-    const [caFile, certFile, keyFile, passwordFile] = [given.cacert, given.cert, given.key, given['password-file']].map(
-      (path) => (path ? localPath(path, process.cwd()) : undefined),
-    )
-    const [, user, password] = /^([^:]+)(?::(.+))?$/s.exec(given.user ?? '') ?? []
-    if ((given.user || passwordFile) && (!user || !password === !passwordFile)) {
-      throw badRequest('user', 'Use --user NAME with --password-file, or --user NAME:PASSWORD.')
-    }
-    const tls = { caFile, certFile, keyFile, insecureSkipVerify: skipsVerify || undefined }
-    const wanted = {
-      ...((endpoints === undefined || given.context || given.kubeconfig) && {
-        kubernetes: await chosenContext(given, env),
-      }),
-      ...(endpoints !== undefined && { endpoints: [endpoints] }),
-      ...(Object.values(tls).some(Boolean) && { tls }),
-      ...(user && { auth: { user, password, passwordFile } }),
-      ...(metricsUrls && { metricsUrls: metricsUrls.split(/[\s,]+/).filter(Boolean) }),
-    }
+    if (given.endpoints !== undefined && !given.name && !given.context)
+      throw badRequest('name', '--endpoints needs --name.')
+    const wanted = await wantedCluster(given, env)
     const running = await runningInstance(dataDir)
     const configFile = running?.configFile ?? (env.ETCDSCOPE_CONFIG || null)
     terminal.progress('Testing the connection')
@@ -82,7 +40,7 @@ export const connect = command(
       ...{ name: given.name, dataDir, env, terminal, apiOnly: given['api-only'] },
       isManaged: configFile !== null,
       taken: running?.fixedClusters ?? [],
-      subjectOf: (key) => `--${flags[key] ?? key}`,
+      subjectOf: flagOfSetting,
       origin: 'flags',
     })
     terminal.progress(null)
@@ -94,23 +52,6 @@ export const connect = command(
     await runService({ role: null, dev: false, projectDir, version: version() })
   },
 )
-
-/** The current context applies only to a file that the user named. The default file's could be any cluster. */
-async function chosenContext(given: Record<'context' | 'kubeconfig', string | undefined>, env: NodeJS.ProcessEnv) {
-  const { localContexts } = await import('../../runtime/connect/localContexts')
-  const all = localContexts(env, given.kubeconfig)
-  const found = all.find(({ context, isCurrent }) =>
-    given.context ? context === given.context : given.kubeconfig && isCurrent,
-  )
-  if (found !== undefined) return { kubeconfig: found.kubeconfig, context: found.context }
-  if (all.length === 0)
-    throw badRequest('context', 'No kubeconfig with a context was found. Use --kubeconfig or --endpoints.')
-  const list = all
-    .map(({ context, isCurrent }) => `\n  ${visibleText(context)}${isCurrent ? ' (current)' : ''}`)
-    .join('')
-  const missing = given.context ? `There is no context named ${given.context}. ` : ''
-  throw badRequest('context', `${missing}Choose one of these with --context:${list}`)
-}
 
 export const disconnect = command(
   {

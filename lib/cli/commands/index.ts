@@ -13,6 +13,7 @@ import { compare } from './compare'
 import { completeLine, completion } from './completion'
 import { connect, disconnect } from './connect'
 import { diff } from './diff'
+import { doctor } from './doctor'
 import { explain } from './explain'
 import { exportKeys } from './export'
 import { exportChanges } from './exportChanges'
@@ -37,6 +38,7 @@ import { workloads } from './workloads'
 /** Every command, in the order in which help and docs/reference/cli.md list them. */
 export const commands: readonly Command[] = [
   serve,
+  doctor,
   connect,
   disconnect,
   collector,

@@ -33,7 +33,16 @@ export async function openDatabaseSource(options: {
   const reader = await openReader({ databaseUrl, waitMs: 0 })
   const hub = new LiveHub(reader, { pollMs: pollIntervalMs })
   const masked = maskedReader(reader, settings.clusters, existingFingerprintKey(settings, { isRequired: false }))
-  const scope = (): Scope => ({ reader: masked, version, signal, nowMs: systemClock.nowMs() })
+  const etcd = {
+    async survey(cluster: string) {
+      const { createLiveEtcd } = await import('../../runtime/liveEtcd')
+      const { clusters } = await discoverEndpoints({
+        clusters: settings.clusters.filter(({ name }) => name === cluster),
+      })
+      return await createLiveEtcd(() => clusters, systemClock, reader).survey(cluster)
+    },
+  }
+  const scope = (): Scope => ({ reader: masked, version, signal, etcd, nowMs: systemClock.nowMs() })
   /** Without a running server, nothing else analyzes the data of an earlier version or ends an open incident. */
   async function analyzeFor(name: string, parameters: object) {
     if (!incidentReads.includes(name) || !('cluster' in parameters)) return

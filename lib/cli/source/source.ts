@@ -17,6 +17,7 @@ export const queryEndpoints = [
   'backups',
   'encryption',
   'restorePreview',
+  'doctor',
   'recovery',
   'lostWrites',
   'workloads',

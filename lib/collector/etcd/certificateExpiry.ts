@@ -72,7 +72,7 @@ export function createCertificateSampler(context: Context): () => SampleInput[] 
       tls.cert,
       ...seen.flatMap(({ labels, chain }) => [JSON.stringify(labels), chain[0]]),
     ]
-    if (inputs.some((input, at) => input !== cached.inputs[at])) cached = { inputs, samples: samplesOf(seen, tls) }
+    if (inputs.some((input, at) => input !== cached.inputs[at])) cached = { inputs, samples: expirySamples(seen, tls) }
     return cached.samples
   }
 }
@@ -99,7 +99,7 @@ function issuersOfChain([leaf, ...presented]: readonly X509Certificate[], truste
 }
 
 /** Only CAs that are in use are reported: a retired CA often stays in the bundle until it has expired. */
-function samplesOf(
+export function expirySamples(
   seen: readonly { labels: Labels; chain: readonly X509Certificate[] }[],
   tls: TlsSettings,
 ): SampleInput[] {

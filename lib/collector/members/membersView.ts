@@ -1,6 +1,7 @@
 import type { ClusterSnapshot, ForeignEndpoint, Member, Restriction } from '../../contract'
 import { maxBigInt } from '../../core/int64'
-import { compareVersions, knownBugs } from '../../etcd'
+import { knownBugs } from '../../doctor/knownBugs'
+import { compareVersions } from '../../etcd'
 import { currentLeader, type LeaderState } from '../../members/polls/leaderDerivation'
 import type { ClusterAlarms } from './alarms'
 import { type Agreement, agreementOf, type ComparisonResults } from './consistency/agreement'

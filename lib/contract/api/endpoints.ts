@@ -39,6 +39,7 @@ import {
 } from '../clusters/allClusters'
 import { backupReport, backupsResponse, restorePreview, restorePreviewQuery } from '../clusters/backup'
 import { cluster, health } from '../clusters/cluster'
+import { doctorReport } from '../clusters/doctor'
 import {
   logLinesQuery,
   logLinesResponse,
@@ -338,6 +339,10 @@ export const endpoints = {
       restorePreviewQuery,
       restorePreview,
     ),
+    slotPool: 'costly',
+  },
+  doctor: {
+    ...clusterEndpoint(routes.doctor, 'Check what will hurt a cluster', none, doctorReport),
     slotPool: 'costly',
   },
   recovery: clusterEndpoint(routes.recovery, 'Plan the recovery of a cluster', recoveryQuery, recoveryPlan),

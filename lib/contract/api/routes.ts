@@ -51,6 +51,7 @@ export const routes = {
   backups: { path: '/api/v1/clusters/{cluster}/backups', ...viewerOfAll },
   reportBackup: { method: 'POST', path: '/api/v1/clusters/{cluster}/backups', ...editorOfAll },
   restorePreview: { path: '/api/v1/clusters/{cluster}/restore-preview', ...viewerOfAll },
+  doctor: { path: '/api/v1/clusters/{cluster}/doctor', ...viewerOfAll },
   recovery: { path: '/api/v1/clusters/{cluster}/recovery', ...viewerOfAll },
   lostWrites: { path: '/api/v1/clusters/{cluster}/lost-writes', ...viewerOfAll },
   leases: { path: '/api/v1/clusters/{cluster}/leases', ...viewerOfAll },

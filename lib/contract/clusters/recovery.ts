@@ -16,11 +16,11 @@ export const recoveryQuery = z.object({
   all: z.enum(['true', 'false']).default('false').describe('Lists the options even if the cluster has a quorum.'),
 })
 
-const step = z.object({
+export const recoveryStep = z.object({
   text: z.string(),
   command: z.string().optional().describe('Quoted for a POSIX shell.'),
 })
-export type RecoveryStep = z.infer<typeof step>
+export type RecoveryStep = z.infer<typeof recoveryStep>
 
 const option = z.object({
   id: z.string().describe('start, rebuild:MEMBER, backup or history.'),
@@ -29,7 +29,7 @@ const option = z.object({
   loss: z.string().describe('The loss in one sentence.'),
   details: z.array(z.string()).describe('The objects that are lost, and the conditions of this option.'),
   preview: restorePreview.nullable(),
-  steps: z.array(step),
+  steps: z.array(recoveryStep),
 })
 export type RecoveryOption = z.infer<typeof option>
 
@@ -50,7 +50,7 @@ export const recoveryPlan = z.object({
   }),
   members: z.array(recoveryMember),
   notes: z.array(z.string()),
-  first: z.array(step).describe('The steps that keep every option open.'),
+  first: z.array(recoveryStep).describe('The steps that keep every option open.'),
   options: z.array(option).describe('The least loss comes first. Empty if the cluster has a quorum.'),
 })
 export type RecoveryPlan = z.infer<typeof recoveryPlan>

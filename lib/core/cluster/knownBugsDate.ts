@@ -1,2 +1,2 @@
-/** When the list in `lib/etcd/knownBugs.ts` was last checked against etcd's changelogs. Shown with the list. */
+/** When the list in `lib/doctor/knownBugs.ts` was last checked against etcd's changelogs. Shown with the list. */
 export const knownBugsDate = '2026-08-20'

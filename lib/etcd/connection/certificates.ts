@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
+import type { Duplex } from 'node:stream'
 import { connect, type DetailedPeerCertificate } from 'node:tls'
 import type { TlsSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
@@ -34,18 +35,19 @@ export function issuersOf(certificate: X509Certificate, known: readonly X509Cert
 /**
  * Returns the chain that a TLS server presents, leaf first, or nothing if the server is unreachable. The chain is not
  * verified, because it may be expired or from a separate peer CA. No data is sent over the unverified connection.
+ * `forwarded` is an open connection to that URL, such as a port forward.
  */
 export async function readCertificateChain(
   url: string,
   tls: TlsSettings,
   clock: Clock,
   signal: AbortSignal,
+  forwarded?: Duplex,
 ): Promise<X509Certificate[]> {
   const { host, port } = parseEndpoint(url)
   const name = tls.serverName ?? host
   const socket = connect({
-    host,
-    port,
+    ...(forwarded ? { socket: forwarded } : { host, port }),
     rejectUnauthorized: false,
     ...(isIP(name) ? {} : { servername: name }),
     // The client certificate is sent because etcd logs a warning for each handshake without an accepted one.

@@ -88,6 +88,15 @@ export async function readServerVersion(
   return /"etcdserver"\s*:\s*"([0-9][0-9A-Za-z.+-]{0,40})"/.exec(text)?.[1] ?? null
 }
 
+/** Reads Go's exported variables from a client URL. They include the command line, which can contain secrets. */
+export async function readDebugVariables(
+  baseUrl: string,
+  tls: TlsSettings | null,
+  signal: AbortSignal,
+): Promise<unknown> {
+  return JSON.parse(await fetchText(parseEndpoint(baseUrl), '/debug/vars', tls, signal))
+}
+
 function fetchText(
   endpoint: Endpoint,
   path: string,

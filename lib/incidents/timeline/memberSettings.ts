@@ -1,3 +1,4 @@
+import { comparedSetting } from '../../doctor/settings'
 import { formatBytes } from '../../format/units'
 import { linesIn } from './logLines'
 import { signals } from './signals'
@@ -13,8 +14,7 @@ export interface Reading {
   readonly value?: number
 }
 
-/** Selects settings from the start line. `max-cpu` describes the host. URLs are separate, as not every viewer may see them. */
-const loggedSetting = /^(heartbeat|election|snapshot|max(?!-cpu)|auto-compaction|pre-vote|force-new)/
+/** URLs are separate from the other settings, as not every viewer may see them. */
 const addresses = {
   peerAddress: ['initial-advertise-peer-urls', 'listen-peer-urls'],
   clientAddress: ['advertise-client-urls', 'listen-client-urls'],
@@ -38,7 +38,7 @@ export function settingsOf(timeline: Timeline, member: string): Map<string, Read
     if (!isScraped || atMs < timeline.span.fromMs) limit('quota', atMs, Number(details['quota-backend-bytes']))
     // A version that fails to start is never scraped.
     if (version !== undefined) note('version', { atMs, text: version })
-    for (const [name, text] of Object.entries(details)) if (loggedSetting.test(name)) note(name, { atMs, text })
+    for (const [name, text] of Object.entries(details)) if (comparedSetting.test(name)) note(name, { atMs, text })
     for (const [name, urls] of Object.entries(addresses)) {
       if (urls.every((one) => one in details)) note(name, { atMs, text: urls.map((one) => details[one]).join(', ') })
     }

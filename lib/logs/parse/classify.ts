@@ -5,7 +5,7 @@ import { goDurationMs } from '../../core/parse/goText'
 import type { LogRecord } from './formats'
 import { errorRules, messageRules } from './messages'
 import { requestReaders, requestTextAsZap } from './requests'
-import { detailsOf, scrub, withoutQuoted } from './scrub'
+import { detailsOf, maxDetails, maxStartDetails, scrub, withoutQuoted } from './scrub'
 
 const text = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined)
 const number = (value: unknown) => (/^\d{1,15}$/.test(text(value) ?? JSON.stringify(value)) ? Number(value) : undefined)
@@ -52,7 +52,8 @@ export function classify(record: LogRecord, isSurvey = false): { kind: LogKind; 
   if (known.kind === 'member-added') fields.peer ??= memberId(zap?.['added-peer-id'])
   if (known.kind === 'peer-removed') fields.peer ??= memberId(zap?.['removed-remote-peer-id'])
   if (isSurvey && known.kind === 'peer-unhealthy') return { kind: known.kind, message: '', fields }
-  if (readRequest === undefined) fields.details = detailsOf(zap ?? {}, message, typedNames)
+  const limit = known.kind === 'starting' ? maxStartDetails : maxDetails
+  if (readRequest === undefined) fields.details = detailsOf(zap ?? {}, message, typedNames, limit)
   else Object.assign(fields, defined(readRequest(zap ?? {}, message)))
   for (const name of ['remote', 'user', 'role', 'signal', 'alarm', 'version', 'name', 'error'] as const) {
     if (fields[name] !== undefined) fields[name] = scrub(fields[name], message)

@@ -5,7 +5,7 @@ import { classify } from './classify'
 import { type LogRecord, recordAfterPrefix, recordOf } from './formats'
 import { usualLevel } from './messages'
 import { embedsEtcd, isEtcd, isEtcdExit, isEtcdTool, isFromClient, isFromServer } from './programs'
-import { scrub, withoutQuoted } from './scrub'
+import { maxDetails, scrub, withoutQuoted } from './scrub'
 import { flagErrorOf, rejectedConfiguration, withoutValues } from './startErrors'
 import type { LogTimeContext } from './times'
 import { joinRows, jsonObjectOf, type Unwrapped, unwrap } from './wrappers'
@@ -171,6 +171,8 @@ export function createLogParser(options: LogParserOptions): LogParser {
 
 /** Omits the fields that earlier releases did not read, so that a line which they stored is recognized again. */
 function identifying(kind: LogEntry['kind'], fields: LogFields): LogFields {
+  if (kind === 'starting' && fields.details)
+    return { ...fields, details: Object.fromEntries(Object.entries(fields.details).slice(0, maxDetails)) }
   if (kind !== 'configuration' && kind !== 'member-added' && kind !== 'peer-removed') return fields
   const { peer, voters, learners, ...rest } = fields
   return rest

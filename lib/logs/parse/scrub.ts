@@ -3,7 +3,9 @@ import type { JsonObject } from '../../core/json/jsonObject'
 /** Keeps tokens, passwords, values and keys out of the text that is stored. Keys are stored only in their own field. */
 
 export const maxTextLength = 600
-const maxDetails = 24
+export const maxDetails = 24
+/** The line that a member logs at its start lists its settings. */
+export const maxStartDetails = 64
 
 const replacements: readonly (readonly [RegExp, string])[] = [
   // A request in protobuf's text format, or a Go struct. Its end cannot be found reliably, so the rest is removed.
@@ -59,6 +61,7 @@ export function detailsOf(
   fields: JsonObject,
   message: string,
   omitted: ReadonlySet<string>,
+  limit: number,
 ): Record<string, string> | undefined {
   const details: [string, string][] = []
   for (const name in fields) {
@@ -71,7 +74,7 @@ export function detailsOf(
     if (typeof text === 'number' || typeof text === 'boolean') details.push([name, String(text)])
     else if (typeof text === 'string' && text !== '' && harmlessName.test(name))
       details.push([name, scrub(text.slice(0, 200), message)])
-    if (details.length === maxDetails) break
+    if (details.length === limit) break
   }
   return details.length === 0 ? undefined : Object.fromEntries(details)
 }

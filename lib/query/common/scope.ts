@@ -4,6 +4,7 @@ import type { ConnectInput, ConnectionInput, Grant, ResponseOf, RetentionPolicy 
 import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { AppError } from '../../core/errors'
+import type { Facts } from '../../doctor/facts'
 import type { RejectedBatches } from '../../http/rejectedBatches'
 import type { BackupCheckWriter } from '../../store/interfaces/incidents'
 import type { OperatorWriter } from '../../store/interfaces/operator'
@@ -24,6 +25,8 @@ export interface Scope {
   /** True until the demo has generated its history and is being recorded. */
   readonly connector?: Connector | undefined
   readonly isDemoStarting?: boolean | undefined
+  /** Absent if this process has no connections to the clusters. */
+  readonly etcd?: Pick<LiveEtcd, 'survey'> | undefined
 }
 
 export interface AuditWebhook {
@@ -66,6 +69,8 @@ export interface NotifyAccess {
 export interface LiveEtcd {
   leases(cluster: string, signal?: AbortSignal): Promise<ResponseOf<'leases'>>
   users(cluster: string, signal?: AbortSignal): Promise<ResponseOf<'etcdUsers'>>
+  /** Looks at the cluster for the checks of `doctor`. Null if this process has no connection to it. */
+  survey(cluster: string): Promise<Facts | null>
   /** Rejects with BAD_REQUEST if the input does not describe a valid connection. */
   check(input: ConnectionInput): Promise<ResponseOf<'checkConnection'>>
 }

@@ -1,3 +1,5 @@
+import type { DoctorReport } from '../../contract'
+import { checksSection } from './checksSection'
 import { type Html, html, list, table } from './html'
 import type { Mask } from './maskNames'
 import { type SnapshotUsage, snapshotSection } from './snapshotSection'
@@ -19,7 +21,7 @@ export interface ReportInput {
   /** The names given to logs and metrics that belong to no known member. */
   readonly unmatched: readonly string[]
   readonly hasTimes: boolean
-  readonly upgrade: { readonly to: string } & Readonly<Record<'blockers' | 'warnings' | 'unknown', readonly string[]>>
+  readonly checks: DoctorReport
 }
 
 export const limitsOfInput = ({ files, withoutLog, unmatched }: ReportInput, hasMetrics: boolean, mask: Mask) =>
@@ -40,16 +42,12 @@ export const limitsOfInput = ({ files, withoutLog, unmatched }: ReportInput, has
   ])
 
 export function fileSections(
-  { files, upgrade, snapshots, hasMembers }: ReportInput,
+  { files, checks, snapshots, hasMembers }: ReportInput,
   isMasked: boolean,
   mask: Mask,
 ): Html {
   const rows = [true, false].flatMap((wanted) => files.filter(({ isRead }) => isRead === wanted))
-  const upgradeSection = html`<h2>Upgrade to ${upgrade.to}</h2>
-${list('Blockers', upgrade.blockers.map(mask)) ?? html`<p>The files show no blocker.</p>`}
-${list('Warnings', upgrade.warnings.map(mask))}
-${list('Unknown', upgrade.unknown.map(mask))}`
-  return html`${hasMembers ? upgradeSection : null}
+  return html`${hasMembers ? checksSection(checks, mask) : null}
 ${snapshots.map((one, at) => snapshotSection(one, at, isMasked))}
 <h2>Files</h2>
 ${table(

@@ -29,3 +29,6 @@ export function table(heads: readonly string[], rows: readonly (readonly Part[])
 
 export const list = (heading: string, texts: readonly string[]) =>
   texts.length === 0 ? null : html`<h3>${heading}</h3><ul>${texts.map((text) => html`<li>${text}</li>`)}</ul>`
+
+export const withCode = (text: string) =>
+  text.split('`').map((part, at) => (at % 2 === 0 ? part : html`<code>${part}</code>`))

@@ -12,7 +12,7 @@ import {
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { formatBytes, formatDuration, plural } from '../../format/units'
 import { fileSections, limitsOfInput, type ReportInput } from './fileSections'
-import { Html, html, list, table } from './html'
+import { Html, html, list, table, withCode } from './html'
 import type { Mask } from './maskNames'
 import { utcTime } from './svgChart'
 import { withoutRepeats } from './withoutRepeats'
@@ -117,8 +117,7 @@ ${table(
                 .map((bug) => html`${bug.title} (fixed in ${bug.fixedIn})<br>`),
         ]),
   ]),
-)}
-${input ? bugsByVersion(data) : null}`
+)}`
 }
 
 const notListed = (before: string | null) =>
@@ -168,8 +167,6 @@ ${table(
 }`
 }
 
-const withCode = (text: string) => text.split('`').map((part, at) => (at % 2 === 0 ? part : html`<code>${part}</code>`))
-
 function causeSection(cause: IncidentCause, incidentTitle: string, mask: Mask): Html {
   const { kind, title, summary, evidence, check, nextStep } = cause
   const heading = [kind === 'unknown' ? [] : causeLabel(cause), title === incidentTitle ? [] : mask(title)].flat()
@@ -196,17 +193,6 @@ ${table(
 )}
 ${notListed(operations.truncatedBefore)}`
 }
-
-const bugsByVersion = ({ members }: ReportData) =>
-  [...new Map(members.map((one) => [one.version, one.knownBugs]))].map(([version, bugs]) =>
-    list(
-      `Known bugs of etcd ${version}`,
-      bugs.map(
-        ({ title, meaning, fixedIn, losesData }) =>
-          `${title}. ${losesData ? 'It can lose data. ' : ''}${meaning} Fixed in ${fixedIn}.`,
-      ),
-    ),
-  )
 
 function expensiveRequests({ requests, mask, input, members }: ReportData): Html | null {
   if (requests === undefined) return null

@@ -1,26 +1,21 @@
 import { stringify } from 'yaml'
 import type { PluginContext } from '../../apiserver'
 import { pluginOf } from '../../apiserver/kubeconfig'
-import { checkApiServer } from '../../collector/apiserver/checkApiServer'
 import { clusterNamePattern, clusterNameRule } from '../../config/clusters/clusterDefaults'
-import { configClusters } from '../../config/clusters/configClusters'
 import { demoClusterName } from '../../config/clusters/demoCluster'
-import { type KubeContext, readKubeContext } from '../../config/clusters/mergedKubeconfig'
+import type { KubeContext } from '../../config/clusters/mergedKubeconfig'
 import type { Environment } from '../../config/environment'
 import type { ConfigCluster } from '../../config/schema/clusterSchema'
 import type { ConnectResponse } from '../../contract'
-import { systemClock } from '../../core/clock'
-import { AppError, badRequest } from '../../core/errors'
-import { checkEndpoints } from '../../etcd'
-import { connectionStepLabels } from '../../format/connectionStepLabels'
+import { badRequest } from '../../core/errors'
 import { findEtcdSources } from './findEtcdSources'
 import { readSaved, writeSaved } from './savedFile'
+import { clusterOfEntry, type EntryOptions, testConnection } from './testConnection'
 
-export interface ConnectOptions {
+export interface ConnectOptions extends EntryOptions {
   /** The default is derived from the context. */
   readonly name: string | undefined
   readonly dataDir: string
-  readonly env: Environment
   /** True if a configuration file lists the clusters. It belongs to the user, so nothing is saved. */
   readonly isManaged: boolean
   /** The clusters that are already recorded. */
@@ -28,9 +23,6 @@ export interface ConnectOptions {
   readonly apiOnly?: boolean
   /** Shows the prompt of a credential plugin. */
   readonly terminal?: PluginContext['terminal']
-  /** Maps the key of a setting to the flag or field that set it, for errors. */
-  readonly subjectOf: (key: string) => string
-  readonly origin: 'flags' | 'form'
 }
 
 /** Tests a connection and saves it. Rejects with the step that failed and its fix. */
@@ -41,35 +33,10 @@ export async function connectCluster(
   const { dataDir, env, isManaged } = options
   const saved = isManaged ? [] : readSaved(dataDir)
   const name = chooseName(wanted, saved, options)
-  const config = {
-    content: { clusters: [{ name, ...wanted }] },
-    where: (path: readonly PropertyKey[]) => options.subjectOf(path.findLast((key) => typeof key === 'string') ?? ''),
-  }
-  const [cluster] = configClusters(config, { env, folder: process.cwd() })
-  if (cluster === undefined) throw new AppError('INTERNAL', 'The settings define no cluster.')
-  const checked = (
-    await Promise.all([
-      checkEndpoints({ ...cluster, origin: options.origin }),
-      checkApiServer(cluster, systemClock, options.terminal),
-    ])
-  ).flat()
-  const failures = checked.flatMap(({ endpoint, steps }) => {
-    const { step, detail = '', remedy } = steps.find(({ outcome }) => outcome === 'failed') ?? {}
-    if (step === undefined) return []
-    const text = `${connectionStepLabels[step]} failed for ${endpoint}: ${detail.replace(/\.$/, '')}. ${remedy ?? ''}`
-    return text.trim()
-  })
+  const cluster = clusterOfEntry({ name, ...wanted }, options)
+  const { failures, context } = await testConnection(cluster, options.terminal)
   const { kubernetes, endpoints, metricsUrls } = cluster
   const isDirect = endpoints.length > 0
-  const context = kubernetes?.kubeconfig
-    ? readKubeContext({ subject: 'kubeconfig', path: kubernetes.kubeconfig }, '.', kubernetes.context, 'context')
-    : null
-  if (failures.length === checked.length) {
-    const [failure = 'No endpoint was given.'] = failures
-    const isNamed =
-      isDirect || context === null || [context.cluster, context.user].some((one) => one && failure.includes(one.label))
-    throw new AppError('UNREACHABLE', isNamed ? failure : `${failure} The settings are from ${context.context.label}.`)
-  }
   const sources = kubernetes && !isDirect && !options.apiOnly ? await findEtcdSources(kubernetes, metricsUrls) : null
   // Connecting again keeps what the user has added to the entry, such as redaction rules.
   const { tls: _tls, auth: _auth, endpoints: _endpoints, ...kept } = saved.find((one) => one.name === name) ?? { name }

@@ -1,3 +1,5 @@
+import type { ApiClient } from '../../apiserver'
+
 export interface Distribution {
   readonly name: string
   /** Matches the server's version, or a Node's labels, annotations or operating system. */
@@ -43,3 +45,8 @@ const distributions: readonly Distribution[] = [
 /** `evidence` is the server's version and some Nodes, as JSON. */
 export const distributionOf = (evidence: string): Omit<Distribution, 'marker'> =>
   distributions.find(({ marker }) => marker.test(evidence)) ?? { name: 'Kubernetes', pods: staticPods }
+
+export async function findDistribution(client: ApiClient, signal: AbortSignal) {
+  const read = (path: string, query = {}) => client.json(path, query, signal).catch(() => null)
+  return distributionOf(JSON.stringify(await Promise.all([read('/version'), read('/api/v1/nodes', { limit: '1' })])))
+}

@@ -10,7 +10,7 @@ import type { ConfigCluster } from '../../config/schema/clusterSchema'
 import type { ClusterSettings, KubernetesSettings } from '../../config/settings'
 import { systemClock } from '../../core/clock'
 import { AppError, errorMessage } from '../../core/errors'
-import { type Distribution, distributionOf } from './distributions'
+import { type Distribution, findDistribution } from './distributions'
 
 const deadlineMs = 30_000
 const scrapeDeadlineMs = 15_000
@@ -25,9 +25,7 @@ const maxServices = 5
 export async function findEtcdSources(kubernetes: KubernetesSettings, metricsUrls: readonly string[]) {
   const client = createApiClient({ settings: kubernetes, clock: systemClock, limits })
   const signal = AbortSignal.timeout(deadlineMs)
-  const read = (path: string, query = {}) => client.json(path, query, signal).catch(() => null)
-  const evidence = await Promise.all([read('/version'), read('/api/v1/nodes', { limit: '1' })])
-  const { name: distribution, pods, advice } = distributionOf(JSON.stringify(evidence))
+  const { name: distribution, pods, advice } = await findDistribution(client, signal)
   const notes: string[] = []
   /** Turns a failure into a note. A source that does not exist needs none. */
   const attempt = <T>(what: string, permission: string, work: Promise<T>) =>

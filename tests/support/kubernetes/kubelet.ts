@@ -28,7 +28,7 @@ export function createKubelet(folder: string, pods: readonly StaticPod[]) {
   new WebSocketServer({ server, handleProtocols: () => 'v4.channel.k8s.io' }).on('connection', (socket, request) => {
     const { pathname, searchParams } = new URL(request.url ?? '', 'https://kubelet')
     const [pod, port] = [path.basename(pathname), Number(searchParams.get('port'))]
-    const host = pods.find((one) => one.port === port)?.host
+    const host = pods.find((one) => one.port === port || one.member.endpoint.endsWith(`:${port}`))?.host
     if (cutOff.has(pod) || host === undefined) return socket.terminate()
     forwards.push({ pod, close: () => socket.terminate() })
     // Channel 0 carries data and channel 1 errors. Each begins with the port in little-endian order.

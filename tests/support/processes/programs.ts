@@ -55,6 +55,7 @@ const finders = {
   'kube-apiserver': () => withVersion(findAll('kube-apiserver'), /v1\.(3[3-9]|[4-9]\d)/),
   'kube-controller-manager': () => findAll('kube-controller-manager')[0],
   'kube-scheduler': () => findAll('kube-scheduler')[0],
+  kubeadm: () => findAll('kubeadm')[0],
   kubelet: () => findAll('kubelet')[0],
   // Older versions of Kustomize do not support components.
   kubectl: () => withVersion(findAll('kubectl'), /Kustomize Version: v[5-9]/, ['version', '--client']),

@@ -69,6 +69,7 @@ beforeAll(async () => {
       leases: async () => ({ ...nothing, total: 0, items: [] }),
       users: async () => ({ ...nothing, enabled: false, users: [], roles: [] }),
       check: async () => ({ endpoints: [] }),
+      survey: async () => null,
     },
     operator,
     reader,

@@ -5,8 +5,8 @@ import { gunzipSync } from 'node:zlib'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { analyze as command } from '@/lib/cli/commands/analyze'
 import { parseCommandLine } from '@/lib/cli/parseCommandLine'
-import { upgradeBlockers } from '@/lib/etcd/upgradeBlockers'
 import { reportPage } from '@/lib/query/report/reportPage'
+import { checksOf } from '../../support/product/runDoctor'
 import { temporaryFolder } from '../store/testDatabase'
 import { analyze, fixture, recording, saved, titlesOf } from './savedFiles'
 
@@ -110,10 +110,15 @@ it('reads a must-gather as a directory and as an archive', async () => {
     const data = await analyze(input)
     expect(data.members).toMatchObject([{ name: 'master-0', version: '3.5.30', dbSizeBytes: 20_480 }])
     expect(titlesOf(data)).toEqual(['Database quota exceeded'])
-    expect(data.input.upgrade.blockers.join()).toMatch(/NOSPACE.*--enable-v2, which 3.6 has removed.$/)
-    expect(data.input.upgrade.warnings).toEqual(['3.6 will ignore ETCD_PROXY_DIAL_TIMEOUT, which is set on master-0.'])
+    const checks = checksOf(data.input.checks)
+    expect(checks.health).toMatchObject({ status: 'failed', text: expect.stringContaining('NOSPACE') })
+    expect(checks['next-upgrade'].details).toEqual([
+      'An upgrade to 3.6 needs 3.5.32 or later, but 3.5.30 runs on master-0.',
+      '3.6 has removed --enable-v2, which is set on master-0.',
+      '3.6 will ignore ETCD_PROXY_DIAL_TIMEOUT, which is set on master-0.',
+    ])
     expect(data.input.files.filter(({ isRead }) => !isRead)).toHaveLength(1)
-    expect(reportPage(data)).toMatch(/Known bugs of etcd 3.5.30.*&#60;b&#62;notes/s)
+    expect(reportPage(data)).toMatch(/Warning: Known bugs.*etcd 3.5.30.*&#60;b&#62;notes/s)
   }
   expect(reportPage(await analyze(archive, { mask: true }))).not.toMatch(/master-0|127\.0|notes/)
 })
@@ -130,7 +135,7 @@ it('lists expensive requests, masks them on request and shows no secrets', async
 it('takes only the status from a single scrape', async () => {
   const data = await analyze(fixture('metrics/etcd-3.6.13-member1.txt.gz'))
   expect(data.members).toMatchObject([{ version: '3.6.13' }])
-  expect(reportPage(data)).toMatch(/incidents are unknown.*unknown without a log.*Upgrade to 3.7/s)
+  expect(reportPage(data)).toMatch(/incidents are unknown.*unknown without a log.*Not checked.*Next minor version/s)
 })
 
 it('combines one metrics file per member, with or without their logs', async () => {
@@ -194,15 +199,6 @@ it('leaves nothing behind after a success, a failure or an interruption', async 
   const onFile = () => abort.abort(new Error(`stopped with ${readdirSync(scratch).length} directory`))
   await expect(analyze(log, { signal: abort.signal, onFile })).rejects.toThrow('stopped with 1 directory')
   expect(readdirSync(scratch)).toEqual([])
-})
-
-it.each([
-  ['3.5.25', ['experimental-initial-corrupt-check'], ['a runs 3.5.25. Update it to 3.5.26 or later first.']],
-  ['3.5.26', [], []],
-  ['3.6.11', ['name', 'experimental-memory-mlock'], ['a sets --experimental-memory-mlock, which 3.7 has removed.']],
-])('checks an upgrade from %s', (version, flags, blockers) => {
-  const result = upgradeBlockers([{ name: 'a', version, settings: { flags, variables: [] } }, { name: 'b' }])
-  expect(result).toMatchObject({ blockers, unknown: expect.arrayContaining(['The version of b.']) })
 })
 
 it('takes several paths, and does not write the report over a log', () => {

@@ -5,6 +5,7 @@ import { etcdctlFacts } from '@/lib/archive/offline/etcdctlOutput'
 import { placeOf } from '@/lib/archive/offline/logIdentity'
 import { combineFacts } from '@/lib/archive/offline/memberFacts'
 import { reportPage } from '@/lib/query/report/reportPage'
+import { checksOf } from '../../support/product/runDoctor'
 import { analyze, fixture, recording, saved, titlesOf } from './savedFiles'
 
 const bundle = (name: string) => fixture(`bundles/${name}.tar.gz`)
@@ -63,12 +64,13 @@ describe('support bundles', () => {
     expect(namesOf(data)).toEqual(['n1', 'n2', 'n3', 'n4'])
     expect(data.listed.items[0]).toMatchObject({ title: 'Quorum lost', severity: 'critical' })
     expect(reportPage(data)).toContain('<td>n1 (removed)')
-    expect(data.input.upgrade.unknown.join()).not.toContain('n1')
+    const checks = checksOf(data.input.checks)
+    expect(JSON.stringify(checks)).not.toContain('n1')
     expect(titlesOf(data).join()).not.toContain('crashes')
-    expect(data.input.upgrade).toMatchObject({
-      blockers: [],
-      warnings: ['3.6 will ignore ETCD_PROXY, which is set on n2, n3, n4.'],
-    })
+    expect(checks['next-upgrade'].details).toEqual([
+      'An upgrade to 3.6 needs 3.5.32 or later, but 3.5.30 runs on n2, n3 and n4.',
+      '3.6 will ignore ETCD_PROXY, which is set on n2, n3 and n4.',
+    ])
   })
 
   it('reads histograms without a sum from a must-gather', async () => {
@@ -81,11 +83,12 @@ describe('support bundles', () => {
   })
 
   it.each([
-    ['k3s-bundle', []],
-    ['rke2-bundle', [expect.stringContaining('m1 has the NOSPACE alarm')]],
-  ])('reads %s, and states the outage once', async (name, blockers) => {
+    ['k3s-bundle', 'unknown', 'do not show whether'],
+    ['rke2-bundle', 'failed', 'm1 has the NOSPACE alarm'],
+  ])('reads %s, and states the outage once', async (name, status, text) => {
     const data = await analyze(bundle(name))
-    expect([namesOf(data), data.input.upgrade.blockers]).toEqual([['m1', 'm2', 'm3'], blockers])
+    expect(namesOf(data)).toEqual(['m1', 'm2', 'm3'])
+    expect(checksOf(data.input.checks).health).toMatchObject({ status, text: expect.stringContaining(text) })
     expect(reportPage(data).match(/m2 did not respond for 1 min 50 s/g)).toHaveLength(1)
   })
 })

@@ -1,6 +1,6 @@
 import { type Member, member, noMetricsMessage, unscrapedMembersMessage } from '../../../contract'
 import { timeOf } from '../../../core/time/instant'
-import { knownBugs } from '../../../etcd/knownBugs'
+import { knownBugs } from '../../../doctor/knownBugs'
 import { responsesOf } from '../../../members/observations'
 import type { Verdict } from '../../../members/silence'
 import type { MembersView } from '../membersView'

@@ -8,10 +8,9 @@ import {
   ratePerSecond,
   sumPoints,
 } from '@/app/_screens/members/prepareMemberSeries'
-import { bugsByVersion, prepareMembers } from '@/app/_screens/members/prepareMembers'
+import { prepareMembers } from '@/app/_screens/members/prepareMembers'
 import { stallsOf, unobservedGaps, withLeaderless } from '@/app/_screens/members/prepareStates'
 import type { Cluster } from '@/lib/contract'
-import { knownBugs } from '@/lib/etcd/knownBugs'
 import {
   clusterOf,
   leaderChange,
@@ -320,29 +319,6 @@ describe('members table rows', () => {
     expect(alarmsOf({ alarms: [{ memberId: '0', type: 'CORRUPT' }] })).toEqual([['CORRUPT'], ['CORRUPT']])
     expect(alarmsOf({})).toEqual([[], []])
     expect(alarmsOf({ alarmsKnown: false })).toEqual([null, null])
-  })
-
-  it('recommends a patch release even if one bug needs a newer minor version', () => {
-    const running = member('a', { version: '3.5.30', knownBugs: [...knownBugs('3.5.30')] })
-    expect(bugsByVersion([running])).toMatchObject([{ losing: [], fixedIn: '3.5.33', fixedCount: 2 }])
-  })
-
-  it('lists the bugs of each running version during an upgrade', () => {
-    const bug = (fixedIn: string, losesData = false) => {
-      return { fixedIn, title: `fixed in ${fixedIn}`, meaning: '', since: null, losesData }
-    }
-    const old = [bug('3.5.9', true), bug('3.5.33'), bug('3.5.22')]
-    const running = [
-      member('a', { version: '3.5.8', knownBugs: old }),
-      member('b', { version: '3.5.8', knownBugs: old }),
-      member('c', { version: '3.5.30', knownBugs: [bug('3.5.33')] }),
-    ]
-    expect(bugsByVersion(running)).toMatchObject([
-      { version: '3.5.8', members: 'etcd-a, etcd-b', losing: [old[0]], others: [old[1], old[2]], fixedIn: '3.5.33' },
-      { version: '3.5.30', members: 'etcd-c', losing: [], others: [bug('3.5.33')], fixedIn: '3.5.33' },
-    ])
-    expect(bugsByVersion(running.slice(0, 2))).toMatchObject([{ members: null }])
-    expect(bugsByVersion([member('a'), unreachableMember('b')])).toEqual([])
   })
 })
 

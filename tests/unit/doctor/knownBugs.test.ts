@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { knownBugs } from '@/lib/etcd/knownBugs'
-import { compareVersions, hasFix } from '@/lib/etcd/serverVersion'
+import { compareVersions, hasFix } from '@/lib/core/cluster/serverVersion'
+import { knownBugs } from '@/lib/doctor/knownBugs'
 
 describe('knownBugs', () => {
   const titles = (version: string, losing: boolean) =>
@@ -48,14 +48,14 @@ describe('knownBugs', () => {
   })
 
   it.each<[string, string[]]>([
-    ['3.4.42', ['3.5.0', '3.5.26', '3.4.44', '3.5.32', '3.5.33']],
-    ['3.5.25', ['3.5.26', '3.5.28', '3.5.28', '3.5.28', '3.5.30', '3.5.32', '3.5.33']],
-    ['3.5.30', ['3.5.32', '3.5.33']],
-    ['3.6.4', ['3.6.9', '3.6.5', '3.6.9', '3.6.9', '3.6.11', '3.6.13', '3.6.14']],
+    ['3.4.42', ['3.5.0', '3.5.26', '3.5.33', '3.5.31', '3.4.44', '3.5.32', '3.5.33']],
+    ['3.5.25', ['3.5.26', '3.5.33', '3.5.31', '3.5.28', '3.5.28', '3.5.28', '3.5.30', '3.5.32', '3.5.33']],
+    ['3.5.30', ['3.5.33', '3.5.31', '3.5.32', '3.5.33']],
+    ['3.6.4', ['3.6.14', '3.6.12', '3.6.9', '3.6.5', '3.6.9', '3.6.9', '3.6.11', '3.6.13', '3.6.14']],
     ['3.5.33', []],
-    ['3.6.13', ['3.6.14']],
+    ['3.6.13', ['3.6.14', '3.6.14']],
     ['3.6.14', []],
-    ['3.7.0', ['3.7.1']],
+    ['3.7.0', ['3.7.1', '3.7.1']],
     ['3.7.1', []],
     ['3.8.0', []],
     ['', []],
@@ -63,6 +63,11 @@ describe('knownBugs', () => {
   ])('lists the other bugs of %s, fixed in %j', (version, fixedIn) => {
     const others = knownBugs(version).filter((bug) => !bug.losesData)
     expect(others.map((bug) => bug.fixedIn)).toEqual(fixedIn)
+  })
+
+  it('lists the failed start after a promotion only for 3.6.0 to 3.6.3', () => {
+    const has = (version: string) => knownBugs(version).some(({ title }) => title.includes('replays the promotion'))
+    expect(['3.5.30', '3.6.3', '3.6.4'].map(has)).toEqual([false, true, false])
   })
 
   it('treats a prerelease like its release', () => {

@@ -24,3 +24,13 @@ export function hasFix(version: string, fixedIn: readonly string[]): boolean {
 function numbersOf(version: string): number[] {
   return (version.match(/\d+/g) ?? []).slice(0, 3).map(Number)
 }
+
+export const minorVersion = (release: string) => release.split('.', 2).join('.')
+
+/**
+ * Whether a known bug makes this etcd version critical. That requires a bug that loses data, and one of two conditions:
+ * a patch release of the same minor version fixes the bug, or the running version is older than 3.4.
+ */
+export function needsPatch(version: string, { losesData, fixedIn }: { losesData: boolean; fixedIn: string }): boolean {
+  return losesData && (minorVersion(fixedIn) === minorVersion(version) || compareVersions(version, '3.4') < 0)
+}

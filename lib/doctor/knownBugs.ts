@@ -1,4 +1,4 @@
-import { compareVersions, hasFix } from './serverVersion'
+import { compareVersions, hasFix } from '../core/cluster/serverVersion'
 
 /**
  * Known etcd bugs that affect data, upgrades, reads, watches or access control. `fixedIn` lists one release per minor
@@ -13,6 +13,9 @@ interface ServerBug {
   readonly since?: string
   readonly losesData?: true
 }
+
+/** etcd's policy covers two minor versions, but 3.5 was still patched after 3.7.0. */
+export const oldestSupported = '3.5.0'
 
 /** Most severe first. */
 const serverBugs: readonly ServerBug[] = [
@@ -81,13 +84,31 @@ const serverBugs: readonly ServerBug[] = [
     title: 'This release line is no longer supported',
     meaning:
       '3.4.45 was the last 3.4 release. Later bugs and vulnerabilities are not fixed. Upgrade one minor version at a time, to its latest patch release.',
-    fixedIn: ['3.5.0'],
+    fixedIn: [oldestSupported],
   },
   {
     title: 'An upgrade to 3.6 may bring removed members back',
     meaning:
-      'They count for the quorum, and the cluster may stop. Before 3.6, bring every member to 3.5.26 or later and wait until all are healthy.',
+      'They count for the quorum, and the cluster may stop. Before 3.6, bring every member to 3.5.32 or later and wait until all are healthy.',
     fixedIn: ['3.5.26'],
+  },
+  {
+    title: 'A member may fail to start when it replays the promotion of a learner',
+    meaning: 'The cluster then has one voter fewer. Update before you add or replace a member.',
+    since: '3.6.0',
+    fixedIn: ['3.6.4'],
+  },
+  {
+    title: 'Unfinished TLS handshakes may exhaust a member (GHSA-6vch-q96h-7gc3)',
+    meaning:
+      'Anyone who can connect to a TLS port can cause an outage, also of Kubernetes. Let a firewall admit only known hosts.',
+    fixedIn: ['3.5.33', '3.6.14', '3.7.1'],
+  },
+  {
+    title: "An update of a learner's peer URLs may promote it",
+    meaning:
+      'The quorum then counts on a member that may not have caught up. Remove the learner and add it again instead.',
+    fixedIn: ['3.5.31', '3.6.12'],
   },
   {
     title: 'A watch may lose events after a compaction',

@@ -1,0 +1,76 @@
+import { apiLimits, createApiClient } from '../../apiserver'
+import { type ClusterSettings, hasMetricsPorts } from '../../config/settings'
+import type { Clock } from '../../core/clock'
+import { AppError, errorMessage } from '../../core/errors'
+import type { Facts, MemberFacts } from '../../doctor/facts'
+import { surveyEndpoints } from './surveyEndpoints'
+import { surveyMetricsPorts } from './surveyMetricsPorts'
+import { type SurveyedPod, surveyPodCertificates, surveyPods } from './surveyPods'
+import { surveyStorage } from './surveyStorage'
+
+interface SurveyOptions {
+  readonly clock: Clock
+  /** When it aborts, the survey ends with what it has. */
+  readonly signal: AbortSignal
+  /** Measuring the load takes a few seconds. A recorded cluster has it in its history. */
+  readonly measuresLoad: boolean
+}
+
+/** Looks at a cluster once, for the checks of `doctor`. It never rejects: what cannot be read becomes a note. */
+export async function surveyCluster(settings: ClusterSettings, options: SurveyOptions): Promise<Facts> {
+  const { clock, signal } = options
+  const { kubernetes, metricsPods, endpoints } = settings
+  const notes = new Set<string>()
+  const context = { settings, clock, signal, note: (text: string) => void notes.add(text) }
+  const attempt = <T>(what: string, work: Promise<T>) =>
+    work.catch((error: unknown) => {
+      if (!(error instanceof AppError && error.code === 'NOT_FOUND'))
+        notes.add(`${what} were not read. ${signal.aborted ? 'There was no response in time.' : errorMessage(error)}`)
+      return undefined
+    })
+  const isDirect = endpoints.length > 0
+  const client = kubernetes && createApiClient({ settings: kubernetes, clock, limits: apiLimits })
+
+  async function surveyMembers(): Promise<Partial<Facts>> {
+    const canScrape = client && hasMetricsPorts(settings)
+    const surveying = isDirect ? surveyEndpoints(context) : canScrape ? surveyMetricsPorts(client, context) : undefined
+    const facts = surveying && (await attempt("etcd's members", surveying))
+    if (!client || !metricsPods || facts?.members === undefined) return facts ?? {}
+    const names = facts.members.map(({ name }) => name)
+    const pods = (await attempt("etcd's Pods", surveyPods(client, metricsPods, names, signal))) ?? []
+    return {
+      ...(!isDirect && (await surveyPodCertificates(client, pods, context))),
+      ...facts,
+      members: facts.members.map((member) => withPod(member, pods)),
+    }
+  }
+
+  const [members, storage] = await Promise.all([
+    surveyMembers(),
+    client && attempt("The API server's metrics", surveyStorage(client, context, options.measuresLoad)),
+  ])
+  return {
+    nowMs: clock.nowMs(),
+    origin: isDirect ? 'etcd' : 'apiserver',
+    members: [],
+    problems: [],
+    ...storage,
+    ...members,
+    // The stored values are better evidence than the API server's counters.
+    secrets: members.secrets ?? storage?.secrets,
+    isKubernetes: members.isKubernetes || (client ? true : members.isKubernetes),
+    notes: [...notes],
+  }
+}
+
+/** The member list and the command line of the process are more current than the spec of its Pod. */
+function withPod(member: MemberFacts, pods: readonly SurveyedPod[]): MemberFacts {
+  const pod = pods.find((one) => one.member === member.name)?.factsAt(member.version)
+  if (pod === undefined) return member
+  return {
+    ...pod,
+    ...member,
+    ...(member.peerUrls.length === 0 && { clientUrls: pod.clientUrls, peerUrls: pod.peerUrls }),
+    settings: { ...pod.settings, ...member.settings },
+  }
+}

@@ -1,0 +1,66 @@
+import type { CheckResult, RecoveryStep } from '../contract'
+import type { Facts, MemberFacts } from './facts'
+
+/** The record that defines a check, and what checks have in common. */
+
+export type Outcome = Pick<CheckResult, 'status' | 'details' | 'fix'>
+
+export interface Check extends Pick<CheckResult, 'id' | 'topic' | 'title' | 'why' | 'source'> {
+  /** True if the API server's data can be enough. Other checks are not run while no member is known. */
+  readonly worksWithoutMembers?: true
+  /** Returns null if the check does not apply to this cluster. */
+  run(facts: Facts): Outcome | null
+}
+
+export const etcdDocs = 'https://etcd.io/docs/v3.6'
+export const hourMs = 3_600_000
+export const dayMs = 24 * hourMs
+
+type Fix = string | RecoveryStep
+
+const finding =
+  (status: 'failed' | 'warning') =>
+  (details: readonly string[], ...fix: readonly Fix[]): Outcome => ({
+    status,
+    details: [...details],
+    fix: fix.map((step) => (typeof step === 'string' ? { text: step } : step)),
+  })
+
+/** Only a risk of data loss or of an outage fails. */
+export const failed = finding('failed')
+export const warning = finding('warning')
+export const unknown = (...details: string[]): Outcome => ({ status: 'unknown', details, fix: [] })
+export const passed = (...details: string[]): Outcome => ({ status: 'passed', details, fix: [] })
+
+export const listOf = (items: readonly string[]) => new Intl.ListFormat('en-GB').format(items)
+export const namesOf = (members: readonly MemberFacts[]) => listOf(members.map(({ name }) => name))
+export const startedOf = ({ members }: Facts) => members.filter(({ isUnstarted }) => !isUnstarted)
+
+/** Lists each value once, with the members that have it. Members without a value are left out. */
+export function byValue(members: readonly MemberFacts[], read: (member: MemberFacts) => string | undefined) {
+  const values = [...new Set(members.flatMap((member) => read(member) ?? []))]
+  return values.map((value) => ({ value, members: members.filter((member) => read(member) === value) }))
+}
+
+/** A check passes only if it has seen every member. `lack` says why no member has the data. */
+export function passedIfSeen(facts: Facts, isSeen: (member: MemberFacts) => boolean, lack: string, details: string) {
+  const members = startedOf(facts)
+  const missing = members.filter((member) => !isSeen(member))
+  if (missing.length === 0) return passed(details)
+  const isOnlySilent = missing.length < members.length && missing.every(({ version }) => version === undefined)
+  if (isOnlySilent) return unknown(`There is no data from ${namesOf(missing)}.`)
+  return unknown(missing.length < members.length ? `${lack} That concerns ${namesOf(missing)}.` : lack)
+}
+
+export const lackOfMetrics = ({ origin }: Facts) =>
+  origin === 'files' ? "The files do not have the members' metrics." : "The members' metrics were not read."
+
+export const lackOfSettings = ({ origin }: Facts) =>
+  ({
+    etcd: "etcd does not show its environment or configuration file. For its Pods, add --context. Otherwise, run `etcdscope analyze` on the members' logs.",
+    apiserver: "The settings are not in the spec of etcd's Pods. Run `etcdscope analyze` on the members' logs.",
+    files: 'The files do not have the settings that each member logs at its start.',
+  })[origin]
+
+/** A socket is as private as a loopback address. */
+export const isLoopback = (url: string) => /^unix|^\w+:\/\/(localhost\.?|127(\.\d+){3}|\[::1\])(:|\/|$)/i.test(url)

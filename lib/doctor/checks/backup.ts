@@ -1,0 +1,36 @@
+import { saveSnapshot } from '../../format/etcdctl'
+import { formatSpan } from '../../format/units'
+import { type Check, etcdDocs, failed, hourMs, lackOfMetrics, passed, unknown, warning } from '../check'
+
+/** This suits a daily backup, like the built-in rules about backups. */
+const maxAgeMs = 26 * hourMs
+
+export const backup: Check = {
+  id: 'backup',
+  topic: 'Storage',
+  title: 'Backup',
+  why: 'Replication does not help against a mistaken deletion, or the loss of most members. Only a backup does.',
+  source: `${etcdDocs}/op-guide/recovery/`,
+  run(facts) {
+    const { goodBackup, badBackup, snapshots, members, nowMs } = facts
+    const source = members.find(({ isHealthy, isLearner }) => isHealthy && !isLearner) ?? members[0]
+    const fix = [
+      { text: 'Save a snapshot now, and then at least once a day.', ...(source && { command: saveSnapshot(source) }) },
+      'Check each file with `etcdscope check-backup`.',
+    ]
+    const lostMs = goodBackup && nowMs - (goodBackup.outdatedSinceMs ?? nowMs)
+    const isRecent = lostMs !== undefined && lostMs <= maxAgeMs
+    const good = goodBackup
+      ? `The last good backup, ${goodBackup.file}, lacks ${lostMs ? `the changes of ${formatSpan(lostMs)}` : 'no change'}.`
+      : 'No good backup has been reported.'
+    if (badBackup !== undefined) return (isRecent ? warning : failed)([`The backup ${badBackup} is bad.`, good], ...fix)
+    if (goodBackup) return isRecent ? passed(good) : warning([good], ...fix)
+    if (snapshots === undefined) return unknown(lackOfMetrics(facts))
+    const quietMs = nowMs - (snapshots.lastMs ?? snapshots.sinceMs)
+    if (snapshots.wasServed && (snapshots.lastMs === undefined || quietMs <= maxAgeMs))
+      return unknown('A member has served a snapshot. Run `etcdscope check-backup` on it to see whether it is good.')
+    const quiet = `No member was seen serving a snapshot in the last ${formatSpan(quietMs)}.`
+    if (quietMs <= maxAgeMs) return unknown(`${quiet} That is too short to show a daily backup.`)
+    return warning([`${quiet} There may be no backup, unless the disks are copied.`], ...fix)
+  },
+}

@@ -1,0 +1,23 @@
+import { formatNumber } from '../../format/units'
+import { type Check, passed, unknown, warning } from '../check'
+
+export const flowControl: Check = {
+  id: 'flow-control',
+  topic: 'Storage',
+  title: 'Rejected API requests',
+  why: 'The API server rejects requests with HTTP 429 when too many wait. A slow etcd or expensive lists often cause that.',
+  source: 'https://kubernetes.io/docs/concepts/cluster-administration/flow-control/',
+  worksWithoutMembers: true,
+  run({ origin, load }) {
+    if (origin !== 'apiserver') return null
+    if (load === undefined) return unknown('It needs two scrapes of the same API server.')
+    if (load.rejected.length === 0) return passed('Flow control rejected no request.')
+    return warning(
+      load.rejected.map(
+        ({ name, value }) =>
+          `Flow control rejected ${formatNumber(value * 60)} requests a minute in the flow schema ${name}.`,
+      ),
+      'See which resources load etcd. The audit log names the clients that request them.',
+    )
+  },
+}

@@ -1,0 +1,34 @@
+import { type Check, etcdDocs, isLoopback, passedIfSeen, warning } from '../check'
+
+export const loopbackUrls: Check = {
+  id: 'loopback-urls',
+  topic: 'Members',
+  title: 'Advertised URLs',
+  why: 'Clients and peers dial the URLs that a member advertises. On another host, a loopback URL leads to the wrong machine.',
+  source: `${etcdDocs}/faq/#configuration`,
+  run(facts) {
+    const { members } = facts
+    const hasSeparateHosts = members.length > 1 && members.some(({ peerUrls }) => !peerUrls.every(isLoopback))
+    const advertised = (kind: 'client' | 'peer') =>
+      (hasSeparateHosts ? members : []).flatMap((member) => {
+        const urls = member[`${kind}Urls`]
+        const isUseless = urls.length > 0 && urls.every((url) => isLoopback(url) || url.includes('//0.0.0.0'))
+        return isUseless ? `${member.name} advertises only the ${kind} URL ${urls.join(', ')}.` : []
+      })
+    const [clients, peers] = [advertised('client'), advertised('peer')]
+    if (clients.length > 0 || peers.length > 0)
+      return warning(
+        [...peers, ...clients, 'The peer URLs show that the members are on separate hosts.'],
+        ...(peers.length > 0
+          ? ['Change the peer URL with `etcdctl member update`. The flag alone has no effect.']
+          : []),
+        ...(clients.length > 0 ? ["Set `--advertise-client-urls` to the member's own address, and restart it."] : []),
+      )
+    return passedIfSeen(
+      facts,
+      ({ clientUrls, peerUrls }) => clientUrls.length > 0 && peerUrls.length > 0,
+      'The member list was not read.',
+      'No member on a separate host advertises only loopback URLs.',
+    )
+  },
+}

@@ -1,0 +1,78 @@
+import { compareVersions, minorVersion } from '../../core/cluster/serverVersion'
+import {
+  byValue,
+  type Check,
+  etcdDocs,
+  lackOfMetrics,
+  lackOfSettings,
+  namesOf,
+  passedIfSeen,
+  startedOf,
+  unknown,
+  warning,
+} from '../check'
+import type { MemberFacts } from '../facts'
+import { flagOfVariable } from '../settings'
+
+/** The requirements in etcd's upgrade guides, by the minor version that a cluster runs. */
+const upgrades = [
+  { from: '3.4', to: '3.5', minimum: '3.4.0', removedFlags: null },
+  { from: '3.5', to: '3.6', minimum: '3.5.32', removedFlags: /^(enable-v2$|experimental-enable-v2v3$|proxy(-|$))/ },
+  { from: '3.6', to: '3.7', minimum: '3.6.11', removedFlags: /^experimental-/ },
+]
+
+const v2Advice = 'If --enable-v2 was ever set, run `etcdutl check v2store` on each member, because v2 data stops 3.6.'
+
+export const nextUpgrade: Check = {
+  id: 'next-upgrade',
+  topic: 'Versions',
+  title: 'Next minor version',
+  why: 'This matters only for an upgrade. etcd refuses to start with a flag that it has removed, and earlier patch releases can break a rolling upgrade.',
+  source: `${etcdDocs}/upgrades/upgrading-etcd/`,
+  run(facts) {
+    const [oldest] = facts.members.flatMap(({ version }) => version ?? []).sort(compareVersions)
+    if (oldest === undefined) return unknown(lackOfMetrics(facts))
+    const upgrade = upgrades.find(({ from }) => from === minorVersion(oldest))
+    if (upgrade === undefined) return unknown(`The requirements for an upgrade from ${oldest} are not known.`)
+    const { from, to, minimum, removedFlags } = upgrade
+    const members = startedOf(facts).filter(({ version = '' }) => minorVersion(version) === from)
+    const outdated = byValue(members, ({ version = '' }) =>
+      compareVersions(version, minimum) < 0 ? version : undefined,
+    )
+    const isRemoved = (flag: string) => removedFlags?.test(flag) === true
+    const uses = (read: (member: MemberFacts) => readonly string[]) =>
+      [...new Set(members.flatMap(read))].map((name) => ({
+        name,
+        on: namesOf(members.filter((one) => read(one).includes(name))),
+      }))
+    const flags = uses((member) => member.flags?.filter(isRemoved) ?? [])
+    // etcd refuses to start with an unknown flag, but only warns about an unknown variable.
+    const variables = uses((member) => member.variables?.filter((name) => isRemoved(flagOfVariable(name))) ?? [])
+    const details = [
+      ...outdated.map(
+        ({ value, members: on }) =>
+          `An upgrade to ${to} needs ${minimum} or later, but ${value} runs on ${namesOf(on)}.`,
+      ),
+      ...flags.map(({ name, on }) => `${to} has removed --${name}, which is set on ${on}.`),
+      ...variables.map(({ name, on }) => `${to} will ignore ${name}, which is set on ${on}.`),
+    ]
+    if (details.length > 0)
+      return warning(
+        details,
+        ...(outdated.length > 0 ? [`Before the upgrade, update every member to ${minimum} or later.`] : []),
+        ...(flags.length + variables.length > 0
+          ? [`Replace these settings as the upgrade guide of ${to} describes.`]
+          : []),
+        ...(to === '3.6' ? [v2Advice] : []),
+      )
+    if (removedFlags === null) return unknown(`It is not known whether ${to} accepts the flags of ${from}.`)
+    const isSeen = (member: MemberFacts) => member.version !== undefined && member.variables !== undefined
+    const outcome = passedIfSeen(
+      facts,
+      isSeen,
+      lackOfSettings(facts),
+      `No version or setting blocks an upgrade to ${to}.`,
+    )
+    return outcome.status === 'passed' && to === '3.6' ? unknown(`${outcome.details[0]} ${v2Advice}`) : outcome
+  },
+}

@@ -1,0 +1,46 @@
+import { knownBugsDate } from '../../core/cluster/knownBugsDate'
+import { compareVersions, minorVersion, needsPatch } from '../../core/cluster/serverVersion'
+import { plural } from '../../format/units'
+import { byValue, type Check, failed, lackOfMetrics, namesOf, passedIfSeen, warning } from '../check'
+import { knownBugs } from '../knownBugs'
+
+const maxNamed = 3
+
+export const versionBugs: Check = {
+  id: 'known-bugs',
+  topic: 'Versions',
+  title: 'Known bugs',
+  why: 'A patch release fixes them, and needs no change of the configuration.',
+  source: 'https://github.com/etcd-io/etcd/tree/main/CHANGELOG',
+  run(facts) {
+    const affected = byValue(facts.members, ({ version }) => version).flatMap(({ value: version, members }) => {
+      // A bug that only the next minor version fixes is no reason for a patch.
+      const bugs = knownBugs(version).filter(
+        (bug) => minorVersion(bug.fixedIn) === minorVersion(version) || needsPatch(version, bug),
+      )
+      const losing = bugs.filter(({ losesData }) => losesData).length
+      const named = bugs.slice(0, bugs.length === maxNamed + 1 ? undefined : Math.max(maxNamed, losing))
+      const details = [
+        `etcd ${version} on ${namesOf(members)} has ${plural(bugs.length, 'known bug')} with a fix${losing > 0 ? `, and ${losing} can lose data` : ''}.`,
+        ...named.map(({ title, meaning, fixedIn }) => `${title}. ${meaning} Fixed in ${fixedIn}.`),
+        ...(bugs.length > named.length
+          ? [`${plural(bugs.length - named.length, 'less severe bug is', 'less severe bugs are')} not listed.`]
+          : []),
+      ]
+      const fixedIn = bugs
+        .map((bug) => bug.fixedIn)
+        .sort(compareVersions)
+        .at(-1)
+      return bugs.length === 0
+        ? []
+        : { details, losing, fix: `Update ${namesOf(members)} to ${fixedIn} or later, one at a time.` }
+    })
+    if (affected.length > 0)
+      return (affected.some(({ losing }) => losing > 0) ? failed : warning)(
+        affected.flatMap(({ details }) => details),
+        ...affected.map(({ fix }) => fix),
+      )
+    const details = `No patch release fixes a known bug of this version, as of ${knownBugsDate}.`
+    return passedIfSeen(facts, ({ version }) => version !== undefined, lackOfMetrics(facts), details)
+  },
+}

@@ -1,0 +1,73 @@
+import type { CheckResult, DoctorReport } from '../contract'
+import { timeOf } from '../core/time/instant'
+import { type Check, unknown } from './check'
+import { backup } from './checks/backup'
+import { certificates } from './checks/certificates'
+import { compaction } from './checks/compaction'
+import { databaseSize } from './checks/databaseSize'
+import { defragmentation } from './checks/defragmentation'
+import { disks } from './checks/disks'
+import { electionTimeout } from './checks/electionTimeout'
+import { endOfLife } from './checks/endOfLife'
+import { equalSettings } from './checks/equalSettings'
+import { exposure } from './checks/exposure'
+import { flowControl } from './checks/flowControl'
+import { health } from './checks/health'
+import { learners } from './checks/learners'
+import { loopbackUrls } from './checks/loopbackUrls'
+import { memberLists } from './checks/memberLists'
+import { nextUpgrade } from './checks/nextUpgrade'
+import { quota } from './checks/quota'
+import { secrets } from './checks/secrets'
+import { unfinishedUpgrade } from './checks/unfinishedUpgrade'
+import { unsafeFlags } from './checks/unsafeFlags'
+import { versionBugs } from './checks/versionBugs'
+import { voters } from './checks/voters'
+import type { Facts } from './facts'
+
+/** Results with the same status keep this order, so the most pressing check comes first. */
+export const checks: readonly Check[] = [
+  health,
+  memberLists,
+  unsafeFlags,
+  databaseSize,
+  certificates,
+  voters,
+  backup,
+  disks,
+  electionTimeout,
+  compaction,
+  flowControl,
+  exposure,
+  loopbackUrls,
+  equalSettings,
+  learners,
+  versionBugs,
+  endOfLife,
+  unfinishedUpgrade,
+  secrets,
+  defragmentation,
+  quota,
+  nextUpgrade,
+]
+
+const statusOrder: readonly CheckResult['status'][] = ['failed', 'warning', 'unknown', 'passed']
+
+const lackOfMembers = {
+  etcd: 'No member responded.',
+  apiserver: "etcd's members are not visible through this API server. Unless a provider runs them, use --endpoints.",
+  files: 'The files describe no member.',
+}
+
+export function runChecks(facts: Facts): DoctorReport {
+  const items = checks.flatMap(({ run, worksWithoutMembers, ...check }) => {
+    const outcome = facts.members.length > 0 || worksWithoutMembers ? run(facts) : unknown(lackOfMembers[facts.origin])
+    return outcome === null ? [] : { ...check, ...outcome }
+  })
+  return {
+    at: timeOf(facts.nowMs),
+    items: items.sort((a, b) => statusOrder.indexOf(a.status) - statusOrder.indexOf(b.status)),
+    load: facts.load ?? null,
+    notes: [...facts.notes],
+  }
+}

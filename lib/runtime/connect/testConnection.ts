@@ -1,0 +1,53 @@
+import type { PluginContext } from '../../apiserver'
+import { checkApiServer } from '../../collector/apiserver/checkApiServer'
+import { configClusters } from '../../config/clusters/configClusters'
+import { readKubeContext } from '../../config/clusters/mergedKubeconfig'
+import type { Environment } from '../../config/environment'
+import type { ConfigCluster } from '../../config/schema/clusterSchema'
+import type { ClusterSettings } from '../../config/settings'
+import { systemClock } from '../../core/clock'
+import { AppError } from '../../core/errors'
+import { checkEndpoints } from '../../etcd'
+import { connectionStepLabels } from '../../format/connectionStepLabels'
+
+/** Tests a connection that a user has just described. */
+
+export interface EntryOptions {
+  readonly env: Environment
+  /** Maps the key of a setting to the flag or field that set it, for errors. */
+  readonly subjectOf: (key: string) => string
+  readonly origin: 'flags' | 'form'
+}
+
+export function clusterOfEntry(entry: ConfigCluster, { env, subjectOf, origin }: EntryOptions): ClusterSettings {
+  const config = {
+    content: { clusters: [entry] },
+    where: (path: readonly PropertyKey[]) => subjectOf(path.findLast((key) => typeof key === 'string') ?? ''),
+  }
+  const [cluster] = configClusters(config, { env, folder: process.cwd() })
+  if (cluster === undefined) throw new AppError('INTERNAL', 'The settings define no cluster.')
+  return { ...cluster, origin }
+}
+
+/** Rejects with the step that failed and its fix if no endpoint works. Otherwise, it returns the failures of the others. */
+export async function testConnection(cluster: ClusterSettings, terminal: PluginContext['terminal']) {
+  const checked = (await Promise.all([checkEndpoints(cluster), checkApiServer(cluster, systemClock, terminal)])).flat()
+  const failures = checked.flatMap(({ endpoint, steps }) => {
+    const { step, detail = '', remedy } = steps.find(({ outcome }) => outcome === 'failed') ?? {}
+    if (step === undefined) return []
+    const text = `${connectionStepLabels[step]} failed for ${endpoint}: ${detail.replace(/\.$/, '')}. ${remedy ?? ''}`
+    return text.trim()
+  })
+  const { kubernetes, endpoints } = cluster
+  const isDirect = endpoints.length > 0
+  const context = kubernetes?.kubeconfig
+    ? readKubeContext({ subject: 'kubeconfig', path: kubernetes.kubeconfig }, '.', kubernetes.context, 'context')
+    : null
+  if (failures.length === checked.length) {
+    const [failure = 'No endpoint was given.'] = failures
+    const isNamed =
+      isDirect || context === null || [context.cluster, context.user].some((one) => one && failure.includes(one.label))
+    throw new AppError('UNREACHABLE', isNamed ? failure : `${failure} The settings are from ${context.context.label}.`)
+  }
+  return { failures, context }
+}

@@ -1,0 +1,154 @@
+// @module-tag etcd
+// @module-tag kubernetes
+
+import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { parse } from 'yaml'
+import { startKubeadmCluster } from '../support/kubernetes/kubeadmCluster'
+import { createObjects } from '../support/kubernetes/kubelet'
+import { outputOf, program } from '../support/processes/programs'
+import { applyFix, idsWith, runDoctor } from '../support/product/runDoctor'
+import { until } from '../support/until'
+
+/** Runs `doctor` through the API server of three real members, whose Pods have the specs that kubeadm writes. */
+
+let cluster: Awaited<ReturnType<typeof startKubeadmCluster>>
+const examine = (...flags: string[]) => runDoctor(['--kubeconfig', cluster.kubeconfig, ...flags])
+
+/** Nothing dials the addresses in a manifest. Only its ports are replaced, because the kubelet forwards to them. */
+function kubeadmPod(index: number) {
+  const { folder, members } = cluster.etcd
+  const { name, endpoint } = members[index]
+  const [kubeadm, config] = [program('kubeadm'), path.join(folder, 'kubeadm.yaml')]
+  const documents = [
+    {
+      kind: 'InitConfiguration',
+      localAPIEndpoint: { advertiseAddress: `192.0.2.${11 + index}` },
+      nodeRegistration: { name, criSocket: `unix://${folder}/cri.sock` },
+    },
+    { kind: 'ClusterConfiguration', kubernetesVersion: outputOf(kubeadm, 'version', '-o', 'short').trim() },
+  ]
+  writeFileSync(
+    config,
+    documents.map((one) => JSON.stringify({ apiVersion: 'kubeadm.k8s.io/v1beta4', ...one })).join('\n---\n'),
+  )
+  const env = { PATH: process.env.PATH, KUBEADM_INIT_DRYRUN_DIR: folder }
+  execFileSync(kubeadm, ['init', 'phase', 'etcd', 'local', '--dry-run', '--config', config], { env, stdio: 'pipe' })
+  const manifest = readFileSync(path.join(folder, 'etcd.yaml'), 'utf8')
+    .replaceAll('2379', new URL(endpoint).port)
+    .replaceAll('2381', String(cluster.metricsPorts[index]))
+  const { kind, metadata, spec } = parse(manifest)
+  return { kind, metadata: { ...metadata, name: `etcd-${name}` }, spec: { ...spec, nodeName: name } }
+}
+
+beforeAll(async () => {
+  cluster = await startKubeadmCluster({ certificateDays: 365 })
+  await cluster.kubectl(['delete', 'pods', '-n', 'kube-system', '--all', '--force'])
+  await createObjects(cluster, ...[0, 1, 2].map(kubeadmPod), {
+    kind: 'Secret',
+    metadata: { name: 'a' },
+    data: { a: 'YQ==' },
+  })
+})
+afterAll(() => cluster?.stop())
+
+/** Lists one resource in a loop. The exact revision keeps the API server's cache from serving the list. */
+async function whileListing<T>(resource: string, user: string[], work: () => Promise<T>): Promise<T> {
+  let isDone = false
+  const listing = (async () => {
+    while (!isDone) await cluster.tryKubectl([...user, 'get', '--raw', `/api/v1/${resource}`])
+  })()
+  return await work().finally(() => {
+    isDone = true
+    return listing
+  })
+}
+
+it('finds no failure in the default configuration of kubeadm, and names the resource that a client lists', async () => {
+  const event = (at: number) => ({
+    kind: 'Event',
+    metadata: { name: `e${at}` },
+    involvedObject: { namespace: 'kube-system' },
+  })
+  await createObjects(cluster, ...Array.from({ length: 50 }, (_, at) => event(at)))
+  const { code, report, checks } = await whileListing('events', [], examine)
+  expect([code, idsWith(report, 'failed'), report.notes]).toEqual([0, [], []])
+  // The disk is that of the test machine, and the version is that of its etcd.
+  const warnings = idsWith(report, 'warning').filter(
+    (id) => !['disks', 'known-bugs', 'next-upgrade', 'secrets'].includes(id),
+  )
+  expect(warnings).toEqual([])
+  expect(idsWith(report, 'passed')).toEqual(
+    expect.arrayContaining([
+      'health',
+      'voters',
+      'unsafe-flags',
+      'equal-settings',
+      'exposure',
+      'certificates',
+      'flow-control',
+    ]),
+  )
+  expect(checks.secrets.text).toMatch(/has not encrypted or decrypted any/)
+  expect(checks.certificates.text).toMatch(/expires in 36[45] d/)
+  expect(report.load.listed[0].name).toBe('events')
+  expect(report.load.time.map(({ name }) => name)).toContain('events')
+})
+
+it('finds plain Secrets in etcd, until the printed fix has been applied', async () => {
+  const { endpoints, certificates, folder } = cluster.etcd
+  const direct = async () =>
+    (await runDoctor(['--endpoints', endpoints.join(), '--cacert', certificates.caFile])).checks.secrets
+  const plain = await direct()
+  expect(plain).toMatchObject({
+    status: 'warning',
+    text: 'In a sample of 1 out of 1 Secrets, 1 is stored without encryption.',
+  })
+
+  const config = path.join(folder, 'encryption.json')
+  const providers = [
+    { aescbc: { keys: [{ name: 'key', secret: randomBytes(32).toString('base64') }] } },
+    { identity: {} },
+  ]
+  const resources = [{ resources: ['secrets'], providers }]
+  writeFileSync(
+    config,
+    JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind: 'EncryptionConfiguration', resources }),
+  )
+  await cluster.restartApiserver([`--encryption-provider-config=${config}`])
+  await applyFix(plain, program('kubectl'), folder, { KUBECONFIG: cluster.kubeconfig })
+  expect((await direct()).status).toBe('passed')
+  await cluster.restartApiserver([`--encryption-provider-config=${config}`])
+})
+
+it('finds rejected requests and encrypted Secrets without access to etcd', async () => {
+  const apiVersion = 'flowcontrol.apiserver.k8s.io/v1'
+  const limited = { nominalConcurrencyShares: 0, borrowingLimitPercent: 0, limitResponse: { type: 'Reject' } }
+  const everything = { verbs: ['*'], apiGroups: ['*'], resources: ['*'], clusterScope: true }
+  const rules = [{ subjects: [{ kind: 'User', user: { name: 'lister' } }], resourceRules: [everything] }]
+  const metadata = { name: 'lister' }
+  await createObjects(
+    cluster,
+    { apiVersion, kind: 'PriorityLevelConfiguration', metadata, spec: { type: 'Limited', limited } },
+    {
+      apiVersion,
+      kind: 'FlowSchema',
+      metadata,
+      spec: { priorityLevelConfiguration: metadata, matchingPrecedence: 100, rules },
+    },
+  )
+  // A watch holds no seat, but concurrent lists compete for the only one.
+  const flood = () =>
+    whileListing('events', ['--as=lister'], () => whileListing('events', ['--as=lister'], () => examine('--api-only')))
+  const { checks } = await until('rejected requests', async () => {
+    const result = await flood()
+    return result.checks['flow-control'].status === 'warning' && result
+  })
+  expect(checks['flow-control'].text).toMatch(/in the flow schema lister\.$/)
+  expect(checks.secrets.status).toBe('passed')
+  expect(checks.health.text).toMatch(/^etcd's members are not visible/)
+  expect(checks['database-size'].text).toMatch(/of a guessed quota of 2 GiB\.$/)
+})
