@@ -13,7 +13,7 @@ const loadCards: readonly StorageCard[] = [
   [
     'etcd time by resource',
     { metric: loadMetrics.time, agg: 'rate' },
-    'How long one API server waits for etcd. 100% is one request at all times.',
+    'The share of time that one API server waits for etcd.',
   ],
   [
     'Objects listed from etcd',

@@ -69,7 +69,7 @@ function FindingRow({ finding: { status, title, details, why, fix, source } }: {
         </Status>{' '}
         <span className="checks-measured">
           {first}
-          {others.length > 0 && ' …'}
+          {others.length > 0 && <span className="checks-more"> ({others.length} more)</span>}
         </span>
       </summary>
       <Lines lines={others} />

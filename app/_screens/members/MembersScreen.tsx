@@ -69,7 +69,6 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
             members={ordered}
             leaderSince={leaderSince(cluster, changes.data ?? noChanges)}
           />
-          <ChecksPanel cluster={name} />
           <LeaderPanel
             cluster={name}
             members={named}
@@ -78,6 +77,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
             onSelect={setTerm}
           />
           <LeaderChangesList query={changes} selectedTerm={term} onSelect={setTerm} />
+          <ChecksPanel cluster={name} />
           <MaintenancePanel name={name} members={ordered} />
           <BackupPanel cluster={name} />
           <Deferred>

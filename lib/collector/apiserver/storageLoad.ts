@@ -6,10 +6,10 @@ import type { ScrapedSeries } from '../members/metrics/scrape'
 /** Finds out from an API server's metrics which resources load etcd, and which requests flow control rejects. */
 
 const fetchedName = 'apiserver_storage_list_fetched_objects_total'
-/** The average size of an object. Kubernetes has it from 1.34. */
-const objectSizeName = 'apiserver_resource_size_estimate_bytes'
+/** Kubernetes has this metric from 1.34. */
+const sizeName = 'apiserver_resource_size_estimate_bytes'
 const rejectedName = 'apiserver_flowcontrol_rejected_requests_total'
-export const loadFamilies = [fetchedName, objectSizeName, rejectedName]
+export const loadFamilies = [fetchedName, sizeName, rejectedName]
 
 type Labels = MetricSeries['labels']
 
@@ -17,22 +17,14 @@ type Labels = MetricSeries['labels']
 export const resourceOf = ({ group, type = '', resource = type }: Labels) => (group ? `${resource}.${group}` : resource)
 
 /** Returns the totals of every resource. Which are the largest is known only after two scrapes are compared. */
-export function loadSeries(
-  seriesOf: (family: string) => readonly MetricSeries[],
-  objectCounts: readonly MetricSeries[],
-): ScrapedSeries[] {
-  const counts = new Map(objectCounts.map(({ labels, value }) => [resourceOf(labels), value]))
+export function loadSeries(seriesOf: (family: string) => readonly MetricSeries[]): ScrapedSeries[] {
   const times = seriesOf(storageLatencyMetric).map(({ labels, histogram }) => ({ labels, value: histogram?.sum ?? 0 }))
   // After Kubernetes 1.36, this family also counts the lists that the cache serves.
   const fetched = seriesOf(fetchedName).filter(({ labels: { storage = 'etcd' } }) => storage === 'etcd')
-  const sizes = seriesOf(objectSizeName).map(({ labels, value }) => ({
-    labels,
-    value: value * (counts.get(resourceOf(labels)) ?? 0),
-  }))
   return [
     ...totals(loadMetrics.time, 'counter', times, 'resource', resourceOf),
     ...totals(loadMetrics.listed, 'counter', fetched, 'resource', resourceOf),
-    ...totals(loadMetrics.bytes, 'gauge', sizes, 'resource', resourceOf),
+    ...totals(loadMetrics.bytes, 'gauge', seriesOf(sizeName), 'resource', resourceOf),
     ...totals(loadMetrics.rejected, 'counter', seriesOf(rejectedName), 'flow_schema', (one) => one.flow_schema ?? ''),
   ]
 }

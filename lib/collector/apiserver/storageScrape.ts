@@ -48,7 +48,7 @@ export function storageScrape(text: string, atMs: number): StorageScrape {
     .map(({ labels, value }) => {
       return { metric: storageObjectsMetric, kind: 'gauge', labels: { resource: resourceOf(labels) }, value }
     })
-  series.push(...loadSeries(firstOf, firstOf(...objectNames)))
+  series.push(...loadSeries(firstOf))
   for (const [operation, total] of latencies) {
     const labels = { operation }
     if (total.histogram !== undefined)

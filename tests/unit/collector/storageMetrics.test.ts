@@ -73,6 +73,12 @@ describe('the load by resource', () => {
     expect(listed).toEqual([11, 10, 9, 8, 7, 6, 5, 4, 3, 2].map((i) => [`r${i}`, i]))
   })
 
+  it('takes the estimated size as the total of a resource', () => {
+    const size = 'apiserver_resource_size_estimate_bytes{group="apps",resource="deployments"} 900\n'
+    const count = 'apiserver_resource_objects{group="apps",resource="deployments"} 3\n'
+    expect(loads(sampled([size + count])[0], 'etcdscope_storage_estimated_bytes')).toEqual([['deployments.apps', 900]])
+  })
+
   it('leaves out the lists that the cache serves', () => {
     const lists = fetched('resource="pods",storage="etcd"', 3) + fetched('resource="pods",storage="watchcache"', 900)
     expect(loads(sampled([start, start + lists])[1], 'etcdscope_storage_listed_objects_total')).toEqual([['pods', 3]])
