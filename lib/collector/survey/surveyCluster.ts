@@ -58,7 +58,7 @@ export async function surveyCluster(settings: ClusterSettings, options: SurveyOp
     ...members,
     // The stored values are better evidence than the API server's counters.
     secrets: members.secrets ?? storage?.secrets,
-    isKubernetes: members.isKubernetes || (client ? true : members.isKubernetes),
+    isKubernetes: members.isKubernetes ?? (client ? true : undefined),
     notes: [...notes],
   }
 }

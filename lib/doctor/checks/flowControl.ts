@@ -9,8 +9,7 @@ export const flowControl: Check = {
   source: 'https://kubernetes.io/docs/concepts/cluster-administration/flow-control/',
   worksWithoutMembers: true,
   run({ origin, load }) {
-    if (origin !== 'apiserver') return null
-    if (load === undefined) return unknown('It needs two scrapes of the same API server.')
+    if (load === undefined) return origin === 'apiserver' ? unknown('It needs two scrapes of one API server.') : null
     if (load.rejected.length === 0) return passed('Flow control rejected no request.')
     return warning(
       load.rejected.map(
