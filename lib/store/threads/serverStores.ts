@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setMaxListeners } from 'node:events'
+import { availableParallelism } from 'node:os'
 import type { MessagePort } from 'node:worker_threads'
 import { onCommit } from '../commits'
 import type { AccessStore } from '../interfaces/access'
@@ -29,6 +30,8 @@ export interface ServerStores {
 /** The pool is larger and grows sooner on PostgreSQL, because its threads mostly wait for the network. */
 const maxThreads = { postgresql: 8, sqlite: 4 }
 const growAfterMs = { postgresql: 50, sqlite: 250 }
+/** SQLite's threads need a core each, and the main thread needs one too. */
+const parallelThreads = { postgresql: maxThreads.postgresql, sqlite: availableParallelism() - 1 }
 const closedMessage = 'The client closed the request.'
 const maxAttempts = 3
 const outages: Partial<Record<DatabaseErrorKind, string>> = {
@@ -47,7 +50,12 @@ interface ServerStoreOptions {
 export function openServerStores(options: ServerStoreOptions): Promise<ServerStores> {
   const { databaseUrl, pollMs = 1_000, isStarting } = options
   const engine = isPostgres(databaseUrl) ? 'postgresql' : 'sqlite'
-  const pool = new ThreadPool(() => new StoreThread(databaseUrl), maxThreads[engine], growAfterMs[engine])
+  const pool = new ThreadPool(
+    () => new StoreThread(databaseUrl),
+    maxThreads[engine],
+    growAfterMs[engine],
+    parallelThreads[engine],
+  )
   /** Runs Prisma and the monitor's poll. */
   const shared = new StoreThread(databaseUrl)
   const waiting = new Set<(error: unknown) => void>()

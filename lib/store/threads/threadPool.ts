@@ -32,11 +32,15 @@ export class ThreadPool {
   #starting = 0
   #isClosed = false
 
-  /** Starting a thread costs more CPU than most calls, so the pool grows only after calls wait for `growAfterMs`. */
+  /**
+   * Starting a thread costs more CPU than most calls, so the pool grows only after calls wait for `growAfterMs`. Only
+   * `parallelThreads` can work at once. A further one is started only if slow jobs block the others for that long.
+   */
   constructor(
     private readonly create: () => Thread,
     private readonly maxThreads: number,
     private readonly growAfterMs = 50,
+    private readonly parallelThreads = maxThreads,
   ) {
     const first = create()
     this.#all.add(first)
@@ -106,6 +110,7 @@ export class ThreadPool {
 
   #needsThread(): boolean {
     if (this.#isClosed || this.#all.size >= this.maxThreads) return false
+    if (this.#all.size >= this.parallelThreads) return this.#starting === 0 && this.#queue.length > 0
     // Start one thread for every four queued jobs.
     return this.#starting < Math.min(maxStarting, this.#queue.length / 4)
   }
@@ -139,6 +144,8 @@ export class ThreadPool {
       void oldest.thread.close()
     }
     this.#idle.push({ thread, sinceMs: nowMs })
+    // The queue is moving, so it is not blocked.
+    if (this.#all.size >= this.parallelThreads) this.#growing?.refresh()
     this.#dispatch()
   }
 }

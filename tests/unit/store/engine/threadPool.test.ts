@@ -16,3 +16,19 @@ it.each([
   await vi.advanceTimersByTimeAsync(1_000)
   expect(create).toHaveBeenCalledTimes(threads)
 })
+
+it.each([
+  { jobMs: 20, threads: 1 },
+  { jobMs: 10_000, threads: 4 },
+])('has $threads threads on one core if jobs take $jobMs ms', async ({ jobMs, threads }) => {
+  vi.useFakeTimers()
+  onTestFinished(() => vi.useRealTimers())
+  const call = ({ method }) => new Promise((resolve) => setTimeout(resolve, method === null ? 10 : jobMs))
+  const create = vi.fn(() => ({ call, setCancelled() {}, async close() {} }))
+  const pool = new ThreadPool(create, 4, 250, 1)
+  for (let reader = 0; reader < 100; reader++)
+    void pool.call({ store: 'reader', method: 'valueAt' }, [], new AbortController().signal)
+  await new Promise(process.nextTick)
+  await vi.advanceTimersByTimeAsync(1_000)
+  expect(create).toHaveBeenCalledTimes(threads)
+})
