@@ -29,7 +29,7 @@ const clustersQuery = apiQuery(
 )
 const itemsOf = ({ items }: { items: Cluster[] }) => items
 export const useClusters = () => useQuery({ ...clustersQuery, select: itemsOf })
-export const useIsDemoStarting = () => useQuery({ ...clustersQuery, select: (list) => list.demoStarting }).data
+export const useDemoStep = () => useQuery({ ...clustersQuery, select: (list) => list.demoStep }).data
 
 /** Selects part of the cluster list, so that the caller re-renders only when that part changes. */
 export const useClustersSelector = <T>(pick: (clusters: readonly Cluster[]) => T): T | undefined =>

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { demoMessage } from '../config/clusters/demoCluster'
 import { logFormat } from '../config/server/logFormat'
+import type { DemoStep } from '../contract'
 import { systemClock } from '../core/clock'
 import { AppError, errorMessage } from '../core/errors'
 import { logLine as log, openLog } from '../core/log'
@@ -38,7 +39,8 @@ async function main(): Promise<void> {
     Number.isInteger(requestedSeed) && requestedSeed > 0 ? requestedSeed : Math.floor(Math.random() * 1_000_000) + 1
   // Generate no history after taking over another demo's cluster, because a collector is already recording it.
   const history = hasTakenOver ? undefined : demoMessage.parse(message).history
-  const demo = await startDemo({ folder, seed, history, signal: abort.signal, log, env: process.env })
+  const onStep = (step: DemoStep) => report({ type: 'progress', step })
+  const demo = await startDemo({ folder, seed, history, onStep, signal: abort.signal, log, env: process.env })
   const etcd = demo.isSimulated ? 'a simulated etcd' : 'a real etcd cluster'
   log(`  demo      ${etcd} of three members with a sample shop workload (seed ${seed})`)
   report({ type: 'ready', endpoints: demo.endpoints })

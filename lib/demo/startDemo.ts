@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { auditLogIn } from '../config/clusters/demoCluster'
+import type { DemoStep } from '../contract'
 import { type Clock, systemClock } from '../core/clock'
 import { areFree } from '../core/system/freePorts'
 import { type AuditLog, openAuditLog } from './audit/auditLog'
@@ -34,6 +35,8 @@ export interface DemoOptions {
   readonly schedule?: ClusterSchedule
   /** If set, the demo starts over with a new cluster, and generates its history into this database. */
   readonly history?: HistoryTarget | undefined
+  /** Called when a step of recording the history begins. */
+  readonly onStep?: (step: DemoStep) => void
 }
 
 /** The workload pauses above this many queued writes, which accumulate while the cluster has no leader. */

@@ -7,7 +7,8 @@ import { configureMessage } from './messages'
 
 export interface ChildSettings {
   readonly settings: Settings
-  readonly demoEndpoints: readonly string[] | null
+  /** Waits until the demo is ready. Returns null if this child is stopped first. */
+  demoEndpoints(): Promise<readonly string[] | null>
   /** Calls `apply` after each reload. Resolves when the process receives a request to stop. */
   follow(apply: (settings: Settings) => void): Promise<void>
 }
@@ -28,7 +29,15 @@ export async function receiveSettings({ nextMessage }: ChildContext): Promise<Ch
   if (reloaded !== null) settings = reloadedSettings(settings, await settingsFrom(reloaded))
   return {
     settings,
-    demoEndpoints,
+    async demoEndpoints() {
+      let endpoints = demoEndpoints
+      while (endpoints === null) {
+        const message = await nextMessage()
+        if (message === null) return null
+        endpoints = accept(message).demoEndpoints
+      }
+      return endpoints
+    },
     async follow(apply) {
       for (let message = await nextMessage(); message !== null; message = await nextMessage()) {
         settings = reloadedSettings(settings, await settingsFrom(accept(message).reloaded ?? started))

@@ -22,11 +22,9 @@ runChild(async (child) => {
   tuneV8()
   const received = await receiveSettings(child)
   if (received === null) return
-  const { settings, demoEndpoints } = received
+  const { settings } = received
   onCommit((topics) => child.report({ type: 'commit', topics }))
   const endTracing = await startTracing('collector', process.env)
-  const clusters =
-    demoEndpoints === null ? settings.clusters : [demoCluster(demoEndpoints, join(settings.dataDir, 'demo'))]
 
   const clock = createSteadyClock(undefined, (byMs) => {
     const seconds = Math.round(byMs / 1000)
@@ -35,6 +33,12 @@ runChild(async (child) => {
   const { writer, reader, ...stores } = await openCollectorStores(settings.databaseUrl)
   const fingerprintKey = loadFingerprintKey(settings)
   await checkFingerprintKey(writer, fingerprintKey)
+  const ingest = await stores.open(ingestMethods)
+  // The steps above run while the demo generates its history.
+  const demoEndpoints = settings.demo ? await received.demoEndpoints() : null
+  const clusters =
+    demoEndpoints === null ? settings.clusters : [demoCluster(demoEndpoints, join(settings.dataDir, 'demo'))]
+  if (child.signal.aborted) return stores.close().then(endTracing)
   const collector = startCollector({
     audit: (watched) => ({ store: withAddressMasking(watched, stores.audit), reader }),
     startPrometheus: (context) => followPrometheus(reader, context),
@@ -42,7 +46,7 @@ runChild(async (child) => {
     clusters,
     writer,
     reader,
-    ingest: await stores.open(ingestMethods),
+    ingest,
     fingerprintKey,
     clock,
     log,

@@ -1,7 +1,7 @@
 import type { MessagePort } from 'node:worker_threads'
 import { z } from 'zod'
 import type { PluginCredential } from '../apiserver/execPlugin'
-import type { StreamTopic } from '../contract'
+import { demoSteps, type StreamTopic } from '../contract/plain'
 
 /** The IPC messages between the main process and its children. Receivers validate every message. */
 
@@ -34,6 +34,7 @@ export interface AlertThreadData {
 /** Sent by a child. A failed child restarts, but a `permanent` failure of the collector or demo stops the service. */
 export const childReport = z.discriminatedUnion('type', [
   z.object({ type: z.literal('ready'), endpoints: z.array(z.string()).optional() }),
+  z.object({ type: z.literal('progress'), step: z.enum(demoSteps) }),
   z.object({ type: z.literal('failed'), message: z.string(), permanent: z.boolean() }),
   z.object({ type: z.literal('commit'), topics: z.array(z.custom<StreamTopic>()).readonly() }),
 ])

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { createAccess } from '../access/access'
 import { createSignInLink, hasAdmin } from '../access/signInLink'
 import { pluginCredentials } from '../apiserver/pluginCredentials'
-import { type DemoMessage, demoCluster, demoClusterName } from '../config/clusters/demoCluster'
+import { demoCluster, demoClusterName } from '../config/clusters/demoCluster'
 import { readFlag } from '../config/environment'
 import { displayDatabaseUrl } from '../config/server/databaseUrl'
 import type { ClusterSettings, Settings } from '../config/settings'
@@ -17,19 +17,20 @@ import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
 import { maskedReader } from '../query/redaction/maskedReader'
 import { provideServerContext, updateServerContext } from '../query/service/serverContext'
-import { announceCommit, openServerStores, openWriter, type ServerStores } from '../store'
+import { announceCommit, openReader, openServerStores, openWriter, type ServerStores } from '../store'
 import { withAddressMasking } from './addressMasking'
 import type { Configuration } from './configuration'
 import { announceInstance } from './connect/runningInstance'
 import { webConnector } from './connect/webConnector'
 import { loadFingerprintKey, loadSecretKeys, prepareDataFolder } from './dataFolder'
 import { setDefaultRetention } from './defaultRetention'
+import { type DemoProcess, startDemoProcess } from './demoProcess'
 import { deleteDemoHistory, demoMessageFor, untilDemoIsRecorded } from './demoStart'
 import { logRedactionWarnings } from './logRedactionWarnings'
 import type { AlertThreadData, ChildReport, ConfigureMessage } from './messages'
 import { reencryptSecrets } from './reencryptSecrets'
 import { addressLine, clusterLine, dataLine, firstAdminLine, listenerUrl, openWarning } from './startupLines'
-import { type SupervisedChild, startProcess, startThread, superviseChild } from './supervisedChild'
+import { startProcess, startThread, superviseChild } from './supervisedChild'
 import { watchStorage } from './watchStorage'
 import { startWebServer } from './webServer'
 
@@ -52,12 +53,6 @@ export interface RunningServer {
   reload(): void
 }
 
-interface Demo {
-  /** Null until the demo has started and generated its history. */
-  endpoints: string[] | null
-  readonly message: DemoMessage
-}
-
 /** Starts the components of the configured role in dependency order. */
 export async function serve(options: ServeOptions): Promise<RunningServer> {
   const { configuration, clock, log } = options
@@ -75,6 +70,9 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
     loadFingerprintKey(settings)
     // Opening a writer creates and migrates the database.
     await (await openWriter({ databaseUrl: settings.databaseUrl, clock })).close()
+    // The demo starts first, because generating its history takes longer than everything else.
+    const demo = settings.demo && settings.role !== 'web' ? await startDemo(options) : null
+    if (demo !== null) closers.push(demo.stop)
     // The `web` role has no local collector to announce commits, so it polls the database more often.
     const pollMs = settings.role === 'web' ? 250 : 1_000
     let isStarting = true
@@ -90,7 +88,6 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
       const clusters = newClusters(next, before)
       await setDefaultRetention({ ...next, clusters }, stores, clock, log)
     })
-    const demo: Demo = { endpoints: null, message: await demoMessageFor(settings, stores.reader, clock, log) }
     if (settings.role !== 'web') {
       const checks = { configuration, reader: stores.reader, clock, log }
       // In the demo, the alert engine starts once the history is generated, and takes over the generated alerts.
@@ -98,7 +95,7 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
       const onDemoReady = () => {
         stopAlerts ??= startAlerts(options, stores)
       }
-      closers.push(async () => stopAlerts?.(), ...startCollection(options, demo, onDemoReady))
+      closers.push(async () => stopAlerts?.(), startCollection(options, demo, onDemoReady))
       closers.push(logRedactionWarnings(checks), watchStorage(checks))
     }
     if (settings.role !== 'collector') closers.push(...(await startWeb(options, demo, stores)))
@@ -151,75 +148,79 @@ function startAlerts(options: ServeOptions, stores: ServerStores): () => Promise
   return alerts.stop
 }
 
-/** Starts the collector. In demo mode, it starts the demo first and waits for its endpoints. */
-function startCollection(options: ServeOptions, running: Demo, onDemoReady: () => void): (() => Promise<void>)[] {
+async function startDemo(options: ServeOptions): Promise<DemoProcess> {
   const { configuration, clock, log } = options
-  const { settings } = configuration
-  let collector: SupervisedChild | null = null
+  // The demo does not wait for the store's threads, which take a second to start.
+  const reader = await openReader({ databaseUrl: configuration.settings.databaseUrl })
+  const message = await demoMessageFor(configuration.settings, reader, clock, log).finally(() => reader.close())
+  return startDemoProcess({
+    ...options,
+    dataDir: configuration.settings.dataDir,
+    message,
+    onReport: (report) => handleReport('demo', report, options),
+  })
+}
 
-  const startCollector = (clusters: readonly ClusterSettings[]) => {
+/** Starts the collector, and returns a function that stops it. In demo mode, it waits for the demo's endpoints. */
+function startCollection(options: ServeOptions, demo: DemoProcess | null, onDemoReady: () => void) {
+  const { configuration, clock, log } = options
+  const logClusters = (clusters: readonly ClusterSettings[]) => {
     for (const cluster of clusters) log(clusterLine(cluster))
-    collector = superviseChild({
+  }
+  const startCollector = () =>
+    superviseChild({
       name: 'collector',
       start: () => startProcess(join(options.projectDir, 'dist/collector.js'), options.env),
       message: (): ConfigureMessage => ({
         ...configuration.inputs,
-        demoEndpoints: running.endpoints,
+        demoEndpoints: demo?.endpoints ?? null,
         pluginCredentials,
       }),
       onReport: (report) => handleReport('collector', report, options),
       clock,
       log,
     })
-  }
+  if (demo === null) logClusters(configuration.settings.clusters)
+  let collector = startCollector()
   let isStopped = false
-  const stopCollector = async () => {
-    isStopped = true
-    await collector?.stop()
-  }
   configuration.onReload(async (next, before) => {
     if (next.demo) return
     if (!before.demo) {
-      for (const cluster of newClusters(next, before)) log(clusterLine(cluster))
-      return collector?.configure()
+      logClusters(newClusters(next, before))
+      return collector.configure()
     }
     // The first real cluster replaces the demo.
-    await collector?.stop()
-    void demo.stop()
-    running.endpoints = null
+    await collector.stop()
+    void demo?.stop()
     if (isStopped) return
     onDemoReady()
-    startCollector(next.clusters)
+    logClusters(next.clusters)
+    collector = startCollector()
   })
-  if (!settings.demo) {
-    startCollector(settings.clusters)
-    return [stopCollector]
+  let hadEndpoints = false
+  demo?.onEndpoints(async (endpoints) => {
+    if (isStopped || !configuration.settings.demo) return
+    onDemoReady()
+    logClusters([demoCluster(endpoints)])
+    if (!hadEndpoints) {
+      hadEndpoints = true
+      return collector.configure()
+    }
+    // A restarted demo has different ports, which requires a restart of the collector.
+    await collector.stop()
+    if (!isStopped && configuration.settings.demo) collector = startCollector()
+  })
+  return () => {
+    isStopped = true
+    return collector.stop()
   }
-  const demoEnv = { ...options.env, ETCDSCOPE_DEMO_DIR: join(settings.dataDir, 'demo') }
-  const demo = superviseChild({
-    name: 'demo',
-    start: () => startProcess(join(options.projectDir, 'dist/demo.js'), demoEnv),
-    // A demo that is restarted after a crash generates no history, because the collector is already recording it.
-    message: (): DemoMessage => (running.endpoints === null ? running.message : {}),
-    onReport: (report) => {
-      handleReport('demo', report, options)
-      if (report.type === 'ready' && report.endpoints !== undefined && configuration.settings.demo) {
-        // A restarted demo may have different ports, which requires a restart of the collector.
-        const haveEndpointsChanged = running.endpoints !== null && running.endpoints.join() !== report.endpoints.join()
-        running.endpoints = report.endpoints
-        onDemoReady()
-        if (haveEndpointsChanged)
-          void collector?.stop().then(() => startCollector([demoCluster(report.endpoints ?? [])]))
-        else if (collector === null) startCollector([demoCluster(report.endpoints)])
-      }
-    },
-    clock,
-    log,
-  })
-  return [demo.stop, stopCollector]
 }
 
-async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores): Promise<(() => Promise<void>)[]> {
+async function startWeb(
+  options: ServeOptions,
+  demo: DemoProcess | null,
+  stores: ServerStores,
+): Promise<(() => Promise<void>)[]> {
   const { configuration, clock, log } = options
   const { settings } = configuration
   const { reader } = stores
@@ -227,7 +228,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
   const [fingerprintKey, keys] = [loadFingerprintKey(settings), loadSecretKeys(settings)]
   const isFile = settings.databaseUrl.startsWith('file:')
   const databaseUrl = isFile ? settings.databaseUrl : displayDatabaseUrl(settings.databaseUrl)
-  let isDemoStarting = settings.demo && settings.role !== 'web'
+  let isDemoStarting = demo !== null
   // Query caches are keyed by reader. Creating a reader on reload discards results that predate a new redaction rule.
   const reloadable = ({ clusters, alerts, demo: isDemo }: Settings) => ({
     reader: maskedReader(reader, clusters, fingerprintKey),
@@ -237,10 +238,10 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
       databaseUrl,
       clusters: isDemo ? [{ name: demoClusterName, endpoints: [] }] : clusters,
       groups: settings.access.groups,
-      isDemoStarting: isDemo && isDemoStarting,
+      demoStep: () => (isDemo && isDemoStarting ? demo?.step : undefined),
     },
   })
-  const watched = () => (demo.endpoints === null ? configuration.settings.clusters : [demoCluster(demo.endpoints)])
+  const watched = () => (demo?.endpoints ? [demoCluster(demo.endpoints)] : configuration.settings.clusters)
   // The import is lazy because the gRPC libraries take 15 MiB, and few pages query etcd directly.
   const liveEtcd = async () => (await import('./liveEtcd')).createLiveEtcd(watched, clock, reader)
   const names = createHostPolicy({ ...settings, machineName: hostname() })
@@ -266,7 +267,7 @@ async function startWeb(options: ServeOptions, demo: Demo, stores: ServerStores)
   })
   configuration.onReload((next) => updateServerContext(reloadable(next)))
   const stopped = new AbortController()
-  if (isDemoStarting) {
+  if (demo !== null) {
     void untilDemoIsRecorded(
       () => demo.endpoints !== null || !configuration.settings.demo,
       reader,

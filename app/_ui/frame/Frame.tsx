@@ -11,7 +11,7 @@ import { leaderMarks, operationMarks } from '@/app/_charts/prepareMarks'
 import { useHasIncidents } from '@/app/_client/incidentQueries'
 import { useConnectivity } from '@/app/_client/live/connectivity'
 import { followLinks } from '@/app/_client/navigation'
-import { useClustersSelector, useIsDemoStarting, useLeaderChanges, useOnlyCluster } from '@/app/_client/queries'
+import { useClustersSelector, useDemoStep, useLeaderChanges, useOnlyCluster } from '@/app/_client/queries'
 import { RangeProvider, useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { apiQuery, useApiItems } from '@/app/_client/useApi'
@@ -22,13 +22,14 @@ import { clusterScreens, type FoundScreen, findScreen } from '@/app/_screens/scr
 import { LoadingState, UnknownState } from '../States'
 import { CommandPalette } from './CommandPalette'
 import { ConfigurationNote } from './ConfigurationNote'
+import { DemoStarting } from './DemoStarting'
 import { Header } from './Header'
 import { adaptTitle, hasRange, type NavSection, sectionOfScreen } from './navSections'
 import { OfflineBanner } from './OfflineBanner'
 import { ProgressNote } from './ProgressNote'
 import { SectionTabs } from './SectionTabs'
 import { Sidebar } from './Sidebar'
-import { DemoStarting, Tour } from './Tour'
+import { Tour } from './Tour'
 
 const ShortcutsDialog = dynamic(async () => (await import('./ShortcutsDialog')).ShortcutsDialog, { ssr: false })
 
@@ -137,7 +138,8 @@ function Content({ found, section }: { found: FoundScreen; section: NavSection |
   const { isSettled } = useRange()
   const zone = useTimeZone()
   const isKnown = useClustersSelector((clusters) => clusters.some(({ name }) => name === cluster))
-  if (useIsDemoStarting()) return <DemoStarting />
+  const demoStep = useDemoStep()
+  if (demoStep !== undefined) return <DemoStarting step={demoStep} />
   if (cluster !== null && isKnown === false) {
     return (
       <UnknownState title={`No cluster is named ${cluster}`}>Choose a cluster at the top of the sidebar.</UnknownState>

@@ -4,7 +4,6 @@ import dynamic from 'next/dynamic'
 import { useDenialReason } from '@/app/_client/session'
 import { useUrlParam } from '@/app/_client/useUrlState'
 import { screenHref } from '@/lib/contract/plain'
-import { EmptyState } from '../States'
 
 const TourStop = dynamic(async () => (await import('./TourStop')).TourStop, { ssr: false })
 
@@ -15,14 +14,6 @@ export function Tour({ cluster }: { cluster: string | null }) {
   const [at, setAt] = useUrlParam('tour')
   return at === null || cluster === null ? null : (
     <TourStop cluster={cluster} at={at} onEnd={() => setAt(null, 'replace')} />
-  )
-}
-
-export function DemoStarting() {
-  return (
-    <section className="panel" role="status">
-      <EmptyState title="Starting the demo…">It generates an hour of history, which takes a few seconds.</EmptyState>
-    </section>
   )
 }
 

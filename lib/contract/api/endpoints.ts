@@ -39,6 +39,7 @@ import {
 } from '../clusters/allClusters'
 import { backupReport, backupsResponse, restorePreview, restorePreviewQuery } from '../clusters/backup'
 import { cluster, health } from '../clusters/cluster'
+import { demoSteps } from '../clusters/demoSteps'
 import { doctorReport } from '../clusters/doctor'
 import {
   logLinesQuery,
@@ -252,6 +253,7 @@ export const endpoints = {
         .literal(true)
         .optional()
         .describe('Set while the demo generates its history. The demo is listed afterwards.'),
+      demoStep: z.enum(demoSteps).optional().describe('The running step, while `demoStarting` is set.'),
     }),
   ),
   overview: jsonEndpoint(

@@ -4,6 +4,7 @@ import { createChangeWriter } from '../../collector'
 import { createIngest } from '../../collector/ingest/ingest'
 import { transactionsOf } from '../../collector/recording/eventBatch'
 import { type DemoMessage, demoCluster, demoHistoryMs } from '../../config/clusters/demoCluster'
+import type { DemoStep } from '../../contract'
 import { type Clock, systemClock } from '../../core/clock'
 import { hexOfId } from '../../core/int64'
 import { ownerName } from '../../core/system/ownerName'
@@ -33,6 +34,13 @@ import { recordPolls } from './recordPolls'
 
 export type HistoryTarget = NonNullable<DemoMessage['history']>
 
+interface HistoryOptions {
+  readonly seed: number
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  readonly onStep?: (step: DemoStep) => void
+}
+
 const leaseMs = 600_000
 const { name, kubernetesPrefixes } = demoCluster([])
 /**
@@ -42,11 +50,13 @@ const { name, kubernetesPrefixes } = demoCluster([])
 export async function recordHistory(
   { databaseUrl, fingerprintKey }: HistoryTarget,
   starting: Promise<LocalCluster>,
-  { seed, clock, signal }: { readonly seed: number; readonly clock: Clock; readonly signal: AbortSignal },
+  { seed, clock, signal, onStep = () => {} }: HistoryOptions,
 ): Promise<void> {
   const endMs = clock.nowMs()
   const fromMs = endMs - demoHistoryMs
+  onStep('generate')
   const writes = await generateWrites(seed, endMs)
+  onStep('changes')
   const etcd = await starting
   const clusterId = hexOfId(
     BigInt((await retried(() => findLeader(etcd.endpoints))).statuses[0]?.header.cluster_id ?? 0),
@@ -64,6 +74,7 @@ export async function recordHistory(
     const owned = { writer, cluster, ownership }
     const storeWrites = async () => {
       await recordChanges(owned, writes, { clusterId, fromMs, fingerprintKey })
+      onStep('workloads')
       await createIngest(writer, clock).deriveStored({ cluster, ownership }, signal)
       // The collector matches these requests to the changes as soon as it starts.
       await audit.append(
@@ -74,6 +85,7 @@ export async function recordHistory(
     const [{ members, term }] = await Promise.all([fill(etcd, writes), storeWrites()]).finally(() =>
       writer.release(cluster, ownership),
     )
+    onStep('members')
     const live = await retried(() => scrapeMetrics(etcd.endpoints[0] ?? '', null))
     const story = memberStory(endMs, term)
     const random = createRandom(seed).next
@@ -96,7 +108,9 @@ export async function recordHistory(
       await log.add(memberLog(past, index), { nowMs: past.toMs })
       await log.report(null)
     }
+    onStep('incidents')
     await analyzeStored({ databaseUrl, reader, signal, clock: { ...clock, nowMs: () => past.toMs } }, name)
+    onStep('alerts')
     await recordAlerts(past, reader, alerts, signal)
     // Add member polls for the time that the steps above took. Otherwise, that time would appear as not observed.
     await recordPolls({ ...past, fromMs: past.toMs, toMs: clock.nowMs() })

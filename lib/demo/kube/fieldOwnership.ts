@@ -10,6 +10,9 @@ export interface Actor {
 /** Caches the result of `leavesOf` for the next write of the object. Written objects are never modified. */
 const leavesAtWrite = new WeakMap<KubeObject, Map<string, string>>()
 
+/** Caches the paths of each `fieldsV1` tree, because most writes keep most trees. */
+const pathsOfTree = new WeakMap<object, readonly string[]>()
+
 /**
  * Computes managedFields after a write. Changed fields move to the actor, and removed fields lose their owner.
  * Timestamps have one-second precision, as in the API server.
@@ -23,15 +26,19 @@ export function managedFieldsAfterWrite(
   const old = before === null ? new Map<string, string>() : (leavesAtWrite.get(before) ?? leavesOf(before))
   const now = leavesOf(after)
   leavesAtWrite.set(after, now)
-  const changed = new Set([...now].filter(([path, value]) => old.get(path) !== value).map(([path]) => path))
+  const changed = new Set<string>()
+  for (const [path, value] of now) if (old.get(path) !== value) changed.add(path)
   const operation = actor.operation ?? 'Update'
   const entries: ManagedFields[] = []
   let actorPaths: Set<string> = changed
+  let actorTree: ManagedFields['fieldsV1'] | null = null
   for (const entry of before?.metadata.managedFields ?? []) {
-    const owned = pathsOf(entry.fieldsV1)
+    const owned = pathsOfTree.get(entry.fieldsV1) ?? pathsOf(entry.fieldsV1)
+    pathsOfTree.set(entry.fieldsV1, owned)
     const paths = owned.filter((path) => now.has(path))
     if (entry.manager === actor.manager && entry.operation === operation && entry.subresource === actor.subresource) {
       actorPaths = new Set([...paths, ...changed])
+      if (actorPaths.size === owned.length && paths.length === owned.length) actorTree = entry.fieldsV1
       if (changed.size === 0) entries.push(entry)
       continue
     }
@@ -46,7 +53,7 @@ export function managedFieldsAfterWrite(
     apiVersion: after.apiVersion,
     time,
     fieldsType: 'FieldsV1',
-    fieldsV1: treeOf(actorPaths),
+    fieldsV1: actorTree ?? treeOf(actorPaths),
   }
   return [...entries, actor.subresource === undefined ? entry : { ...entry, subresource: actor.subresource }]
 }

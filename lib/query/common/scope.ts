@@ -1,6 +1,6 @@
 import type { Access, Caller } from '../../access'
 import type { NotifySettings } from '../../config/settings'
-import type { ConnectInput, ConnectionInput, Grant, ResponseOf, RetentionPolicy } from '../../contract'
+import type { ConnectInput, ConnectionInput, DemoStep, Grant, ResponseOf, RetentionPolicy } from '../../contract'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { AppError } from '../../core/errors'
@@ -22,11 +22,11 @@ export interface Scope {
   readonly redacted?: Readonly<Record<string, RedactedCluster>>
   /** The status of the audit webhook. Absent in a process that serves no HTTP. */
   readonly webhook?: AuditWebhook | undefined
-  /** True until the demo has generated its history and is being recorded. */
   readonly connector?: Connector | undefined
-  readonly isDemoStarting?: boolean | undefined
   /** Absent if this process has no connections to the clusters. */
   readonly etcd?: Pick<LiveEtcd, 'survey'> | undefined
+  /** Set until the demo has generated its history and is being recorded. */
+  readonly demoStep?: DemoStep | undefined
 }
 
 export interface AuditWebhook {

@@ -19,12 +19,12 @@ import { membersOf } from '../members/members'
 import { liveBytesOf, quotaForecast } from '../members/quota'
 
 export async function listClusters(scope: Scope): Promise<ResponseOf<'clusters'>> {
-  const rows = (await scope.reader.clusters()).filter(({ demo }) => !(demo && scope.isDemoStarting))
+  const rows = (await scope.reader.clusters()).filter(({ demo }) => !(demo && scope.demoStep))
   const items = await Promise.all(rows.map((row) => clusterItem(scope, row)))
   return {
     items: items.sort((a, b) => (a.name < b.name ? -1 : 1)),
     nextCursor: null,
-    ...(scope.isDemoStarting && { demoStarting: true }),
+    ...(scope.demoStep && { demoStarting: true, demoStep: scope.demoStep }),
   }
 }
 

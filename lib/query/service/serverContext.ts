@@ -1,6 +1,6 @@
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
 import { type Access, actorOf, type Caller, limitedOperator, limitedReader } from '../../access'
-import type { ConfigurationStatus, Grant, RetentionPolicy } from '../../contract'
+import type { ConfigurationStatus, DemoStep, Grant, RetentionPolicy } from '../../contract'
 import { AppError } from '../../core/errors'
 import { steadyClock } from '../../core/time/steadyClock'
 import { Admission } from '../../http/admission'
@@ -37,7 +37,7 @@ export interface ServerContextInput {
     readonly clusters: readonly ConfiguredClusterInfo[]
     /** The grants in the configuration file. */
     readonly groups?: readonly Grant[]
-    readonly isDemoStarting?: boolean
+    readonly demoStep?: () => DemoStep | undefined
   }
   /** Returns the result of the last configuration reload. Absent if this process cannot reload. */
   readonly configuration?: () => ConfigurationStatus
@@ -152,6 +152,6 @@ export function scopeOf(context: RequestContext, signal?: AbortSignal): WriteSco
     reports: context.audit,
     webhook: context.webhook,
     connector: context.connector,
-    isDemoStarting: settings.isDemoStarting,
+    demoStep: settings.demoStep?.(),
   }
 }

@@ -1,5 +1,6 @@
 import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
+import { openReader } from '@/lib/store'
 import { navigate } from '../../support/browser/sharedTab'
 import { until } from '../../support/until'
 import { getFromDemo, newPage, openPage, product, showPage } from './fixture'
@@ -9,21 +10,39 @@ import { getFromDemo, newPage, openPage, product, showPage } from './fixture'
 it('shows a starting state, and then the history without a reload', async () => {
   // The test supplies the `starting` response itself, because the demo may be ready before a slow browser sends its
   // first request.
-  const starting = { items: [], nextCursor: null, demoStarting: true }
+  const starting = { items: [], nextCursor: null, demoStarting: true, demoStep: 'members' }
   const list = await (await fetch(`${product.address}/api/v1/clusters`)).json()
   expect(list).toEqual(
-    list.items.length === 0 ? starting : { items: [expect.objectContaining({ state: 'live' })], nextCursor: null },
+    list.items.length === 0
+      ? { ...starting, demoStep: expect.any(String) }
+      : { items: [expect.objectContaining({ state: 'live' })], nextCursor: null },
   )
   const workloads = await newPage()
   await workloads.route('**/api/v1/clusters', (route) => route.fulfill({ json: starting }))
   await workloads.goto(`${product.address}/c/demo/workloads?range=5m&kind=Deployment`)
-  await workloads.getByText('Starting the demo…').waitFor()
+  await workloads.getByText('Starting the demo… Step 4 of 7').waitFor()
+  expect(await workloads.locator('[aria-current="step"]').innerText()).toMatch(/metrics and logs/)
   await workloads.unroute('**/api/v1/clusters')
   await workloads.getByRole('heading', { name: /\d workloads .*converged/ }).waitFor({ timeout: 280_000 })
 
   const { firstTime, epochs, gaps } = await getFromDemo('')
   expect(Date.now() - Date.parse(firstTime)).toBeGreaterThan(3_600_000)
   expect([epochs.length, gaps]).toEqual([1, []])
+})
+
+it('generates the file descriptor limit that the real members have', async () => {
+  const { items: members } = await getFromDemo('/members')
+  // The demo restarts a member from time to time.
+  const metrics = await Promise.any(
+    members.map(async ({ clientUrls }) => (await fetch(`${clientUrls[0]}/metrics`)).text()),
+  )
+  const [, live] = /^process_max_fds (.*)$/m.exec(metrics)
+  const reader = await openReader({ databaseUrl: product.databaseUrl })
+  onTestFinished(() => reader.close())
+  const query = { metrics: ['process_max_fds'], afterMs: Date.now() - 3_600_000, toMs: Date.now() }
+  const samples = (await reader.samples(await reader.cluster('demo'), query)).flatMap((series) => series.samples)
+  expect(Math.min(...samples.map(({ atMs }) => atMs))).toBeLessThan(Date.now() - 3_000_000)
+  expect(new Set(samples.map(({ value }) => value))).toEqual(new Set([Number(live)]))
 })
 
 it('labels the data as generated, and summarizes the most severe problem', async () => {

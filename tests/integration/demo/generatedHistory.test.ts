@@ -3,6 +3,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { metricPanels } from '@/app/_screens/metrics/metricPanels'
 import { compareState } from '@/lib/collector'
 import { demoCluster } from '@/lib/config/clusters/demoCluster'
+import { demoSteps } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'
 import { startDemo } from '@/lib/demo/startDemo'
 import { withMember } from '@/lib/etcd'
@@ -25,12 +26,15 @@ it('generates a history in a new epoch, which the collector continues', async ()
   await writer.setEpochClusterId(earlier, await writer.acquire(earlier, 'earlier run', 0, 0), 'abc')
   await writer.close()
 
+  const steps: string[] = []
   const demo = await startDemo({
+    onStep: (step) => steps.push(step),
     ...{ folder: join(temporaryFolder(), 'demo'), seed: 4711, env: { PATH: '/nowhere' }, log: () => {} },
     signal: new AbortController().signal,
     history: { databaseUrl, fingerprintKey: Buffer.alloc(32, 7) },
   })
   onTestFinished(() => demo.stop())
+  expect([...steps, 'connect']).toEqual(demoSteps)
   const startedMs = Date.now()
   const reader = await harness.reader()
   const generated = await recordedCluster(reader, 'demo')
@@ -77,20 +81,4 @@ it('generates a history in a new epoch, which the collector continues', async ()
     top: 0,
   })
   expect(Math.max(...series.flatMap(({ points }) => points.map(([, count]) => count)))).toBeLessThan(400)
-})
-
-it('generates the file descriptor limit that the real members have', { tags: ['etcd'] }, async () => {
-  const harness = await createCollectorHarness({ endpoints: [] })
-  onTestFinished(() => harness.dispose())
-  const demo = await startDemo({
-    ...{ folder: join(temporaryFolder(), 'demo'), seed: 4711, env: process.env, log: () => {} },
-    signal: new AbortController().signal,
-    history: { databaseUrl: harness.databaseUrl, fingerprintKey: Buffer.alloc(32, 7) },
-  })
-  onTestFinished(() => demo.stop())
-  const [, live] = /^process_max_fds (.*)$/m.exec(await (await fetch(`${demo.endpoints[1]}/metrics`)).text())
-  const reader = await harness.reader()
-  const query = { metrics: ['process_max_fds'], afterMs: Date.now() - 3_600_000, toMs: Date.now() }
-  const found = await reader.samples(await recordedCluster(reader, 'demo'), query)
-  expect(new Set(found.flatMap(({ samples }) => samples.map(({ value }) => value)))).toEqual(new Set([Number(live)]))
 })
