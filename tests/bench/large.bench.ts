@@ -12,6 +12,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { Etcd3 } from 'etcd3'
 import { copyDatabase } from '../../lib/store'
 import { startEtcd } from '../support/etcd/etcdServer'
@@ -19,6 +20,7 @@ import { startPostgres } from '../support/postgresql/postgresServer'
 import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 import { withCleanup } from './compare/versions'
+import { reportFirstVisits } from './firstVisits'
 import { applicationOf, loadLargeCluster } from './largeCluster'
 import { changeLargeCluster, reportAlerts, reportPages } from './largePages'
 import { cpuSeconds, processesUnder, programOf, pssMiB, report } from './measure'
@@ -107,6 +109,9 @@ await withCleanup(async (defer) => {
   await changeWorkload()
   report('From a restart to the first derived change', seconds() - stoppedAfter, ' s', atMost(20), `with ${cpu()}`)
   reportPeak('after a restart')
+  // The first cycles of the alert rules belong to the restart.
+  await setTimeout(15_000)
+  await reportFirstVisits(product.address, isLargest ? requestSeconds : 0.7)
   await product.stop()
   await reportAlerts(databaseUrl, 'SQLite', requestSeconds)
 
