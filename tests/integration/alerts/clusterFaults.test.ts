@@ -157,7 +157,7 @@ async function rulesWithTransition(kind: string, fromMs: number): Promise<string
   return [...new Set(all.map(({ alert }) => alert.rule))].sort()
 }
 
-/** Moves leadership to another member, and returns the recorded change. */
+/** Moves leadership to another member, and returns the change once it is recorded as planned. */
 async function moveLeader(toName: string) {
   const fromMs = Date.now()
   const id = (await memberIdOf(toName)) ?? ''
@@ -170,6 +170,12 @@ async function moveLeader(toName: string) {
     return changes.find(({ term }) => term >= BigInt(Status.raftTerm))
   })
   await until('the new leader to be recorded', async () => (await leaderName()) === toName)
+  // If the polls were too late to see the transfer, the old leader's counter shows it at the next scrape. A restart
+  // resets that counter, so the member must keep running until then.
+  await until('the transfer to be planned', async () => {
+    const changes = await reader.leaderChanges(await clusterRow(), fromMs, Date.now())
+    return changes.some(({ term, planned }) => term === change.term && planned)
+  })
   return change
 }
 
@@ -187,11 +193,7 @@ describe('alerts on a real cluster', () => {
     // Only the terms of the transfers are checked, because an overloaded machine can also cause a real election.
     const reportedTerms = (await alerts.steps()).map(({ alert }) => alert.leaderChangeTerm)
     expect(moves).not.toEqual([])
-    // If the polls were too late to see a transfer, etcd's counter shows it at the next scrape.
-    for (const { term, atMs } of moves) {
-      await until('the transfer to be planned', async () => (await waitForLeaderChange(atMs - 1)).planned)
-      expect(reportedTerms).not.toContain(term)
-    }
+    for (const { term } of moves) expect(reportedTerms).not.toContain(term)
   })
 
   it('reports a killed leader as down with quorum at risk, and ranks a crash as the cause', async () => {
