@@ -46,6 +46,9 @@ export function find<T>(manifests: readonly Manifest[], kind: string): T {
 
 const library = path.resolve(import.meta.dirname, '../../../node_modules/@kubernetes/client-node')
 
+/** The declarations are parsed only once, because there are about a thousand of them. */
+const parsed = new Map<string, ts.SourceFile | undefined>()
+
 /** Type-checks the manifests against the Kubernetes client's API types, including missing and unknown fields. */
 export function schemaErrors(manifests: readonly Manifest[]): string[] {
   const file = path.join(library, 'manifests.check.ts')
@@ -62,6 +65,7 @@ export function schemaErrors(manifests: readonly Manifest[]): string[] {
     noEmit: true,
     skipLibCheck: true,
     types: ['node'],
+    lib: ['lib.es2022.d.ts'],
     target: ts.ScriptTarget.ES2022,
     module: ts.ModuleKind.NodeNext,
   }
@@ -69,8 +73,11 @@ export function schemaErrors(manifests: readonly Manifest[]): string[] {
   const { getSourceFile, fileExists, readFile } = host
   host.fileExists = (name) => name === file || fileExists(name)
   host.readFile = (name) => (name === file ? text : readFile(name))
-  host.getSourceFile = (name, version) =>
-    name === file ? ts.createSourceFile(name, text, version) : getSourceFile.call(host, name, version)
+  host.getSourceFile = (name, version) => {
+    if (name === file) return ts.createSourceFile(name, text, version)
+    if (!parsed.has(name)) parsed.set(name, getSourceFile.call(host, name, version))
+    return parsed.get(name)
+  }
   const program = ts.createProgram([file], options, host)
   return ts
     .getPreEmitDiagnostics(program, program.getSourceFile(file))

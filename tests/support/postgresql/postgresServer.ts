@@ -188,8 +188,10 @@ export async function createDatabase(server: string, template = 'template1'): Pr
   const isNewCitus = workers.length > 0 && template === 'template1'
   // Disconnects the template's sessions, such as Citus's maintenance, because a database in use cannot be copied.
   const disconnect = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '${template}'`
+  // Copying the files of a migrated template takes less than half the CPU time of copying its blocks.
+  const strategy = template === 'template1' ? 'WAL_LOG' : 'FILE_COPY'
   for (const node of [server, ...workers]) {
-    await runSql(node, disconnect, `CREATE DATABASE ${name} TEMPLATE ${template}`)
+    await runSql(node, disconnect, `CREATE DATABASE ${name} TEMPLATE ${template} STRATEGY ${strategy}`)
     if (isNewCitus) await runSql(withDatabase(node, name), 'CREATE EXTENSION citus')
   }
   const url = withDatabase(server, name)
