@@ -7,9 +7,9 @@ import { countResults } from './testResults.mjs'
  * Runs Vitest projects in one worker pool and counts the results from the JSON report.
  *
  * @param {string[]} projects
- * @param {{ args?: string[], env?: Record<string, string> }} [options]
+ * @param {{ args?: string[], env?: Record<string, string>, nice?: number }} [options]
  */
-export async function runSuites(projects, { args = [], env = {} } = {}) {
+export async function runSuites(projects, { args = [], env = {}, nice } = {}) {
   const report = at('.cache/test-results', `${projects.join('+')}.json`)
   mkdirSync(at('.cache/test-results'), { recursive: true })
   rmSync(report, { force: true })
@@ -24,6 +24,7 @@ export async function runSuites(projects, { args = [], env = {} } = {}) {
   const { code } = await runStep(process.execPath, [bin('vitest/vitest.mjs'), 'run', ...flags, ...args], {
     cwd: projectDir,
     env: { ...quietEnv, CI: 'true', ...env },
+    nice,
   })
   return countResults(existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')).testResults : [], code)
 }

@@ -1,5 +1,7 @@
+import { readdirSync } from 'node:fs'
 import { checks, runCheck } from './checks.mjs'
 import { prepare } from './prepare.mjs'
+import { at } from './project.mjs'
 import { main, printLine, seconds } from './runStep.mjs'
 import { runSuites } from './suites.mjs'
 import { summarize } from './testResults.mjs'
@@ -15,6 +17,21 @@ async function afterChecks(runTests) {
   return [...checked, ...(await runTests())]
 }
 
+/** These unit tests replay recordings on a fake clock, so a small share of a core cannot change their results. */
+const replays = ['incidents', 'members']
+
+/** Runs every suite. Browsers and servers often wait, so the replays run beside them at a lower priority. */
+async function runAllSuites() {
+  const others = readdirSync(at('tests/unit')).filter((name) => !replays.includes(name))
+  const filters = (names) => names.map((name) => `tests/unit/${name}${name.includes('.') ? '' : '/'}`)
+  const inBackground = { args: filters(replays), env: { VITEST_MAX_WORKERS: '1' }, nice: 15 }
+  return [
+    await runSuites(inProcessSuites, { args: ['tests/simulation/', ...filters(others)] }),
+    await runSuites(['integration', 'acceptance']),
+    ...(await Promise.all([runSuites(['postgresql', 'e2e', 'systems']), runSuites(['unit'], inBackground)])),
+  ]
+}
+
 /** @type {Record<string, () => Promise<import('./testResults.mjs').Results[]>>} */
 const scripts = {
   lint: () => Promise.all(checks.lint.map(runCheck)),
@@ -23,14 +40,16 @@ const scripts = {
   verify: () => afterChecks(scripts.unit),
   systems: async () => [await runSuites(['systems'], { args })],
   acceptance: async () => [await runSuites(allSuites, { args, env: { ETCDSCOPE_TEST_LONG: '1' } })],
+  all: () => afterChecks(runAllSuites),
   async test() {
     if (args.length > 0) return [await runSuites(allSuites, { args })]
-    return afterChecks(async () => [await runSuites(['unit', 'simulation']), await runSuites(productSuites)])
+    return afterChecks(async () => [await runSuites(inProcessSuites), await runSuites(productSuites)])
   },
 }
+const inProcessSuites = ['unit', 'simulation']
 /** These need the built product or an external program. */
 const productSuites = ['postgresql', 'integration', 'e2e', 'acceptance']
-const allSuites = ['unit', 'simulation', ...productSuites, 'systems']
+const allSuites = [...inProcessSuites, ...productSuites, 'systems']
 
 await main(async () => {
   const run = scripts[script]
