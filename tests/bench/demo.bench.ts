@@ -1,4 +1,4 @@
-/** Measures the package's startup with a real cluster, and how much generating the history adds to the demo's. */
+/** Measures the package's startup with a real cluster, the time until the demo has data, and its history's share. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -9,7 +9,7 @@ import { type Product, startProduct } from '../support/product/product'
 import { until } from '../support/until'
 import { quantile, report } from './measure'
 
-const rounds = 5
+const rounds = Number(process.env.BENCH_ROUNDS ?? 5)
 const checkout = mkdtempSync(path.join(tmpdir(), 'etcdscope-package-'))
 process.once('exit', () => rmSync(checkout, { recursive: true }))
 await assemblePackage(checkout)
@@ -54,6 +54,7 @@ for (const [name, env] of Object.entries({
     }
   }
   const [withHistory, without] = [quantile(first, 0.5), quantile(again, 0.5)]
-  const detail = `${withHistory.toFixed(1)} s, ${(withHistory / without).toFixed(1)}× a restart`
-  report(`Time added to the start, ${name}`, withHistory - without, ' s', { bound: 5, sense: 'at most' }, detail)
+  const detail = `${(withHistory / without).toFixed(1)}× a restart`
+  report(`Start until the demo has data, ${name}`, withHistory, ' s', { bound: 6, sense: 'at most' }, detail)
+  report(`Time added to the start, ${name}`, withHistory - without, ' s', { bound: 5, sense: 'at most' }, '')
 }
