@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { AppError, errorMessage } from '../../core/errors'
 import { prefixRange } from '../../core/text/keyBytes'
+import { withDeadline } from '../../core/time/withDeadline'
 import type { Facts, MemberFacts } from '../../doctor/facts'
 import { settingsOfStart } from '../../doctor/settings'
 import { type MemberConnection, mayContact, normalUrl, probeOf, scrapeMetrics, withMember } from '../../etcd'
@@ -106,7 +107,7 @@ async function visit(url: string, context: SurveyContext) {
     const header = status?.header ?? (await readOne(connection, signal)).header
     const [list, variables] = await Promise.all([
       orNothing(connection.memberList(call)),
-      orNothing(readDebugVariables(url, settings.tls, AbortSignal.any([signal, AbortSignal.timeout(deadlineMs)]))),
+      orNothing(withDeadline(context, deadlineMs, (until) => readDebugVariables(url, settings.tls, until))),
     ])
     const args = commandLine.safeParse(variables).data?.cmdline.slice(1)
     const needsCertificate = settingsOfStart({ args: args ?? [], version: undefined }).settings?.['client-cert-auth']

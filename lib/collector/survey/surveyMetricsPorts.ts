@@ -1,5 +1,6 @@
 import type { ApiClient } from '../../apiserver'
 import { errorMessage } from '../../core/errors'
+import { withDeadline } from '../../core/time/withDeadline'
 import type { Facts, MemberFacts } from '../../doctor/facts'
 import { scrapedAlarms } from '../members/alarms'
 import { findMetricsTargets } from '../members/scraped/metricsTargets'
@@ -15,8 +16,7 @@ const pauseMs = 1_000
 export async function surveyMetricsPorts(client: ApiClient, context: SurveyContext): Promise<Partial<Facts>> {
   const { settings, clock, signal, note } = context
   const scraping = (await findMetricsTargets(settings, client, signal)).map(async (target) => {
-    const scrape = () =>
-      target.scrape(surveyedFamilies, AbortSignal.any([signal, AbortSignal.timeout(scrapeDeadlineMs)]))
+    const scrape = () => withDeadline(context, scrapeDeadlineMs, (until) => target.scrape(surveyedFamilies, until))
     try {
       const first = await scrape()
       const facts = scrapedFacts(first)
