@@ -51,7 +51,10 @@ runChild(async (child) => {
     clock,
     log,
   })
-  await received.follow((next) => collector.configure(next.clusters))
+  // The demo is not among the configured clusters, and its endpoints can arrive twice.
+  await received.follow((next) => {
+    if (demoEndpoints === null) collector.configure(next.clusters)
+  })
   await collector.stop()
   await stores.close()
   await endTracing()

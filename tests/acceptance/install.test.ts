@@ -131,6 +131,16 @@ it('installs the package of the current build offline within its size budget, an
   expect(await (await fetch(program.address)).text()).toContain('<html')
   await program.interrupt()
   await until('every process to end', () => processesFrom(unpacked).length === 0)
+
+  // A demo that resumes its history is ready before the collector has started.
+  const resumed = await start([path.join(unpacked, 'node_modules/.bin/etcdscope')], {
+    cwd: newcomer.env.HOME,
+    env: { DATABASE_URL: 'file:./short/etcdscope.db' },
+  })
+  const storedRevision = async () => Number((await liveCluster(resumed.address, 'demo')).storedRevision)
+  const resumedAt = await storedRevision()
+  await until('the demo to be recorded again', async () => (await storedRevision()) > resumedAt)
+  await resumed.interrupt()
 })
 
 if (isLongRun)
