@@ -34,6 +34,7 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
   const intervalMs = Math.max(apiServerScrapeMs, settings.metricsIntervalMs)
   /** Undefined until the provider is known. */
   let providerBytes: number | null | undefined
+  let hasRates = false
 
   async function scrape(): Promise<void> {
     const text = await client.metrics(signal).catch((error: unknown) => {
@@ -47,6 +48,7 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
     if (providerBytes === undefined)
       providerBytes = await providerQuotaBytes(client, view.view()?.version ?? null, signal)
     const { samples, storage } = sample(storageScrape(text, atMs), providerBytes ?? null)
+    hasRates = storage !== null && samples.some(({ kind }) => kind !== 'gauge')
     const noSize = { what: `${storageMetricsMessage}: the API server reports no database size`, remedy: null }
     view.setStorage(storage, storage === null ? [noSize] : [])
     // Prometheus and the metrics ports supply each member's size and real quota, so the estimates are not stored.
@@ -61,8 +63,11 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
   while (!signal.aborted && view.view()?.revision == null) await clock.sleep(firstDelayMs / 2, signal)
   for (let delayMs = firstDelayMs; !signal.aborted; delayMs = Math.min(intervalMs, 2 * delayMs)) {
     const hadStorage = view.view()?.storage !== undefined
+    hasRates = false
     await failureLog.run("failed to store the API server's metrics", scrape)
     if (!hadStorage && view.view()?.storage !== undefined) delayMs = firstDelayMs
+    // Each scrape is megabytes of text, so the short delays end as soon as they have served their purpose.
+    if (hasRates) delayMs = intervalMs
     await clock.sleep(delayMs, signal)
   }
 }

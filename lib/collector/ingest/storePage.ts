@@ -82,7 +82,7 @@ async function pageChanges(page: PageToStore, known: readonly LiveKey[], context
     ...fresh.filter((kv) => byKey.has(byteText(kv.key))),
     ...vanished.filter(({ key }) => context.describer.isPlain(key)).slice(0, maxPreviousOfDeleted),
   ].map(({ key }) => key)
-  const previous = await context.writer.newest(context.cluster, context.epoch, keys)
+  const previous = keys.length === 0 ? [] : await context.writer.newest(context.cluster, context.epoch, keys)
   const previousByKey = new Map(previous.map((p) => [byteText(p.key), p]))
 
   const describe = (event: KeyEvent) => {
