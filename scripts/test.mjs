@@ -40,8 +40,8 @@ const scripts = {
   verify: () => afterChecks(scripts.unit),
   systems: async () => [await runSuites(['systems'], { args })],
   acceptance: async () => [await runSuites(allSuites, { args, env: { ETCDSCOPE_TEST_LONG: '1' } })],
-  all: () => afterChecks(runAllSuites),
   async test() {
+    if (args.join() === '--all') return afterChecks(runAllSuites)
     if (args.length > 0) return [await runSuites(allSuites, { args })]
     return afterChecks(async () => [await runSuites(inProcessSuites), await runSuites(productSuites)])
   },
