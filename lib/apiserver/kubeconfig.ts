@@ -37,7 +37,9 @@ export async function contextLogin(context: KubeContext, credential: PluginCrede
   const config = await newConfig()
   config.loadFromClusterAndUser(
     {
-      ...{ name: 'cluster', server, skipTLSVerify: url.protocol === 'http:' || skipsVerification(cluster) },
+      name: 'cluster',
+      server,
+      skipTLSVerify: url.protocol === 'http:' || skipsVerification(cluster),
       ...defined({
         caData: dataOf(cluster, 'certificate-authority'),
         // The library would send an IP address as the TLS server name.

@@ -139,7 +139,14 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     scraped ??
     api ??
     startMembers({
-      ...{ settings, cluster, writer, clock, log, failureLog, membership, renewals },
+      settings,
+      cluster,
+      writer,
+      clock,
+      log,
+      failureLog,
+      membership,
+      renewals,
       reader: context.reader,
       namedMetrics: context.namedMetrics,
       onView: () => {
@@ -151,7 +158,13 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
 
   if (settings.prometheus !== undefined) {
     prometheus = context.startPrometheus?.({
-      ...{ cluster, writer, clock, signal, failureLog, settings: settings.prometheus, saveStatus: snapshot.write },
+      cluster,
+      writer,
+      clock,
+      signal,
+      failureLog,
+      settings: settings.prometheus,
+      saveStatus: snapshot.write,
       members: api === null ? members : scraped,
       namedMetrics: context.namedMetrics,
       storedCursor: clusterSnapshot.pick({ prometheusCursor: true }).safeParse(lastSnapshot).data?.prometheusCursor,

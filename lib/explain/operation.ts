@@ -65,8 +65,10 @@ export function operationOf(history: ObjectHistory, change: ObjectChange): Promi
     if (own === null) return writes
     const spanMs = Math.min(pauseMs.helm, 20 * pauseMs[own.tool])
     const filter = {
-      ...{ notResources: derivedResources, significances: ['spec', 'metadata'] as const },
-      ...{ fromMs: atMs - spanMs, toMs: atMs + spanMs },
+      notResources: derivedResources,
+      significances: ['spec', 'metadata'] as const,
+      fromMs: atMs - spanMs,
+      toMs: atMs + spanMs,
       ...(row.namespace !== null && { namespaces: [row.namespace] }),
     }
     for (const order of ['desc', 'asc'] as const) {

@@ -141,7 +141,10 @@ export function podsOf(
     return owned.map(({ keyId, node, fromRevision, toRevision }) => {
       const ended = toRevision !== null && toRevision <= to ? toRevision : null
       return {
-        ...{ key: textOfKey(names.get(keyId)), node, created: fromRevision, ended },
+        key: textOfKey(names.get(keyId)),
+        node,
+        created: fromRevision,
+        ended,
         steps: (steps.get(keyId) ?? []).filter(({ revision }) => revision >= fromRevision && revision <= (ended ?? to)),
       }
     })

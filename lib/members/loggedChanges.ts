@@ -37,9 +37,15 @@ export function loggedChanges(members: readonly Omit<ObservedMember, 'scrapes'>[
     if (planned) transition = isStopping ? 'shutdown' : 'transfer'
     else if (isStopping) transition = 'stopped'
     return {
-      ...{ atMs, planned, transition, term: BigInt(term), revision: null },
-      ...{ fromMemberId: from, fromName: memberOf(from)?.name ?? from },
-      ...{ toMemberId: peer, toName: memberOf(peer)?.name ?? peer },
+      atMs,
+      planned,
+      transition,
+      term: BigInt(term),
+      revision: null,
+      fromMemberId: from,
+      fromName: memberOf(from)?.name ?? from,
+      toMemberId: peer,
+      toName: memberOf(peer)?.name ?? peer,
       leaderlessMs: atMs - (lost?.atMs ?? atMs),
       elections: term - (before?.term ?? term - 1),
     }

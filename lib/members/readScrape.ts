@@ -43,7 +43,11 @@ export function readScrape(atMs: number, points: Iterable<Point>, isComplete = f
   for (const [peer, count] of sendFailures) sentBytes?.set(peer, count + (sentBytes.get(peer) ?? 0))
   const role = isLeader === 1 ? 'leader' : values.get('etcd_server_is_learner') === 1 ? 'learner' : 'follower'
   return {
-    ...{ atMs, handovers, connections, receivedBytes, sendAttempts: sentBytes },
+    atMs,
+    handovers,
+    connections,
+    receivedBytes,
+    sendAttempts: sentBytes,
     state: hasLeader === 0 ? 'no-leader' : role,
     changesSeen: values.get('etcd_server_leader_changes_seen_total') ?? Number.NaN,
     processStart: values.get('process_start_time_seconds') ?? null,

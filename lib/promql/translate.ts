@@ -52,8 +52,13 @@ export function translatePromql(text: string): Translation {
 }
 
 const arithmeticBySyntax: Readonly<Record<string, ArithmeticOperator>> = {
-  ...{ Add: 'add', Sub: 'subtract', Mul: 'multiply', Div: 'divide' },
-  ...{ Mod: 'modulo', Pow: 'power', Atan2: 'atan2' },
+  Add: 'add',
+  Sub: 'subtract',
+  Mul: 'multiply',
+  Div: 'divide',
+  Mod: 'modulo',
+  Pow: 'power',
+  Atan2: 'atan2',
 }
 
 const rangeFunctions = new Map<string, RangeFunction>([
@@ -69,9 +74,19 @@ const rangeFunctions = new Map<string, RangeFunction>([
 /** The smallest and largest number of arguments of the functions that do not take exactly one. */
 const argumentCounts: Readonly<Record<string, readonly [number, number]>> = {
   ...Object.fromEntries(Object.keys(dateFunctions).map((name) => [name, [0, 1]])),
-  ...{ time: [0, 0], round: [1, 2], clamp: [3, 3], clamp_min: [2, 2], clamp_max: [2, 2] },
-  ...{ label_replace: [5, 5], label_join: [3, 20], histogram_quantile: [2, 2] },
-  ...{ predict_linear: [2, 2], quantile_over_time: [2, 2], quantile: [2, 2], topk: [2, 2], bottomk: [2, 2] },
+  time: [0, 0],
+  round: [1, 2],
+  clamp: [3, 3],
+  clamp_min: [2, 2],
+  clamp_max: [2, 2],
+  label_replace: [5, 5],
+  label_join: [3, 20],
+  histogram_quantile: [2, 2],
+  predict_linear: [2, 2],
+  quantile_over_time: [2, 2],
+  quantile: [2, 2],
+  topk: [2, 2],
+  bottomk: [2, 2],
 }
 
 const maxDurationMs = 31 * 86_400_000

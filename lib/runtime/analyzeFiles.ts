@@ -85,7 +85,12 @@ export async function analyzeFiles(paths: readonly string[], options: Options) {
           isRemoved,
           isLearner,
         }) => ({
-          ...{ name, version, dbSizeBytes, quotaBytes, clientUrls, peerUrls: [...peerUrls] },
+          name,
+          version,
+          dbSizeBytes,
+          quotaBytes,
+          clientUrls,
+          peerUrls: [...peerUrls],
           note: isRemoved ? 'removed' : isLearner ? 'learner' : undefined,
           noQuota: (quotaBytes ?? 0) < 0,
           knownBugs: [...knownBugs(version ?? '')],

@@ -85,7 +85,9 @@ async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker,
   const found = new Map<string | null, { keys: Set<string>; changes: number; example: Uint8Array }>()
   let checked = 0
   await purger.purge(cluster, {
-    ...{ apply, signal, by: `${accountName()} (command line)` },
+    apply,
+    signal,
+    by: `${accountName()} (command line)`,
     async replace(change) {
       if (checked++ % 5_000 === 0) onProgress?.(`Checking ${cluster.name} at revision ${change.revision} …`)
       const replacement = await masker.mask(change)

@@ -29,7 +29,9 @@ export function watchStorage({ configuration, reader, clock, log }: Options): ()
   const { externalUrl } = settings.alerts.notify
   const instance = hostname()
   const alerts = new DirectAlerts({
-    ...{ instance, externalUrl, log },
+    instance,
+    externalUrl,
+    log,
     // The senders are imported lazily, because most processes never send a storage alert.
     deliver: async (...message) =>
       (await import('./prepareNotifier')).deliverOf(configuration.settings, clock)(...message),

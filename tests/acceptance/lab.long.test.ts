@@ -45,7 +45,10 @@ async function packedImage(folder: string): Promise<string> {
   execFileSync('git', ['clone', '--quiet', projectDir, clone])
   const image = await buildImage(path.join(clone, 'deploy/Dockerfile'), clone, path.join(folder, 'stages'))
   const config = {
-    ...{ User: image.user.join(':'), WorkingDir: image.folder, Entrypoint: image.entrypoint, Cmd: image.command },
+    User: image.user.join(':'),
+    WorkingDir: image.folder,
+    Entrypoint: image.entrypoint,
+    Cmd: image.command,
     Env: Object.entries(image.env).map((pair) => pair.join('=')),
   }
   const pack = path.join(import.meta.dirname, 'lab/packImage.sh')
@@ -63,8 +66,10 @@ it('runs the chart, which records and keeps its data across a restart', { timeou
   const kubectl = (...args: string[]) => plane.kubectl(['--namespace=etcdscope', ...args])
   const onGuest = { nodeSelectorTerms: [{ matchExpressions: [{ key: 'pool', operator: 'Exists' }] }] }
   const spec = {
-    ...{ capacity: { storage: '20Gi' }, accessModes: ['ReadWriteOnce'] },
-    ...{ local: { path: '/srv' }, nodeAffinity: { required: onGuest } },
+    capacity: { storage: '20Gi' },
+    accessModes: ['ReadWriteOnce'],
+    local: { path: '/srv' },
+    nodeAffinity: { required: onGuest },
   }
   await plane.kubectl(
     ['create', '-f-'],

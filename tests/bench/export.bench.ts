@@ -20,12 +20,13 @@ function changeAt(index: number) {
   const [name, version] = [`map-${index % objects}`, Math.floor(index / objects) + 1]
   const value = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name, namespace: 'shop' }, data: { n: `${index}` } }
   return put(index + 1, `/registry/configmaps/shop/${name}`, JSON.stringify(value), {
-    ...{ resource: 'configmaps', namespace: 'shop', name, atMs: 1_700_000_000_000 + index },
-    ...{
-      op: version === 1 ? 'create' : 'update',
-      version: BigInt(version),
-      createRevision: BigInt((index % objects) + 1),
-    },
+    resource: 'configmaps',
+    namespace: 'shop',
+    name,
+    atMs: 1_700_000_000_000 + index,
+    op: version === 1 ? 'create' : 'update',
+    version: BigInt(version),
+    createRevision: BigInt((index % objects) + 1),
   })
 }
 

@@ -37,7 +37,8 @@ export async function changeLargeCluster(client: Etcd3, pods: number): Promise<v
   await client.delete().key(pendingPod)
   await client.put(pendingPod).value(
     JSON.stringify({
-      ...{ kind: 'Pod', apiVersion: 'v1' },
+      kind: 'Pod',
+      apiVersion: 'v1',
       metadata: { name: 'too-large', namespace: 'team-0', uid: creationTimestamp, creationTimestamp },
       spec: { containers: [{ name: 'app', image: 'app:1', resources: { requests: { cpu: '1' } } }] },
       status: {

@@ -67,7 +67,9 @@ const bundle = (bytes: number) => Array.from({ length: Math.ceil(bytes / 1_300) 
 const routes = (bytes: number) =>
   JSON.stringify(
     Array.from({ length: bytes / 200 }, (_, id) => ({
-      ...{ id, url: `https://shop.example/orders/${id}?page=2`, integrity: `sha512-${base64(64)}` },
+      id,
+      url: `https://shop.example/orders/${id}?page=2`,
+      integrity: `sha512-${base64(64)}`,
       description: 'Lists the orders of a customer.',
     })),
   )

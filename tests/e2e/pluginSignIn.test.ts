@@ -73,7 +73,8 @@ beforeAll(async () => {
   const script = 'echo Enter the code ABCD >&2; until rm signed-in 2>/dev/null; do sleep 0.05; done; cat credential'
   const exec = { apiVersion, command: 'sh', args: ['-c', script] }
   const cluster = {
-    ...{ server: `https://etcd.test:${gatewayPort}`, 'certificate-authority': 'ca.crt' },
+    server: `https://etcd.test:${gatewayPort}`,
+    'certificate-authority': 'ca.crt',
     'proxy-url': `http://127.0.0.1:${proxyPort}`,
   }
   writeFileSync(file('contexts'), JSON.stringify({ contexts: [{ name: 'sso', context: { cluster: 'k', user: 'u' } }] }))
@@ -86,7 +87,10 @@ beforeAll(async () => {
   const child = spawn(process.execPath, [main, 'connect', '--context=sso'], {
     cwd: plane.etcd.folder,
     env: {
-      ...{ PATH: process.env.PATH, NODE_ENV: 'production', PORT: '0', DATABASE_URL: `file:${file('data/scope.db')}` },
+      PATH: process.env.PATH,
+      NODE_ENV: 'production',
+      PORT: '0',
+      DATABASE_URL: `file:${file('data/scope.db')}`,
       AWS_PROFILE: 'carol',
       KUBECONFIG: ['contexts', 'entries'].join(path.delimiter),
     },

@@ -39,8 +39,14 @@ async function record(writer, name: string, revisions: readonly number[]) {
   const ownership = await writer.acquire(cluster, 'test', 60_000, Date.now())
   const changes = revisions.map((at) =>
     change({
-      ...{ revision: BigInt(at), version: BigInt(at), createRevision: 1n, op: at === 1 ? 'create' : 'update' },
-      ...{ key: bytes('/app/key'), resource: `${name}s`, value: bytes(contentOf(name, at)), summary: name },
+      revision: BigInt(at),
+      version: BigInt(at),
+      createRevision: 1n,
+      op: at === 1 ? 'create' : 'update',
+      key: bytes('/app/key'),
+      resource: `${name}s`,
+      value: bytes(contentOf(name, at)),
+      summary: name,
     }),
   )
   await writer.append({ cluster, epoch: 1, ownership, changes, through: changes.at(-1).revision })

@@ -32,7 +32,11 @@ export function PromqlChart({ cluster, members, expr }: PromqlChartProps) {
       comparison: '>',
       thresholds: [{ severity: 'info', value: Number.MAX_VALUE }],
     },
-    ...{ cluster, from: aligned(span.fromMs), to: aligned(span.toMs), intervalMs, series: true },
+    cluster,
+    from: aligned(span.fromMs),
+    to: aligned(span.toMs),
+    intervalMs,
+    series: true,
   })
   const { data } = query
   const series = useMemo(() => {

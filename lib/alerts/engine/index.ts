@@ -39,7 +39,11 @@ export async function runAlertEngine(options: EngineOptions): Promise<void> {
   }
   const loop = (group: RuleGroup) =>
     runRuleLoop({
-      ...{ ...options, ...loops[group], group, failureLog, ruleCache },
+      ...options,
+      ...loops[group],
+      group,
+      failureLog,
+      ruleCache,
       leased: () => share.leased,
       onCycle(outcome) {
         if ('error' in outcome) return void errors.set(group, outcome.error)

@@ -94,7 +94,13 @@ export async function findRepromotions(
     // A standby leader that becomes a primary was never demoted.
     if (!earlier.some(hasPrimaryRole) || hasPrimaryRole(await keys.at(key, revision - 1n))) continue
     found.push({
-      ...{ revision, atMs, isEstimated, from: name, to: name, released: null, unavailableAtMostMs: null },
+      revision,
+      atMs,
+      isEstimated,
+      from: name,
+      to: name,
+      released: null,
+      unavailableAtMostMs: null,
       classification: 'reacquired',
       detail: `${name} was demoted and promoted again while it kept the leader key.`,
     })
@@ -132,7 +138,9 @@ export async function assessPatroni(keys: ApplicationKeys, revision: bigint): Pr
   // `patronictl remove` has deleted the cluster.
   if (members.length === 0 && config?.isDeleted !== false) return []
   const check = (title: string, desired: string, actual: string, isMet: boolean | null): Check => ({
-    ...{ title, desired, actual },
+    title,
+    desired,
+    actual,
     state: isMet === null ? 'unknown' : isMet ? 'met' : 'unmet',
   })
   if (members.some(({ json }) => json === undefined)) return [check('Members', 'all running', 'redacted', null)]

@@ -88,14 +88,19 @@ function jsonFacts(text: string): MemberFacts[] {
       isLearner,
     })
     .transform(({ header, dbSize, dbSizeQuota, ...rest }) => ({
-      ...{ ...header.member_id, ...rest },
-      ...{ dbSizeBytes: dbSize, quotaBytes: dbSizeQuota || undefined },
+      ...header.member_id,
+      ...rest,
+      dbSizeBytes: dbSize,
+      quotaBytes: dbSizeQuota || undefined,
     }))
   const member = z
     .object({ ID: id, name: z.string().optional(), peerURLs: urls, clientURLs: urls, clientURLS: urls, isLearner })
     .transform(({ ID, name, peerURLs, clientURLs, clientURLS, isLearner }) =>
       listedFacts({
-        ...{ ...ID, name, peerUrls: peerURLs ?? [], clientUrls: clientURLs ?? clientURLS ?? [] },
+        ...ID,
+        name,
+        peerUrls: peerURLs ?? [],
+        clientUrls: clientURLs ?? clientURLS ?? [],
         // With --hex, etcdctl 3.5 spells `clientURLS` differently and omits `isLearner` even for a learner.
         isLearner: isLearner ?? (clientURLS === undefined ? false : undefined),
       }),

@@ -83,7 +83,11 @@ export function followPrometheus(reader: AsyncReader, context: PrometheusContext
 
   async function copy(known: PrometheusCursor, identity: ClusterIdentity, period: Period, live: Progress | null) {
     const data = await readPeriod(query, {
-      ...{ identity, period, live, baselines, firstLeader },
+      identity,
+      period,
+      live,
+      baselines,
+      firstLeader,
       named: context.namedMetrics(),
       withLines: async (some, span) => (await withLines(some, reader, cluster, span)).members,
       lacksStates: (atMs) => atMs < known.firstStateMs || (members === null && atMs >= known.startedMs),

@@ -184,7 +184,10 @@ export async function readPeriod(query: InstantQuery, request: PeriodRequest): P
   const logged = changes.length > 0 && request.withLines ? changesOf(await request.withLines(members, read)) : changes
   return {
     period: { fromMs, toMs },
-    ...{ settledMs, copiedMs, lastScrapes, baselines },
+    settledMs,
+    copiedMs,
+    lastScrapes,
+    baselines,
     targets,
     samples,
     states: states.filter((one) => one.toMs > (live === null ? fromMs : read.fromMs)),

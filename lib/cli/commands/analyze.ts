@@ -40,7 +40,11 @@ export const analyze = command(
       const { data: timeZone, error } = (await import('../../contract')).logTimeZone.optional().safeParse(zone)
       if (error) throw badRequest('time-zone', `--time-zone must be ${error.issues[0]?.message}.`)
       const data = await analyzeFiles(paths, {
-        ...{ match, mask, timeZone, version: version(), signal: abort.signal },
+        match,
+        mask,
+        timeZone,
+        version: version(),
+        signal: abort.signal,
         progress: (text) => terminal.progress(visibleLines(text).slice(-78)),
         onFile({ name, result, isRead }) {
           terminal.progress(null)

@@ -64,7 +64,13 @@ export const changes = queryCommand(
     const { prefix, namespace, resource, manager, user, op, search, follow } = values
     const includesAllWrites = values.all || prefix !== undefined || search !== undefined
     const filter = {
-      ...{ prefix, namespace, resource, manager, user, op, q: search },
+      prefix,
+      namespace,
+      resource,
+      manager,
+      user,
+      op,
+      q: search,
       significance: includesAllWrites ? undefined : 'spec,metadata',
     }
     const isAllClusters =

@@ -37,7 +37,11 @@ export const connect = command(
     const configFile = running?.configFile ?? (env.ETCDSCOPE_CONFIG || null)
     terminal.progress('Testing the connection')
     const { summary, notes, snippet } = await connectCluster(wanted, {
-      ...{ name: given.name, dataDir, env, terminal, apiOnly: given['api-only'] },
+      name: given.name,
+      dataDir,
+      env,
+      terminal,
+      apiOnly: given['api-only'],
       isManaged: configFile !== null,
       taken: running?.fixedClusters ?? [],
       subjectOf: flagOfSetting,

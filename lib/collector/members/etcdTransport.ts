@@ -54,8 +54,12 @@ export function etcdTransport(
       const sentMs = clock.nowMs()
       const offset: ScrapedFamily[] = []
       const families = await scrapeMetrics(baseUrl, settings.tls, {
-        ...{ signal, clock, deadlineMs: isOverloaded() ? overloadedScrapeDeadlineMs : scrapeDeadlineMs },
-        ...{ wanted, sparse: sparseFamilies, agent: connections.agentFor(baseUrl) },
+        signal,
+        clock,
+        deadlineMs: isOverloaded() ? overloadedScrapeDeadlineMs : scrapeDeadlineMs,
+        wanted,
+        sparse: sparseFamilies,
+        agent: connections.agentFor(baseUrl),
         onDate: (dateMs) => offset.push(clockOffset(dateMs, sentMs, clock.nowMs())),
       }).catch((error: unknown) => Promise.reject(withAdviceFor(settings.origin, error)))
       connections.noteMember(baseUrl, scrapedMemberId(families))

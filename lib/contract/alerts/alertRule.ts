@@ -173,7 +173,10 @@ export const ruleCodeInput = z.strictObject({
   ...ruleImportOptions.shape,
 })
 export const ruleCodeResponse = z.object({
-  ...{ created: names, changed: names, unchanged: names, removed: names },
+  created: names,
+  changed: names,
+  unchanged: names,
+  removed: names,
   skipped: z
     .array(z.object({ name: z.string().nullable(), reason: z.string() }))
     .describe('The rules that were not imported.'),

@@ -55,7 +55,10 @@ export async function generateWrites(seed: number, endMs: number): Promise<Gener
 
   let leaseId = 0x694d_7a00_0000_0000n
   const workload = createWorkload({
-    ...{ seed, clock, script: historyScript, signal: new AbortController().signal },
+    seed,
+    clock,
+    script: historyScript,
+    signal: new AbortController().signal,
     audit: { add: (request) => void auditEvents.push(eventOf(request, nowMs)) },
     writer: {
       put: (key, value, lease = '0', onWritten) =>

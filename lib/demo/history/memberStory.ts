@@ -44,8 +44,12 @@ export function memberStory(endMs: number, lastTerm: bigint): MemberStory {
   const ago = (minutes: number) => endMs - Math.round(minutes * 60_000)
   const firstTerm = lastTerm - BigInt(script.length)
   const elections = script.map(({ minutesAgo, kind, to }, i) => ({
-    ...{ kind, to, from: script[i - 1]?.to ?? 0, term: firstTerm + BigInt(i + 1) },
-    ...{ lostMs: ago(minutesAgo), atMs: ago(minutesAgo) + leaderlessMs[kind] },
+    kind,
+    to,
+    from: script[i - 1]?.to ?? 0,
+    term: firstTerm + BigInt(i + 1),
+    lostMs: ago(minutesAgo),
+    atMs: ago(minutesAgo) + leaderlessMs[kind],
   }))
   return {
     elections,

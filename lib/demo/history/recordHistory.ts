@@ -134,7 +134,9 @@ async function recordChanges(
   const describer = createDescriber({ prefixes: kubernetesPrefixes, fingerprintKey: Buffer.from(fingerprintKey) })
   const changeWriter = createChangeWriter(writer, describer)
   const timing = {
-    ...{ receivedAtMs: fromMs, lastAtMs: null, catchingUp: false },
+    receivedAtMs: fromMs,
+    lastAtMs: null,
+    catchingUp: false,
     revisionTimes: new Map(commits.map(({ revision, atMs }) => [revision, atMs])),
   }
   const all = { ...timing, events: commits.flatMap(({ events }) => events), through: keyspace.revision }

@@ -62,7 +62,11 @@ function advance(model: MetricModel, index: number, atMs: number, past: HistoryC
   const fsync = isSlow ? slowFsyncSeconds : normalFsyncSeconds
   const { seconds, writes } = model.advance(
     {
-      ...{ atMs, id, sizeBytes, revision: Number(revision), isWatched: index === 0 },
+      atMs,
+      id,
+      sizeBytes,
+      revision: Number(revision),
+      isWatched: index === 0,
       leaderId: members[leader ?? -1]?.id ?? null,
       peers: members.flatMap((peer, i) => (i === index ? [] : { id: peer.id, isUp: !story.isDown(i, atMs) })),
     },

@@ -18,11 +18,16 @@ export async function recordPolls(past: HistoryContext): Promise<void> {
     const derived = deriveLeader(
       state,
       {
-        ...{ startedMs: atMs - 1, atMs, unobservedMs: 0, readPrompt: leader !== null },
+        startedMs: atMs - 1,
+        atMs,
+        unobservedMs: 0,
+        readPrompt: leader !== null,
         revision: near ? readingAt(past, atMs).revision : null,
         disconnect: hasCrashed ? { atMs: near.lostMs, kind: 'abrupt' } : null,
         members: members.map(({ id, name }, member) => ({
-          ...{ memberId: id, name, isLearner: false },
+          memberId: id,
+          name,
+          isLearner: false,
           ...(story.isDown(member, atMs)
             ? { reachable: false, term: null, leader: null, hasLeader: false }
             : { reachable: true, term, leader, hasLeader: leader !== null }),

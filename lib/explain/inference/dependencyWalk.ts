@@ -27,7 +27,9 @@ const clusterNetwork = /^(.*coredns.*|kube-dns|node-?local-?dns|kube-proxy)$/
 
 /** Everything that configures an object, except a Pod template, for which exposure decides. */
 const settingsOf = (object: JsonObject | null) => ({
-  ...{ ...object, status: null, spec: { ...objectIn(object, 'spec'), ...unimportant } },
+  ...object,
+  status: null,
+  spec: { ...objectIn(object, 'spec'), ...unimportant },
   // Ingress controllers, load balancers and cloud identities take their options from annotations.
   metadata: Object.fromEntries(
     Object.entries(objectIn(object, 'metadata.annotations')).filter(([name]) =>

@@ -77,12 +77,10 @@ function programIn(workload: JsonObject | null) {
   // With an empty list in place of a missing one, the first variable is reported by its name.
   const listed = (field: string) => objectsIn(spec, field).map((one) => ({ env: [], ...one }))
   return {
-    ...{
-      ...spec,
-      containers: listed('containers'),
-      initContainers: listed('initContainers'),
-      labels: labelsOf(template),
-    },
+    ...spec,
+    containers: listed('containers'),
+    initContainers: listed('initContainers'),
+    labels: labelsOf(template),
     annotations: Object.fromEntries(annotations.filter(([name]) => !/restartedAt|checksum|hash|reloaded/i.test(name))),
   }
 }

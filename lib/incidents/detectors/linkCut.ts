@@ -49,7 +49,10 @@ function cutsFromLeader(timeline: Timeline): Suspicion[] {
   return exclusionsOf(timeline)
     .filter(({ receivers, leader }) => receivers.length > 0 && !receivers.includes(leader))
     .map(({ member, leader, receivers, fromMs, toMs, opens }) => ({
-      ...{ fromMs, toMs, opens, ...textsOf(member, leader) },
+      fromMs,
+      toMs,
+      opens,
+      ...textsOf(member, leader),
       summary: `${member} cannot reach the leader ${leader}, but still reaches ${listText(receivers)}. ${member} fails writes and linearizable reads, and serves stale watches. The quorum holds.`,
       clues: [
         stateClue(0.6, `${member} had no leader for ${formatDuration(toMs - fromMs)} while ${leader} was the leader.`),
@@ -75,7 +78,10 @@ function oneWayCuts(timeline: Timeline): Suspicion[] {
       return episodesOf(timeline, member, isUnheard, 0)
         .filter(({ activeMs }) => activeMs >= sustainedMs)
         .map(({ fromMs, toMs }) => ({
-          ...{ fromMs, toMs, opens: 'warning' as const, ...textsOf(member, leader) },
+          fromMs,
+          toMs,
+          opens: 'warning' as const,
+          ...textsOf(member, leader),
           ...oneWay(member, leader),
           summary: `${member} hears the leader ${leader}, but its own messages do not arrive. It fails writes and linearizable reads.`,
           clues: [
@@ -107,7 +113,11 @@ function cutsBetweenFollowers(timeline: Timeline): Suspicion[] {
           ? `${from} has no connection to ${to}, but ${to} has one to ${from}.`
           : `${a} and ${b} have no connection to each other.`
         return {
-          ...{ fromMs, toMs, opens: 'warning' as const, ...textsOf(a, b), ...(isOneWay && oneWay(from, to)) },
+          fromMs,
+          toMs,
+          opens: 'warning' as const,
+          ...textsOf(a, b),
+          ...(isOneWay && oneWay(from, to)),
           summary: `${fact} The cluster still has a leader, but it may lose its quorum if another member fails.`,
           clues: [metricClue(0.8, 'activePeers', `${fact} Both were running.`)],
         }

@@ -25,7 +25,9 @@ export const unreachable: Detector = {
       const level = puts.during < puts.before / 2 ? 'unknown' : 'none'
       const isOngoing = hasSameTerm === null
       return {
-        ...{ fromMs, toMs, members: [] },
+        fromMs,
+        toMs,
+        members: [],
         opens: isOngoing && lengthMs >= notifiedAfterMs ? 'critical' : lengthMs >= sustainedMs ? 'info' : null,
         isConfirmed: keptWorking,
         ...(keptWorking && {

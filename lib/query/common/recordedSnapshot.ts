@@ -52,9 +52,25 @@ function storedSnapshot(row: ClusterRow, nowMs: number): RecordedSnapshot | null
 function archivedSnapshot(last: ClusterSnapshot | undefined, atMs: number): RecordedSnapshot {
   const { version = null, clusterId = null, storedRevision = null, labels = {} } = last ?? {}
   const document: ClusterSnapshot = {
-    ...{ state: 'archived', since: timeOf(atMs), version, clusterId, storedRevision, revision: storedRevision, labels },
-    ...{ error: null, leader: null, raftTerm: null, compactRevision: null, lagMs: null, eventsPerSecond: null },
-    ...{ healthy: null, members: [], alarms: [], alarmsKnown: false, endpoint: null, restrictions: [] },
+    state: 'archived',
+    since: timeOf(atMs),
+    version,
+    clusterId,
+    storedRevision,
+    revision: storedRevision,
+    labels,
+    error: null,
+    leader: null,
+    raftTerm: null,
+    compactRevision: null,
+    lagMs: null,
+    eventsPerSecond: null,
+    healthy: null,
+    members: [],
+    alarms: [],
+    alarmsKnown: false,
+    endpoint: null,
+    restrictions: [],
     lastSeen: last?.lastSeen,
   }
   return { document, atMs, fresh: true }

@@ -58,7 +58,11 @@ export async function releaseRevisions(scope: Scope, cluster: ClusterRow, only?:
     const status = writes.map(releaseStatusOf).findLast((one) => one !== null) ?? null
     const deleted = writes.at(-1)?.op === 'delete'
     return {
-      ...{ namespace: first.namespace ?? '', name, version: Number(version), epoch: first.epoch, complete: sawStart },
+      namespace: first.namespace ?? '',
+      name,
+      version: Number(version),
+      epoch: first.epoch,
+      complete: sawStart,
       status: deleted && status === 'uninstalling' ? 'uninstalled' : status,
       outcome: outcome === 'superseded' && !sawStart ? null : outcome,
       fromRevision: String(first.revision),

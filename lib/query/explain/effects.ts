@@ -136,12 +136,10 @@ async function candidatesAfter(history: ObjectHistory, row: ChangeRow) {
   // Find the deletions that followed. Limit them to the deleted CRD's resource, or to the affected namespace.
   const deleted = await history.changes(
     {
-      ...{
-        ops: ['delete'],
-        fromRevision: row.revision + 1n,
-        toRevision: soon,
-        notResources: ['events', 'leases', 'endpointslices', 'endpoints'],
-      },
+      ops: ['delete'],
+      fromRevision: row.revision + 1n,
+      toRevision: soon,
+      notResources: ['events', 'leases', 'endpointslices', 'endpoints'],
       ...(row.resource === 'customresourcedefinitions' && { resources: [row.name ?? ''] }),
       ...(row.resource === 'namespaces'
         ? { namespaces: [row.name ?? ''] }

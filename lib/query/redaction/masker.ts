@@ -44,8 +44,13 @@ export function createMasker(
     created: boolean,
   ) =>
     describer.describe({
-      ...{ op: 'put', key, value, leaseId, created },
-      ...{ previous: before?.value ?? null, previousFingerprint: before?.fingerprint ?? null },
+      op: 'put',
+      key,
+      value,
+      leaseId,
+      created,
+      previous: before?.value ?? null,
+      previousFingerprint: before?.fingerprint ?? null,
     })
 
   /** Whether the summary may quote a credential that this change removed, although the new value has none. */

@@ -81,7 +81,14 @@ export async function reportData(
     ),
   )
   return {
-    ...{ cluster, span, listed, described, charts, requests, isMasked, mask },
+    cluster,
+    span,
+    listed,
+    described,
+    charts,
+    requests,
+    isMasked,
+    mask,
     members: current,
     leaderChanges: (await scope.reader.leaderChanges(row, span.fromMs, span.toMs)).map(leaderChangeItem),
     operations: await operations(scope, range),

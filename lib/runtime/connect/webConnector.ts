@@ -44,7 +44,11 @@ export function webConnector(
         : { endpoints: [endpoints ?? ''], ...(user && { auth: { user, password: password || undefined } }) }
       const { connectCluster } = await import('./connectCluster')
       const result = await connectCluster(wanted, {
-        ...{ name, dataDir, env, subjectOf: String, origin: 'form' },
+        name,
+        dataDir,
+        env,
+        subjectOf: String,
+        origin: 'form',
         taken: clusters.map((one) => one.name),
         // In the web role, the collector may have another data directory.
         isManaged: configuration.status.file !== null || role === 'web',

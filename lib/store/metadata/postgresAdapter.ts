@@ -107,13 +107,11 @@ async function findServer(databaseUrl: string): Promise<Server> {
   for (const [at, host] of hosts.entries()) {
     for (const mode of path ? [false] : modes) {
       const config: pg.PoolConfig = {
-        ...{
-          host: path ? dirname(path) : host,
-          port: Number(ports[at]),
-          user: String(user),
-          database: String(database),
-          ssl: mode,
-        },
+        host: path ? dirname(path) : host,
+        port: Number(ports[at]),
+        user: String(user),
+        database: String(database),
+        ssl: mode,
         ...(pass ? { password: pass } : {}),
         ...(connection.options ? { options: String(connection.options) } : {}),
         enableChannelBinding: true,

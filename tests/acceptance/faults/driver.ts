@@ -83,9 +83,18 @@ export async function recordScenario(scenario: Scenario, options: Options): Prom
     await once(collector, 'exit')
     const { name, kinds, vagueKinds = [], members = () => (kinds.length === 0 ? [] : [run.target]) } = scenario
     const truth: Truth = {
-      ...{ scenario: name, seed, version: binaries.version, role, parameters },
-      ...{ kinds, vagueKinds, members: members(run).map((node) => node.name) },
-      ...{ fromMs, faultFromMs, faultToMs, toMs: Date.now() },
+      scenario: name,
+      seed,
+      version: binaries.version,
+      role,
+      parameters,
+      kinds,
+      vagueKinds,
+      members: members(run).map((node) => node.name),
+      fromMs,
+      faultFromMs,
+      faultToMs,
+      toMs: Date.now(),
       clients: summarize(requests.filter(({ atMs }) => atMs >= faultFromMs && atMs <= faultToMs)),
     }
     const logs: Record<string, string> = {}

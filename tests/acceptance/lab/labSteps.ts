@@ -19,7 +19,9 @@ export const mounting = (name: string, source: object) => ({
 /** Creates a workload with one replica. `pod` adds to the Pod, and other fields add to its container. */
 export function deploy(scene: Scene, name: string, { script, pod, plural, spec, ...container } = {}) {
   return scene.workload(name, {
-    ...{ plural, spec, replicas: 1 },
+    plural,
+    spec,
+    replicas: 1,
     pod: { terminationGracePeriodSeconds: 2, ...pod },
     container: { ...running(script), ...container },
   })

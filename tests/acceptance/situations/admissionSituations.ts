@@ -18,7 +18,10 @@ export async function webhookBackend(scene: Scene, path: string, rules: object[]
   const webhook = {
     name: `${scene.namespace}.example.com`,
     clientConfig: { caBundle, service: { namespace: scene.namespace, name: 'admission', path } },
-    ...{ rules, namespaceSelector: only(...namespaces), failurePolicy: 'Fail', sideEffects: 'None' },
+    rules,
+    namespaceSelector: only(...namespaces),
+    failurePolicy: 'Fail',
+    sideEffects: 'None',
     admissionReviewVersions: ['v1'],
   }
   await scene.pause()

@@ -42,7 +42,10 @@ const webhook = ({ namespace, stage }: Scene, name: string, service: object, fie
   name: `${name}.example.com`,
   clientConfig: { caBundle: stage.cluster.webhooks.caBundle, service: { name: 'admission', ...service } },
   namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
-  ...{ rules: creating('', 'pods'), sideEffects: 'None', admissionReviewVersions: ['v1'], ...fields },
+  rules: creating('', 'pods'),
+  sideEffects: 'None',
+  admissionReviewVersions: ['v1'],
+  ...fields,
 })
 const backendChart = (tls: string) => ({
   'templates/files.yaml': manifest('v1', 'ConfigMap', 'files', { data: { 'server.conf': `tls = ${tls}\n` } }),

@@ -91,7 +91,9 @@ export const helmSituations: Record<string, Situation> = {
     const definition = scene.ref('customresourcedefinitions', 'widgets.shop.example')
     const content = manifest('apiextensions.k8s.io/v1', 'CustomResourceDefinition', definition.name, {
       spec: {
-        ...{ group: 'shop.example', scope: 'Namespaced', names: { plural: 'widgets', kind: 'Widget' } },
+        group: 'shop.example',
+        scope: 'Namespaced',
+        names: { plural: 'widgets', kind: 'Widget' },
         versions: [{ name: 'v1', served: true, storage: true, schema }],
       },
     })

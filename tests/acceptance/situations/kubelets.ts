@@ -73,7 +73,12 @@ export async function startKubelets(cluster: Cluster, nodes: readonly string[], 
       await cluster.send(user, 'POST', events, {
         metadata: { name: event.name },
         involvedObject: { apiVersion: 'v1', kind: 'Pod', namespace, name, uid, fieldPath },
-        ...{ type: 'Warning', reason, message, count: 1, firstTimestamp: now(), lastTimestamp: now() },
+        type: 'Warning',
+        reason,
+        message,
+        count: 1,
+        firstTimestamp: now(),
+        lastTimestamp: now(),
         source: { component: 'kubelet', host: nodeName },
       })
     }
@@ -112,7 +117,9 @@ function statusOf(
     const status = isTrue ? 'True' : 'False'
     const before = pod.status.conditions?.find((one) => one.type === type && one.status === status)
     return {
-      ...{ type, status, lastTransitionTime: before?.lastTransitionTime ?? now() },
+      type,
+      status,
+      lastTransitionTime: before?.lastTransitionTime ?? now(),
       reason: isTrue ? null : reason === 'Completed' ? 'PodCompleted' : 'ContainersNotReady',
       message: isTrue || reason === 'Completed' ? null : `containers with unready status: [${affected.join(' ')}]`,
     }

@@ -131,7 +131,9 @@ export const platformSituations: Record<string, Situation> = {
     const claim = { metadata: { name: 'data' }, spec: { ...shared, resources: { requests: size } } }
     await scene.create('persistentvolumes', 'disk-0', { spec: { ...volume, claimRef } }, provisioner)
     const db = await scene.workload('db', {
-      ...{ plural: 'statefulsets', replicas: 1, spec: { volumeClaimTemplates: [claim] } },
+      plural: 'statefulsets',
+      replicas: 1,
+      spec: { volumeClaimTemplates: [claim] },
       container: { volumeMounts: [{ name: 'data', mountPath: '/data' }] },
     })
     await scene.before(db, storageClass)

@@ -79,7 +79,13 @@ export async function startInstallation(seed: number, startMs: number) {
     )
 
   return {
-    ...{ clock, product, driver, env, databaseFile, write, rotateCertificates },
+    clock,
+    product,
+    driver,
+    env,
+    databaseFile,
+    write,
+    rotateCertificates,
     /** Waits until the product has seen all members up and no alarm. */
     async untilHealthy() {
       const sinceMs = clock.nowMs()

@@ -37,8 +37,14 @@ export async function startMachines(flagsOf = async (_name: string, _address: st
     const [name, host] = [`m${number}`, network.addHost(number)]
     const [endpoint, peerUrl] = [`http://${host.address}:2379`, `http://${host.address}:2380`]
     const etcd = new EtcdMember({
-      ...{ name, endpoint, peerUrl, peerUrlForOthers: peerUrl, folder, certificates: null },
-      ...{ binary: binaries.etcd, launcher: host.launcher },
+      name,
+      endpoint,
+      peerUrl,
+      peerUrlForOthers: peerUrl,
+      folder,
+      certificates: null,
+      binary: binaries.etcd,
+      launcher: host.launcher,
       args: [`--listen-metrics-urls=http://${host.address}:${metricsPort}`, ...(await flagsOf(name, host.address))],
     })
     const pod = { member: etcd, host: host.address, port: metricsPort }
@@ -48,7 +54,12 @@ export async function startMachines(flagsOf = async (_name: string, _address: st
       kubelet.emit('connection', socket)
     })
     return {
-      ...{ name, host, etcd, listener, client: connectClient(endpoint, null), objects: nodeAndPod(pod, kubeletPort) },
+      name,
+      host,
+      etcd,
+      listener,
+      client: connectClient(endpoint, null),
+      objects: nodeAndPod(pod, kubeletPort),
       /** The link goes down first, so that no peer learns that its connections have ended. */
       async powerOff() {
         host.setLink('down')
@@ -103,7 +114,12 @@ export async function startMachines(flagsOf = async (_name: string, _address: st
   const etcdctl = async (through: (typeof all)[number], ...args: string[]) =>
     (await promisify(execFile)(binaries.etcdctl, [`--endpoints=${through.etcd.endpoint}`, ...args])).stdout
   return {
-    ...{ all, founders, plane, folder, binaries, etcdctl },
+    all,
+    founders,
+    plane,
+    folder,
+    binaries,
+    etcdctl,
     idOf: async ({ client }: (typeof all)[number]) =>
       BigInt((await client.maintenance.status()).header.member_id).toString(16),
     /** Waits until one of these machines leads. */

@@ -74,8 +74,19 @@ export async function recordSources(scenario: string, collectorFile: string, int
     await once(collector, 'exit')
     const clients = summarize(requests.filter(({ atMs }) => atMs >= faultFromMs && atMs <= faultToMs))
     const truth = {
-      ...{ scenario, seed: 1, version: binaries.version, role: 'leader' as const, parameters: {}, clients },
-      ...{ kinds: [], vagueKinds: [], members: [], fromMs, faultFromMs, faultToMs, toMs },
+      scenario,
+      seed: 1,
+      version: binaries.version,
+      role: 'leader' as const,
+      parameters: {},
+      clients,
+      kinds: [],
+      vagueKinds: [],
+      members: [],
+      fromMs,
+      faultFromMs,
+      faultToMs,
+      toMs,
     }
     const logs = Object.fromEntries([...ids.keys()].map(({ name, etcd }) => [name, readFileSync(etcd.logFile, 'utf8')]))
     const anonymize = (text: string) =>

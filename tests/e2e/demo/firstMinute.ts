@@ -174,7 +174,8 @@ it('shows a rollout converging live', async () => {
   const write = (generation: number, updatedReplicas: number) => {
     const template = { spec: { containers: [{ name: 'app', image: `banner:${generation}` }] } }
     const deployment = {
-      ...{ apiVersion: 'apps/v1', kind: 'Deployment' },
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
       metadata: { namespace: 'live', name: 'banner', uid: 'banner', generation },
       spec: { replicas: 2, template },
       status: {

@@ -109,7 +109,9 @@ writeFileSync(path.join(root, 'plugin'), script, { mode: 0o755 })
 
 const exec = (status: object, more: object = {}) => ({
   exec: {
-    ...{ apiVersion, command: path.join(root, 'plugin'), interactiveMode: 'IfAvailable' },
+    apiVersion,
+    command: path.join(root, 'plugin'),
+    interactiveMode: 'IfAvailable',
     env: [{ name: 'OUTPUT', value: JSON.stringify({ apiVersion, kind: 'ExecCredential', status }) }],
     ...more,
   },
@@ -214,7 +216,9 @@ const accepted: Record<string, Files> = {
   provideClusterInfo: [whole(exec({ token: 'p' }, { provideClusterInfo: true }))],
   'provideClusterInfo with an extension and a proxy': [
     whole(exec({ token: 'p' }, { provideClusterInfo: true }), {
-      ...{ 'tls-server-name': 'etcd.test', 'proxy-url': `http://${httpProxy}`, 'disable-compression': true },
+      'tls-server-name': 'etcd.test',
+      'proxy-url': `http://${httpProxy}`,
+      'disable-compression': true,
       extensions: [
         { name: 'other', extension: { a: 1 } },
         { name: 'client.authentication.k8s.io/exec', extension: { audience: 'prod', list: [1] } },

@@ -29,7 +29,9 @@ const at = (name: string) => path.join(etcd.folder, name)
 const password = 'password-of-the-shop'
 const object = (name: string, manager: string, data: string) =>
   JSON.stringify({
-    ...{ apiVersion: 'v1', kind: 'ConfigMap', data: { data } },
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    data: { data },
     metadata: { name, namespace: 'shop', managedFields: [{ manager, time: `2026-01-0${data.length}T00:00:00Z` }] },
   })
 const put = (name: string, manager: string, data: string) =>

@@ -29,7 +29,10 @@ it('generates a history in a new epoch, which the collector continues', async ()
   const steps: string[] = []
   const demo = await startDemo({
     onStep: (step) => steps.push(step),
-    ...{ folder: join(temporaryFolder(), 'demo'), seed: 4711, env: { PATH: '/nowhere' }, log: () => {} },
+    folder: join(temporaryFolder(), 'demo'),
+    seed: 4711,
+    env: { PATH: '/nowhere' },
+    log: () => {},
     signal: new AbortController().signal,
     history: { databaseUrl, fingerprintKey: Buffer.alloc(32, 7) },
   })

@@ -54,8 +54,15 @@ it('reports a stalled remote write, and stores every scrape when the backlog rea
     ETCDSCOPE_PROMETHEUS_BACKFILL: '1h',
   }
   const source = followPrometheus(reader, {
-    ...{ cluster, writer, clock, signal: abort.signal, members: null, namedMetrics: () => noNamedMetrics },
-    ...{ saveStatus: async () => {}, log: () => {}, failureLog: new FailureLog(() => {}) },
+    cluster,
+    writer,
+    clock,
+    signal: abort.signal,
+    members: null,
+    namedMetrics: () => noNamedMetrics,
+    saveStatus: async () => {},
+    log: () => {},
+    failureLog: new FailureLog(() => {}),
     settings: environmentPrometheus(env, { folder, hasEtcd: false }),
   })
   onTestFinished(async () => {

@@ -140,7 +140,11 @@ async function run(
     else if (ms > 0 || --stepsLeft === 0) abort.abort()
   }
   const source = followPrometheus(reader, {
-    ...{ cluster, writer, signal: abort.signal, clock: { nowMs: () => nowMs, sleep }, saveStatus: async () => {} },
+    cluster,
+    writer,
+    signal: abort.signal,
+    clock: { nowMs: () => nowMs, sleep },
+    saveStatus: async () => {},
     settings: environmentPrometheus(Object.fromEntries(named), { folder, hasEtcd: listed !== null }),
     members: listed && { view: () => ({ members: listed }), scrapedMs: () => nowMs },
     namedMetrics: () => namedMetricsOf([{ measure: { kind: 'promql', expr } }]),

@@ -139,7 +139,9 @@ export const planted: readonly Planted[] = [
   plain(
     '/kubernetes.io/machineconfiguration.openshift.io/machineconfigs/x',
     {
-      ...{ apiVersion: 'machineconfiguration.openshift.io/v1', kind: 'MachineConfig', metadata },
+      apiVersion: 'machineconfiguration.openshift.io/v1',
+      kind: 'MachineConfig',
+      metadata,
       spec: { config: { storage: { files: [{ path: '/kept', contents: { source: `data:,${canary}` } }] } } },
     },
     '/kept',

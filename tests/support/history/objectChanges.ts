@@ -8,8 +8,13 @@ export function objectWriter() {
     const modRevision = BigInt(events.length + 1)
     const earlier = events.filter((event) => String(event.key) === key)
     events.push({
-      ...{ op: 'put', key: Buffer.from(key), value: Buffer.from(JSON.stringify(object)), leaseId: 0n, modRevision },
-      ...{ version: BigInt(earlier.length + 1), createRevision: earlier[0]?.modRevision ?? modRevision },
+      op: 'put',
+      key: Buffer.from(key),
+      value: Buffer.from(JSON.stringify(object)),
+      leaseId: 0n,
+      modRevision,
+      version: BigInt(earlier.length + 1),
+      createRevision: earlier[0]?.modRevision ?? modRevision,
     })
     return { ...recordedChanges(events).at(-1), atMs }
   }
@@ -18,7 +23,9 @@ export function objectWriter() {
 export const nodeLease = (atMs: number): [key: string, object: object] => [
   '/registry/leases/kube-node-lease/node',
   {
-    ...{ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name: 'node' } },
+    apiVersion: 'coordination.k8s.io/v1',
+    kind: 'Lease',
+    metadata: { name: 'node' },
     spec: { holderIdentity: 'node', renewTime: new Date(atMs).toISOString() },
   },
 ]
@@ -26,7 +33,9 @@ export const nodeLease = (atMs: number): [key: string, object: object] => [
 export const node = (ready: 'True' | 'False'): [key: string, object: object] => [
   '/registry/minions/node',
   {
-    ...{ apiVersion: 'v1', kind: 'Node', metadata: { name: 'node', uid: 'node' } },
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name: 'node', uid: 'node' },
     status: { conditions: [{ type: 'Ready', status: ready }] },
   },
 ]

@@ -63,14 +63,22 @@ export async function recordPlain(events: readonly PlainEvent[], options: Record
         receivedAtMs: backfilledAtMs ?? Date.parse(own[0].at),
         catchingUp: backfilledAtMs !== undefined,
         events: own.map(({ type, key, value, createRevision, version, lease }) => ({
-          ...{ type, key: Buffer.from(key), value: Buffer.from(value), modRevision: BigInt(revision) },
-          ...{ createRevision: BigInt(createRevision), version: BigInt(version), leaseId: BigInt(lease) },
+          type,
+          key: Buffer.from(key),
+          value: Buffer.from(value),
+          modRevision: BigInt(revision),
+          createRevision: BigInt(createRevision),
+          version: BigInt(version),
+          leaseId: BigInt(lease),
         })),
       }
     }
   }
   await recordSession(session, new AbortController().signal, await writer.cursor(cluster), {
-    ...{ writer, cluster, ownership: () => ownership, nowMs: () => nowMs },
+    writer,
+    cluster,
+    ownership: () => ownership,
+    nowMs: () => nowMs,
     changeWriter: createChangeWriter(
       writer,
       createDescriber({ prefixes, profiles, redact, fingerprintKey: Buffer.alloc(32, 7) }),

@@ -29,9 +29,22 @@ export type SituationSource = 'etcd' | 'apiserver' | 'backfill'
 /** The replayed cluster stays connected and unchanged for this long after the recording ends. */
 const quietMs = 30 * 60_000
 const liveStatus = {
-  ...{ state: 'live', version: null, clusterId: 'c0ffee', labels: {}, error: null, leader: null, raftTerm: null },
-  ...{ compactRevision: null, lagMs: 0, eventsPerSecond: null, healthy: null, members: [], alarms: [] },
-  ...{ alarmsKnown: false, endpoint: null, restrictions: [] },
+  state: 'live',
+  version: null,
+  clusterId: 'c0ffee',
+  labels: {},
+  error: null,
+  leader: null,
+  raftTerm: null,
+  compactRevision: null,
+  lagMs: 0,
+  eventsPerSecond: null,
+  healthy: null,
+  members: [],
+  alarms: [],
+  alarmsKnown: false,
+  endpoint: null,
+  restrictions: [],
 }
 
 /** Replays the recording as the cluster `prod`, derives workload states and matches changes to audit events. */

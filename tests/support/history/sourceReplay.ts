@@ -64,7 +64,9 @@ async function openReplay(recording: SourceRecording, source: Source) {
     const { items } = await analyzedQueries(database).incidents(scope, range)
     const metrics = ['etcdscope_has_quorum', 'etcdscope_members']
     return {
-      ...{ atMs, incidents: items, warnings: [...warnings] },
+      atMs,
+      incidents: items,
+      warnings: [...warnings],
       states: await reader.memberStates(cluster, fromMs, atMs),
       leaderChanges: await reader.leaderChanges(cluster, fromMs, atMs),
       elections: atMs < toMs ? [] : (await explainedChanges(scope, range)).items,
@@ -72,10 +74,22 @@ async function openReplay(recording: SourceRecording, source: Source) {
     }
   }
   return {
-    ...{ recording, folder, abort, read },
+    recording,
+    folder,
+    abort,
+    read,
     context: {
-      ...{ cluster, writer, reader, store, clock, log, signal: abort.signal, failureLog: new FailureLog(log) },
-      ...{ namedMetrics: () => noNamedMetrics, scope: null, kubernetesPrefixes: [] },
+      cluster,
+      writer,
+      reader,
+      store,
+      clock,
+      log,
+      signal: abort.signal,
+      failureLog: new FailureLog(log),
+      namedMetrics: () => noNamedMetrics,
+      scope: null,
+      kubernetesPrefixes: [],
     },
     saveStatus(view: Parameters<typeof snapshotOf>[0], complete = (own: ClusterSnapshot) => own) {
       const document = complete({ ...snapshotOf(view, status, null), state: 'live', error: null, labels: {} })
@@ -153,7 +167,10 @@ async function prometheus({ recording, run, context, abort, saveStatus }: Replay
   const tls = { ca: null, cert: null, key: null, serverName: null }
   const save = () => saveStatus(createApiView().view(), source.complete)
   const source = followPrometheus(context.reader, {
-    ...{ ...context, members: null, storedCursor: undefined, saveStatus: save },
+    ...context,
+    members: null,
+    storedCursor: undefined,
+    saveStatus: save,
     settings: { url, tls, match: { job: 'kube-etcd' }, backfillMs: 60_000, headers: {}, authorization: null },
   })
   try {

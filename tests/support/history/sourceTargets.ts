@@ -54,7 +54,9 @@ export function tapedTargets({ lists, scrapes }: ApiTape, clock: Clock) {
 
   return async (signal: AbortSignal): Promise<MetricsTarget[]> =>
     (await play(lists, signal)).map(({ name, address }) => ({
-      ...{ name, address, close: () => undefined },
+      name,
+      address,
+      close: () => undefined,
       scrape: (_wanted, stop) => play(scrapes[name] ?? [], stop),
     }))
 }

@@ -25,7 +25,8 @@ export function truthOf({ actions, logs, members, truth: { fromMs, toMs } }: Sou
   const raft = Object.entries(logs)
     .flatMap(([member, text]) =>
       [...text.matchAll(/"ts":"([^"]+)","logger":"raft".*?"msg":"([^"]+)"/g)].map(([, time = '', message = '']) => ({
-        ...{ member, message },
+        member,
+        message,
         // An election can take less than a millisecond.
         atMs: Date.parse(time) + Number(`0.${/\.\d{3}(\d*)/.exec(time)?.[1] ?? ''}`),
       })),
@@ -38,7 +39,9 @@ export function truthOf({ actions, logs, members, truth: { fromMs, toMs } }: Sou
   })
   const elections = raft.filter(({ message }) => message.includes(' became leader at term '))
   const leaderChanges = elections.map(({ member: to, atMs }, index) => ({
-    ...{ atMs, to, from: elections[index - 1]?.member ?? null },
+    atMs,
+    to,
+    from: elections[index - 1]?.member ?? null,
     isPlanned: raft.some(
       (one) => one.member === to && /received MsgTimeoutNow/.test(one.message) && Math.abs(atMs - one.atMs) < 1_000,
     ),
@@ -71,7 +74,15 @@ export function truthOf({ actions, logs, members, truth: { fromMs, toMs } }: Sou
   }
 
   return {
-    ...{ fromMs, toMs, members, actions, faults, leaderChanges, withoutQuorum, votersAt, statesAt },
+    fromMs,
+    toMs,
+    members,
+    actions,
+    faults,
+    leaderChanges,
+    withoutQuorum,
+    votersAt,
+    statesAt,
     /** Every time at which the truth can change. */
     edgesMs: [...roles.map(({ atMs }) => atMs), ...actions.flatMap(({ atMs, doneMs }) => [atMs, doneMs])],
   }

@@ -21,7 +21,9 @@ export async function startPatroni(etcdUrl: string) {
   async function start(name: string) {
     const [api, port] = (await freePorts(2)).map((one) => `127.0.0.1:${one}`)
     const config = {
-      ...{ scope: 'orders', name, restapi: { listen: api, connect_address: api } },
+      scope: 'orders',
+      name,
+      restapi: { listen: api, connect_address: api },
       etcd3: { hosts: new URL(etcdUrl).host, use_proxies: true },
       bootstrap: {
         dcs: {
@@ -33,12 +35,10 @@ export async function startPatroni(etcdUrl: string) {
         initdb: ['no-sync', { auth: 'trust' }],
       },
       postgresql: {
-        ...{
-          listen: port,
-          connect_address: port,
-          data_dir: path.join(folder, name),
-          pgpass: path.join(folder, `${name}.pgpass`),
-        },
+        listen: port,
+        connect_address: port,
+        data_dir: path.join(folder, name),
+        pgpass: path.join(folder, `${name}.pgpass`),
         bin_dir: path.dirname(realpathSync(program('postgres'))),
         authentication: { superuser: { username: 'postgres' }, replication: { username: 'replicator' } },
         parameters: { unix_socket_directories: folder },

@@ -44,8 +44,17 @@ it('sees a failed Node and a leader change at the next evaluation', async () => 
   const { database, clock, evaluateAfter } = await liveView()
   expect(await evaluateAfter(node('False'))).toMatchObject({ notReady: 1, nodeWrites: 2 })
   await database.writer.recordLeaderChange(database.cluster, {
-    ...{ atMs: clock.nowMs + 3_000, term: 3n, fromMemberId: 'a', fromName: 'a', toMemberId: 'b', toName: 'b' },
-    ...{ leaderlessMs: 1_000, planned: false, elections: 1, revision: null, transition: 'crash' },
+    atMs: clock.nowMs + 3_000,
+    term: 3n,
+    fromMemberId: 'a',
+    fromName: 'a',
+    toMemberId: 'b',
+    toName: 'b',
+    leaderlessMs: 1_000,
+    planned: false,
+    elections: 1,
+    revision: null,
+    transition: 'crash',
   })
   // The collector's clock is fast, so the change counts only once its time has come.
   expect(await evaluateAfter()).toMatchObject({ leaderChanges: 0 })

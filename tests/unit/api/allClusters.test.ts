@@ -87,16 +87,23 @@ beforeAll(async () => {
     if (!ownership) throw new Error('the lease of a new cluster was refused')
     await store.writer.append({ cluster, epoch: 1, ownership, changes: shopOf(name), through: 60n })
     const document = {
-      ...{
-        state: 'live',
-        since: new Date(startMs).toISOString(),
-        error: null,
-        version: null,
-        clusterId: null,
-        leader: null,
-      },
-      ...{ raftTerm: null, revision: '60', compactRevision: null, storedRevision: '60', lagMs: 0, eventsPerSecond: 0 },
-      ...{ healthy: true, members: [], alarms: [], endpoint: null, labels: labels[name] },
+      state: 'live',
+      since: new Date(startMs).toISOString(),
+      error: null,
+      version: null,
+      clusterId: null,
+      leader: null,
+      raftTerm: null,
+      revision: '60',
+      compactRevision: null,
+      storedRevision: '60',
+      lagMs: 0,
+      eventsPerSecond: 0,
+      healthy: true,
+      members: [],
+      alarms: [],
+      endpoint: null,
+      labels: labels[name],
     }
     await store.writer.writeStatusDocument(cluster, { state: 'live', document, atMs: Date.now() })
   }

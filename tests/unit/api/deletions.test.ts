@@ -52,7 +52,10 @@ beforeAll(async () => {
     }),
     put(4, '/registry/configmaps/shop/gone', null, {
       ...identity('configmaps', 'shop', 'gone'),
-      ...{ op: 'delete', valueBytes: 0, version: 0n, createRevision: 0n },
+      op: 'delete',
+      valueBytes: 0,
+      version: 0n,
+      createRevision: 0n,
     }),
     ...[5, 6].map((revision) =>
       put(revision, '/registry/secrets/shop/token', null, {

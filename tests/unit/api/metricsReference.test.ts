@@ -24,8 +24,19 @@ async function serveMetrics() {
   await alert('one', 'firing', { labels: {} })
   await operator.recordChannelTest('hook', { atMs: nowMs, error: null })
   const document = {
-    ...{ state: 'live', since, error: null, version: '3.5.30', clusterId: 'cafe', endpoint: null, healthy: true },
-    ...{ raftTerm: '118', revision: '900', compactRevision: '1', storedRevision: '900', lagMs: 0, eventsPerSecond: 0 },
+    state: 'live',
+    since,
+    error: null,
+    version: '3.5.30',
+    clusterId: 'cafe',
+    endpoint: null,
+    healthy: true,
+    raftTerm: '118',
+    revision: '900',
+    compactRevision: '1',
+    storedRevision: '900',
+    lagMs: 0,
+    eventsPerSecond: 0,
     leader: { memberId: '1b', name: 'etcd-b', since },
     members: [member('a'), member('b'), member('c')],
     alarms: [],

@@ -25,8 +25,15 @@ const get = (wanted: Plugin) => credentialOf(wanted, { clock, limits })
 
 function plugin(script: string, more: Partial<Plugin> = {}): Plugin {
   return {
-    ...{ command: 'sh', args: ['-c', `cd ${folder}; printf . >> runs; ${script}`], env: {}, apiVersion: 'v1' },
-    ...{ cluster: undefined, mayUseInput: false, installHint: undefined, owner: 'the user u in config', ...more },
+    command: 'sh',
+    args: ['-c', `cd ${folder}; printf . >> runs; ${script}`],
+    env: {},
+    apiVersion: 'v1',
+    cluster: undefined,
+    mayUseInput: false,
+    installHint: undefined,
+    owner: 'the user u in config',
+    ...more,
   }
 }
 

@@ -31,7 +31,10 @@ const record = (auditID: string, id: string) => ({
 it('tells a dry run from a real deletion in the AKSAudit table', () => {
   const [dry, real] = [...eventsIn([row('a', { RequestObject: '{"dryRun":["All"]}' }), row('b')])].map(requestOf)
   const original = requestOf({
-    ...{ auditID: 'b', level: 'RequestResponse', verb: 'delete', stageTimestamp: '2026-01-01T00:00:00Z' },
+    auditID: 'b',
+    level: 'RequestResponse',
+    verb: 'delete',
+    stageTimestamp: '2026-01-01T00:00:00Z',
     responseStatus: { details: { uid: 'u-1' } },
   })
   expect([dry.detail, real.detail]).toEqual(['dry run', ''])

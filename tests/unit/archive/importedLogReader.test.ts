@@ -16,14 +16,12 @@ it.each([1_000, 10_000])('returns what the database returns with up to %i lines 
   const cluster = await writer.ensureCluster('files', 'etcd', false)
   const span = { fromMs: 1_000_000, toMs: 8_000_000 }
   const entry = (digest: number) => ({
-    ...{
-      atMs: span.fromMs + Math.floor(digest / 2) * 2_000,
-      member: 'a',
-      level: 'warn',
-      message: '',
-      fields: {},
-      digest,
-    },
+    atMs: span.fromMs + Math.floor(digest / 2) * 2_000,
+    member: 'a',
+    level: 'warn',
+    message: '',
+    fields: {},
+    digest,
     kind: digest % 101 === 0 ? 'starting' : 'peer-unhealthy',
   })
   await store.appendLog(

@@ -11,7 +11,13 @@ type Request = [user: string, verb: string, atMs: number, more?: Partial<EventOp
 async function authors(changes: Change[], requests: Request[]): Promise<string[]> {
   const versions = versionsOf(
     changes.map(([op, atMs, manager, name = 'menu', origin = 'watch' as const], index) => ({
-      ...{ revision: BigInt(40 + index), op, manager, name, atMs: startMs + atMs, fingerprint: null, summary: null },
+      revision: BigInt(40 + index),
+      op,
+      manager,
+      name,
+      atMs: startMs + atMs,
+      fingerprint: null,
+      summary: null,
       ...({ resource: 'configmaps', namespace: 'shop', significance: 'spec' } as const),
       ...({ atSource: 'observed', origin } as const),
     })),

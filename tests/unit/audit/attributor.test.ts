@@ -19,9 +19,16 @@ const writes = Array.from({ length: 30 }, (_, index) => {
   return {
     requests: [request(index, atMs), ...(index % 5 === 4 ? [request(index - 1, atMs - 50)] : [])],
     change: change({
-      ...{ revision: BigInt(index + 1), op: index === 0 ? 'create' : 'update', atMs: atMs + 15, manager: 'kubectl' },
-      ...{ key: Buffer.from('/registry/configmaps/shop/menu'), createRevision: 1n, version: BigInt(index + 1) },
-      ...{ resource: 'configmaps', namespace: 'shop', name: 'menu' },
+      revision: BigInt(index + 1),
+      op: index === 0 ? 'create' : 'update',
+      atMs: atMs + 15,
+      manager: 'kubectl',
+      key: Buffer.from('/registry/configmaps/shop/menu'),
+      createRevision: 1n,
+      version: BigInt(index + 1),
+      resource: 'configmaps',
+      namespace: 'shop',
+      name: 'menu',
     }),
   }
 })

@@ -24,8 +24,15 @@ async function usersBehindLastVersion(sent: readonly Request[]): Promise<(string
       const op = summary.startsWith('created') ? 'create' : summary === 'deleted' ? 'delete' : 'update'
       changes.push(
         change({
-          ...{ revision: BigInt(changes.length + 1), op, atMs: atMs + 15, summary, manager: null },
-          ...{ key: Buffer.from('/registry/pods/shop/db-0'), resource: 'pods', namespace: 'shop', name: 'db-0' },
+          revision: BigInt(changes.length + 1),
+          op,
+          atMs: atMs + 15,
+          summary,
+          manager: null,
+          key: Buffer.from('/registry/pods/shop/db-0'),
+          resource: 'pods',
+          namespace: 'shop',
+          name: 'db-0',
           ...(op === 'delete' ? { value: null, valueBytes: 0 } : {}),
         }),
       )

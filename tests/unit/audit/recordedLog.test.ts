@@ -23,7 +23,13 @@ beforeAll(() => {
     else alive.add(key)
     const { resource = null, namespace = null, name = null } = parseKey(Buffer.from(key), ['/registry']) ?? {}
     return {
-      ...{ revision, resource, namespace, name, atMs, manager: null, fingerprint: null },
+      revision,
+      resource,
+      namespace,
+      name,
+      atMs,
+      manager: null,
+      fingerprint: null,
       ...({ significance: 'spec', atSource: 'observed', origin: 'watch' } as const),
       op: op === 'delete' ? 'delete' : isNew ? 'create' : 'update',
       summary: isMark ? deletionRequested : null,

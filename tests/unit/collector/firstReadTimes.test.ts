@@ -14,7 +14,12 @@ const startedMs = Date.parse('2026-06-01T00:00:00Z')
 const key = Buffer.from('/registry/example.com/widgets/shop/one')
 const metadata = { name: 'one', namespace: 'shop', creationTimestamp: '2026-01-01T00:00:00Z' }
 const put = (modRevision: bigint) => ({
-  ...{ type: 'put' as const, key, createRevision: 2n, modRevision, version: modRevision - 1n, leaseId: 0n },
+  type: 'put' as const,
+  key,
+  createRevision: 2n,
+  modRevision,
+  version: modRevision - 1n,
+  leaseId: 0n,
   value: Buffer.from(JSON.stringify({ apiVersion: 'example.com/v1', kind: 'Widget', metadata, at: `${modRevision}` })),
 })
 
@@ -50,7 +55,13 @@ it('dates a write during the first read at the start of that read, and an earlie
   const log = () => undefined
   const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 1) })
   await superviseRecording(source, {
-    ...{ cluster, writer, clock, log, signal: new AbortController().signal, ownership: () => lease, lastRevision: 4n },
+    cluster,
+    writer,
+    clock,
+    log,
+    signal: new AbortController().signal,
+    ownership: () => lease,
+    lastRevision: 4n,
     changeWriter: createChangeWriter(writer, describer),
     status: createCollectorStatus(clock.nowMs, log),
     failureLog: new FailureLog(log),

@@ -33,17 +33,24 @@ async function watching(settings: Partial<ClusterSettings> = {}, renewals?: Rene
       recordLeaderChange: async (_cluster, change) => void stored.changes.push(change),
       writeSamples: async (_cluster, _atMs, samples) => void stored.samples.push(...samples),
     },
-    ...{ clock: world.clock, elapsedMs: world.clock.nowMs, transport: world, renewals },
+    clock: world.clock,
+    elapsedMs: world.clock.nowMs,
+    transport: world,
+    renewals,
     overload: {
       pollSlowdown: () => collector.slowdown,
       intervalFactor: () => Math.max(collector.slowdown, collector.fleetFactor),
     },
-    ...{ log: () => undefined, onView: () => undefined },
+    log: () => undefined,
+    onView: () => undefined,
   })
   onTestFinished(() => world.during(watch.stop(), 1_000))
   await world.clock.advance(35_500)
   return {
-    ...{ world, watch, stored, collector },
+    world,
+    watch,
+    stored,
+    collector,
     health: () => watch.view()?.members.map(healthOf).join(' '),
     report(leader: string, more: Parameters<typeof statusOf>[2]) {
       for (const id of 'abc') world.statuses.set(urlOf(id), statusOf(id, leader, more))

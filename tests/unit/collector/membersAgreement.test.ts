@@ -253,14 +253,18 @@ describe('RevisionChecker', () => {
 
 describe('clusterSamples', () => {
   const member = (status: MemberStatus | null): KnownMember => ({
-    ...{ id: 'a', name: 'm-a', clientUrls: [], peerUrls: [], isLearner: false, latencyMs: 1, endpoint: null },
-    ...{
-      liveness: status === null ? 'silent' : 'answered',
-      requestedMs: null,
-      error: null,
-      healthy: status !== null,
-      status,
-    },
+    id: 'a',
+    name: 'm-a',
+    clientUrls: [],
+    peerUrls: [],
+    isLearner: false,
+    latencyMs: 1,
+    endpoint: null,
+    liveness: status === null ? 'silent' : 'answered',
+    requestedMs: null,
+    error: null,
+    healthy: status !== null,
+    status,
   })
   const corrupt = [{ memberId: '0', type: 'CORRUPT' as const }]
   const none: ComparisonResults = { hashes: new Map(), differences: [], revisions: new Set() }

@@ -26,8 +26,11 @@ async function watching(world: FakeMembers = threeMembers(), configured = 'abc')
       recordLeaderChange: async (_cluster, change) => void changes.push(change),
       writeSamples: async (_cluster, _atMs, written) => void samples.push(...written),
     },
-    ...{ clock: world.clock, elapsedMs: world.clock.nowMs, transport: world },
-    ...{ log: () => undefined, onView: () => undefined },
+    clock: world.clock,
+    elapsedMs: world.clock.nowMs,
+    transport: world,
+    log: () => undefined,
+    onView: () => undefined,
   })
   onTestFinished(() => world.during(watch.stop()))
   await world.clock.advance(15_000)

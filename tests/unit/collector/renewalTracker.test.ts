@@ -31,9 +31,14 @@ async function recording({ canWait = true } = {}) {
     new AbortController().signal,
     { epoch: 1, revision: 1n, lastAtMs: null },
     {
-      ...{ changeWriter: { append }, cluster: { id: 1, name: 'test' }, ownership: () => ({}), nowMs: clock.nowMs },
-      ...{ onDurable: status.durable, onConnection: status.connection },
-      ...{ commitIntervalMs: 0, renewals: { tracker, clock, canWait } },
+      changeWriter: { append },
+      cluster: { id: 1, name: 'test' },
+      ownership: () => ({}),
+      nowMs: clock.nowMs,
+      onDurable: status.durable,
+      onConnection: status.connection,
+      commitIntervalMs: 0,
+      renewals: { tracker, clock, canWait },
     },
   )
   const end = async () => {

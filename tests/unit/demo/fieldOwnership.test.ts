@@ -20,7 +20,7 @@ function owned(object: ConfigMap): ConfigMap {
   return object
 }
 
-const withStatus = (status: unknown): KubeObject => ({ ...configMap({}), ...{ status } })
+const withStatus = (status: unknown): KubeObject => ({ ...configMap({}), status })
 
 describe('managedFields', () => {
   it('assigns every field to the creator', () => {

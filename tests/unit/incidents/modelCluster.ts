@@ -105,8 +105,12 @@ export async function openIncidentDatabase() {
       const states = members.flatMap((name) =>
         (lanes[name] ?? [[from, name === 'm0' ? 'leader' : 'follower']]).map(
           ([seconds, state, term = 2], index, all) => ({
-            ...{ memberId: `id-${name}`, name, state, term: state === 'down' ? null : BigInt(term) },
-            ...{ fromMs: at(seconds), toMs: at(all[index + 1]?.[0] ?? to) },
+            memberId: `id-${name}`,
+            name,
+            state,
+            term: state === 'down' ? null : BigInt(term),
+            fromMs: at(seconds),
+            toMs: at(all[index + 1]?.[0] ?? to),
           }),
         ),
       )

@@ -24,7 +24,11 @@ async function open() {
   const scope = (nowMs = at(10 * 86_400)) => ({ reader: db.reader, nowMs, version: '' })
   const recorder = (cluster: ClusterRef) => new IncidentRecorder(db.reader, store, cluster)
   return {
-    ...{ db, store, logs, scope, recorder },
+    db,
+    store,
+    logs,
+    scope,
+    recorder,
     async expireSamples(cluster: ClusterRef, nowMs: number) {
       // Imported samples are rolled up separately, and expire only once the collector has written one.
       await db.writer.finishMetricImport(cluster, hullOf(await db.reader.memberStates(cluster, 0, nowMs)))

@@ -23,8 +23,13 @@ function record(key: string, versions: readonly Value[], redact?: Rules): Descri
   return versions.reduce<Described | null>(
     (previous, value) =>
       describer.describe({
-        ...{ op: 'put', key: Buffer.from(key), value: bytes(value), created: previous === null, leaseId: 0n },
-        ...{ previous: previous?.value ?? null, previousFingerprint: previous?.fingerprint ?? null },
+        op: 'put',
+        key: Buffer.from(key),
+        value: bytes(value),
+        created: previous === null,
+        leaseId: 0n,
+        previous: previous?.value ?? null,
+        previousFingerprint: previous?.fingerprint ?? null,
       }),
     null,
   )
@@ -107,7 +112,9 @@ describe('default rules', () => {
 })
 
 const deployment = (container: object) => ({
-  ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata },
+  apiVersion: 'apps/v1',
+  kind: 'Deployment',
+  metadata,
   spec: { template: { spec: { containers: [{ name: 'till', ...container }] } } },
 })
 const env = [

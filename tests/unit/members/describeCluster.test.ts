@@ -18,7 +18,9 @@ function scraped(name: string, letters: string, { hears = {}, addresses = {}, co
   const scrapes = [...letters].map((letter, index) => ({
     atMs: at(5 * index),
     state: { L: 'leader', F: 'follower', N: 'no-leader' }[letter] ?? null,
-    ...{ changesSeen: Number.NaN, processStart: 1, handovers: Number(index >= handoverAt) },
+    changesSeen: Number.NaN,
+    processStart: 1,
+    handovers: Number(index >= handoverAt),
     connections: new Map(names.map((one) => [one, Number(index <= (connected[one] ?? 99))])),
     receivedBytes: peers(hears, index),
     sendAttempts: peers(addresses, index),
@@ -27,7 +29,9 @@ function scraped(name: string, letters: string, { hears = {}, addresses = {}, co
 }
 
 const logged = (name: string, ...lines: [seconds: number, kind: string, fields?: object][]) => ({
-  ...{ name, ids: [name], scrapes: [] },
+  name,
+  ids: [name],
+  scrapes: [],
   lines: lines.map(([seconds, kind, fields]) => ({ atMs: at(seconds), kind, ...fields })),
 })
 const lanes = ({ members }) =>

@@ -88,7 +88,9 @@ describe('the revision of a sync', () => {
     // While Flux applies the new artifact, `lastAppliedOriginRevision` still names the previous artifact's commit.
     kustomization(1, {
       ...reconciling,
-      ...{ lastAttemptedRevision: digest, lastAppliedRevision: 'old', lastAppliedOriginRevision: 'main@sha1:0000000' },
+      lastAttemptedRevision: digest,
+      lastAppliedRevision: 'old',
+      lastAppliedOriginRevision: 'main@sha1:0000000',
     }),
     menu(2, 'kustomize-controller', fluxLabels('kustomize')),
   ]

@@ -121,9 +121,15 @@ describe('problems', () => {
   it('previews the rule for clients that lost a permission', async () => {
     const { reader, cluster } = histories.etcd
     const { firings } = await backtest({
-      ...{ reader, cluster, rule: builtInRules.find(({ name }) => name === 'ClientLostPermission') },
-      ...{ fromMs: recording.endMs - 10 * minuteMs, toMs: recording.endMs + 20 * minuteMs, intervalMs: minuteMs },
-      ...{ series: false, thresholds: [], elapsedMs: () => 0 },
+      reader,
+      cluster,
+      rule: builtInRules.find(({ name }) => name === 'ClientLostPermission'),
+      fromMs: recording.endMs - 10 * minuteMs,
+      toMs: recording.endMs + 20 * minuteMs,
+      intervalMs: minuteMs,
+      series: false,
+      thresholds: [],
+      elapsedMs: () => 0,
     })
     expect(firings.map(({ labels }) => labels.namespace).sort()).toEqual(['binding-deleted', 'role-narrowed'])
   })

@@ -23,8 +23,16 @@ async function operatorOf({ databaseUrl }: { databaseUrl: string }) {
   })
   const grant = (name: string, clusters: string[]) =>
     operator.createToken({
-      ...{ id: name, name, hash: name, role: 'viewer', clusters, namespaces: null },
-      ...{ createdMs: 0, createdBy: null, endsMs: null, usedMs: null },
+      id: name,
+      name,
+      hash: name,
+      role: 'viewer',
+      clusters,
+      namespaces: null,
+      createdMs: 0,
+      createdBy: null,
+      endsMs: null,
+      usedMs: null,
     })
   return { operator, tables, grant }
 }
@@ -49,7 +57,10 @@ it('keeps the hash chain valid after a rename, and stops the collector that uses
   expect(await reader.verify({ id: cluster.id, name: 'eu-1' })).toMatchObject({ checkedChanges: 1, firstBad: null })
   expect((await writer.ensureCluster('prod', 'etcd', false)).id).not.toBe(cluster.id)
   expect((await reader.operatorLog({ limit: 5, beforeSeq: null })).at(-1)).toMatchObject({
-    ...{ by: 'ada', kind: 'cluster', before: { name: 'prod' }, after: { name: 'eu' } },
+    by: 'ada',
+    kind: 'cluster',
+    before: { name: 'prod' },
+    after: { name: 'eu' },
   })
 
   tables.run(`UPDATE cluster SET name = 'forged' WHERE id = ?`, cluster.id)
@@ -119,9 +130,22 @@ it('archives a cluster that leaves the configuration, but not a cluster of anoth
 it('reports a removed cluster as archived only if no other instance keeps recording it', () => {
   const nowMs = 10_000_000
   const document = {
-    ...{ state: 'live', since: new Date(0).toISOString(), error: null, version: '3.5.0', clusterId: 'cafe' },
-    ...{ leader: null, raftTerm: null, revision: '5', compactRevision: null, storedRevision: '5', lagMs: 0 },
-    ...{ eventsPerSecond: null, healthy: true, members: [], alarms: [], endpoint: null },
+    state: 'live',
+    since: new Date(0).toISOString(),
+    error: null,
+    version: '3.5.0',
+    clusterId: 'cafe',
+    leader: null,
+    raftTerm: null,
+    revision: '5',
+    compactRevision: null,
+    storedRevision: '5',
+    lagMs: 0,
+    eventsPerSecond: null,
+    healthy: true,
+    members: [],
+    alarms: [],
+    endpoint: null,
   }
   const stateOf = (archivedMs: number, atMs: number) => {
     const snapshot = snapshotOf({ archivedMs, snapshot: { document, atMs } }, nowMs)

@@ -656,11 +656,9 @@ describe('ownership', () => {
       ...replicaSet(name, owner),
       metadata: {
         ...replicaSet(name, owner).metadata,
-        ...{
-          ownerReferences: [
-            { apiVersion: 'apps/v1', kind: 'ReplicaSet', controller: true, uid: `uid-${owner}`, name: owner },
-          ],
-        },
+        ownerReferences: [
+          { apiVersion: 'apps/v1', kind: 'ReplicaSet', controller: true, uid: `uid-${owner}`, name: owner },
+        ],
       },
     })
     const history = await derived([

@@ -105,7 +105,7 @@ export function pod(name: string, owner: string | null, status: Record<string, u
     kind: 'Pod',
     metadata: {
       ...meta(name, owner === null ? undefined : { kind: 'ReplicaSet', uid: `uid-${owner}`, name: owner }),
-      ...{ labels: { app: owner?.split('-')[0] ?? name } },
+      labels: { app: owner?.split('-')[0] ?? name },
     },
     spec: { nodeName: node, containers: [{ name: 'app', image: 'app:1' }] },
     status,

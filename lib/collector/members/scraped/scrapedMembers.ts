@@ -29,7 +29,13 @@ export class ScrapedMembers {
   /** The stored members identify one that is down at startup. */
   constructor(stored: ClusterSnapshot['members'], nowMs: number) {
     this.#members = stored.map(({ id, name, isLearner, seenAt }) => ({
-      ...{ id, ids: [id], name, learns: isLearner, scrapes: [], lines: [], slowScrapes: 0 },
+      id,
+      ids: [id],
+      name,
+      learns: isLearner,
+      scrapes: [],
+      lines: [],
+      slowScrapes: 0,
       latest: failed(name, nowMs, 'Not scraped yet'),
       seenMs: seenAt === null ? null : Date.parse(seenAt),
     }))

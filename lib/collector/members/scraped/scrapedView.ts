@@ -60,7 +60,15 @@ function memberOf(one: ScrapedMember, verdict: Verdict, isLeader: boolean, isNod
     verdict === 'heard' && 'Its peers still receive its messages.',
   ].filter(Boolean)
   return member.parse({
-    ...{ id, name, isLeader, isLearner, latencyMs, clientUrls: [], peerUrls: [], raftTerm: null, hash: null },
+    id,
+    name,
+    isLeader,
+    isLearner,
+    latencyMs,
+    clientUrls: [],
+    peerUrls: [],
+    raftTerm: null,
+    hash: null,
     version: vitals?.version ?? null,
     healthy: vitals?.hasLeader ?? false,
     degraded: vitals?.hasLeader && one.slowScrapes > 1 ? 'Responds slowly to scrapes' : null,

@@ -5,7 +5,8 @@ import { lowSpace } from '@/lib/runtime/watchStorage'
 
 const channel = (name: string, more = {}) => ({
   ...channelInput.parse({ name, target: { kind: 'webhook', url: 'https://hooks.example/' }, ...more }),
-  ...{ id: name, fault: null },
+  id: name,
+  fault: null,
 })
 const disk = (freeGiB: number, sizeGiB: number) =>
   lowSpace({ bsize: 2 ** 30, bavail: freeGiB, blocks: sizeGiB }, '/data')

@@ -123,8 +123,16 @@ export async function notifyFixture(
     alerts: (ids, kind) => write(ids.map((id) => alertOf(id, kind))),
     changeLeader: (planned) =>
       record.writer.recordLeaderChange(record.cluster, {
-        ...{ atMs: clock.nowMs(), term: 3n, fromMemberId: 'a', fromName: 'm1', toMemberId: 'b', toName: 'm2' },
-        ...{ leaderlessMs: 1_000, planned, elections: 1, revision: null },
+        atMs: clock.nowMs(),
+        term: 3n,
+        fromMemberId: 'a',
+        fromName: 'm1',
+        toMemberId: 'b',
+        toName: 'm2',
+        leaderlessMs: 1_000,
+        planned,
+        elections: 1,
+        revision: null,
       }),
     async setChannels(next) {
       current = next

@@ -159,7 +159,10 @@ it('resumes an interrupted purge, and works before and after retention', async (
   const retain = (revision: number) =>
     writer.retain(cluster, {
       cutoffs: { heartbeats: null, events: null, status: null, configuration: 1_700_000_000_000 + revision * 100 },
-      ...{ ownership: () => ownership, nowMs: Date.now, pause: async () => undefined, signal },
+      ownership: () => ownership,
+      nowMs: Date.now,
+      pause: async () => undefined,
+      signal,
     })
   expect((await retain(300)).removedChanges).toBeGreaterThan(0)
 

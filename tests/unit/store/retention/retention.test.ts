@@ -221,7 +221,10 @@ describe('retention', () => {
       await record.append(
         versions.map((version) =>
           change({
-            ...{ revision: version + 1n, key: bytes('/app/a'), version, createRevision: 2n },
+            revision: version + 1n,
+            key: bytes('/app/a'),
+            version,
+            createRevision: 2n,
             op: version === 1n ? 'create' : 'update',
             significance: version % 100n === 50n ? 'heartbeat' : 'status',
           }),

@@ -14,7 +14,9 @@ import { alertMeasure, metricCatalogue } from '@/lib/contract'
 import { steppedPoints } from '@/lib/query/workloads/steppedPoints'
 
 const series = (values: (number | null)[], firstMs = 0) => ({
-  ...{ id: 'a', name: 'a', color: 'red' },
+  id: 'a',
+  name: 'a',
+  color: 'red',
   points: values.map((value, index) => [firstMs + index * 10, value] as const),
 })
 const options = {
