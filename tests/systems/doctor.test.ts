@@ -4,7 +4,9 @@
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
+import { get } from 'node:https'
 import path from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { startKubeadmCluster } from '../support/kubernetes/kubeadmCluster'
@@ -55,11 +57,20 @@ beforeAll(async () => {
 })
 afterAll(() => cluster?.stop())
 
-/** Lists one resource in a loop. The exact revision keeps the API server's cache from serving the list. */
-async function whileListing<T>(resource: string, user: string[], work: () => Promise<T>): Promise<T> {
+/** Lists Events in a loop, because the API server has no cache for them. */
+async function whileListing<T>(headers: object, concurrency: number, work: () => Promise<T>): Promise<T> {
+  const { token } = JSON.parse(readFileSync(cluster.kubeconfig, 'utf8')).users[0].user
+  const options = { ca: cluster.etcd.certificates.ca, headers: { ...headers, authorization: `Bearer ${token}` } }
+  const list = () =>
+    new Promise((resolve, reject) =>
+      get(`${cluster.address}/api/v1/events`, options, (response) => response.resume().on('end', resolve)).on(
+        'error',
+        reject,
+      ),
+    )
   let isDone = false
   const listing = (async () => {
-    while (!isDone) await cluster.tryKubectl([...user, 'get', '--raw', `/api/v1/${resource}`])
+    while (!isDone) await Promise.all([setTimeout(200), ...Array.from({ length: concurrency }, list)])
   })()
   return await work().finally(() => {
     isDone = true
@@ -74,7 +85,7 @@ it('finds no failure in the default configuration of kubeadm, and names the reso
     involvedObject: { namespace: 'kube-system' },
   })
   await createObjects(cluster, ...Array.from({ length: 50 }, (_, at) => event(at)))
-  const { code, report, checks } = await whileListing('events', [], examine)
+  const { code, report, checks } = await whileListing({}, 1, examine)
   expect([code, idsWith(report, 'failed'), report.notes]).toEqual([0, [], []])
   // The disk is that of the test machine, and the version is that of its etcd.
   const warnings = idsWith(report, 'warning').filter(
@@ -140,11 +151,8 @@ it('finds rejected requests and encrypted Secrets without access to etcd', async
       spec: { priorityLevelConfiguration: metadata, matchingPrecedence: 100, rules },
     },
   )
-  // A watch holds no seat, but concurrent lists compete for the only one.
-  const flood = () =>
-    whileListing('events', ['--as=lister'], () => whileListing('events', ['--as=lister'], () => examine('--api-only')))
   const { checks } = await until('rejected requests', async () => {
-    const result = await flood()
+    const result = await whileListing({ 'impersonate-user': 'lister' }, 10, () => examine('--api-only'))
     return result.checks['flow-control'].status === 'warning' && result
   })
   expect(checks['flow-control'].text).toMatch(/in the flow schema lister\.$/)
