@@ -1,4 +1,5 @@
 import type { CheckResult, RecoveryStep } from '../contract'
+import { etcdctl, longTimeout } from '../format/etcdctl'
 import type { Facts, MemberFacts } from './facts'
 
 /** The record that defines a check, and what checks have in common. */
@@ -57,10 +58,28 @@ export const lackOfMetrics = ({ origin }: Facts) =>
 
 export const lackOfSettings = ({ origin }: Facts) =>
   ({
-    etcd: "etcd does not show its environment or configuration file. For its Pods, add --context. Otherwise, run `etcdscope analyze` on the members' logs.",
+    etcd: 'etcd does not show its variables or configuration file. The spec of its Pods (--context) or its log can show them.',
     apiserver: "The settings are not in the spec of etcd's Pods. Run `etcdscope analyze` on the members' logs.",
     files: 'The files do not have the settings that each member logs at its start.',
   })[origin]
 
 /** A socket is as private as a loopback address. */
 export const isLoopback = (url: string) => /^unix|^\w+:\/\/(localhost\.?|127(\.\d+){3}|\[::1\])(:|\/|$)/i.test(url)
+
+/** The leader comes last. */
+export const defragmentSteps = (members: readonly MemberFacts[]): RecoveryStep[] =>
+  members
+    .toSorted((a, b) => Number(a.isLeader ?? false) - Number(b.isLeader ?? false))
+    .map((member) => ({
+      text: `Defragment ${member.name}. It serves no requests until the command finishes.`,
+      command: etcdctl([member], longTimeout, 'defrag'),
+    }))
+
+/** A finding about settings says which members could not be examined completely. */
+export function hiddenSettings(facts: Facts): string[] {
+  const hidden = startedOf(facts).filter(({ variables }) => variables === undefined)
+  if (hidden.length === 0) return []
+  return [
+    `The variables and configuration files of ${namesOf(hidden)} are not visible. They can add settings, or override the command line.`,
+  ]
+}

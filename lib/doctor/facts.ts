@@ -1,4 +1,4 @@
-import type { EtcdLoad } from '../contract'
+import type { Cluster, EtcdLoad } from '../contract'
 import type { StartSettings } from './settings'
 
 /** What the checks know about a cluster. A survey, the history and saved files each supply a part of it. */
@@ -41,7 +41,7 @@ export type MemberFacts = {
     quotaBytes: number
     fsync: Latency
     commit: Latency
-    /** The average to the most distant peer. */
+    /** The median to the most distant peer. */
     roundTripSeconds: number
     /** Whether a read without a certificate and a password succeeds. */
     allowsAnonymous: boolean
@@ -52,7 +52,7 @@ export type Facts = {
   readonly nowMs: number
   readonly origin: 'etcd' | 'apiserver' | 'files'
   readonly members: readonly MemberFacts[]
-  /** Sentences about faults that belong to no single member, such as alarms. */
+  /** Sentences about faults that belong to no single member. */
   readonly problems: readonly string[]
   /** What could not be read. */
   readonly notes: readonly string[]
@@ -60,6 +60,7 @@ export type Facts = {
   /** Whether `members` has every member. */
   isComplete: boolean
   isKubernetes: boolean
+  alarms: readonly Cluster['alarms'][number]['type'][]
   /** Endpoints at which another cluster responds. */
   foreign: readonly string[]
   /** The IDs of members that the leader fails to reach, and that no source describes. */

@@ -93,18 +93,10 @@ it('finds no failure in the default configuration of kubeadm, and names the reso
   )
   expect(warnings).toEqual([])
   expect(idsWith(report, 'passed')).toEqual(
-    expect.arrayContaining([
-      'health',
-      'voters',
-      'unsafe-flags',
-      'equal-settings',
-      'exposure',
-      'certificates',
-      'flow-control',
-    ]),
+    expect.arrayContaining(['health', 'voters', 'unsafe-flags', 'equal-settings', 'exposure', 'flow-control']),
   )
   expect(checks.secrets.text).toMatch(/has not encrypted or decrypted any/)
-  expect(checks.certificates.text).toMatch(/expires in 36[45] d/)
+  expect(checks.certificates.text).toMatch(/expires in 36[45] days\. No certificate was read from the peer ports\.$/)
   expect(report.load.listed[0].name).toBe('events')
   expect(report.load.time.map(({ name }) => name)).toContain('events')
 })

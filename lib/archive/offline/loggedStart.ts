@@ -3,9 +3,12 @@ import { type StartSettings, settingsOfStart } from '../../doctor/settings'
 /** Collects the command line and the environment that etcd logs before it starts. The parser drops their values. */
 export class LoggedStart {
   #args: string[] | null = null
+  #hasFile = false
   #env: Record<string, string | undefined> = {}
 
   take(message: string, raw: string): void {
+    // etcd then ignores the command line and the variables, also if a variable names the file.
+    if (message.startsWith('loaded server configuration')) this.#hasFile = true
     const isCommand = message.startsWith('Running:')
     if (!isCommand && !message.startsWith('recognized and used environment')) return
     // A container runtime or the journal wraps the line in JSON of its own.
@@ -21,8 +24,10 @@ export class LoggedStart {
 
   /** Call it at the line "starting an etcd server". The next lines then belong to the next start. */
   finish(version: string | undefined): Partial<StartSettings> {
-    const start = this.#args === null ? {} : settingsOfStart({ args: this.#args, env: this.#env, version })
+    const start =
+      this.#args === null || this.#hasFile ? {} : settingsOfStart({ args: this.#args, env: this.#env, version })
     this.#args = null
+    this.#hasFile = false
     this.#env = {}
     return start
   }

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { badRequest, errorMessage } from '../../core/errors'
-import { arrangeChecks } from '../../format/doctor'
+import { arrangeChecks, findingLabels } from '../../format/doctor'
 import { logGroupText } from '../../format/logGroup'
 import { plural } from '../../format/units'
 import { command } from '../command'
@@ -60,7 +60,9 @@ export const analyze = command(
         ? 'The files have no times, so incidents are unknown.'
         : 'It shows what fills the database.'
       await terminal.write(`Wrote ${output}. ${hasTimes ? found : otherwise}\n`)
-      if (hasMembers) await terminal.write(`Checks: ${arrangeChecks(data.input.checks).counts}.\n`)
+      const { counts, findings } = arrangeChecks(data.input.checks)
+      const titles = findings.map(({ status, title }) => `  ${findingLabels[status]}: ${title}\n`).join('')
+      if (hasMembers) await terminal.write(`Checks: ${counts}.\n${titles}`)
       for (const { title, logGroups = [] } of data.described) {
         const lines = [title, ...logGroups.map((group) => `  ${logGroupText(group)}`)]
         await terminal.write(visibleLines(`\n${lines.map(data.mask).join('\n')}\n`))

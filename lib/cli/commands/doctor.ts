@@ -56,9 +56,19 @@ export const doctor = command(
 async function examineLive(given: Given, context: CommandContext): Promise<Examined> {
   const { clusterOfEntry } = await import('../../runtime/connect/testConnection')
   const { env } = await installationOf(context.env)
+  if (given['metrics-urls'] && !given.endpoints && !given.context && !given.kubeconfig)
+    throw badRequest('metrics-urls', '--metrics-urls needs --context or --endpoints.')
   const wanted = await wantedCluster(given, env)
-  const cluster = clusterOfEntry({ name: 'doctor', ...wanted }, { env, subjectOf: flagOfSetting, origin: 'flags' })
-  const name = wanted.kubernetes?.context ?? cluster.endpoints[0] ?? ''
+  let cluster: ClusterSettings
+  try {
+    cluster = clusterOfEntry({ name: 'doctor', ...wanted }, { env, subjectOf: flagOfSetting, origin: 'flags' })
+  } catch (error) {
+    // These settings come from flags, so a bad one is a usage error.
+    throw error instanceof AppError && error.code === 'BAD_SETTING'
+      ? badRequest(error.subject ?? '', error.message)
+      : error
+  }
+  const name = wanted.kubernetes?.context ?? cluster.endpoints.join(', ')
   return { name, report: await surveyed(cluster, given, context) }
 }
 

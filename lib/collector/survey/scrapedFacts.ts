@@ -44,7 +44,7 @@ export function scrapedFacts(scrape: Scrape): Partial<MemberFacts> {
   const { isLeader, hasLeader, isLearner, version, dbSizeBytes, dbSizeInUseBytes, peers } = vitalsOf(scrape, 0)
   // The series of a removed peer stays until the member restarts.
   const roundTrips = seriesIn(scrape, 'roundTrip').flatMap(({ labels, value, histogram }) =>
-    value > 0 && histogram && peers.get(labels.To ?? '') ? histogram.sum / value : [],
+    value > 0 && histogram && peers.get(labels.To ?? '') ? percentileOf(0.5, histogram) : [],
   )
   return {
     id: scrapedMemberId(scrape) ?? undefined,
@@ -66,9 +66,12 @@ export function scrapedFacts(scrape: Scrape): Partial<MemberFacts> {
 
 function latencyOf(series: MetricSeries | undefined): Latency | undefined {
   if (series?.histogram === undefined || series.value < minObservations) return undefined
-  const { bounds, cumulative } = series.histogram
+  return { p99Seconds: percentileOf(0.99, series.histogram), period: 'since it started' }
+}
+
+function percentileOf(quantile: number, { bounds, cumulative }: NonNullable<MetricSeries['histogram']>): number {
   const counts = cumulative.map((count, at) => count - (cumulative[at - 1] ?? 0))
-  return { p99Seconds: quantileOf(0.99, bounds, counts) ?? 0, period: 'since it started' }
+  return quantileOf(quantile, bounds, counts) ?? 0
 }
 
 /** A snapshot can come from any member, so nothing is known about snapshots unless `hasAll` is true. */

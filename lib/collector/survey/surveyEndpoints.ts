@@ -87,7 +87,7 @@ export async function surveyEndpoints(context: SurveyContext): Promise<Partial<F
     members: members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })),
     isComplete: listed.length > 0,
     foreign: configured.filter((one) => !own.includes(one)).map(({ url }) => url),
-    problems: [...new Set(alarms.map(({ type }) => `The cluster has the ${type} alarm.`))],
+    alarms: alarms.map(({ type }) => type),
     ...scrapedClusterFacts(ownScrapes, ownScrapes.length === known.filter((one) => !hasNotStarted(one)).length),
     ...certificates,
     ...keyspace,

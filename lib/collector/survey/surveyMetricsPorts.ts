@@ -48,7 +48,7 @@ export async function surveyMetricsPorts(client: ApiClient, context: SurveyConte
     members,
     isComplete,
     unreachable: areSilentDown ? [] : unreachable,
-    problems: [...new Set(alarms.map(({ type }) => `The cluster has the ${type} alarm.`))],
+    alarms: alarms.map(({ type }) => type),
     ...scrapedClusterFacts(scrapes, isComplete),
   }
 }

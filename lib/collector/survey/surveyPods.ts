@@ -70,5 +70,7 @@ export async function surveyPodCertificates(client: ApiClient, pods: readonly Su
     stream?.destroy()
     return { endpoint: `the client port of ${pod.member}`, chain }
   }
-  return certificateFacts(await Promise.all(reads), withoutTls)
+  const hasPeerTls = pods.some((pod) => pod.factsAt(undefined).peerUrls.some((url) => url.startsWith('https:')))
+  const peers = hasPeerTls ? [{ endpoint: 'the peer ports', chain: [] }] : []
+  return certificateFacts([...(await Promise.all(reads)), ...peers], withoutTls)
 }

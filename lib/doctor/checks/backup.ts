@@ -1,6 +1,6 @@
 import { saveSnapshot } from '../../format/etcdctl'
 import { formatSpan } from '../../format/units'
-import { type Check, etcdDocs, failed, hourMs, lackOfMetrics, passed, unknown, warning } from '../check'
+import { type Check, etcdDocs, failed, hourMs, passed, unknown, warning } from '../check'
 
 /** This suits a daily backup, like the built-in rules about backups. */
 const maxAgeMs = 26 * hourMs
@@ -25,7 +25,8 @@ export const backup: Check = {
       : 'No good backup has been reported.'
     if (badBackup !== undefined) return (isRecent ? warning : failed)([`The backup ${badBackup} is bad.`, good], ...fix)
     if (goodBackup) return isRecent ? passed(good) : warning([good], ...fix)
-    if (snapshots === undefined) return unknown(lackOfMetrics(facts))
+    if (snapshots === undefined)
+      return unknown('The metrics of all members are needed to show whether a snapshot was served.')
     const quietMs = nowMs - (snapshots.lastMs ?? snapshots.sinceMs)
     if (snapshots.wasServed && (snapshots.lastMs === undefined || quietMs <= maxAgeMs))
       return unknown('A member has served a snapshot. Run `etcdscope check-backup` on it to see whether it is good.')

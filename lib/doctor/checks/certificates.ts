@@ -23,7 +23,8 @@ export const certificates: Check = {
         all.filter(({ expiryMs }) => expiryMs - nowMs < warningMs).map(textOf),
         'Renew these certificates. etcd reads a new certificate and key at the next handshake, but a new CA only at its start.',
       )
-    if (unreadCertificates.length > 0) return unknown(`No certificate was read from ${listOf(unreadCertificates)}.`)
+    if (unreadCertificates.length > 0)
+      return unknown(...(first ? [textOf(first)] : []), `No certificate was read from ${listOf(unreadCertificates)}.`)
     if (first !== undefined) return passed(textOf(first))
     const isPlain = startedOf(facts).every(
       ({ clientUrls, peerUrls }) =>

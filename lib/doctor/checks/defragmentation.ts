@@ -1,6 +1,5 @@
-import { etcdctl, longTimeout } from '../../format/etcdctl'
 import { formatBytes, formatShare } from '../../format/units'
-import { type Check, etcdDocs, lackOfMetrics, passedIfSeen, warning } from '../check'
+import { type Check, defragmentSteps, etcdDocs, lackOfMetrics, passedIfSeen, warning } from '../check'
 
 /** OpenShift's etcd operator defragments at these values. */
 const minFreeShare = 0.45
@@ -13,25 +12,20 @@ export const defragmentation: Check = {
   why: 'Compaction does not shrink the file. Its free pages count towards the quota, and make each backup larger.',
   source: `${etcdDocs}/op-guide/maintenance/#defragmentation`,
   run(facts) {
-    const wasteful = facts.members
-      .flatMap((member) => {
-        const { dbSizeBytes: size = 0, dbSizeInUseBytes = size, quotaBytes = -1 } = member
-        const isLarge = size >= minFileBytes || (quotaBytes > 0 && size >= quotaBytes / 4)
-        const free = size - dbSizeInUseBytes
-        return isLarge && free >= minFreeShare * size ? { member, size, free } : []
-      })
-      .sort((a, b) => Number(a.member.isLeader ?? false) - Number(b.member.isLeader ?? false))
+    const wasteful = facts.members.flatMap((member) => {
+      const { dbSizeBytes: size = 0, dbSizeInUseBytes = size, quotaBytes = -1 } = member
+      const isLarge = size >= minFileBytes || (quotaBytes > 0 && size >= quotaBytes / 4)
+      const free = size - dbSizeInUseBytes
+      return isLarge && free >= minFreeShare * size ? { member, size, free } : []
+    })
     if (wasteful.length > 0)
       return warning(
         wasteful.map(
           ({ member, size, free }) =>
             `A defragmentation would free ${formatBytes(free)} on ${member.name}, which is ${formatShare(free / size)} of the file.`,
         ),
-        'Wait until every member is healthy, and save a backup.',
-        ...wasteful.map(({ member }) => ({
-          text: `Defragment ${member.name}. It serves no requests until the command finishes.`,
-          command: etcdctl([member], longTimeout, 'defrag'),
-        })),
+        'Check that every member responds, and save a backup.',
+        ...defragmentSteps(wasteful.map(({ member }) => member)),
       )
     return passedIfSeen(
       facts,

@@ -1,10 +1,12 @@
 import { goDurationMs } from '../../core/parse/goText'
 import { formatDuration, formatMetric } from '../../format/units'
-import { type Check, etcdDocs, lackOfMetrics, lackOfSettings, passedIfSeen, startedOf, warning } from '../check'
+import { type Check, etcdDocs, lackOfSettings, passedIfSeen, startedOf, unknown, warning } from '../check'
 import type { MemberFacts } from '../facts'
 
 const defaultTimeoutMs = 1_000
 const minRoundTrips = 10
+/** etcd reports a moving average, in which the probes that waited for a starting peer linger for minutes. */
+const settleMs = 10 * 60_000
 
 const timeoutOf = ({ settings }: MemberFacts) => goDurationMs(settings?.['election-timeout'])
 
@@ -17,6 +19,9 @@ export const electionTimeout: Check = {
   run(facts) {
     const members = startedOf(facts)
     if (members.length === 1 && facts.isComplete) return null
+    const starts = members.flatMap(({ startedMs }) => startedMs ?? [])
+    if (starts.some((startedMs) => facts.nowMs - startedMs < settleMs))
+      return unknown('A member started less than ten minutes ago, and etcd overstates round trips after a start.')
     const slowestSeconds = Math.max(...members.map(({ roundTripSeconds = 0 }) => roundTripSeconds))
     const details = members.flatMap((member) => {
       const { name, roundTripSeconds = 0 } = member
@@ -37,7 +42,7 @@ export const electionTimeout: Check = {
     return passedIfSeen(
       facts,
       (member) => member.roundTripSeconds !== undefined && timeoutOf(member) !== undefined,
-      hasRoundTrips ? lackOfSettings(facts) : lackOfMetrics(facts),
+      hasRoundTrips ? lackOfSettings(facts) : 'No round trip between the members was measured.',
       `The longest round trip takes ${formatMetric(slowestSeconds, 'seconds')}.`,
     )
   },

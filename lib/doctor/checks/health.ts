@@ -1,4 +1,7 @@
-import { type Check, etcdDocs, failed, namesOf, passed, unknown, warning } from '../check'
+import type { RecoveryStep } from '../../contract'
+import { etcdctl, longTimeout } from '../../format/etcdctl'
+import { type Check, defragmentSteps, etcdDocs, failed, namesOf, passed, unknown, warning } from '../check'
+import type { Facts } from '../facts'
 
 export const health: Check = {
   id: 'health',
@@ -6,22 +9,53 @@ export const health: Check = {
   title: 'Health of the members',
   why: 'Each voter that is missing brings the cluster closer to losing its quorum. With an alarm, it rejects writes.',
   source: `${etcdDocs}/op-guide/failures/`,
-  run({ members, problems, unreachable = [], origin, isComplete }) {
+  run(facts) {
+    const { members, problems, alarms = [], unreachable = [], origin, isComplete } = facts
     // The check of the learners reports those that never started.
     const expected = members.filter(({ isLearner, isUnstarted }) => !(isLearner && isUnstarted))
     const faulty = expected.filter(({ problem }) => problem)
     const details = [
+      ...new Set(alarms.map((type) => `The cluster has the ${type} alarm.`)),
       ...problems,
       ...faulty.map(({ name, problem, isLearner }) => `${isLearner ? 'The learner ' : ''}${name} ${problem}.`),
       ...unreachable.map((id) => `The leader cannot reach the member ${id}. It may be a learner that never started.`),
     ]
-    const fix =
-      'Repair this before any other change. If the cluster is recorded, `etcdscope recover` prints the steps. Otherwise, read the log of each member.'
-    if (problems.length > 0 || faulty.some(({ isLearner }) => !isLearner)) return failed(details, fix)
-    if (details.length > 0) return warning(details, fix)
+    const isFailing = alarms.length > 0 || problems.length > 0 || faulty.some(({ isLearner }) => !isLearner)
+    if (details.length > 0) return (isFailing ? failed : warning)(details, ...repairs(facts))
     if (origin === 'files') return unknown('Files do not show whether the cluster is healthy now.')
     const unseen = expected.filter(({ isHealthy }) => !isHealthy)
     if (unseen.length > 0) return unknown(`There is no data from ${namesOf(unseen)}.`)
     return isComplete ? passed('Every member responds and has a leader.') : unknown('The member list was not read.')
   },
+}
+
+function repairs({ members, alarms = [], problems, compaction }: Facts): RecoveryStep[] {
+  const voters = members.filter(({ isHealthy, isLearner }) => isHealthy && !isLearner)
+  const removals = members
+    .filter(({ isUnstarted, isLearner }) => isUnstarted && !isLearner)
+    .map(({ name, id = 'ID' }) => ({
+      text: `Start ${name}, or else remove it. A removal needs a quorum.`,
+      command: etcdctl(voters, 'member', 'remove', id),
+    }))
+  const hasOtherFault =
+    problems.length > 0 ||
+    alarms.some((type) => type !== 'NOSPACE') ||
+    members.some(({ problem, isUnstarted }) => problem && !isUnstarted)
+  if (hasOtherFault || (alarms.length === 0 && removals.length === 0)) {
+    const text =
+      'Repair this before any other change. If the cluster is recorded, `etcdscope recover` prints the steps. Otherwise, read the log of each member.'
+    return [{ text }, ...removals]
+  }
+  if (alarms.length === 0) return removals
+  const compact = {
+    text: "Discard etcd's history. Clients that watch from an older revision must list again.",
+    command: etcdctl(voters, longTimeout, 'compaction', '--physical', String(compaction?.revision ?? 'REVISION')),
+  }
+  return [
+    ...removals,
+    { text: 'If live keys fill the database, delete some and run `doctor` again, or raise `--quota-backend-bytes`.' },
+    ...(compaction !== undefined && compaction.revision <= compaction.compactRevision ? [] : [compact]),
+    ...defragmentSteps(voters),
+    { text: 'Disarm the alarm so that etcd accepts writes.', command: etcdctl(voters, 'alarm', 'disarm') },
+  ]
 }

@@ -3,6 +3,7 @@ import {
   byValue,
   type Check,
   etcdDocs,
+  hiddenSettings,
   lackOfMetrics,
   lackOfSettings,
   namesOf,
@@ -21,7 +22,8 @@ const upgrades = [
   { from: '3.6', to: '3.7', minimum: '3.6.11', removedFlags: /^experimental-/ },
 ]
 
-const v2Advice = 'If --enable-v2 was ever set, run `etcdutl check v2store` on each member, because v2 data stops 3.6.'
+const v2Advice =
+  'If --enable-v2 was ever set, run `etcdutl check v2store --data-dir DIR` on each member, because v2 data stops 3.6. Use etcdutl 3.5.32 or later, which also reads the WAL.'
 
 export const nextUpgrade: Check = {
   id: 'next-upgrade',
@@ -58,7 +60,7 @@ export const nextUpgrade: Check = {
     ]
     if (details.length > 0)
       return warning(
-        details,
+        [...details, ...hiddenSettings(facts)],
         ...(outdated.length > 0 ? [`Before the upgrade, update every member to ${minimum} or later.`] : []),
         ...(flags.length + variables.length > 0
           ? [`Replace these settings as the upgrade guide of ${to} describes.`]

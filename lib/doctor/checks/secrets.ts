@@ -18,6 +18,7 @@ export const secrets: Check = {
         text: 'Then write every Secret again.',
         command: 'kubectl get secrets --all-namespaces -o json | kubectl replace -f -',
       },
+      'Through an API server, this warning ends only when that server has restarted afterwards.',
     )
   },
 }

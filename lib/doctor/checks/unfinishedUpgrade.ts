@@ -13,6 +13,9 @@ export const unfinishedUpgrade: Check = {
     if (newest !== undefined && older.length > 0)
       return warning(
         versions.map(({ value, members }) => `etcd ${value} runs on ${namesOf(members)}.`),
+        ...(older.some(({ value }) => minorVersion(value) !== minorVersion(newest.value))
+          ? ['First resolve what the check of the next minor version reports.']
+          : []),
         `Update ${namesOf(older.flatMap(({ members }) => members))} to ${newest.value}, one at a time.`,
       )
     const held = facts.members.find(

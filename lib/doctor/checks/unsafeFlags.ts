@@ -1,4 +1,4 @@
-import { type Check, etcdDocs, failed, lackOfSettings, namesOf, passedIfSeen } from '../check'
+import { type Check, etcdDocs, failed, hiddenSettings, lackOfSettings, namesOf, passedIfSeen } from '../check'
 
 const flags = [
   {
@@ -25,7 +25,10 @@ export const unsafeFlags: Check = {
       .filter(({ on }) => on.length > 0)
     if (set.length > 0)
       return failed(
-        set.map(({ name, on, effect }) => `--${name} was set at the last start of ${namesOf(on)}. ${effect}`),
+        [
+          ...set.map(({ name, on, effect }) => `--${name} was set at the last start of ${namesOf(on)}. ${effect}`),
+          ...hiddenSettings(facts),
+        ],
         ...set.map(({ fix }) => fix),
       )
     return passedIfSeen(

@@ -23,7 +23,10 @@ export const voters: Check = {
     if (count > maxVoters)
       return warning([`${measured} etcd recommends at most ${maxVoters}.`], 'Remove members until five are left.')
     if (count % 2 === 0)
-      return warning([`${measured} It tolerates as many failures as ${count - 1}.`], 'Remove or add one member.')
+      return warning(
+        [`${measured} It tolerates no more failures than ${count - 1} voters would.`],
+        'Remove or add one member.',
+      )
     return passed(measured)
   },
 }

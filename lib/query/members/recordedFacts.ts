@@ -43,15 +43,12 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
   const point = lastGood?.revision && lastGood.epoch && { epoch: lastGood.epoch, revision: BigInt(lastGood.revision) }
   const expiries = await read('etcdscope_certificate_expiry_time_seconds', 'last', stepMs)
   const isCurrent = cluster.state !== 'stopped' && cluster.state !== 'archived'
-  const alarms = isCurrent ? cluster.alarms.map(({ type }) => `The cluster has the ${type} alarm.`) : []
   return {
     nowMs,
     origin: row.source,
     members: await withMeasurements(reader, row, items.map(memberFacts), nowMs, 'in the last hour'),
-    problems: [
-      ...new Set(alarms),
-      ...cluster.diverged.map(({ name }) => `The data of ${name} differs from the others.`),
-    ],
+    problems: cluster.diverged.map(({ name }) => `The data of ${name} differs from the others.`),
+    alarms: isCurrent ? cluster.alarms.map(({ type }) => type) : undefined,
     notes: [],
     isComplete: items.length > 0 && !cluster.quorum.isPartial,
     isKubernetes: cluster.contents.kubernetes ?? undefined,
@@ -113,7 +110,7 @@ export async function withMeasurements(
     read('etcd_disk_wal_fsync_duration_seconds', 'rate', recentMs, minuteMs),
     read('etcd_disk_wal_fsync_duration_seconds', 'p99'),
     read('etcd_disk_backend_commit_duration_seconds', 'p99'),
-    read('etcd_network_peer_round_trip_time_seconds', 'avg'),
+    read('etcd_network_peer_round_trip_time_seconds', 'avg', recentMs, minuteMs),
     read('process_start_time_seconds', 'last'),
     reader.logEntries(row, { fromMs: 0, toMs, kinds: ['starting'], order: 'desc', limit: maxStartLines }),
   ])

@@ -1,7 +1,7 @@
 // @module-tag etcd
 // @module-tag etcd-3-5
 
-import { mkdirSync, readdirSync } from 'node:fs'
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
@@ -17,6 +17,7 @@ import { freePorts } from '../../support/network/freePorts'
 import { runCli } from '../../support/product/runCli'
 import { applyFix, checksOf, idsWith, runDoctor } from '../../support/product/runDoctor'
 import { until } from '../../support/until'
+import { analyze } from '../../unit/cli/savedFiles'
 
 /** Misconfigures real etcd, and runs the commands of each fix. */
 
@@ -69,15 +70,18 @@ it('finds unequal and unsafe settings from one endpoint, directly and in the log
     '--quota-backend-bytes is 2 GiB on m1 and m2, but 9 GiB on m3.',
     '--election-timeout is 1000ms on m1, but 2000ms on m2.',
   ])
+  expect(checks['election-timeout'].text).toMatch(/^A member started less than ten minutes ago/)
   expect(checks.quota.text).toBe('The quota is 9 GiB on m3.')
   expect(checks['next-upgrade'].details).toContain('3.6 has removed --enable-v2, which is set on m2.')
   expect(idsWith(report, 'passed')).toEqual(expect.arrayContaining(['health', 'voters', 'member-lists', 'exposure']))
   expect(out).not.toContain('SECRET-TOKEN')
   expect(readdirSync(home)).toEqual([])
 
-  const { analyze } = await import('../../unit/cli/savedFiles')
   const fromLogs = checksOf((await analyze(etcd.members.map(({ logFile }) => logFile))).input.checks)
-  expect(fromLogs['unsafe-flags'].text).toBe(checks['unsafe-flags'].text)
+  expect(checks['unsafe-flags'].details).toEqual([
+    ...fromLogs['unsafe-flags'].details,
+    expect.stringMatching(/of m1, m2 and m3 are not visible/),
+  ])
   expect(fromLogs['equal-settings'].details).toContain('--election-timeout is 1000ms on m1 and m3, but 2000ms on m2.')
   expect(fromLogs.voters.status).toBe('passed')
 
@@ -187,6 +191,43 @@ it('follows a database from its first writes to a full quota and a defragmentati
   await fix(wasteful, etcd)
   const { checks } = await examine(etcd.endpoints)
   expect([checks.defragmentation.status, checks['database-size'].status]).toEqual(['passed', 'passed'])
+})
+
+it('prints the commands that end a NOSPACE alarm', async () => {
+  const etcd = await started({ args: [`--quota-backend-bytes=${2 * 1024 ** 2}`] })
+  await until('the quota to be exceeded', () =>
+    etcd.etcdctl('put', 'key', 'x'.repeat(120_000)).then(
+      () => false,
+      () => true,
+    ),
+  )
+  const { code, checks } = await examine(etcd.endpoints)
+  expect([code, checks.health.text]).toEqual([1, 'The cluster has the NOSPACE alarm.'])
+  await fix(checks.health, etcd)
+  expect(await etcd.etcdctl('put', 'key', 'x')).toBe('OK\n')
+})
+
+it('ignores the flags in a log if a variable names a configuration file', async () => {
+  const { folder } = await started()
+  const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
+  const file = path.join(folder, 'etcd.json')
+  const urls = { 'listen-client-urls': client, 'advertise-client-urls': client, 'listen-peer-urls': peer }
+  writeFileSync(file, JSON.stringify({ ...urls, name: 'own', 'data-dir': path.join(folder, 'own') }))
+  const addresses = { endpoint: client, peerUrl: peer, peerUrlForOthers: peer }
+  const [{ etcd: binary }, launcher] = [await etcdBinary('3.5'), ['env', `ETCD_CONFIG_FILE=${file}`]]
+  const args = ['--unsafe-no-fsync']
+  const member = new EtcdMember({ ...addresses, name: 'own', binary, args, folder, launcher, certificates: null })
+  onTestFinished(() => member.kill('SIGKILL'))
+  await member.start()
+  expect(checksOf((await analyze(member.logFile)).input.checks)['unsafe-flags'].status).toBe('unknown')
+})
+
+it.each([
+  [['--endpoints', 'http://127.0.0.1:2379/metrics'], /path/],
+  [['--metrics-urls', 'http://127.0.0.1:2381'], /needs --context or --endpoints/],
+  [['--endpoints', '127.0.0.1:2379', '--cluster', 'prod'], /is for a recorded cluster/],
+])('rejects %j as a usage error', async (args, message) => {
+  expect(await runCli(['doctor', ...args])).toMatchObject({ code: 2, err: expect.stringMatching(message) })
 })
 
 it('finds ports that anyone can use, certificates near expiry and --force-new-cluster', async () => {

@@ -49,7 +49,12 @@ describe('recordings of real faults', () => {
     const reader = await openReader(database)
     onTestFinished(async () => void (await Promise.all([reader.close(), writer.close()])))
     const members = rest.snapshot.document.members.map((one) => member(one.name, { settings }))
-    return { affected, checks: resultsOf(await withMeasurements(reader, cluster, members, faultToMs, 'then')) }
+    return {
+      affected,
+      checks: resultsOf(await withMeasurements(reader, cluster, members, faultToMs, 'then'), {
+        nowMs: faultToMs + dayMs,
+      }),
+    }
   }
 
   it('show a slow disk', async () => {
@@ -128,7 +133,7 @@ it.each([
 
 it.each([
   ['3.5.31', [], 'warning', 'An upgrade to 3.6 needs 3.5.32 or later, but 3.5.31 runs on a.'],
-  ['3.5.32', ['experimental-initial-corrupt-check'], 'unknown', 'run `etcdutl check v2store`'],
+  ['3.5.32', ['experimental-initial-corrupt-check'], 'unknown', 'run `etcdutl check v2store --data-dir DIR`'],
   ['3.6.11', ['name', 'experimental-memory-mlock'], 'warning', '3.7 has removed --experimental-memory-mlock'],
   ['3.6.11', ['name'], 'passed', 'No version or setting blocks an upgrade to 3.7.'],
 ])('checks an upgrade from %s with %j', (version, flags, status, text) => {
