@@ -16,7 +16,7 @@ export interface Latency {
 export const minObservations = 200
 
 export type MemberFacts = {
-  /** The ID stands in for the name of a member that has not started. */
+  /** A member that has not started has no name, so this is its ID. */
   readonly name: string
   readonly clientUrls: readonly string[]
   readonly peerUrls: readonly string[]
@@ -115,6 +115,8 @@ export function withHistory(survey: Facts, history: Facts): Facts {
     members: hasSurveyedMembers ? members : history.members,
     isComplete: hasSurveyedMembers ? survey.isComplete : history.isComplete,
     problems: [...new Set([...survey.problems, ...history.problems])],
+    // A survey that cannot read the alarms finds none, which must not hide a recorded one.
+    alarms: [...(survey.alarms ?? []), ...(history.alarms ?? [])],
     compaction: isStillIdle ? { ...now, idleSinceMs: Math.min(...idleTimes) } : (now ?? past),
     snapshots: longerObserved(survey.snapshots, history.snapshots),
   }

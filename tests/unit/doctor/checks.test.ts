@@ -162,3 +162,12 @@ it('ignores the start line of an earlier process', () => {
     checksOf(runChecks(withHistory(factsOf([member('a', { id: '1', startedMs })]), history)))['unsafe-flags'].status
   expect([statusAt(1_000), statusAt(60_000)]).toEqual(['failed', 'unknown'])
 })
+
+it('keeps a recorded alarm that the survey could not read', () => {
+  const members = [member('a', { id: '1', isHealthy: true })]
+  const facts = withHistory(factsOf(members, { alarms: [] }), factsOf(members, { alarms: ['NOSPACE'] }))
+  expect(checksOf(runChecks(facts)).health).toMatchObject({
+    status: 'failed',
+    text: 'The cluster has the NOSPACE alarm.',
+  })
+})
