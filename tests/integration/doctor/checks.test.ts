@@ -193,6 +193,20 @@ it('follows a database from its first writes to a full quota and a defragmentati
   expect([checks.defragmentation.status, checks['database-size'].status]).toEqual(['passed', 'passed'])
 })
 
+it('finds four voters, and prints the command that removes the one that never started', async () => {
+  const etcd = await started({ members: 3 })
+  await until('etcd to accept a voter', () =>
+    etcd.etcdctl('member', 'add', 'new', '--peer-urls=http://etcd-4.invalid:2380').catch(() => null),
+  )
+  const { checks } = await until('the voter to be listed', async () => {
+    const result = await examine(etcd.endpoints)
+    return result.checks.health.text.endsWith('was added but has not started.') && result
+  })
+  expect([checks.health.status, checks.voters.status]).toEqual(['failed', 'warning'])
+  await fix(checks.health, etcd)
+  await until('three voters', async () => (await examine(etcd.endpoints)).checks.voters.status === 'passed')
+})
+
 it('prints the commands that end a NOSPACE alarm', async () => {
   const etcd = await started({ args: [`--quota-backend-bytes=${2 * 1024 ** 2}`] })
   await until('the quota to be exceeded', () =>
