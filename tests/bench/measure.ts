@@ -1,5 +1,4 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import type { StoreReader } from '../../lib/store'
 
 export function quantile(values: readonly number[], q: number): number {
   if (values.length === 0) return Number.NaN
@@ -54,12 +53,6 @@ export function watchMemory(
     clearInterval(timer)
     return peak
   }
-}
-
-/** Returns the latest stored revision, or 0 if there is none. The `pulse` table is the cheapest place to read it. */
-export async function storedRevision(reader: StoreReader): Promise<number> {
-  const counter = (await reader.changeCounters()).find(({ topic }) => topic === 'changes')
-  return Number(counter?.cursor.split(':')[1] ?? 0)
 }
 
 export interface Goal {

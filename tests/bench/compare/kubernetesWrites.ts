@@ -10,6 +10,8 @@ import { alternate, type Figure, pick, type Version, waitUntilStored, withCleanu
 
 const [perSecond, warmUpRounds, rounds] = [150, 3, 3]
 export const roundSeconds = 12
+/** One round contains a varying number of alert evaluations. Five rounds are a multiple of their periods. */
+const sharedRounds = 5
 
 /** Replays recorded Kubernetes writes one by one. Each version has its own etcd, which `etcdctl watch` also follows. */
 export const kubernetesWrites = (versions: readonly Version[]): Promise<Figure[]> =>
@@ -19,6 +21,10 @@ export const kubernetesWrites = (versions: readonly Version[]): Promise<Figure[]
     // The warm-up is not measured, so the versions do it at the same time.
     for (let round = 0; round < warmUpRounds; round++) await Promise.all(loads.map((load) => load()))
     const results = await alternate(loads, rounds, (load) => load())
+    const sharedCpu = versions.map(() => 0)
+    for (let round = 0; round < sharedRounds; round++) {
+      for (const [at, { cpu }] of (await Promise.all(loads.map((load) => load()))).entries()) sharedCpu[at] += cpu
+    }
     return [
       {
         name: 'CPU at 150 Kubernetes writes per second, over etcdctl watch',
@@ -26,6 +32,10 @@ export const kubernetesWrites = (versions: readonly Version[]): Promise<Figure[]
         atMost: 4,
       },
       { name: '  % of a core', rounds: pick(results, (r) => (100 * r.cpu) / roundSeconds) },
+      {
+        name: '  % of a core, over one minute in which both versions run',
+        rounds: sharedCpu.map((cpu) => [(100 * cpu) / (sharedRounds * roundSeconds)]),
+      },
     ]
   })
 
