@@ -16,7 +16,7 @@ import { type ReadConfig, readConfig } from './file/configFile'
 import { localPath, namedFileExists, readTextFile } from './file/namedFile'
 import { resolveDatabaseUrl } from './server/databaseUrl'
 import { externalAddress, isRemotelyReachable } from './server/externalAddress'
-import { checkHost, checkPort, defaultHost, defaultPort } from './server/listenAddress'
+import { checkHost, checkPort, defaultHost, defaultPort, listenerUrl } from './server/listenAddress'
 import { fingerprintKey, secretKeys } from './server/secretKeys'
 import { serverTls } from './server/serverTls'
 import type { ClusterSettings, KubernetesSettings, Settings } from './settings'
@@ -31,7 +31,7 @@ const roles = ['all', 'web', 'collector'] as const
  */
 export function loadSettings(
   env: Environment,
-  options: { cwd: string; defaultDatabase?: string; runsElsewhere?: boolean },
+  options: { cwd: string; defaultDatabase?: string; runsElsewhere?: boolean; listeningPort?: number | undefined },
 ): Settings {
   const { cwd, defaultDatabase = join(cwd, 'data', 'etcdscope.db') } = options
   const configPath = readText(env, 'ETCDSCOPE_CONFIG')
@@ -64,9 +64,9 @@ export function loadSettings(
   const port = portText === null ? (content?.port ?? defaultPort) : checkPort('PORT', portText)
   const external = externalAddress(env, config)
   const tls = serverTls(env, config, { cwd, folder: configFolder })
-  const ownUrl =
-    external.externalUrls[0] ??
-    `${tls === null ? 'http' : 'https'}://${host.includes(':') ? `[${host}]` : host}:${port}`
+  // A process without a web server never learns what port 0 stands for, so it assumes the default port.
+  const linkPort = options.listeningPort ?? (port === 0 ? defaultPort : port)
+  const ownUrl = external.externalUrls[0] ?? listenerUrl({ host, port: linkPort, tls })
   // If remote access is enabled, the server must also accept requests for the URL that notifications link to.
   const alertLinkUrl = insecure || !isLoopback(host) ? (content?.alerts?.externalUrl ?? null) : null
   const saved = demo || config !== null ? null : savedClusters(database.dataDir, env)

@@ -24,6 +24,8 @@ export interface Configuration {
   readonly status: ConfigurationStatus
   /** Lets a child process compute the same settings. */
   readonly inputs: Pick<ConfigureMessage, 'started' | 'reloaded'>
+  /** Makes default links use the port that the web server opened. Children that already run keep the old links. */
+  setListeningPort(port: number): void
   /** Listeners run in the order in which they were added. */
   onReload(listener: Listener): void
   /** Never rejects. Calls that overlap run one after the other. */
@@ -65,7 +67,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
   }
 
   async function reloadNow(): Promise<void> {
-    const input: SettingsInput = { ...context, files: new Map(), srvRecords: new Map() }
+    const input: SettingsInput = { ...started, files: new Map(), srvRecords: new Map() }
     const read = await tryLoad(input)
     if (read === null) return
     if (file === null && ![...settings.clusters, ...read.clusters].some(({ isSaved }) => isSaved))
@@ -84,6 +86,14 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
     log(`Configuration reloaded: ${describeChanges(before, settings).join('; ') || 'nothing to apply'}.`)
     if (status.needsRestart.length > 0)
       log(`Restart etcdscope to apply these settings: ${status.needsRestart.join(', ')}.`, 'warn')
+  }
+
+  function setListeningPort(port: number): void {
+    if (port === settings.port) return
+    started.listeningPort = port
+    const { alerts } = withFileContents(started.files, () => loadSettings(started.variables, started))
+    const notify = { ...settings.alerts.notify, externalUrl: alerts.notify.externalUrl }
+    settings = { ...settings, alerts: { ...settings.alerts, notify } }
   }
 
   const reload = () => {
@@ -119,6 +129,7 @@ export async function openConfiguration(context: Context, clock: Clock, log: Log
     get inputs() {
       return { started, reloaded }
     },
+    setListeningPort,
     onReload: (listener) => void listeners.push(listener),
     reload,
     watch,

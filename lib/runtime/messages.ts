@@ -9,6 +9,8 @@ const settingsInput = z.object({
   variables: z.record(z.string(), z.string().optional()),
   cwd: z.string(),
   defaultDatabase: z.string(),
+  /** The port that the web server opened, if it is not the configured one. */
+  listeningPort: z.number().optional(),
   files: z.map(z.string(), z.custom<Uint8Array>((bytes) => bytes instanceof Uint8Array).nullable()),
   srvRecords: z.map(z.string(), z.array(z.object({ name: z.string(), port: z.number() }))),
 })

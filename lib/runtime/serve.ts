@@ -6,6 +6,7 @@ import { pluginCredentials } from '../apiserver/pluginCredentials'
 import { demoCluster, demoClusterName } from '../config/clusters/demoCluster'
 import { readFlag } from '../config/environment'
 import { displayDatabaseUrl } from '../config/server/databaseUrl'
+import { listenerUrl } from '../config/server/listenAddress'
 import type { ClusterSettings, Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { AppError } from '../core/errors'
@@ -29,7 +30,7 @@ import { deleteDemoHistory, demoMessageFor, untilDemoIsRecorded } from './demoSt
 import { logRedactionWarnings } from './logRedactionWarnings'
 import type { AlertThreadData, ChildReport, ConfigureMessage } from './messages'
 import { reencryptSecrets } from './reencryptSecrets'
-import { addressLine, clusterLine, dataLine, firstAdminLine, listenerUrl, openWarning } from './startupLines'
+import { addressLine, clusterLine, dataLine, firstAdminLine, openWarning } from './startupLines'
 import { startProcess, startThread, superviseChild } from './supervisedChild'
 import { watchStorage } from './watchStorage'
 import { startWebServer } from './webServer'
@@ -88,18 +89,15 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
       const clusters = newClusters(next, before)
       await setDefaultRetention({ ...next, clusters }, stores, clock, log)
     })
-    if (settings.role !== 'web') {
-      const checks = { configuration, reader: stores.reader, clock, log }
-      // In the demo, the alert engine starts once the history is generated, and takes over the generated alerts.
-      let stopAlerts = settings.demo ? null : startAlerts(options, stores)
-      const onDemoReady = () => {
-        stopAlerts ??= startAlerts(options, stores)
-      }
-      closers.push(async () => stopAlerts?.(), startCollection(options, demo, onDemoReady))
-      closers.push(logRedactionWarnings(checks), watchStorage(checks))
+    const alerting = settings.role === 'web' ? null : prepareAlerting(options, stores)
+    if (alerting !== null) {
+      closers.push(alerting.stop, startCollection(options, demo, alerting.onHistoryReady))
+      closers.push(logRedactionWarnings({ configuration, reader: stores.reader, clock, log }))
     }
-    if (settings.role !== 'collector') closers.push(...(await startWeb(options, demo, stores)))
-    else log(dataLine(settings))
+    if (settings.role === 'collector') {
+      alerting?.onLinksKnown()
+      log(dataLine(settings))
+    } else closers.push(...(await startWeb(options, demo, stores, () => alerting?.onLinksKnown())))
     const watching = new AbortController()
     void configuration.watch(watching.signal)
     const dropDemo = (now: Settings) => void deleteDemoHistory(now, stores, clock, log, watching.signal)
@@ -121,6 +119,37 @@ function handleReport(name: string, report: ChildReport, { log, onFatal }: Serve
   if (report.type !== 'failed') return
   if (report.permanent) onFatal(new AppError('INTERNAL', report.message))
   else log(`${name}: ${report.message}`, 'error')
+}
+
+/**
+ * Starts everything that sends notifications once their links are known, which needs the web server's port. In the
+ * demo, the alert engine also waits for the generated history, and takes over the generated alerts.
+ */
+function prepareAlerting(options: ServeOptions, stores: ServerStores) {
+  const { configuration, clock, log } = options
+  let isHistoryReady = !configuration.settings.demo
+  let areLinksKnown = false
+  let stopAlerts: (() => Promise<void>) | undefined
+  let stopWatching: (() => Promise<void>) | undefined
+  function startWhatIsReady(): void {
+    if (!areLinksKnown) return
+    stopWatching ??= watchStorage({ configuration, reader: stores.reader, clock, log })
+    if (isHistoryReady) stopAlerts ??= startAlerts(options, stores)
+  }
+  return {
+    onLinksKnown(): void {
+      areLinksKnown = true
+      startWhatIsReady()
+    },
+    onHistoryReady(): void {
+      isHistoryReady = true
+      startWhatIsReady()
+    },
+    async stop(): Promise<void> {
+      await stopWatching?.()
+      await stopAlerts?.()
+    },
+  }
 }
 
 /** Starts the alert engine in a thread, where it cannot delay pages and outlives the collector (ADR 0033). */
@@ -220,6 +249,7 @@ async function startWeb(
   options: ServeOptions,
   demo: DemoProcess | null,
   stores: ServerStores,
+  onListening: () => void,
 ): Promise<(() => Promise<void>)[]> {
   const { configuration, clock, log } = options
   const { settings } = configuration
@@ -291,6 +321,11 @@ async function startWeb(
       log,
       projectDir: options.projectDir,
       dev: options.dev,
+      onListening(port) {
+        configuration.setListeningPort(port)
+        updateServerContext(reloadable(configuration.settings))
+        onListening()
+      },
       streamPosition: async () => newestSeq(await reader.changeCounters()),
     })
     if (web.port !== settings.port && settings.port !== 0) {

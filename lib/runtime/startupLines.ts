@@ -1,4 +1,5 @@
 import { displayDatabaseUrl } from '../config/server/databaseUrl'
+import { type Listener, listenerUrl } from '../config/server/listenAddress'
 import type { ClusterSettings, Settings } from '../config/settings'
 
 /** The startup line for a watched cluster. Endpoints never contain credentials, so they are safe to print. */
@@ -20,8 +21,6 @@ export function dataLine(settings: Settings): string {
   return `  data      ${displayDatabaseUrl(settings.databaseUrl)}`
 }
 
-type Listener = Pick<Settings, 'host' | 'port' | 'tls'>
-
 export function addressLine(listener: Listener): string {
   return `  address   ${listenerUrl(listener)}`
 }
@@ -33,11 +32,6 @@ export function firstAdminLine(address: string, path: string): string {
 
 export function openWarning(): string {
   return '  warning   authentication is disabled by ETCDSCOPE_INSECURE=1. Any client that can connect has full access.'
-}
-
-export function listenerUrl({ host, port, tls }: Listener): string {
-  const shown = host === '0.0.0.0' || host === '::' ? 'localhost' : host.includes(':') ? `[${host}]` : host
-  return `${tls === null ? 'http' : 'https'}://${shown}:${port}`
 }
 
 /** All clients of an untrusted proxy share one IP address. Without sign-in, they also all have full access. */

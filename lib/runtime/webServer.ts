@@ -35,6 +35,8 @@ export interface WebServerOptions {
   readonly access: Pick<AccessSettings, 'proxyIdentity' | 'signIn'>
   readonly log: Log
   readonly dev: boolean
+  /** Called with the opened port, before any request is handled. */
+  readonly onListening: (port: number) => void
   /** Returns the current position of the event stream. A page subscribes from the position at which it was rendered. */
   readonly streamPosition: () => Promise<string>
 }
@@ -82,7 +84,10 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
     if (!options.dev || !options.names.isOwnHost(request.headers.host)) socket.destroy()
   })
   const opened = listen(server, options)
-  handle = opened.then((port) => prepareNext(options, server, port))
+  handle = opened.then((port) => {
+    options.onListening(port)
+    return prepareNext(options, server, port)
+  })
   // The failure is awaited below and by waiting requests. It must not count as an unhandled rejection.
   handle.catch(() => {})
   const port = await opened

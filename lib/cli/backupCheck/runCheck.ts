@@ -6,6 +6,7 @@ import { externalHref } from '../../core/basePath'
 import { AppError, errorMessage } from '../../core/errors'
 import { restoreCompareHref } from '../../format/restorePreview'
 import { shellQuote } from '../../format/shellQuote'
+import { dashboardUrl } from '../../runtime/connect/runningInstance'
 import { existingFingerprintKey } from '../../runtime/dataFolder'
 import { readSettings } from '../../runtime/readSettings'
 import { chosenCluster } from '../chosenCluster'
@@ -80,7 +81,7 @@ export async function runCheck(file: string, flags: Flags, context: CommandConte
         )
       }
     }
-    const baseUrl = server?.url ?? settings.externalUrls[0] ?? `http://localhost:${settings.port}`
+    const baseUrl = server?.url ?? (await dashboardUrl(settings))
     const linksOf = (undo: RestorePreview): UndoLinks => {
       const from = undo.isCurrentEpoch
         ? ['--from-revision', String(BigInt(undo.revision) + 1n)]

@@ -14,17 +14,18 @@ export const adminLink = command(
   async (_, { terminal, env }) => {
     const { createSignInLink } = await import('../../access/signInLink')
     const { systemClock } = await import('../../core/clock')
-    const { listenerUrl } = await import('../../runtime/startupLines')
+    const { dashboardUrl } = await import('../../runtime/connect/runningInstance')
     const { readSettings } = await import('../../runtime/readSettings')
     const { openOperatorWriter, upgradeDatabase } = await import('../../store')
     const { requireExistingDatabase } = await import('../source/requireExistingDatabase')
-    const { databaseUrl, externalUrls, ...listener } = readSettings(env).settings
+    const { settings } = readSettings(env)
+    const { databaseUrl } = settings
     requireExistingDatabase(databaseUrl)
     await upgradeDatabase({ databaseUrl, clock: systemClock })
     const operator = await openOperatorWriter({ databaseUrl, clock: systemClock })
     try {
       const { path } = await createSignInLink(operator, null, systemClock.nowMs())
-      await terminal.write(`${externalUrls[0] ?? listenerUrl(listener)}${path}\n`)
+      await terminal.write(`${await dashboardUrl(settings)}${path}\n`)
     } finally {
       await operator.close()
     }

@@ -3,6 +3,8 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { listenerUrl } from '../../config/server/listenAddress'
+import type { Settings } from '../../config/settings'
 import { bareHost } from '../../core/outbound/proxyFor'
 
 /** What `etcdscope connect` needs to know about the dashboard that uses a data directory. */
@@ -33,4 +35,9 @@ export async function runningInstance(dataDir: string): Promise<Instance | null>
   } catch {
     return null
   }
+}
+
+/** The base URL for links that a command prints. A running dashboard may not be on the configured port. */
+export async function dashboardUrl(settings: Settings): Promise<string> {
+  return settings.externalUrls[0] ?? (await runningInstance(settings.dataDir))?.url ?? listenerUrl(settings)
 }

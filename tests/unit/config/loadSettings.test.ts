@@ -401,6 +401,8 @@ role: collector
       allowPrivateTargets: true,
       externalUrl: 'http://127.0.0.1:9000',
     })
+    expect(load({ PORT: '0', ETCDSCOPE_ROLE: 'collector' }).alerts.notify.externalUrl).toBe('http://127.0.0.1:4380')
+    expect(load({ HOST: '0.0.0.0' }).alerts.notify.externalUrl).toBe('http://localhost:4380')
   })
 
   it('loads external URLs and trusted proxies', () => {
