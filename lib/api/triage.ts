@@ -12,7 +12,7 @@ import {
 } from '../contract/plain'
 import { groupBy } from '../core/groupBy'
 import { parseRange } from '../core/time/instant'
-import { objectName, stepText } from '../format/explanation'
+import { objectName, stepAuthor, stepText } from '../format/explanation'
 import { impactLabels, incidentDuration } from '../format/incident'
 import { severityRank, unsuppressed } from '../format/severity'
 import { plural } from '../format/units'
@@ -104,6 +104,13 @@ function rankProblems(cluster: string, found: readonly KubernetesProblem[]): Tri
         text: stepText(step),
         href: objectHref(cluster, step, { to: step.revision }),
         confirmed: causes.length > 0,
+        step: {
+          object: objectName(step),
+          summary: step.summary,
+          isChange: step.change !== null,
+          author: stepAuthor(step),
+          reverted: step.reverted,
+        },
       },
       related: symptoms.filter((one) => one !== worst).map(link),
     }

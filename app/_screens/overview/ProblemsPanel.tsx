@@ -9,6 +9,7 @@ import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { TriageItem } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
+import { revertedText } from '@/lib/format/explanation'
 import { severityTone } from '@/lib/format/severity'
 import { formatSpan, plural } from '@/lib/format/units'
 
@@ -101,14 +102,37 @@ function Row({ type, severity, subject, symptom, cause, related, since }: Triage
       </div>
       <p className="problems-cause">
         {type === 'alerts' ? links : cause === null && 'No cause was found.'}
-        {cause && (
-          <span className="line-clamp-3" title={cause.text}>
-            {cause.confirmed ? 'Root cause' : 'Possibly related'}: {type === 'incident' ? cause.text : link(cause)}
-          </span>
-        )}
+        {cause && <Cause {...cause} href={withRange(cause.href)} />}
         {cause?.nextStep && <small>Next step: {cause.nextStep}</small>}
       </p>
       <time dateTime={since}>{formatSpan(Math.max(0, nowMs - Date.parse(since)))} ago</time>
     </li>
+  )
+}
+
+/** A change comes first. Its object and author have their own line, so that a long change cannot hide them. */
+function Cause({ text, href, confirmed, step }: NonNullable<TriageItem['cause']>) {
+  const label = confirmed ? 'Root cause' : 'Possibly related'
+  const object = step && (
+    <a className="link" href={href}>
+      {step.object}
+    </a>
+  )
+  if (!step?.isChange) {
+    return (
+      <span className="line-clamp-3" title={text}>
+        {label}: {object} {step?.summary ?? text}
+      </span>
+    )
+  }
+  return (
+    <>
+      <span className="line-clamp-2" title={text}>
+        {label}: {step.summary}
+      </span>
+      {object}
+      {step.author !== null && `, by ${step.author}`}
+      {step.reverted && ` (${revertedText})`}
+    </>
   )
 }

@@ -10,6 +10,14 @@ export const triageQuery = z.object({
 
 const link = z.object({ text: z.string(), href: z.string().describe('A page of the web UI.') })
 
+const causeStep = z.object({
+  object: z.string().describe('The kind and name of the object.'),
+  summary: z.string().describe('A change starts with the field that fits the symptom.'),
+  isChange: z.boolean().describe('False if the summary describes a state, such as "is not ready".'),
+  author: z.string().nullable(),
+  reverted: z.boolean(),
+})
+
 const triageItem = z.object({
   id: z.string(),
   type: z.enum(['incident', 'problem', 'alerts']),
@@ -17,7 +25,13 @@ const triageItem = z.object({
   since: time,
   subject: link,
   symptom: z.string(),
-  cause: link.extend({ confirmed: z.boolean(), nextStep: z.string().optional() }).nullable(),
+  cause: link
+    .extend({
+      confirmed: z.boolean(),
+      nextStep: z.string().optional(),
+      step: causeStep.optional().describe('The parts of the text. Only a problem has them.'),
+    })
+    .nullable(),
   related: z.array(link).describe('The other affected objects, or the rules that fire.'),
 })
 export type TriageItem = z.infer<typeof triageItem>

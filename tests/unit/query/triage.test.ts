@@ -46,6 +46,15 @@ it('shows a caller who is limited to a namespace nothing from outside it', async
   expect(await ranked(['mail'])).toMatchObject([{ subject: { text: 'Deployment mail/mailer' }, related: [] }])
 })
 
+it('returns the object and the change of a cause apart, and keeps its complete text', async () => {
+  const causes = (await ranked(null)).flatMap(({ cause }) => cause ?? [])
+  expect(causes.filter(({ step }) => step.isChange).length).toBeGreaterThan(1)
+  for (const { text, step } of causes) {
+    expect(step.object).toMatch(/^\w+ \S+$/)
+    expect(text).toContain(`${step.object}${step.isChange ? ':' : ''} ${step.summary}`)
+  }
+})
+
 const deployment = (path: string, replicas: number, value = '') => [
   `deployments/${path}`,
   'Deployment',
