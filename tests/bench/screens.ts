@@ -17,6 +17,7 @@ const flags = encodeURIComponent('/registry/configmaps/shop-prod/feature-flags')
 const screens: Readonly<Record<string, string>> = {
   clusters: '/',
   overview: '/c/demo/overview',
+  incidents: '/c/demo/incidents',
   metrics: '/c/demo/metrics',
   members: '/c/demo/members',
   leases: '/c/demo/members/leases',

@@ -4,20 +4,14 @@ import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import { WithCode } from '@/app/_ui/WithCode'
-import type { Incident, IncidentNote } from '@/lib/contract'
 import { incidentHref } from '@/lib/contract/plain'
 import { impactLabels, incidentDuration, noteHeading } from '@/lib/format/incident'
 import { severityTone } from '@/lib/format/severity'
+import type { ReviewedIncident } from './prepareIncidentLanes'
 import './incidents.css'
 
 /** Lists incidents with their most likely cause. An open incident also shows the next step. */
-export function IncidentRows({
-  cluster,
-  incidents,
-}: {
-  cluster: string
-  incidents: readonly (Incident & { review?: IncidentNote | null })[]
-}) {
+export function IncidentRows({ cluster, incidents }: { cluster: string; incidents: readonly ReviewedIncident[] }) {
   const { nowMs } = useRange()
   return (
     <ul className="incident-rows">

@@ -12,6 +12,7 @@ import { hasIncidentData } from '@/lib/contract/plain'
 import { analyzingText } from '@/lib/format/incident'
 import { severityTone } from '@/lib/format/severity'
 import { IncidentRows } from './IncidentRows'
+import { IncidentTimeline } from './IncidentTimeline'
 import { ReportMenu } from './ReportMenu'
 
 export function IncidentsScreen({ cluster }: ScreenProps) {
@@ -49,6 +50,9 @@ export function IncidentsScreen({ cluster }: ScreenProps) {
         reasons={open?.impact.summary ?? (analyzing ? analyzingText : undefined)}
         actions={<ReportMenu of={{ cluster, ...params }} />}
       />
+      {fallback === null && (
+        <IncidentTimeline cluster={cluster} incidents={items} truncatedBefore={truncatedBefore} isBlind={isBlind} />
+      )}
       <Panel
         title="Incidents"
         note="newest first"

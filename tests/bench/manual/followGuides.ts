@@ -35,7 +35,7 @@ async function alertOnLeaderChurn(page: Page): Promise<void> {
 
 async function investigateIncident(page: Page): Promise<void> {
   await navigate(page, 'Incidents')
-  await page.getByRole('main').getByText('Slow disk on demo-1').first().click()
+  await page.getByRole('main').getByRole('link', { name: 'Slow disk on demo-1', exact: true }).first().click()
   await page.getByText('iostat').first().waitFor()
   await saveScreenshot(page, 'guide-incident')
 }

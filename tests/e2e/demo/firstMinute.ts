@@ -57,6 +57,47 @@ it('labels the data as generated, and summarizes the most severe problem', async
   expect(errors).toEqual([])
 })
 
+it('leads a root cause with its change, and links only the object', async () => {
+  const { page } = await showPage('/c/demo/overview')
+  const cause = page.locator('.problems-cause').filter({ hasText: 'checkout-config' })
+  expect(await cause.innerText()).toMatch(/^Root cause: key PAYMENTS_URL removed.*by ben@shop\.example$/s)
+  expect(await cause.getByRole('link').allInnerTexts()).toEqual(['ConfigMap shop/checkout-config'])
+})
+
+it('fills every row of Metrics at any width', async () => {
+  const { page } = await openPage('/c/demo/metrics')
+  await page.locator('.metric-card').first().waitFor()
+  for (const width of [360, 1100, 1440, 1920, 2560]) {
+    await page.setViewportSize({ width, height: 300 })
+    const beforeEmptySpace = await page.locator('.metric-card').evaluateAll((cards) =>
+      cards.flatMap((card) => {
+        const { top, right } = card.getBoundingClientRect()
+        const endsRow = card.nextElementSibling?.getBoundingClientRect().top !== top
+        return endsRow && card.parentElement.getBoundingClientRect().right - right > 1 ? card.textContent : []
+      }),
+    )
+    expect(beforeEmptySpace, `at ${width} px`).toEqual([])
+  }
+})
+
+it('opens an incident from the timeline with the keyboard, and says if the timeline is truncated', async () => {
+  const { page, errors } = await openPage('/c/demo/incidents')
+  const timeline = page.getByRole('group', { name: 'Incidents by cause' })
+  const bar = timeline
+    .getByRole('list', { name: /^Slow disk: \d+ incident/ })
+    .getByRole('link', { name: /^Slow disk on demo-1/ })
+  await bar.first().press('Enter')
+  await page.getByText('iostat').first().waitFor()
+
+  const list = await getFromDemo('/incidents?from=-20m&to=-5m')
+  const truncated = { ...list, truncatedBefore: list.items.at(-1).from }
+  await page.route('**/api/v1/clusters/demo/incidents?*', (route) => route.fulfill({ json: truncated }))
+  await page.goto(`${product.address}/c/demo/incidents`)
+  await timeline.getByRole('img', { name: /^Earlier incidents are not shown/ }).waitFor()
+  expect(await timeline.getByRole('link').count()).toBe(list.items.length)
+  expect(errors).toEqual([])
+})
+
 it('answers why the leader changed, what broke a workload, and who changed its ConfigMap', async () => {
   const { page, errors } = await showPage('/c/demo/members')
   const main = page.getByRole('main')
