@@ -3,20 +3,20 @@
 // @module-tag strace
 
 import { execFile } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it } from 'vitest'
 import { faultRecordings } from '../support/history/recordedFaults'
 import { scoreFaults } from '../support/history/scoreFaults'
+import { keptRecording } from '../support/keptRecordings'
 import { scenarios } from './faults/driver'
 
 const { ACCEPTANCE_SEED: seed = '1' } = process.env
 
 it(`names the causes of faults on real etcd, and pages nobody in ordinary operation (seed ${seed})`, async () => {
-  const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-recordings-'))
-  onTestFinished(() => rm(folder, { recursive: true, force: true }))
+  const folder = keptRecording('faults')
+  await mkdir(folder)
   const faults = scenarios.filter(({ kinds }) => kinds.length > 0)
   const harmless = scenarios.filter(({ kinds }) => kinds.length === 0)
   const shards = [

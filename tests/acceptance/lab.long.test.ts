@@ -11,6 +11,8 @@ import { buildImage } from '../support/deploy/containerImage'
 import { chart, helm } from '../support/deploy/helmChart'
 import { openSituations } from '../support/history/recordedSituations'
 import { scoreExplanations } from '../support/history/scoreExplanations'
+import { writeRecording } from '../support/history/situationRecording'
+import { keptRecording } from '../support/keptRecordings'
 import { startControlPlane } from '../support/kubernetes/controlPlane'
 import { report } from '../support/longRun'
 import { freePorts } from '../support/network/freePorts'
@@ -28,8 +30,9 @@ const timeout = 4 * guestTimeoutMs
 it.each(Object.entries({ containerSituations, reportedSituations }))(
   'explains the %s',
   { timeout },
-  async (_, situations) => {
+  async (title, situations) => {
     const recording = await recordSituations(1, situations, labSite)
+    writeRecording(recording, keptRecording(`${title}.br`))
     expect(recording.failures).toEqual([])
     const history = await openSituations('apiserver', recording)
     const score = await scoreExplanations(history).finally(() => history.close())
