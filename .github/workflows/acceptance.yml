@@ -5,6 +5,9 @@ on:
     - cron: "17 2 * * *"
   workflow_dispatch:
     inputs:
+      day:
+        description: Run the suites of this day instead of today's, such as Mon
+        type: string
       citus:
         description: Also test against Citus
         type: boolean
@@ -16,12 +19,28 @@ concurrency:
   group: ${{ github.workflow }}
 
 jobs:
+  plan:
+    name: Choose the suites of the day
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    outputs:
+      suites: ${{ steps.choose.outputs.suites }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: choose
+        env:
+          DAY: ${{ inputs.day }}
+        run: |
+          suites="$(jq --compact-output --arg day "${DAY:-$(date +%a)}" '.nightly | map(select(.day == $day))' .ci/suites.json)"
+          echo "suites=$suites" >>"$GITHUB_OUTPUT"
+
   long:
-    name: Long tests against real programs (${{ matrix.shard }} of 4)
+    name: Long tests (${{ matrix.suite.name }})
+    needs: plan
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4]
+        suite: ${{ fromJSON(needs.plan.outputs.suites) }}
     runs-on: ubuntu-latest
     timeout-minutes: 350
     container:
@@ -38,7 +57,22 @@ jobs:
       # The installation test clones the checkout, which belongs to another user.
       - run: git config --global --add safe.directory '*'
       - run: bash .ci/install
-      - run: npm run test:acceptance -- --shard=${{ matrix.shard }}/4
+      - name: Run the suite
+        shell: bash
+        # This is shorter than the job's limit, so that the log of a suite that hangs is uploaded too.
+        timeout-minutes: 330
+        env:
+          SUITE: ${{ matrix.suite.command }}
+        run: bash -c "$SUITE" 2>&1 | tee .cache/nightly.log
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.suite.name }}
+          include-hidden-files: true
+          path: |
+            .cache/nightly.log
+            .cache/test-results
+            .cache/recordings
 
   citus:
     name: Citus
@@ -59,4 +93,12 @@ jobs:
       - uses: actions/checkout@v4
       - run: curl --fail --silent --show-error --location https://install.citusdata.com/community/deb.sh | bash
       - run: apt-get install -y postgresql-15-citus-13.2 etcd-server etcd-client
-      - run: npm run test:acceptance citus.long
+      - run: mkdir -p .cache && npm run test:acceptance tests/acceptance/citus.long 2>&1 | tee .cache/nightly.log
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: citus
+          include-hidden-files: true
+          path: |
+            .cache/nightly.log
+            .cache/test-results

@@ -23,6 +23,8 @@ const requirements = (): Requirement[] => [
   ),
   ['postgresql', 'a PostgreSQL server, version 15 or later', isInstalled('postgres'), install('postgresql')],
   ['browser', 'Chromium or Chrome', isInstalled('chromium'), install('chromium', '--cask google-chrome')],
+  ['firefox', 'Firefox and geckodriver', isInstalled('firefox', 'geckodriver'), 'sudo .ci/install-browsers'],
+  ['webkit', "WebKitGTK's driver and Xvfb", isInstalled('WebKitWebDriver', 'Xvfb'), 'sudo .ci/install-browsers'],
   [
     'kubernetes',
     'a Kubernetes control plane, version 1.33 or later',
