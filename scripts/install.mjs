@@ -10,7 +10,9 @@ const stamp = 'node_modules/.etcdscope-install'
 /** Installs the npm packages if they differ from the lock file or were installed for another platform. */
 export async function ensureInstalled() {
   const platform = `${process.platform} ${process.arch}`
-  const installed = packagesOf('node_modules/.package-lock.json')
+  // npm's list can name a package that is absent, as after a deletion or in a hard-linked copy of node_modules.
+  const listed = Object.entries(packagesOf('node_modules/.package-lock.json'))
+  const installed = Object.fromEntries(listed.filter(([path]) => existsSync(at(path))))
   const matches = existsSync(at('node_modules')) && matchesLock(packagesOf('package-lock.json'), installed)
   if (matches && isFresh(stamp, platform)) return
   // Matching packages without a stamp file were installed by the user, and are kept.
