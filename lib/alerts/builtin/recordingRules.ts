@@ -61,7 +61,7 @@ export const recordingRules: readonly BuiltInRule[] = [
     },
   ),
   rule('etcdscopeRecordingGap', stateMeasure('gap-revisions', 15 * minute), '>', [['warning', 0, 0]], {
-    summary: '{{ cluster }}: {{ value }} revision(s) missing from the history',
+    summary: '{{ cluster }}: up to {{ value }} revision(s) missing from the history',
     description: '{{ labels.reason }}',
     meaning:
       'etcdscope could not read a range of revisions, usually because etcd compacted them while recording was stopped. A gap of single Kubernetes resources counts only if one of their objects changed, other than an Event or a Lease.',
