@@ -23,19 +23,22 @@ export function maskedReader(
   configured: readonly ClusterSettings[] | (() => readonly ClusterSettings[]),
   fingerprintKey: Uint8Array,
 ): StoreReader {
-  const maskers = new Map<string, Masker>()
+  /** Holds promises, because a page of alerts asks for the same masker a thousand times at once. */
+  const maskers = new Map<string, Promise<Masker>>()
   let used: readonly ClusterSettings[] | null = null
-  async function maskerOf(cluster: ClusterRef): Promise<Masker> {
+  function maskerOf(cluster: ClusterRef): Promise<Masker> {
     const clusters = typeof configured === 'function' ? configured() : configured
     if (clusters !== used) maskers.clear()
     used = clusters
     // After a rename or a deletion, the same name can belong to another cluster.
     const key = `${cluster.id} ${cluster.name}`
-    const masker =
-      maskers.get(key) ??
-      createMasker(reader, cluster, await redactionForReading(reader, clusters, cluster.name), fingerprintKey)
-    // Do not cache the masker if a configuration reload replaced the rules during the `await`.
-    if (clusters === used) maskers.set(key, masker)
+    const known = maskers.get(key)
+    if (known !== undefined) return known
+    const masker = redactionForReading(reader, clusters, cluster.name).then((redaction) =>
+      createMasker(reader, cluster, redaction, fingerprintKey),
+    )
+    maskers.set(key, masker)
+    masker.catch(() => maskers.delete(key))
     return masker
   }
 

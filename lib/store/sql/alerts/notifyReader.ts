@@ -18,7 +18,8 @@ export function createNotifyReader(statements: Statements): Omit<NotifyReader, k
            (SELECT max(sent.id) FROM notification_alert AS about JOIN notification AS sent ON sent.id = about.notification_id
             WHERE about.alert_id = ? GROUP BY sent.channel_id) ORDER BY channel_id`,
         )
-      return alertIds.flatMap((alertId) => newest.all(alertId).map((row) => ({ alertId, ...row })))
+      const rows = statements.each(alertIds, (alertId) => [newest, alertId])
+      return alertIds.flatMap((alertId, at) => rows[at]?.map((row) => ({ alertId, ...row })) ?? [])
     },
     notifyGroups: async () =>
       statements
