@@ -1,5 +1,6 @@
 import type { Incident, IncidentCause } from '../contract'
 import { timeOf } from '../core/time/instant'
+import type { TimeSpan } from '../core/time/timeSpan'
 import { logGroupText } from '../format/logGroup'
 import type { IncidentGroup } from './groupIncidents'
 
@@ -12,9 +13,16 @@ const overAfterMs = 10_000
 
 /** Returns the part of an open incident that still lasts, if it is less severe than the whole. */
 export function remainderOf(group: IncidentGroup, observedMs: number): IncidentGroup | null {
-  const lasts = ({ toMs, holdMs = 0 }: { toMs: number; holdMs?: number }) => toMs + holdMs > observedMs - severityHoldMs
-  const [causes, effects] = [group.causes.filter(lasts), group.effects.filter(lasts)]
-  const symptoms = group.symptoms.filter(lasts)
+  return milderPartOf(group, ({ toMs, holdMs = 0 }) => toMs + holdMs > observedMs - severityHoldMs)
+}
+
+/** Returns the findings and symptoms of a critical incident that `keeps` selects, unless they are critical too. */
+export function milderPartOf<Group extends IncidentGroup>(
+  group: Group,
+  keeps: (one: TimeSpan & { readonly holdMs?: number }) => boolean,
+): Group | null {
+  const [causes, effects] = [group.causes.filter(keeps), group.effects.filter(keeps)]
+  const symptoms = group.symptoms.filter(keeps)
   const opens = [...causes, ...effects, ...symptoms].map((one) => one.opens)
   const severity = (['critical', 'warning'] as const).find((one) => opens.includes(one)) ?? 'info'
   if (group.severity !== 'critical' || severity === 'critical') return null

@@ -33,8 +33,8 @@ import { Tour } from './Tour'
 
 const ShortcutsDialog = dynamic(async () => (await import('./ShortcutsDialog')).ShortcutsDialog, { ssr: false })
 
-/** These sections chart member metrics, so their default range starts when etcdscope began to poll the members. */
-const memberMetricSections = ['overview', 'members', 'metrics']
+/** These sections show what members reported, so their default range starts when etcdscope began to poll the members. */
+const memberMetricSections = ['overview', 'incidents', 'members', 'metrics']
 
 /** Screens with many charts advance their clock less often. */
 const minTickMs: Readonly<Record<string, number>> = { overview: 5_000, members: 5_000, metrics: 10_000 }

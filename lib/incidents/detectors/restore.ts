@@ -30,7 +30,7 @@ export const restore: Detector = {
       const loss =
         lost > 0
           ? `The revision fell from ${fromRevision} to ${toRevision}, so acknowledged writes of at least ${count} are gone.`
-          : `Any writes that the restored data lacks are gone. The revision does not show their number, because it was not seen to fall below ${fromRevision}.`
+          : `Any writes that the restored data lacks are gone. The revision was not seen to fall, so only a comparison with the history shows how many there are.`
       const moment = { fromMs: atMs, toMs: Math.min(timeline.span.toMs, atMs + openMs) }
       const outages = timeline.histories
         .flatMap((one) => one.outages)
@@ -44,7 +44,7 @@ export const restore: Detector = {
         isConfirmed: true,
         title: lost > 0 && !isDiverged ? `${title}: at least ${count} lost` : title,
         summary: `${fact} ${isDiverged ? 'Writes that only that member applied are not in the cluster.' : loss}`,
-        nextStep: `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then run \`etcdscope export --lost\`, which brings back the lost writes up to revision ${fromRevision}. The incident's page lists them.`,
+        nextStep: `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then run \`etcdscope export --lost\`, and review and apply the file that it prints. That brings back the lost writes up to revision ${fromRevision}, which the incident's page lists.`,
         clues: [
           { weight: 0.99, source: 'history', text: `${fact} The recorded history ended at revision ${fromRevision}.` },
         ],

@@ -100,6 +100,9 @@ export async function changedSeries(
   }
 }
 
+/** A revision is a position instead of a level, so its mean is a revision that may never have existed. */
+const isPosition = (metric: string) => metric.endsWith('_revision')
+
 /** etcdscope measures these itself, even while a member cannot be scraped. */
 const isOwn = ({ metric }: Reading) => metric.startsWith('etcdscope_')
 
@@ -138,7 +141,7 @@ function rowOf(
 }
 
 async function readTotals(reader: StoreReader, cluster: ClusterRef, span: TimeSpan, signal?: AbortSignal) {
-  const metrics = (await reader.metricNames(cluster)).map(({ metric }) => metric)
+  const metrics = (await reader.metricNames(cluster)).map(({ metric }) => metric).filter((one) => !isPosition(one))
   const range = { afterMs: baselineOf(span).fromMs, toMs: span.toMs }
   const isLong = lengthOf(span) > maxRawMs
   const count = Math.ceil((maxSamplesPerRead * (isLong ? rollupMs : stepMs)) / (range.toMs - range.afterMs))

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
+import { contains, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import type { ClusterRef, IncidentRecord, IncidentUpdate } from '../../store'
 import { chunkMs, settleMs } from '../../store/interfaces/incidents'
 import type { AnalysisScope, Analyzer } from '../analyzer'
@@ -7,7 +7,7 @@ import { comparisonOf, maxChartedMs } from '../comparison'
 import { diagnose } from '../diagnose'
 import { recurrenceMs } from '../groupIncidents'
 import { idAt } from '../incidentIds'
-import { quietSince, remainderOf } from '../present'
+import { milderPartOf, quietSince, remainderOf } from '../present'
 import { signals } from '../timeline/signals'
 import { keptLogLines } from './keptLogLines'
 import { developed, isWorse, logEvidenceOf, newRecord, reassessed } from './revisions'
@@ -45,8 +45,8 @@ export const hasRawSamples = (atMs: number, nowMs: number) => nowMs - atMs < 23 
 /** Analyzes a range, and returns the changes to its stored incidents. */
 export async function reconcile(pass: Pass) {
   const { reader, cluster, range, nowMs, isLive } = pass
-  const { analysis, read, all, wanted, observedMs } = await sightingsIn(pass.analyzer, range, nowMs)
-  const records = all.length === 0 && pass.isAllEnded ? [] : await reader.incidents(cluster, read, maxRecords)
+  const { analysis, read, observedMs, ...sighted } = await sightingsIn(pass.analyzer, range, nowMs)
+  const records = sighted.all.length === 0 && pass.isAllEnded ? [] : await reader.incidents(cluster, read, maxRecords)
   const isRecent = ({ toMs }: TimeSpan) => read.toMs >= nowMs && observedMs - toMs < recurrenceMs + settleMs
   // A problem that outlasts a finished incident is a new incident, so that it notifies.
   const fits = (sighting: Sighting, record: IncidentRecord) =>
@@ -54,6 +54,14 @@ export async function reconcile(pass: Pass) {
     !record.hasEnd ||
     isRecent(record) ||
     sighting.toMs <= record.toMs + (hasRawSamples(record.toMs, nowMs) ? recurrenceMs : chunkMs)
+  // A restart loop reaches back over incidents that have ended. Their critical causes must not notify a second time.
+  const withoutFinished = (sighting: Sighting): Sighting => {
+    const finished = records.filter((one) => one.diagnosis.severity === 'critical' && !fits(sighting, one))
+    const isNew = ({ toMs }: TimeSpan) => !finished.some((one) => contains(widened(one, jitterMs), toMs))
+    return (finished.length > 0 && milderPartOf(sighting, isNew)) || sighting
+  }
+  const all = sighted.all.map(withoutFinished)
+  const wanted = all.filter((_, at) => sighted.wanted.some((one) => one === sighted.all[at]))
   const matches = matchRecords(all, records, fits)
   const incidents: IncidentUpdate[] = []
 

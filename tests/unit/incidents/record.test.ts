@@ -263,3 +263,39 @@ it('the log alone opens an incident, although no member has ever been scraped', 
   await recorder(cluster).catchUp(at(125))
   expect(await details(cluster)).toMatchObject([{ severity: 'warning', to: null, impact: { members: ['cp1'] } }])
 })
+
+it('a restart loop does not repeat the critical cause of an incident that has ended', async () => {
+  const { db, watch, details } = await open()
+  const outages = {
+    m0: [[100, 140]],
+    m1: [
+      [100, 140],
+      [330, 345],
+      [480, 495],
+    ],
+  }
+  const model: Model = (signal, member, seconds) => {
+    const begun = (outages[member] ?? []).filter(([from]) => seconds > from)
+    const [, until] = begun.at(-1) ?? []
+    if (seconds <= until && signal !== 'voting') return null
+    return signal === 'processStart' && until !== undefined ? at(until) / 1000 : undefined
+  }
+  const laneOf = (member: string, state: string) => [
+    [0, state],
+    ...outages[member].flatMap(([from, to]) => [
+      [from, 'down'],
+      [to, state],
+    ]),
+  ]
+  const lanes = {
+    m0: laneOf('m0', 'leader'),
+    m1: laneOf('m1', 'follower'),
+  }
+  const cluster = await db.addModel(model, { to: 560, lanes })
+  await watch(cluster, at(60), at(560))
+  const found = await details(cluster, at(560))
+  expect(found.filter(({ severity }) => severity === 'critical')).toMatchObject([{ to: expect.any(String) }])
+  const loop = found.find(({ to }) => to === null)
+  expect(loop.severity).toBe('warning')
+  expect(loop.causes).toMatchObject([{ kind: 'restart-loop', members: ['m1'] }])
+})

@@ -65,6 +65,21 @@ it('ranks a change of one member above the same change of all, and omits what di
   expect(await changesOf(cluster, 0)).toMatchObject({ compared: 0, changedSeries: [] })
 })
 
+it('does not average a revision that a restore has bumped', async () => {
+  const cluster = await db.addModel(() => undefined)
+  const samplesAt = (seconds: number) =>
+    ['etcdscope_revision', 'etcd_debugging_mvcc_keys_total'].map((metric, index) => ({
+      metric,
+      labels: { member: 'm0' },
+      kind: 'gauge',
+      value: seconds < 100 ? 21 : 1e9 / (index + 1),
+      spanMs: 0,
+    }))
+  const scrapes = [20, 40, 80, 120].map((seconds) => ({ atMs: at(seconds + 1), samples: samplesAt(seconds) }))
+  await db.writer.importSamples(cluster, scrapes)
+  expect((await changesOf(cluster)).changedSeries).toMatchObject([{ metric: 'etcd_debugging_mvcc_keys_total' }])
+})
+
 it('quotes a message that is new or three times as frequent, and not one that continues', async () => {
   const cluster = await withLog([
     ...lines(0, 150, 2, { message: 'as always' }),
