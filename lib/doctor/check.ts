@@ -43,22 +43,28 @@ export function byValue(members: readonly MemberFacts[], read: (member: MemberFa
   return values.map((value) => ({ value, members: members.filter((member) => read(member) === value) }))
 }
 
+/** A check stays unknown while a member is silent, but it says that the others were examined. */
+export const passedExcept = (silent: readonly MemberFacts[]) =>
+  unknown(`There is no data from ${namesOf(silent)}. Every other member passed.`)
+
 /** A check passes only if it has seen every member. `lack` says why no member has the data. */
 export function passedIfSeen(facts: Facts, isSeen: (member: MemberFacts) => boolean, lack: string, details: string) {
   const members = startedOf(facts)
   const missing = members.filter((member) => !isSeen(member))
   if (missing.length === 0) return passed(details)
   const isOnlySilent = missing.length < members.length && missing.every(({ version }) => version === undefined)
-  if (isOnlySilent) return unknown(`There is no data from ${namesOf(missing)}.`)
+  if (isOnlySilent) return passedExcept(missing)
   return unknown(missing.length < members.length ? `${lack} That concerns ${namesOf(missing)}.` : lack)
 }
 
 export const lackOfMetrics = ({ origin }: Facts) =>
   origin === 'files' ? "The files do not have the members' metrics." : "The members' metrics were not read."
 
-export const lackOfSettings = ({ origin }: Facts) =>
+export const lackOfSettings = ({ origin, hasKubeconfig }: Facts) =>
   ({
-    etcd: 'etcd does not show its variables or configuration file. The spec of its Pods (--context) or its log can show them.',
+    etcd: hasKubeconfig
+      ? 'etcd does not show its variables or configuration file, and no spec of a Pod supplied them. Its log can show them.'
+      : 'etcd does not show its variables or configuration file. The spec of its Pods (--context) or its log can show them.',
     apiserver: "The settings are not in the spec of etcd's Pods. Run `etcdscope analyze` on the members' logs.",
     files: 'The files do not have the settings that each member logs at its start.',
   })[origin]

@@ -60,6 +60,8 @@ export type Facts = {
   /** Whether `members` has every member. */
   isComplete: boolean
   isKubernetes: boolean
+  /** Whether the survey had a connection to an API server. */
+  hasKubeconfig: boolean
   alarms: readonly Cluster['alarms'][number]['type'][]
   /** Endpoints at which another cluster responds. */
   foreign: readonly string[]

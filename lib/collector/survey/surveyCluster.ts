@@ -59,6 +59,7 @@ export async function surveyCluster(settings: ClusterSettings, options: SurveyOp
     // The stored values are better evidence than the API server's counters.
     secrets: members.secrets ?? storage?.secrets,
     isKubernetes: members.isKubernetes ?? (client ? true : undefined),
+    hasKubeconfig: Boolean(client),
     notes: [...notes],
   }
 }

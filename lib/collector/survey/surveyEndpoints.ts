@@ -22,15 +22,16 @@ const examinedSecrets = 20
 const commandLine = z.object({ cmdline: z.array(z.string()) })
 
 const orNothing = <T>(work: Promise<T>) => work.catch(() => undefined)
+const unreadEndpoint = (error: unknown) => `An endpoint of etcd was not read. ${errorMessage(error)}`
 const isDenial = (error: unknown) =>
   error instanceof AppError && (error.code === 'PERMISSION_DENIED' || error.code === 'UNAUTHENTICATED')
 
 export async function surveyEndpoints(context: SurveyContext): Promise<Partial<Facts>> {
   const { settings, clock, note } = context
   const visitAll = async (urls: readonly string[]) =>
-    (await Promise.all(urls.map((url) => visit(url, context).catch((error) => void note(errorMessage(error)))))).filter(
-      (one) => one !== undefined,
-    )
+    (
+      await Promise.all(urls.map((url) => visit(url, context).catch((error) => void note(unreadEndpoint(error)))))
+    ).filter((one) => one !== undefined)
   const configured = await visitAll(settings.endpoints)
   const sizeOf = (id: string) => configured.filter(({ clusterId }) => clusterId === id).length
   const clusterId = configured.map((one) => one.clusterId).sort((a, b) => sizeOf(b) - sizeOf(a))[0]
@@ -154,7 +155,7 @@ async function allowsAnonymous(url: string, { settings, clock, signal }: SurveyC
 async function scrapeAll(urls: readonly string[], { settings, signal, note }: SurveyContext): Promise<Scrape[]> {
   const scrapes = [...new Set(urls)].map((url) =>
     scrapeMetrics(url, settings.tls, { wanted: surveyedFamilies, deadlineMs, signal }).catch((error: unknown) => {
-      note(errorMessage(error))
+      note(unreadEndpoint(error))
       return []
     }),
   )

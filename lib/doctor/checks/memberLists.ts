@@ -1,4 +1,15 @@
-import { byValue, type Check, etcdDocs, failed, listOf, namesOf, passed, startedOf, unknown } from '../check'
+import {
+  byValue,
+  type Check,
+  etcdDocs,
+  failed,
+  listOf,
+  namesOf,
+  passed,
+  passedExcept,
+  startedOf,
+  unknown,
+} from '../check'
 
 export const memberLists: Check = {
   id: 'member-lists',
@@ -26,7 +37,7 @@ export const memberLists: Check = {
       )
     const missing = voters.filter(({ listed }) => listed === undefined)
     if (missing.length === 0) return passed('Every voter has the same list.')
-    if (missing.length < voters.length) return unknown(`There is no data from ${namesOf(missing)}.`)
+    if (missing.length < voters.length) return passedExcept(missing)
     return unknown(origin === 'etcd' ? 'The member list was not read.' : 'It needs a direct connection to etcd.')
   },
 }

@@ -75,6 +75,8 @@ export const nextUpgrade: Check = {
       lackOfSettings(facts),
       `No version or setting blocks an upgrade to ${to}.`,
     )
-    return outcome.status === 'passed' && to === '3.6' ? unknown(`${outcome.details[0]} ${v2Advice}`) : outcome
+    // The v2 data is not visible, so even members without an obstacle need this advice.
+    const isUnblocked = startedOf(facts).every((member) => isSeen(member) || member.version === undefined)
+    return isUnblocked && to === '3.6' ? unknown(`${outcome.details[0]} ${v2Advice}`) : outcome
   },
 }

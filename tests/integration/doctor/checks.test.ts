@@ -120,7 +120,12 @@ it('finds a member that is cut off with another list, a learner that never start
   await etcd.members[index].kill('SIGKILL')
   const down = await examine(others)
   expect(down.checks.health.text).toBe(`${name} does not respond, and is not connected to the leader.`)
-  expect(down.checks['unfinished-upgrade']).toMatchObject({ status: 'unknown', text: `There is no data from ${name}.` })
+  expect(down.checks['unfinished-upgrade']).toMatchObject({
+    status: 'unknown',
+    text: `There is no data from ${name}. Every other member passed.`,
+  })
+  const { report } = await examine(etcd.endpoints)
+  expect(report.notes).toContainEqual(expect.stringMatching(/^An endpoint of etcd was not read\. \S/))
 })
 
 it('finds a forgotten learner, two voters and an unfinished upgrade', { tags: ['etcd-3-4'] }, async () => {

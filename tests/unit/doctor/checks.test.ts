@@ -171,3 +171,30 @@ it('keeps a recorded alarm that the survey could not read', () => {
     text: 'The cluster has the NOSPACE alarm.',
   })
 })
+
+describe('with one of three members down', () => {
+  const sound = { version: '3.5.32', dbSizeBytes: 1, quotaBytes: 100, variables: [] }
+  const withDown = (facts = {}) =>
+    resultsOf([member('a', sound), member('b', { ...sound, ...facts }), member('c', { problem: 'does not respond' })])
+
+  it.each([
+    ['database-size', { dbSizeBytes: 99 }, 'failed'],
+    ['unsafe-flags', { settings: { 'unsafe-no-fsync': 'true' } }, 'failed'],
+    ['disks', { fsync: { p99Seconds: 5, period: 'since it started' } }, 'failed'],
+    ['unfinished-upgrade', { version: '3.5.29' }, 'warning'],
+  ])('still reports %s on a member that answers', (id, facts, status) => {
+    expect(withDown(facts)[id]).toMatchObject({ status, text: expect.stringMatching(/\bb\b/) })
+  })
+
+  it('does not pass, but says that the others did', () => {
+    const text = 'There is no data from c. Every other member passed.'
+    expect(withDown()['database-size']).toMatchObject({ status: 'unknown', text })
+    expect(withDown()['next-upgrade'].text).toMatch(/^There is no data from c\..*v2/)
+  })
+})
+
+it('suggests --context only if it was not given', () => {
+  const textOf = (hasKubeconfig: boolean) => resultsOf([member('a')], { hasKubeconfig })['unsafe-flags'].text
+  expect(textOf(false)).toContain('--context')
+  expect(textOf(true)).toMatch(/no spec of a Pod supplied them\. Its log can show them\.$/)
+})
