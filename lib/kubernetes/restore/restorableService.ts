@@ -30,8 +30,11 @@ export function restorableService(service: JsonObject, live: JsonObject | null):
     )
     spec = { ...spec, ports }
   }
-  // Only a deleted Service needs the remark, because one that still exists keeps its current ports.
-  const remarks =
-    assigned.length > 0 && live === null ? [`gets new node ports; the old ones were ${assigned.join(', ')}`] : []
-  return { spec, remarks }
+  const oldAddress = spec.clusterIP === undefined ? service.spec.clusterIP : undefined
+  const remarks = [
+    ...(oldAddress ? [`gets a new cluster IP; the old one was ${oldAddress}`] : []),
+    ...(assigned.length > 0 ? [`gets new node ports; the old ones were ${assigned.join(', ')}`] : []),
+  ]
+  // Only a deleted Service needs the remarks, because one that still exists keeps its current address and ports.
+  return { spec, remarks: live === null ? remarks : [] }
 }

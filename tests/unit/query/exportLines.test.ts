@@ -31,3 +31,19 @@ it.each([
   expect(text).toMatch(/# NOT APPLIED: name or remove the undecoded fields? .*#127/)
   expect(text.split('\n').filter((line) => /^[^#]/.test(line))).toEqual([])
 })
+
+it.each([
+  ['a re-created Service', { clusterIP: '10.0.0.7' }, false, true],
+  ['a Service that exists', { clusterIP: '10.0.0.7' }, true, false],
+  ['a headless Service', { clusterIP: 'None' }, false, false],
+  ['an ExternalName Service', { type: 'ExternalName', clusterIP: '', externalName: 'db.example' }, false, false],
+])('says whether %s gets a new cluster IP', (_, spec, isExisting, isNew) => {
+  const object = { apiVersion: 'v1', kind: 'Service', metadata: { name: 'web', namespace: 'shop' }, spec }
+  const key = Buffer.from('/registry/services/specs/shop/web')
+  const row = { key, value: Buffer.from(JSON.stringify(object)), revision: 7n } as unknown as ValueRow
+  const { kind, text } = restorePart(row, { isExisting, object: isExisting ? object : null }, false)
+  expect(kind).toBe('object')
+  expect(text.match(/^# .*cluster IP.*/gm)).toEqual(
+    isNew ? ['# gets a new cluster IP; the old one was 10.0.0.7'] : null,
+  )
+})
