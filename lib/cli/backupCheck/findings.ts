@@ -55,7 +55,7 @@ export function fileFindings(snapshot: Snapshot, contents: Contents, history: Hi
       text: `The directory has ${plural(olderFiles, 'older backup')}, which this check did not read.`,
     }),
     ...when(history === null, {
-      text: `The content was not compared with a recorded cluster.${hasChecksum ? '' : ' If the file was copied from a running member, keys can be missing without a sign.'}`,
+      text: `The content was not compared with a recorded cluster.${hasChecksum ? '' : ' If the file was copied from a running member, keys can be missing without a sign.'} A comparison needs --cluster NAME. The recovery plan knows a backup only if it is reported with --server URL.`,
     }),
   ]
 }

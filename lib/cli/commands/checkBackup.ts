@@ -20,7 +20,10 @@ export const checkBackup = command(
       },
     },
     options: {
-      cluster: { ...clusterOption.cluster, help: 'recorded cluster to compare with' },
+      cluster: {
+        ...clusterOption.cluster,
+        help: 'recorded cluster to compare with (without a server, needed even if there is only one)',
+      },
       'max-age': { value: 'DURATION', help: 'fail if the data is older than this, such as 26h' },
       'accept-fewer-keys': { help: 'accept a backup that has far fewer keys than the last good one' },
       'no-report': { help: 'do not report the verdict to the server' },

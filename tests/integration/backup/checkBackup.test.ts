@@ -144,7 +144,7 @@ it('rejects the backups of another cluster', async () => {
   expect(await check('empty.db', sources.database)).toMatchObject({ ...empty, verdict: 'bad' })
   expect(await runCli(['check-backup', at('empty.db')])).toMatchObject({
     code: 1,
-    out: expect.stringMatching(/^NOT CHECKED/),
+    out: expect.stringMatching(/^NOT CHECKED.*A comparison needs --cluster NAME/s),
   })
   const { code, out } = await runCli(['check-backup', at('other.db'), '-c', 'prod'], { env: sources.database })
   expect(code).toBe(1)
