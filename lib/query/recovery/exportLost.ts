@@ -39,7 +39,8 @@ export async function exportLost(scope: Scope, cluster: ClusterRow, input: Input
     const pieces = manifest(scope, point, range, heading)
     return { fileName: `${stem}.yaml`, mediaType: 'application/yaml; charset=utf-8', pieces }
   }
-  const text = (format === 'txn' ? txnFile : txnScript)(await transactionPlan(scope, point, range), heading)
+  const plan = await transactionPlan(scope, point, range)
+  const text = format === 'txn' ? txnFile(plan, heading) : txnScript(plan, heading, 'Applied the lost writes to')
   return {
     fileName: `${stem}.${format === 'txn' ? 'txn' : 'sh'}`,
     mediaType: 'text/plain; charset=utf-8',
@@ -105,9 +106,13 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
   )) {
     const row = await scope.reader.valueAt(cluster, epoch, key, revision)
     if (row === null) continue
-    const part = restorePart(row, await latestStateOf(scope, { cluster }, row), false)
+    const live = await latestStateOf(scope, { cluster }, row)
+    const part = restorePart(row, live, false)
     objects += Number(part.kind === 'object')
     yield part.text
+    // Such an object looks intact in the cluster, so nothing else shows that a change was lost.
+    if (part.kind !== 'object' && live.isExisting)
+      yield comment('the restore brought back its OLD content, which stays until you repeat the change yourself')
   }
   yield `# end: objects ${objects}, to delete ${deletions.length}, exceptions ${exceptions.length}, left to their owners ${automatic}\n`
 }

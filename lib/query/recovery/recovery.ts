@@ -12,7 +12,7 @@ import { membersOf } from '../members/members'
 import { clusterItem } from '../service/clusters'
 import { type Installation, installationOf } from './installation'
 import { ago, canVote, hasData, majorityOf, recoveryOptions } from './recoveryOptions'
-import { canBump, healthCheck, namesOf, newMembersOf } from './restoreSteps'
+import { addMemberPointer, canBump, healthCheck, namesOf, newMembersOf } from './restoreSteps'
 import { type Situation, situationOf } from './situation'
 
 /** Plans the recovery of a cluster from what was recorded. It needs no connection to the cluster (ADR 0063). */
@@ -58,14 +58,18 @@ const placeholder: Situation['members'][number] = {
 
 function summaryOf(situation: Situation): string {
   const { cluster, members } = situation
+  const voters = members.filter(({ isLearner }) => !isLearner)
   if (cluster.quorum.state === 'available' && situation.wasWiped)
     return 'The cluster has a quorum, but it was reset and kept none of its recorded data. Restore a backup, or export the lost writes.'
-  if (cluster.quorum.state === 'available') return 'The cluster has a quorum, so it needs no rebuild or restore.'
+  if (cluster.quorum.state === 'available') {
+    const hasTwoVoters = voters.length === 2 && !cluster.quorum.isPartial
+    const advice = hasTwoVoters ? ` Its two voters tolerate no failure, so add a third. ${addMemberPointer}` : ''
+    return `The cluster has a quorum, so it needs no rebuild or restore.${advice}`
+  }
   if (cluster.state === 'stopped')
     return 'The quorum is unknown, because no collector is running. This plan uses the last recorded state.'
   if (members.every(({ id }) => id === null))
     return `The quorum is unknown, because etcd's members are not observed.${cluster.state === 'live' ? ' The watches of the API server are open.' : ''}`
-  const voters = members.filter(({ isLearner }) => !isLearner)
   const responding = voters.filter(({ state }) => state === 'responding').length
   const counts = `${responding} of ${plural(voters.length, 'voting member')} ${responding === 1 ? 'responds' : 'respond'}, and a quorum needs ${majorityOf(situation)}.`
   if (responding === 0) return `No member responds. Either the quorum is lost, or etcdscope cannot reach the cluster.`

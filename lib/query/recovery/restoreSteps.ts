@@ -14,6 +14,8 @@ const dataDir = requiredVariable('DATA_DIR')
 const stamp = '$(date +%Y%m%d-%H%M%S)'
 const setAside = `{ [ ! -e ${dataDir}/member ] || mv ${dataDir}/member ${dataDir}/"member.old-${stamp}"; }`
 
+export const addMemberPointer = 'The commands are under "Add a member" in the manual (docs/guides/recovery.md).'
+
 const step = (text: string, command?: string): RecoveryStep => (command ? { text, command } : { text })
 
 /** Restoring makes every listed member a voter, so learners are left out. */
@@ -151,7 +153,11 @@ function afterwards(situation: Situation): RecoveryStep[] {
     bringBack(situation),
     ...(leftOut.length === 0
       ? []
-      : [step(`The new cluster does not have ${namesOf(leftOut)}. Add any replacement as a learner, one at a time.`)]),
+      : [
+          step(
+            `The new cluster does not have ${namesOf(leftOut)}. Add any replacement as a learner, one at a time. ${addMemberPointer}`,
+          ),
+        ]),
   ]
 }
 

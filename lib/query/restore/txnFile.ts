@@ -1,4 +1,5 @@
 import { badRequest } from '../../core/errors'
+import { plural } from '../../format/units'
 import { comment } from '../changes/exportLines'
 import type { RollbackPlan, RollbackWrite } from './plainRollback'
 
@@ -63,7 +64,7 @@ export function txnFile(plan: RollbackPlan, heading: readonly string[]): string 
 }
 
 /** Formats a shell script of several transactions. They run from a function, so a truncated file runs nothing. */
-export function txnScript(plan: RollbackPlan, heading: readonly string[]): string {
+export function txnScript(plan: RollbackPlan, heading: readonly string[], action = 'Rolled back'): string {
   const batches = batchesOf(plan.writes)
   const run = (failure: string, text: string) => `  txn '${failure}' "$@" <<'TXN'\n${text}TXN\n`
   const changed = 'A key has changed since the export.'
@@ -81,6 +82,6 @@ rollback() {\n`,
     ...batches.map((batch, at) =>
       run(`${changed} ${at} of ${batches.length} transactions were applied.`, transaction(batch, batch)),
     ),
-    `  echo 'Rolled back ${plan.writes.length} keys. Left out ${plan.leftOut.length}, which this file lists.'\n}\nrollback "$@"\n`,
+    `  echo '${action} ${plural(plan.writes.length, 'key')}. Left out ${plan.leftOut.length}, which this file lists.'\n}\nrollback "$@"\n`,
   ].join('')
 }

@@ -1,5 +1,5 @@
 // @module-tag etcd
-import { rm, truncate } from 'node:fs/promises'
+import { readFile, rm, truncate } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import type { RecoveryPlan } from '@/lib/contract'
@@ -213,6 +213,13 @@ it('leaves out three lost hosts of five that all crashed', async () => {
   // A member that crashes can lose the writes of its last 100 ms.
   await applyLost()
   expect(withoutLeased(await keys())).toEqual(withoutLeased(before))
+
+  const { summary } = await planWhen('the two voters', (one) => one.quorum === 'available' && one.members.length === 2)
+  expect(summary).toContain('Its two voters tolerate no failure')
+  const pointer = /under "(.*)" in the manual \((.*)\)/
+  const [sentence, section, file] = pointer.exec(summary)
+  expect(plan.options[0].steps.at(-1).text).toContain(sentence)
+  expect((await readFile(file, 'utf8')).split(`\n## ${section}\n`)[1]).toMatch(/member add .*member promote/s)
 })
 
 it.each(['3.4', '3.5'] as const)('restores a backup as the only option on etcd %s', async (version) => {
@@ -245,7 +252,7 @@ it('writes the history back after a full wipe', async () => {
 
   await operator.follow(optionOf(plan, 'history').steps)
   expect(await keys()).toEqual({})
-  await applyLost()
+  expect((await applyLost()).stdout).toBe('Applied the lost writes to 4 keys. Left out 1, which this file lists.\n')
   expect(await keys()).toEqual(withoutLeased(before))
 })
 
@@ -294,4 +301,28 @@ it('restores a backup over a cluster that started empty, and deletes none of its
   expect(await keys()).toEqual(withoutLeased(before))
   await settle()
   expect((await cli('export', '--lost', '--epoch', '2')).err).not.toContain('The export deletes')
+})
+
+it('says that a changed Secret has its old content again, and has a template only for a missing one', async () => {
+  const { etcd, operator, cli, etcdctl, settle, planWhen, applyLost } = await startRecorded({ members: 1 })
+  const putSecret = (name: string, password: string) => {
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace: 'shop' }, data: { password } }
+    return etcdctl('put', `/registry/secrets/shop/${name}`, JSON.stringify(secret))
+  }
+  await putSecret('changed', btoa('old'))
+  const backup = path.join(etcd.folder, 'backup.db')
+  await etcdctl('snapshot', 'save', backup)
+  await putSecret('changed', btoa('new'))
+  await putSecret('created', btoa('new'))
+  await etcdctl('put', '/app/created', 'new')
+  await settle()
+  const plan = await planWhen('the quorum', ({ quorum }) => quorum === 'available', '--backup', backup)
+  await operator.follow(optionOf(plan, 'backup').steps, { backup })
+
+  const { out } = await cli('export', '--lost', '--format', 'yaml')
+  expect(out).toMatch(/^# Secret shop\/changed, .*\n# the restore brought back its OLD content/m)
+  expect(out).toMatch(/^# Secret shop\/created, .*\n# this Secret no longer exists/m)
+  expect(out.match(/OLD content/g)).toHaveLength(1)
+  await operator.shell('etcdscope export --lost --format txn-script > lost.sh')
+  expect((await applyLost()).stdout).toMatch(/^Applied the lost writes to 1 key\. /)
 })

@@ -90,7 +90,10 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
       stderr: 'A key has changed since the export. Nothing was written.\n',
     })
     expect(await headRevision(etcd)).toBe(head)
-    expect(apply('sh', await exported('b/', savedRevision, 'txn-script'))).toMatchObject({ status: 0 })
+    expect(apply('sh', await exported('b/', savedRevision, 'txn-script'))).toMatchObject({
+      status: 0,
+      stdout: expect.stringMatching(/^Rolled back \d+ keys\. /),
+    })
     expect(await client.getAll().prefix('b/').strings()).toEqual(
       await client.getAll().prefix('b/').revision(String(savedRevision)).strings(),
     )
