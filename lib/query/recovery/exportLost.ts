@@ -112,7 +112,7 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
     yield part.text
     // Such an object looks intact in the cluster, so nothing else shows that a change was lost.
     if (part.kind !== 'object' && live.isExisting)
-      yield comment('the restore brought back its OLD content, which stays until you repeat the change yourself')
+      yield comment('the restore brought back its old content, which stays until you repeat the change yourself')
   }
   yield `# end: objects ${objects}, to delete ${deletions.length}, exceptions ${exceptions.length}, left to their owners ${automatic}\n`
 }
