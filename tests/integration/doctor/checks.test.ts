@@ -256,9 +256,9 @@ it('finds ports that anyone can use, certificates near expiry and --force-new-cl
   const { checks } = await examine(etcd.endpoints, ...tls)
   expect(checks.exposure.text).toBe('Anyone who can connect may read the keys on m1: https://etcd.test:2379')
   expect(checks.certificates.status).toBe('warning')
-  expect(checks.certificates.text).toMatch(
-    /The certificate of 127.0.0.1:\d+ expires in (19|20) d.*The CA test CA expires/,
-  )
+  // They are listed by expiry, and the CA is a second older if the clock ticks while the test creates them.
+  expect(checks.certificates.text).toMatch(/The certificate of 127.0.0.1:\d+ expires in (19|20) d/)
+  expect(checks.certificates.text).toMatch(/The CA test CA expires in (19|20) d/)
   expect(checks['unsafe-flags'].text).toMatch(/^--force-new-cluster was set/)
 
   await etcd.etcdctl('user', 'add', 'root:password')

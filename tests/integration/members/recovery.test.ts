@@ -322,7 +322,7 @@ it('says that a changed Secret has its old content again, and has a template onl
   const { out } = await cli('export', '--lost', '--format', 'yaml')
   expect(out).toMatch(/^# Secret shop\/changed, .*\n# the restore brought back its old content/m)
   expect(out).toMatch(/^# Secret shop\/created, .*\n# this Secret no longer exists/m)
-  expect(out.match(/OLD content/g)).toHaveLength(1)
+  expect(out.match(/its old content/g)).toHaveLength(1)
   await operator.shell('etcdscope export --lost --format txn-script > lost.sh')
   expect((await applyLost()).stdout).toMatch(/^Applied the lost writes to 1 key\. /)
 })
