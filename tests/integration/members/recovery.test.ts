@@ -1,4 +1,6 @@
 // @module-tag etcd
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readFile, rm, truncate } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
@@ -7,6 +9,7 @@ import { createCollectorHarness, testClusterName } from '../../support/collector
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import type { EtcdMember } from '../../support/etcd/etcdMember'
 import { type StartEtcdOptions, startEtcd } from '../../support/etcd/etcdServer'
+import { freePorts } from '../../support/network/freePorts'
 import { createOperator } from '../../support/product/operator'
 import { runCli } from '../../support/product/runCli'
 import { until } from '../../support/until'
@@ -216,10 +219,55 @@ it('leaves out three lost hosts of five that all crashed', async () => {
 
   const { summary } = await planWhen('the two voters', (one) => one.quorum === 'available' && one.members.length === 2)
   expect(summary).toContain('Its two voters tolerate no failure')
-  const pointer = /under "(.*)" in the manual \((.*)\)/
-  const [sentence, section, file] = pointer.exec(summary)
-  expect(plan.options[0].steps.at(-1).text).toContain(sentence)
-  expect((await readFile(file, 'utf8')).split(`\n## ${section}\n`)[1]).toMatch(/member add .*member promote/s)
+  const [pointer] = /The commands are under .*/.exec(summary)
+  expect(plan.options[0].steps.at(-1).text).toContain(pointer)
+})
+
+it.each(['3.4', '3.5'] as const)('adds a third voter with the commands of the manual on etcd %s', async (version) => {
+  const { etcd, operator, etcdctl, planWhen } = await startRecorded({ version, members: 2 })
+  const { summary } = await planWhen('the two voters', (one) => one.summary.includes('two voters'))
+  const [, heading, file] = /under "(.*)" in the manual \((.*)\)/.exec(summary)
+  const [section] = (await readFile(file, 'utf8')).split(`\n## ${heading}\n`)[1].split('\n## ')
+  const [add, promote] = section.match(/(?<=^ +)etcdctl .*/gm)
+  const [clientUrl, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
+  const values: Record<string, string> = { VOTERS: etcd.endpoints.join(), NAME: 'm3', PEER_URL: peerUrl }
+  /** Repeats a command while it fails with the error that the manual tells the operator to wait out. */
+  const run = (command: string, temporary: string) =>
+    until(
+      command,
+      () =>
+        operator.shell(command.replace(/[A-Z_]{2,}/g, (name) => values[name])).catch((failure) => {
+          if (!failure.stderr.includes(temporary)) throw failure
+          return null
+        }),
+      patienceMs,
+    )
+
+  const { stdout } = await run(add, 'unhealthy cluster')
+  values.ID = /^Member +(\w+) added/.exec(stdout)[1]
+  const env = Object.fromEntries([...stdout.matchAll(/^(ETCD_\w+)="(.*)"$/gm)].map(([, name, value]) => [name, value]))
+  const flags = [
+    `--data-dir=${path.join(etcd.folder, 'm3.etcd')}`,
+    `--listen-peer-urls=${peerUrl}`,
+    `--listen-client-urls=${clientUrl}`,
+    `--advertise-client-urls=${clientUrl}`,
+  ]
+  const added = spawn((await etcdBinary(version)).etcd, flags, { env, stdio: 'ignore' })
+  const exited = once(added, 'exit')
+  onTestFinished(async () => {
+    added.kill('SIGKILL')
+    await exited
+  })
+  await run(promote, 'in sync with leader')
+
+  await until('the new member to publish its name', async () =>
+    /^(.*, started, m[123], .*, false\n){3}$/.test(await etcdctl('member', 'list')),
+  )
+  const plan = await planWhen(
+    'the three voters',
+    ({ members }) => members.filter(({ isLearner }) => !isLearner).length === 3,
+  )
+  expect(plan.summary).toBe('The cluster has a quorum, so it needs no rebuild or restore.')
 })
 
 it.each(['3.4', '3.5'] as const)('restores a backup as the only option on etcd %s', async (version) => {
