@@ -98,6 +98,24 @@ it('opens an incident from the timeline with the keyboard, and says if the timel
   expect(errors).toEqual([])
 })
 
+it('opens Incidents on the time before a restore, although the history of the new epoch is short', async () => {
+  const { page } = await openPage('/c/demo/incidents')
+  await page.route(/\/api\/v1\/clusters(\?|$)/, async (route) => {
+    const list = await (await route.fetch()).json()
+    for (const cluster of list.items) {
+      cluster.firstTime = new Date().toISOString()
+      cluster.epochs[0].startedAt = new Date(Date.now() - 86_400_000).toISOString()
+    }
+    await route.fulfill({ json: list })
+  })
+  await page.goto('about:blank')
+  const [request] = await Promise.all([
+    page.waitForRequest('**/api/v1/clusters/demo/incidents?*'),
+    page.goto(`${product.address}/c/demo/incidents`),
+  ])
+  expect(new URL(request.url()).searchParams.get('from')).toBe('-6h')
+})
+
 it('answers why the leader changed, what broke a workload, and who changed its ConfigMap', async () => {
   const { page, errors } = await showPage('/c/demo/members')
   const main = page.getByRole('main')
