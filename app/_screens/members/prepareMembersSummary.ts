@@ -64,7 +64,13 @@ export function alarmMessages({ alarms }: SteadyCluster, members: readonly Membe
 export function leaderSince(cluster: SteadyCluster, changes: readonly LeaderChange[]): string | null {
   const { leader, raftTerm } = cluster
   if (leader === null || leader.since !== null) return leader?.since ?? null
-  return changes.find((change) => change.term === raftTerm && change.toMemberId === leader.memberId)?.at ?? null
+  // A restore resets the term, so an earlier epoch can have another election with the same term and leader.
+  const epoch = cluster.epochs.at(-1)
+  const earliestMs = epoch === undefined || epoch.reason === null ? 0 : Date.parse(epoch.startedAt)
+  const election = changes.find(
+    ({ term, toMemberId, at }) => term === raftTerm && toMemberId === leader.memberId && Date.parse(at) >= earliestMs,
+  )
+  return election?.at ?? null
 }
 
 function describeLeader({ cluster, changes, nowMs }: MembersSummaryInput): MembersSummary['leader'] {
@@ -72,7 +78,7 @@ function describeLeader({ cluster, changes, nowMs }: MembersSummaryInput): Membe
   const term = cluster.raftTerm === null ? '' : `, term ${cluster.raftTerm}`
   const { name, memberId } = cluster.leader
   const since = leaderSince(cluster, changes ?? [])
-  if (since === null) return { name: name || memberId, text: `since before the collector started${term}` }
+  if (since === null) return { name: name || memberId, text: `since an unobserved election${term}` }
   const sinceMs = Date.parse(since)
   const clock = formatTimestamp(sinceMs, nowMs)
   return { name: name || memberId, text: `since ${clock}, ${formatSpan(Math.max(0, nowMs - sinceMs))}${term}` }

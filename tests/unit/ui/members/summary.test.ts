@@ -238,7 +238,17 @@ describe('members summary', () => {
       { name: 'a change to an earlier term', changes: [leaderChange({ term: '117' })] },
       { name: 'a change to another member', changes: [leaderChange({ toMemberId: '1c' })] },
     ])('reports no start time for $name', ({ changes }) => {
-      expect(tenure(changes)).toBe('since before the collector started, term 118')
+      expect(tenure(changes)).toBe('since an unobserved election, term 118')
+    })
+    it.each([
+      ['before a restore', 10, 'restored', /^since an unobserved election/],
+      ['after a restore', 60, 'restored', /, 41 min, /],
+      ['before the first epoch', 10, null, /, 41 min, /],
+    ])('handles an election with the same term %s', (_, minutesAgo, reason, text) => {
+      const epochs = [
+        { epoch: reason ? 2 : 1, startedAt: new Date(NOW_MS - minutesAgo * 60_000).toISOString(), reason },
+      ]
+      expect(summarize(threeMembers(), { leader, epochs }, [leaderChange()]).leader?.text).toMatch(text)
     })
   })
 
