@@ -3,6 +3,7 @@ import { falseStatements, findingsOf } from '../../support/history/sourceJudge'
 import { loadSources, recordedScenarios, type SourceRecording } from '../../support/history/sourceRecording'
 import { replaySource, type Statements, sources } from '../../support/history/sourceReplay'
 import { truthOf } from '../../support/history/sourceTruth'
+import { shortOrLong } from '../../support/longRun'
 
 /** Replays each fault through every source. A weaker source may say less, or say it later, but nothing false. */
 
@@ -36,11 +37,18 @@ const matrix: Record<string, readonly string[]> = {
   'unreachable-metrics': ['', '', '', ''],
 }
 
+/** The short run replays one scenario with each kind of outcome. The release checks replay all of them. */
+const scenarios = shortOrLong(
+  ['blind-quorum', 'crashed-follower', 'slow-member', 'stopped-leader', 'unreachable-metrics'],
+  Object.keys(matrix),
+)
+
 it('has a row for every recording', () => {
   expect(Object.keys(matrix).sort()).toEqual(recordedScenarios().sort())
 })
 
-describe.each(Object.entries(matrix))('%s', (scenario, row) => {
+describe.each(scenarios)('%s', (scenario) => {
+  const row = matrix[scenario]
   let recording: SourceRecording
   beforeAll(() => {
     recording = loadSources(scenario)
