@@ -8,7 +8,7 @@ import { AppError, errorMessage } from '../core/errors'
 import type { JsonObject } from '../core/json/jsonObject'
 import { proxyFor } from '../core/outbound/proxyFor'
 import { sendRequest, viaProxy } from '../core/outbound/sendRequest'
-import { statusFailure, transportFailure, withEntry } from './callFailure'
+import { StatusError, transportFailure, withEntry } from './callFailure'
 import type { PluginContext, PluginCredential } from './execPlugin'
 import { accountLogin, contextLogin, type Login, pluginOf } from './kubeconfig'
 import { parseJson } from './parseObject'
@@ -34,16 +34,6 @@ export interface ApiClient {
 }
 
 export type SearchParams = Readonly<Record<string, string>>
-
-/** The API server rate limited a request. The caller may retry after `afterMs`. */
-export class RetryLater extends AppError {
-  readonly afterMs: number
-
-  constructor(afterMs: number) {
-    super('UNREACHABLE', 'The apiserver is rate limiting requests (429).', { detail: { retryAfterMs: afterMs } })
-    this.afterMs = afterMs
-  }
-}
 
 interface Credentials extends Login {
   /** Null for the service account of a Pod. */
@@ -124,8 +114,7 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
       const response = await send(used, path, query, signal, accept)
       const { statusCode: status = 0 } = response
       if (status === 200) return response
-      response.destroy()
-      throw status === 429 ? new RetryLater(retryAfterMs(response)) : statusFailure(path, status)
+      throw new StatusError(path, status, await errorBodyOf(response), status === 429 ? retryAfterMs(response) : null)
     })
 
   async function send(used: Credentials, path: string, query: SearchParams, signal: AbortSignal, accept: string) {
@@ -202,6 +191,26 @@ export async function readBody(response: ApiResponse, limitBytes: number): Promi
   const body = Buffer.concat(chunks)
   const isCompressed = response.headers['content-encoding'] === 'gzip'
   return (isCompressed ? await promisify(gunzip)(body, { maxOutputLength: limitBytes }) : body).toString('utf8')
+}
+
+const errorBodyBytes = 16 * 1024
+const errorBodyTimeoutMs = 2_000
+
+/** Returns the part of an error response that arrives in time. The status is the result even if the body is lost. */
+async function errorBodyOf(response: ApiResponse): Promise<string> {
+  const timer = setTimeout(() => response.destroy(), errorBodyTimeoutMs)
+  let body = Buffer.alloc(0)
+  try {
+    for await (const chunk of response) {
+      body = Buffer.concat([body, chunk]).subarray(0, errorBodyBytes)
+      if (body.length === errorBodyBytes) break
+    }
+  } catch {
+    // A truncated body can still name the cause.
+  } finally {
+    clearTimeout(timer)
+  }
+  return body.toString('utf8')
 }
 
 const longestRetryMs = 60_000

@@ -1,5 +1,5 @@
 import type { KubeContext } from '../config/clusters/mergedKubeconfig'
-import { AppError, errorMessage, systemErrorCode } from '../core/errors'
+import { AppError, type ErrorCode, errorMessage, systemErrorCode } from '../core/errors'
 
 /** Converts request failures to errors with a short, actionable message. */
 
@@ -31,19 +31,34 @@ export function transportFailure(server: string, error: unknown): AppError {
   return new AppError('UNREACHABLE', `The apiserver ${server} cannot be reached: ${reason}.`, { cause: error })
 }
 
-/** The response body is not included, because it may quote the requested data. */
-export function statusFailure(path: string, status: number): AppError {
-  if (status === 401) return new AppError('UNAUTHENTICATED', 'The apiserver rejected the kubeconfig credentials (401).')
+/** An error status from the API server. The message omits the response body, because it may quote the requested data. */
+export class StatusError extends AppError {
+  readonly status: number
+  /** The delay that the server requested, or null. */
+  readonly retryAfterMs: number | null
+  readonly #body: string
+
+  constructor(path: string, status: number, body = '', retryAfterMs: number | null = null) {
+    super(...statusText(path, status), retryAfterMs === null ? {} : { detail: { retryAfterMs } })
+    this.status = status
+    this.retryAfterMs = retryAfterMs
+    this.#body = body
+  }
+
+  /** The start of the response. It must never be stored or logged. */
+  body(): string {
+    return this.#body
+  }
+}
+
+function statusText(path: string, status: number): [ErrorCode, string] {
+  if (status === 401) return ['UNAUTHENTICATED', 'The apiserver rejected the kubeconfig credentials (401).']
   if (status === 403)
-    return new AppError(
-      'PERMISSION_DENIED',
-      `Permission denied for ${path} (403). Grant the list and watch permissions.`,
-    )
-  if (status === 404) return new AppError('NOT_FOUND', `The apiserver does not serve ${path} (404).`)
-  if (status === 410)
-    return new AppError('NOT_COVERED', `The apiserver no longer has the requested revision of ${path} (410).`)
-  if (status === 429) return new AppError('UNREACHABLE', 'The apiserver is rate limiting requests (429).')
-  return new AppError('UNREACHABLE', `The apiserver returned status ${status} for ${path}.`)
+    return ['PERMISSION_DENIED', `Permission denied for ${path} (403). Grant the list and watch permissions.`]
+  if (status === 404) return ['NOT_FOUND', `The apiserver does not serve ${path} (404).`]
+  if (status === 410) return ['NOT_COVERED', `The apiserver no longer has the requested revision of ${path} (410).`]
+  if (status === 429) return ['UNREACHABLE', `The apiserver asked to retry ${path} later (429).`]
+  return ['UNREACHABLE', `The apiserver returned status ${status} for ${path}.`]
 }
 
 /** Adds the entry of the kubeconfig that can correct a failure. `context` is null for a Pod's service account. */

@@ -13,7 +13,14 @@ export interface ServedObject {
 export type WatchLine =
   | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: ServedObject; readonly text: string }
   | { readonly type: 'BOOKMARK'; readonly revision: bigint }
-  | { readonly type: 'ERROR'; readonly code: number; readonly reason: string; readonly retryAfterMs: number | null }
+  | {
+      readonly type: 'ERROR'
+      readonly code: number
+      readonly reason: string
+      /** It may quote the requested data. */
+      readonly message: string
+      readonly retryAfterMs: number | null
+    }
 
 export function parseError(what: string): AppError {
   return new AppError('UNREACHABLE', `Cannot parse the apiserver response: ${what}.`)
@@ -44,12 +51,13 @@ export function parseWatchLine(line: string): WatchLine {
 }
 
 function errorLine(status: JsonObject): WatchLine {
-  const { code, reason, details } = status
+  const { code, reason, message, details } = status
   const seconds = isJsonObject(details) ? details.retryAfterSeconds : undefined
   return {
     type: 'ERROR',
     code: typeof code === 'number' ? code : 0,
     reason: typeof reason === 'string' ? reason.slice(0, 100) : 'unknown',
+    message: typeof message === 'string' ? message : '',
     retryAfterMs: typeof seconds === 'number' && seconds > 0 ? seconds * 1000 : null,
   }
 }

@@ -1,9 +1,9 @@
 import type { Clock } from '../core/clock'
 import { AppError } from '../core/errors'
 import type { Backoff } from '../core/time/backoff'
-import { type ApiClient, RetryLater } from './apiClient'
+import type { ApiClient } from './apiClient'
 import { type ObjectEvent, pathOf } from './apiEvent'
-import { statusFailure, transportFailure } from './callFailure'
+import { StatusError, transportFailure } from './callFailure'
 import type { ApiLimits } from './limits'
 import { linesOf } from './linesOf'
 import type { ObjectStream } from './objectStream'
@@ -54,7 +54,7 @@ export async function watchResource(stream: ObjectStream, sink: WatchSink, conte
       sink.ended(failure)
       if (failure.code === 'NOT_FOUND') return 'gone'
       if (stream.frontier > from) backoff.reset()
-      await clock.sleep(failure instanceof RetryLater ? failure.afterMs : backoff.next(), signal)
+      await clock.sleep(Math.max(backoff.next(), (failure instanceof StatusError && failure.retryAfterMs) || 0), signal)
     }
   }
   return 'stopped'
@@ -105,8 +105,8 @@ async function handleLine(line: string, stream: ObjectStream, sink: WatchSink): 
 }
 
 /** Converts an error that arrives inside the stream, after the HTTP status was sent. */
-function errorOf({ code, reason, retryAfterMs }: Extract<WatchLine, { type: 'ERROR' }>, path: string): AppError {
-  if (code === 410 || reason === 'Expired' || reason === 'Gone') return statusFailure(path, 410)
-  if (retryAfterMs !== null) return new RetryLater(Math.min(60_000, retryAfterMs))
-  return new AppError('UNREACHABLE', `The watch of ${path} ended with ${reason} (${code}).`)
+function errorOf(line: Extract<WatchLine, { type: 'ERROR' }>, path: string): AppError {
+  const { code, reason, message, retryAfterMs } = line
+  const status = reason === 'Expired' || reason === 'Gone' ? 410 : code
+  return new StatusError(path, status, message, retryAfterMs && Math.min(60_000, retryAfterMs))
 }
