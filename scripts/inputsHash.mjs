@@ -4,18 +4,17 @@ import { dirname, join, relative, sep } from 'node:path'
 import { at, projectDir } from './project.mjs'
 
 /** Hashes the contents of files and directories. A build step is skipped if the hash of its inputs is unchanged. */
-export function inputsHash(paths, { except = [] } = {}) {
+export function inputsHash(paths) {
   const hash = createHash('sha256')
   hash.update(`node ${process.versions.modules} ${process.platform} ${process.arch}\n`)
-  const skipped = new Set(except.map((path) => at(path)))
-  for (const path of paths) addPath(hash, at(path), skipped)
+  for (const path of paths) addPath(hash, at(path))
   return hash.digest('hex')
 }
 
-function addPath(hash, path, skipped) {
-  if (skipped.has(path) || !existsSync(path)) return
+function addPath(hash, path) {
+  if (!existsSync(path)) return
   if (statSync(path).isDirectory()) {
-    for (const name of readdirSync(path).sort()) addPath(hash, join(path, name), skipped)
+    for (const name of readdirSync(path).sort()) addPath(hash, join(path, name))
     return
   }
   hash.update(`${relative(projectDir, path).split(sep).join('/')}\0`)

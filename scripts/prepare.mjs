@@ -9,7 +9,11 @@ import { at, bin, projectDir } from './project.mjs'
 import { printLine, quietEnv, runRequiredStep, ScriptError, seconds } from './runStep.mjs'
 import { serverBundle, serverBundleStamp } from './serverBundle.mjs'
 
-const serverInputs = ['lib', 'prisma', 'package.json', 'package-lock.json', 'tsconfig.json']
+const projectSettings = ['package.json', 'package-lock.json', 'tsconfig.json']
+const serverInputs = ['lib', 'prisma', ...projectSettings]
+/** The import rules keep the web UI from loading any other module of `lib`. */
+const webUiModules = ['lib/contract', 'lib/core', 'lib/format']
+const webUiInputs = ['app', 'public', ...webUiModules, 'next.config.js', 'postcss.config.mjs', ...projectSettings]
 
 /**
  * Installs and builds what a checkout needs. Each step runs only if its inputs have changed.
@@ -65,10 +69,7 @@ async function ensureServerBundle() {
 }
 
 async function ensureWebUi(basePath) {
-  const sources = inputsHash([...serverInputs, 'app', 'public', 'next.config.js', 'postcss.config.mjs'], {
-    except: ['lib/cli', 'lib/demo', 'lib/runtime', 'lib/collector', 'lib/etcd', 'lib/simulation'],
-  })
-  const hash = `${sources}${basePath}`
+  const hash = `${inputsHash(webUiInputs)}${basePath}`
   const stamp = '.next/etcdscope-inputs'
   if (existsSync(at('.next/BUILD_ID')) && isFresh(stamp, hash)) return
   await runRequiredStep('Building the web UI', process.execPath, [bin('next/dist/bin/next'), 'build'], {

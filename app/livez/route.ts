@@ -1,5 +1,4 @@
-import { textResponse } from '../api/_http/responses'
-import { publicRouteOf } from '../api/_http/routeOf'
+import { forwardToServer } from '../api/forwardToServer'
 
 export const dynamic = 'force-dynamic'
-export const { GET, POST, PUT, PATCH, DELETE } = publicRouteOf('livez', async () => textResponse('ok\n'))
+export const { GET, POST, PUT, PATCH, DELETE } = forwardToServer('livez')

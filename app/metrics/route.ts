@@ -1,4 +1,4 @@
-import { routeOf } from '../api/_http/routeOf'
+import { forwardToServer } from '../api/forwardToServer'
 
 export const dynamic = 'force-dynamic'
-export const { GET, POST, PUT, PATCH, DELETE } = routeOf('/metrics')
+export const { GET, POST, PUT, PATCH, DELETE } = forwardToServer('metrics')

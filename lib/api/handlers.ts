@@ -13,7 +13,7 @@ function eitherSlash<I extends KeyQuery, A extends object>(query: (scope: Scope,
   return (scope: Scope, input: I) => withSlashFallback(scope, input, query)
 }
 
-/** The endpoints that return JSON. Those that need the HTTP request are in app/api/_http/rawHandlers.ts. */
+/** The endpoints that return JSON. Those that need the HTTP request are in http/rawHandlers.ts. */
 export const handlers = {
   health: async () => (await import('../query/service/health')).health,
   clusters: async () => (await import('../query/service/clusters')).listClusters,

@@ -1,8 +1,13 @@
 /**
  * The path under which the web UI is served, such as `/etcdscope`. It is empty at the root. Next.js inlines it into
- * everything that it builds (see next.config.js). The programs in `dist` use lib/config/basePathSetting.ts instead.
+ * everything that it builds (see next.config.js). In `dist`, it is empty except in the thread that serves requests.
  */
-export const basePath = process.env.UI_BASE_PATH ?? ''
+export let basePath = process.env.UI_BASE_PATH ?? ''
+
+/** The web server calls this at startup, so that the API's links and redirects have the base path of the web UI. */
+export function setBasePath(path: string): void {
+  basePath = path
+}
 
 /** Adds the base path unless `path` already has it. This is unambiguous, because a base path never matches a route. */
 export function withBasePath(path: string, base = basePath): string {

@@ -29,8 +29,8 @@ export class AppError extends Error {
   readonly detail: Readonly<Record<string, unknown>> | undefined
 
   /**
-   * Makes `instanceof` check the error's name instead of its prototype. Route handlers are bundled separately from the
-   * store, so an error can come from another copy of this class.
+   * Makes `instanceof` check the error's name instead of its prototype, so that it also recognizes an error from
+   * another bundle's copy of this class.
    */
   static override [Symbol.hasInstance](error: unknown): boolean {
     // biome-ignore lint/complexity/noThisInStatic: A subclass inherits this method, and must match only its own instances.

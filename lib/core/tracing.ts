@@ -17,21 +17,18 @@ export interface Tracer {
   withSpan<T>(name: string, options: SpanOptions, work: (span: OpenSpan) => T): T
 }
 
-/** Next.js gives each route its own module instances, so the tracer is stored on the global object. */
-const tracerKey = Symbol.for('etcdscope.tracer')
-const shared = globalThis as { [tracerKey]?: Tracer | undefined }
+let tracer: Tracer | undefined
 const noopSpan: OpenSpan = { add: () => {} }
 
 /** Runs `work` in a span that ends when it returns or its promise settles. Without a tracer, there is no span. */
 export function traced<T>(name: string, options: SpanOptions, work: (span: OpenSpan) => T): T {
-  const tracer = shared[tracerKey]
   return tracer === undefined ? work(noopSpan) : tracer.withSpan(name, options, work)
 }
 
-export function setTracer(tracer: Tracer | undefined): void {
-  shared[tracerKey] = tracer
+export function setTracer(next: Tracer | undefined): void {
+  tracer = next
 }
 
 export function isTracing(): boolean {
-  return shared[tracerKey] !== undefined
+  return tracer !== undefined
 }

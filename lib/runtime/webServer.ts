@@ -4,7 +4,9 @@ import { join } from 'node:path'
 import { builtBasePath, checkBasePath, requestedBasePath } from '../config/basePathSetting'
 import type { AccessSettings, TlsSettings } from '../config/settings'
 import { streamPositionHeader } from '../contract/api/constants'
+import { setBasePath } from '../core/basePath'
 import type { Log } from '../core/log'
+import { provideRouter } from '../core/sharedRouter'
 import { createForwardedHeaders } from '../http/forwardedHeaders'
 import { createGuardedServer, type RequestHandler } from '../http/guardedServer'
 import type { HostPolicy } from '../http/hostPolicy'
@@ -54,6 +56,9 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
   checkBasePath(basePath, requested, options.externalUrls)
   // The development server reads this in next.config.js.
   process.env.ETCDSCOPE_BASE_PATH = basePath
+  setBasePath(basePath)
+  // The import is lazy because the collector role does not need the handlers.
+  provideRouter(async (...args) => (await import('../api/http/router')).router(...args))
   const readForwarded = createForwardedHeaders({
     trustedProxies: options.trustedProxies,
     identityHeaders: Object.values(options.access.proxyIdentity ?? {}).filter((name) => typeof name === 'string'),

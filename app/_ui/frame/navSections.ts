@@ -1,6 +1,6 @@
 import { clusterScreens, type FoundScreen, type ScreenPath } from '@/app/_screens/screenPaths'
 import {
-  allHistoryPath,
+  allHistoryHref,
   type EndpointName,
   endpointDenialReason,
   type Grant,
@@ -35,7 +35,7 @@ const sections: readonly NavSection[] = [
   { id: 'metrics', title: 'Metrics', icon: 'metrics', endpoint: 'series' },
   { id: 'revisions', title: 'Revisions', icon: 'revisions', endpoint: 'activity' },
   { id: 'workloads', title: 'Workloads', icon: 'workloads', endpoint: 'workloads' },
-  { id: 'history', title: 'History', icon: 'history', allClustersPath: allHistoryPath, endpoint: 'changes' },
+  { id: 'history', title: 'History', icon: 'history', allClustersPath: allHistoryHref({}), endpoint: 'changes' },
   { id: 'keys', title: 'Keys', icon: 'keys', endpoint: 'keys' },
   { id: 'alerts', title: 'Alerts', icon: 'alerts', endpoint: 'alerts' },
   { id: 'settings', title: 'Settings', icon: 'settings', endpoint: 'retention' },

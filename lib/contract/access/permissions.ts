@@ -4,7 +4,7 @@ export const roles = ['viewer', 'editor', 'admin'] as const
 export const tokenRoles = [...roles, 'sender'] as const
 export type Role = (typeof tokenRoles)[number]
 
-/** Who can call an endpoint. The route wrapper in app/api/_http checks this before the handler runs. */
+/** Who can call an endpoint. The route wrapper in lib/api/http checks this before the handler runs. */
 export interface RequiredPermissions {
   readonly needs: 'anyone' | Role
   /**

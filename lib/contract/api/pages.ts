@@ -26,10 +26,8 @@ function searchOf(params: Search, shared: string): string {
 }
 
 /** The changes of all clusters. */
-export const allHistoryPath = `${basePath}/history`
-
 export function allHistoryHref(params: Search, shared = ''): string {
-  return `${allHistoryPath}${searchOf(params, shared)}`
+  return `${basePath}/history${searchOf(params, shared)}`
 }
 
 /** Identifies a key as text, or as base64 if it is not valid UTF-8. */

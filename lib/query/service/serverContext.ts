@@ -13,10 +13,7 @@ import type { ServerStores } from '../../store/threads/serverStores'
 import type { AuditWebhook, Connector, LiveEtcd, NotifyAccess, RedactedCluster, WriteScope } from '../common/scope'
 import { RequestCounts } from './requestCounts'
 
-/**
- * The dependencies of route handlers. The custom server and each route handler are separate bundles with their own
- * module instances, so they share this object through `globalThis`, under a registered symbol.
- */
+/** The dependencies of route handlers. */
 export interface ServerContextInput {
   readonly reader: StoreReader
   /** Cancels a request's reads when it is aborted or too slow. Absent if the reader runs in this thread. */
@@ -55,7 +52,7 @@ export interface ConfiguredClusterInfo extends RedactedCluster {
 }
 
 export interface ServerContext extends ServerContextInput {
-  /** Delivers commit notifications to the event streams of all bundles. It starts with the first subscriber. */
+  /** Delivers commit notifications to the event streams. It starts with the first subscriber. */
   readonly live: LiveHub
   readonly requests: RequestCounts
   readonly admission: Admission
@@ -71,8 +68,7 @@ export interface RequestContext extends ServerContext {
 
 export const loopSampleMs = 100
 
-const globalKey = Symbol.for('etcdscope.serving')
-const shared = globalThis as { [globalKey]?: ServerContext }
+let provided: ServerContext | null = null
 
 /** Called once by the composition root, after the database is open and migrated. Returns a cleanup function. */
 export function provideServerContext(input: ServerContextInput): () => void {
@@ -85,11 +81,11 @@ export function provideServerContext(input: ServerContextInput): () => void {
     admission: new Admission(),
     loopDelay,
   }
-  shared[globalKey] = serverContext
+  provided = serverContext
   return () => {
     loopDelay.disable()
     serverContext.live.close()
-    if (shared[globalKey] === serverContext) delete shared[globalKey]
+    if (provided === serverContext) provided = null
   }
 }
 
@@ -101,19 +97,18 @@ export function updateServerContext(
 }
 
 export function serverContextIfProvided(): ServerContext | null {
-  return shared[globalKey] ?? null
+  return provided
 }
 
-/** Throws UNREACHABLE (503) if no context was provided, as under a plain `next dev`. */
+/** Throws UNREACHABLE (503) if no context is provided, as during shutdown. */
 export function serverContext(): ServerContext {
-  const context = shared[globalKey]
-  if (!context) {
+  if (provided === null) {
     throw new AppError(
       'UNREACHABLE',
       'The database is not open in this process. Start etcdscope with npm start or npm run dev.',
     )
   }
-  return context
+  return provided
 }
 
 export function createRequestContext(

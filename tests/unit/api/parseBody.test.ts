@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { parseBody } from '@/app/api/_http/parseBody'
+import { parseBody } from '@/lib/api/http/parseBody'
 
 const schema = z.strictObject({
   name: z.string(),

@@ -3,7 +3,11 @@ import * as catchAll from '@/app/api/[[...path]]/route'
 import * as livez from '@/app/livez/route'
 import * as exposition from '@/app/metrics/route'
 import * as readyz from '@/app/readyz/route'
+import { router } from '@/lib/api/http/router'
 import { type ApiEndpoint, type EndpointName, endpoints } from '@/lib/contract'
+import { provideRouter } from '@/lib/core/sharedRouter'
+
+provideRouter(router)
 
 const outsideApi: Partial<Record<EndpointName, typeof livez>> = { livez, readyz, exposition }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { checkWrite } from '@/app/api/_http/writeGuard'
+import { checkWrite } from '@/lib/api/http/writeGuard'
 import { loopbackHostPolicy } from '@/lib/http/hostPolicy'
 
 const host = 'localhost:3000'

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { z } from 'zod'
-import { rawHandlers } from '@/app/api/_http/rawHandlers'
 import { handlers } from '@/lib/api/handlers'
+import { rawHandlers } from '@/lib/api/http/rawHandlers'
 import { type ApiEndpoint, endpoints } from '@/lib/contract'
 import { openapiDocument } from '@/lib/contract/api/openapi'
 

@@ -1,5 +1,5 @@
-import { withBasePath } from '@/lib/core/basePath'
-import { AppError } from '@/lib/core/errors'
+import { withBasePath } from '../../core/basePath'
+import { AppError } from '../../core/errors'
 
 /** Runs one step of single sign-on. Redirects to the step's location, or to the sign-in page if the step fails. */
 export async function providerRedirect(step: () => Promise<Headers>): Promise<Response> {

@@ -1,13 +1,13 @@
-import { canAccessCluster } from '@/lib/access'
-import { type DownloadName, downloads, type handlers } from '@/lib/api/handlers'
-import type { EndpointName, InputOf } from '@/lib/contract'
-import { badRequest } from '@/lib/core/errors'
-import { safeRedirectPath } from '@/lib/core/safeRedirectPath'
-import { auditBatchBytes } from '@/lib/http/rejectedBatches'
-import { eventStream } from '@/lib/live'
-import { clusterOf } from '@/lib/query/common/scope'
-import { about, configurationStatus } from '@/lib/query/service/about'
-import { type RequestContext, scopeOf } from '@/lib/query/service/serverContext'
+import { canAccessCluster } from '../../access'
+import type { EndpointName, InputOf } from '../../contract'
+import { badRequest } from '../../core/errors'
+import { safeRedirectPath } from '../../core/safeRedirectPath'
+import { auditBatchBytes } from '../../http/rejectedBatches'
+import { eventStream } from '../../live'
+import { clusterOf } from '../../query/common/scope'
+import { about, configurationStatus } from '../../query/service/about'
+import { type RequestContext, scopeOf } from '../../query/service/serverContext'
+import { type DownloadName, downloads, type handlers } from '../handlers'
 import { downloadResponse, fileResponse } from './downloadResponse'
 import { readBodyText } from './parseBody'
 import { noProvider, providerRedirect } from './providerRedirect'
@@ -38,31 +38,31 @@ export const rawHandlers: { readonly [N in RawName]: RawHandler<N> } = {
   about: async (context, _, { signal }) => jsonResponse(await about(scopeOf(context, signal), context)),
   configuration: async (context) => jsonResponse(configurationStatus(context)),
   async openapi({ version }) {
-    const { openapiDocument } = await import('@/lib/contract/api/openapi')
+    const { openapiDocument } = await import('../../contract/api/openapi')
     if (openapi?.version !== version) openapi = { version, document: openapiDocument(version) }
     return jsonResponse(openapi.document)
   },
   async exposition(context, _, { signal }) {
-    const { exposition } = await import('@/lib/query/service/exposition')
+    const { exposition } = await import('../../query/service/exposition')
     const text = await exposition(scopeOf(context, signal), context)
     return textResponse(text, 200, 'text/plain; version=0.0.4; charset=utf-8')
   },
   async grafanaDashboard(context, _, { signal }) {
-    const { exposedFamilies } = await import('@/lib/query/service/exposition')
-    const { grafanaDashboard } = await import('@/lib/query/service/grafanaDashboard')
+    const { exposedFamilies } = await import('../../query/service/exposition')
+    const { grafanaDashboard } = await import('../../query/service/grafanaDashboard')
     const text = JSON.stringify(grafanaDashboard(await exposedFamilies(scopeOf(context, signal), context)), null, 2)
     return fileResponse(`${text}\n`, 'etcdscope-dashboard.json', 'application/json; charset=utf-8')
   },
   async alertRuleCode(context, _, { signal }) {
-    const { alertRuleCode } = await import('@/lib/alerts/handlers/ruleCode')
+    const { alertRuleCode } = await import('../../alerts/handlers/ruleCode')
     return fileResponse(await alertRuleCode(scopeOf(context, signal)), 'etcdscope-alerts.yml', yaml)
   },
   async alertRuleFile(context, _, { signal }) {
-    const { alertRuleFile } = await import('@/lib/alerts/handlers/backtestAlertRule')
+    const { alertRuleFile } = await import('../../alerts/handlers/backtestAlertRule')
     return fileResponse(await alertRuleFile(scopeOf(context, signal)), 'etcdscope-rules.yml', yaml)
   },
   async sendAuditEvents(context, { cluster }, request) {
-    const { ingestAuditEvents } = await import('@/lib/query/audit/ingestAuditEvents')
+    const { ingestAuditEvents } = await import('../../query/audit/ingestAuditEvents')
     const row = await clusterOf(scopeOf(context), cluster)
     return jsonResponse(await ingestAuditEvents(context.audit, row, await readBodyText(request, auditBatchBytes)))
   },
@@ -71,7 +71,7 @@ export const rawHandlers: { readonly [N in RawName]: RawHandler<N> } = {
       const message = 'Compressed requests are not supported. Turn off compression in the log shipper.'
       throw badRequest('content-encoding', message)
     }
-    const { sendLogs } = await import('@/lib/query/logs/sendLogs')
+    const { sendLogs } = await import('../../query/logs/sendLogs')
     const text = await readBodyText(request, auditBatchBytes)
     return jsonResponse(await sendLogs(scopeOf(context), context.audit, input, text))
   },

@@ -1,4 +1,4 @@
-import type { Export } from '@/lib/query/changes/export'
+import type { Export } from '../../query/changes/export'
 
 /** Small pieces are joined into chunks of about this size, to reduce the number of writes. */
 const chunkBytes = 64 * 1024

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { AppError } from '@/lib/core/errors'
+import { AppError } from '../../core/errors'
 
 /** Throws a BAD_REQUEST that names the first invalid parameter. Only a catch-all schema accepts unknown parameters. */
 export function parseQuery<Q extends z.ZodObject>(schema: Q, search: URLSearchParams): z.output<Q> {

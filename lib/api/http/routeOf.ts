@@ -1,19 +1,20 @@
 import type { z } from 'zod'
-import { type Caller, checkPermissions } from '@/lib/access'
-import { type Handlers, handlers } from '@/lib/api/handlers'
-import { type ApiEndpoint, type EndpointName, endpoints, type InputOf, type RequiredPermissions } from '@/lib/contract'
-import { type Route, routes } from '@/lib/contract/api/routes'
-import { traced } from '@/lib/core/tracing'
-import { loopbackHostPolicy } from '@/lib/http/hostPolicy'
-import { methodProblem, requestProblem } from '@/lib/http/problem'
-import type { WriteScope } from '@/lib/query/common/scope'
+import { type Caller, checkPermissions } from '../../access'
+import { type ApiEndpoint, type EndpointName, endpoints, type InputOf, type RequiredPermissions } from '../../contract'
+import { type Route, routes } from '../../contract/api/routes'
+import type { Method } from '../../core/sharedRouter'
+import { traced } from '../../core/tracing'
+import { loopbackHostPolicy } from '../../http/hostPolicy'
+import { methodProblem, requestProblem } from '../../http/problem'
+import type { WriteScope } from '../../query/common/scope'
 import {
   createRequestContext,
   type RequestContext,
   scopeOf,
   serverContext,
   serverContextIfProvided,
-} from '@/lib/query/service/serverContext'
+} from '../../query/service/serverContext'
+import { type Handlers, handlers } from '../handlers'
 import { parseBody } from './parseBody'
 import { parsePath, parseQuery } from './parseRequest'
 import { type RawHandler, type RawName, rawHandlers } from './rawHandlers'
@@ -21,9 +22,8 @@ import { releaseWhenSent } from './releaseWhenSent'
 import { errorResponse, jsonResponse, problemResponse } from './responses'
 import { checkWrite } from './writeGuard'
 
-type Handler = (request: Request, context: { params: Promise<Record<string, string | string[]>> }) => Promise<Response>
-export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
-type Methods = Record<Method, Handler>
+type Handler = (request: Request, pathParams: Record<string, string>) => Promise<Response>
+export type Methods = Record<Method, Handler>
 
 const readDeadlineMs = 60_000
 
@@ -58,9 +58,9 @@ function jsonHandler<N extends JsonName>(name: N): Handler {
 
 function endpointHandler<N extends EndpointName>(name: N, respond: RawHandler<N>): Handler {
   const endpoint: RequestSchemas & RequiredPermissions & Pick<ApiEndpoint, 'path' | 'slotPool'> = endpoints[name]
-  return guarded(name, async (request, context) => {
+  return guarded(name, async (request, pathParams) => {
     const services = await authorize(endpoint, request)
-    const params = parsePath(endpoint.params, (await context.params) ?? {})
+    const params = parsePath(endpoint.params, pathParams)
     const query = parseQuery(endpoint.query, new URL(request.url).searchParams)
     const body = endpoint.body === undefined ? {} : { body: await parseBody(endpoint.body, request) }
     // The cast is safe, because all parts were just parsed with the schemas that InputOf is inferred from.
@@ -114,9 +114,9 @@ function methodsOf(handlers: Partial<Methods>): Methods {
 
 /** Adds the host and origin checks, error handling, tracing and request counting to a handler. */
 function guarded(name: string, handler: Handler): Handler {
-  return async (request, context) => {
+  return async (request, pathParams) => {
     const response = await traced(`query ${name}`, {}, async (span) => {
-      const result = await respond(name, handler, request, context)
+      const result = await respond(name, handler, request, pathParams)
       span.add({ 'http.response.status_code': result.status })
       return result
     })

@@ -1,7 +1,7 @@
-import type { Problem } from '@/lib/contract'
-import { AppError } from '@/lib/core/errors'
-import { stringifyExactJson } from '@/lib/core/json/exactJson'
-import { problemOf, retryAfterOf } from '@/lib/http/problem'
+import type { Problem } from '../../contract'
+import { AppError } from '../../core/errors'
+import { stringifyExactJson } from '../../core/json/exactJson'
+import { problemOf, retryAfterOf } from '../../http/problem'
 
 const noStore = { 'cache-control': 'no-store' }
 

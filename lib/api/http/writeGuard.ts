@@ -1,5 +1,5 @@
-import { AppError, badRequest } from '@/lib/core/errors'
-import type { HostPolicy } from '@/lib/http/hostPolicy'
+import { AppError, badRequest } from '../../core/errors'
+import type { HostPolicy } from '../../http/hostPolicy'
 
 const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
 

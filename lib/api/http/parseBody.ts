@@ -1,6 +1,6 @@
 import type { z } from 'zod'
-import { AppError } from '@/lib/core/errors'
-import { decodeText } from '@/lib/core/text/decodeText'
+import { AppError } from '../../core/errors'
+import { decodeText } from '../../core/text/decodeText'
 
 /** A rule, channel or policy is a few kilobytes. A much larger body is a mistake or an attack. */
 const bodyBytesLimit = 1024 * 1024
