@@ -1,6 +1,7 @@
+import { getPriority } from 'node:os'
 import { defineConfig, type TestUserConfig } from 'vitest/config'
-import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { prepareEnvironment } from './tests/support/environment.ts'
+import { FileOrder } from './tests/support/fileOrder.ts'
 import { requirementTags } from './tests/support/requirements.ts'
 
 prepareEnvironment(process.env)
@@ -28,30 +29,31 @@ const withBusyProcesses = { maxWorkers: '100%', sequence: { groupOrder: 2 } }
 /** These suites often wait for other processes, so they use more workers than there are cores. */
 const withProcesses = { maxWorkers: 4, sequence: { groupOrder: 3 } }
 
-/** Vitest starts large files first. These are small, because they import their tests, but they run longest. */
-class LongestFirst extends BaseSequencer {
-  override async sort(files: TestSpecification[]) {
-    const rank = ({ moduleId }: TestSpecification) =>
-      Number(!/(e2e\/demo|postgresql\/(store|api))\.test/.test(moduleId))
-    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
-  }
-}
+/** The complete run lowers the priority of the replays, which then get only a small share of a busy core. */
+const timeoutMs = getPriority() > 10 ? 3_600_000 : 300_000
+
+/** Like the tag of a program, each of these keeps a file out of `npm test`. */
+const tierTags = [
+  { name: 'slow', description: 'Takes more than about three seconds.' },
+  { name: 'replay', description: 'Is slow, and does not depend on real time, so it can run at a low priority.' },
+]
 
 export default defineConfig({
   test: {
-    tags: requirementTags(),
+    tags: [...tierTags, ...requirementTags()],
     // A worker keeps its modules, because loading them takes longer than many files run.
     isolate: false,
-    sequence: { sequencer: LongestFirst },
+    sequence: { sequencer: FileOrder },
     // Vite's module runner reads every import through a getter, which slows CPU-bound tests down by about a sixth.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // tsx is not used, because it redefines the name of every closure, which costs a fifth of the CPU time.
     execArgv: ['--import', new URL('tests/support/typeScriptLoader.mjs', import.meta.url).href],
     // A timeout only stops a test that hangs. It must not fail a test on a slow or busy machine.
-    testTimeout: 300_000,
-    hookTimeout: 300_000,
+    testTimeout: timeoutMs,
+    hookTimeout: timeoutMs,
     expect: { poll: { timeout: 30_000 } },
     projects: [
+      suite('smoke', inProcess),
       suite('unit', inProcess),
       suite('simulation', inProcess),
       suite('postgresql', withBusyProcesses),

@@ -1,62 +1,99 @@
-import { readdirSync } from 'node:fs'
+import { affectedTests } from './affectedTests.mjs'
+import { changedFiles } from './changedFiles.mjs'
 import { checks, runCheck } from './checks.mjs'
 import { prepare } from './prepare.mjs'
-import { at } from './project.mjs'
 import { main, printLine, seconds } from './runStep.mjs'
-import { runSuites } from './suites.mjs'
+import { runFiles, runSuites } from './suites.mjs'
+import { allSuites, isQuick, listTestFiles } from './testFiles.mjs'
 import { summarize } from './testResults.mjs'
+
+/** @typedef {import('./testResults.mjs').Results} Results */
 
 /** Runs the npm script that the first argument names. Further arguments go to Vitest. */
 const [script = 'test', ...args] = process.argv.slice(2)
-const allChecks = [...checks.typecheck, ...checks.lint]
+/** What a run did not test. These lines are printed above the totals. */
+const notes = []
+
+const hasFailed = (/** @type {Results[]} */ results) => results.some(({ failed }) => failed > 0)
+const runChecks = () => Promise.all([...checks.typecheck, ...checks.lint].map(runCheck))
+
+/** Builds the web UI during the static checks, because neither keeps every core busy until its end. */
+async function checkAndBuild() {
+  const [checked, built] = await Promise.allSettled([runChecks(), prepare({ webUi: true })])
+  if (built.status === 'rejected') throw built.reason
+  return checked.value
+}
 
 /** Runs the static checks, and then the tests. After a failed check, only CI continues, to report everything at once. */
-async function afterChecks(runTests) {
-  const checked = await Promise.all(allChecks.map(runCheck))
-  if (checked.some(({ failed }) => failed > 0) && !process.env.CI) return checked
+async function afterChecks(check, runTests) {
+  const checked = await check()
+  if (hasFailed(checked) && !process.env.CI) return checked
   return [...checked, ...(await runTests())]
 }
 
-/** These unit tests replay recordings on a fake clock, so a small share of a core cannot change their results. */
-const replays = ['incidents', 'members']
-
-/** Runs every suite. Browsers and servers often wait, so the replays run beside them at a lower priority. */
-async function runAllSuites() {
-  const others = readdirSync(at('tests/unit')).filter((name) => !replays.includes(name))
-  const filters = (names) => names.map((name) => `tests/unit/${name}${name.includes('.') ? '' : '/'}`)
-  const inBackground = { args: filters(replays), env: { VITEST_MAX_WORKERS: '1' }, nice: 15 }
-  return [
-    await runSuites(inProcessSuites, { args: ['tests/simulation/', ...filters(others)] }),
-    await runSuites(['integration', 'acceptance']),
-    ...(await Promise.all([runSuites(['postgresql', 'e2e', 'systems']), runSuites(['unit'], inBackground)])),
-  ]
+async function runQuickTier() {
+  const files = listTestFiles()
+  notes.push(
+    `Left out: ${files.filter((file) => !isQuick(file)).length} of ${files.length} test files, which are slow or need programs such as etcd, PostgreSQL or Chromium.`,
+    '"npm test -- --all" runs them, and "npm run test:changed" runs those that your changes can affect.',
+  )
+  return [await runFiles('quick', files.filter(isQuick))]
 }
 
-/** @type {Record<string, () => Promise<import('./testResults.mjs').Results[]>>} */
+/** Browsers and servers often wait, so the replays run beside the other tests at a lower priority. */
+function runEverything() {
+  const files = listTestFiles()
+  const replays = files.filter(({ tags }) => tags.includes('replay'))
+  const others = files.filter((file) => !replays.includes(file))
+  return Promise.all([
+    runFiles('all', others),
+    runFiles('replays', replays, { env: { VITEST_MAX_WORKERS: '1' }, nice: 17 }),
+  ])
+}
+
+/** Stops at the first failure. The tests that are nearest to the change run even before the static checks. */
+async function runChanged() {
+  const changed = changedFiles(args[0])
+  printLine(`Changed files: ${changed.length}`)
+  const files = listTestFiles()
+  const stages = affectedTests(changed, files)
+  const leftOut = files.length - Object.values(stages).flat().length
+  const results = []
+  for (const [name, selected] of Object.entries(stages)) {
+    if (name === 'quick') results.push(...(await checkAndBuild()))
+    if (selected.length > 0 && !hasFailed(results))
+      results.push(await runFiles(name, selected, { stopAtFailure: true }))
+    if (hasFailed(results)) {
+      notes.push('The run stopped at its first failure.')
+      return results
+    }
+  }
+  if (leftOut > 0) notes.push(`Left out: ${leftOut} of ${files.length} test files, which the changes cannot affect.`)
+  return results
+}
+
+/** @type {Record<string, () => Promise<Results[]>>} */
 const scripts = {
   lint: () => Promise.all(checks.lint.map(runCheck)),
   typecheck: () => Promise.all(checks.typecheck.map(runCheck)),
   unit: async () => [await runSuites(['unit'], { args })],
-  verify: () => afterChecks(scripts.unit),
+  verify: () => afterChecks(runChecks, scripts.unit),
+  changed: runChanged,
   systems: async () => [await runSuites(['systems'], { args })],
-  acceptance: async () => [await runSuites(allSuites, { args, env: { ETCDSCOPE_TEST_LONG: '1' } })],
+  acceptance: async () => [await runSuites(allSuites, { args, isLong: true })],
   async test() {
-    if (args.join() === '--all') return afterChecks(runAllSuites)
+    if (args.join() === '--all') return afterChecks(checkAndBuild, runEverything)
     if (args.length > 0) return [await runSuites(allSuites, { args })]
-    return afterChecks(async () => [await runSuites(inProcessSuites), await runSuites(productSuites)])
+    return afterChecks(checkAndBuild, runQuickTier)
   },
 }
-const inProcessSuites = ['unit', 'simulation']
-/** These need the built product or an external program. */
-const productSuites = ['postgresql', 'integration', 'e2e', 'acceptance']
-const allSuites = [...inProcessSuites, ...productSuites, 'systems']
 
 await main(async () => {
   const run = scripts[script]
   if (run === undefined) throw new Error(`There is no test script named ${script}.`)
   await prepare({ webUi: false })
   const failOnSkip = process.env.ETCDSCOPE_TEST_NO_SKIP === '1'
-  const { lines, failed } = summarize(await run(), { failOnSkip, slowest: process.env.CI ? 20 : 3 })
+  const { lines, failed } = summarize(await run(), { failOnSkip, slowest: process.env.CI ? 20 : 3, notes })
   printLine(`Finished in ${seconds(performance.now())}.`)
   process.stdout.write(`${lines.join('\n')}\n`)
   process.exitCode = failed === 0 ? 0 : 1

@@ -30,12 +30,12 @@ export function countResults(files, exitCode) {
 }
 
 /**
- * Returns the closing lines of a run: the slowest files, one line for each cause of skipped tests, and the totals.
+ * Returns the closing lines of a run: the slowest files, one line for each cause of skipped tests, the notes and the totals.
  *
  * @param {Results[]} all
- * @param {{ failOnSkip: boolean, slowest: number }} options
+ * @param {{ failOnSkip: boolean, slowest: number, notes?: string[] }} options
  */
-export function summarize(all, { failOnSkip, slowest }) {
+export function summarize(all, { failOnSkip, slowest, notes = [] }) {
   const lines = all
     .flatMap((results) => results.files)
     .sort((a, b) => b.ms - a.ms)
@@ -51,6 +51,7 @@ export function summarize(all, { failOnSkip, slowest }) {
   const failed = all.reduce((sum, results) => sum + results.failed, failOnSkip ? skipped.length : 0)
   if (skipped.length > 0 && failOnSkip) lines.push('ETCDSCOPE_TEST_NO_SKIP is set, so skipped tests count as failed.')
   lines.push(
+    ...notes,
     `${passed} passed, ${failed} failed${skipped.length > 0 && !failOnSkip ? `, ${skipped.length} skipped` : ''}`,
   )
   return { lines, failed }

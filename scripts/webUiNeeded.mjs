@@ -1,10 +1,10 @@
-import { existsSync, readFileSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
-import { at } from './project.mjs'
+import { readFileSync } from 'node:fs'
+import { relative, sep } from 'node:path'
+import { withTestModules } from './importGraph.mjs'
+import { at, projectDir } from './project.mjs'
 
 /** A test can serve the web UI only by running the built command or by packaging it. */
 const runsProduct = /(?<!bundle\/)dist\/etcdscope\.js|scripts\/(etcdscope|start)\.mjs|\bassemblePackage\b/
-const relativeImport = /(?:from |import\()'(\.[^']*)'/g
 
 /**
  * Returns true if one of the test files, or a module in `tests` that they import, runs the built product.
@@ -12,14 +12,6 @@ const relativeImport = /(?:from |import\()'(\.[^']*)'/g
  * @param {string[]} files Absolute paths.
  */
 export function isWebUiNeeded(files) {
-  const reached = new Set(files)
-  for (const file of reached) {
-    const text = readFileSync(file, 'utf8')
-    if (runsProduct.test(text)) return true
-    for (const [, specifier] of text.matchAll(relativeImport)) {
-      const imported = `${resolve(dirname(file), specifier).replace(/\.ts$/, '')}.ts`
-      if (imported.startsWith(at('tests')) && existsSync(imported)) reached.add(imported)
-    }
-  }
-  return false
+  const modules = withTestModules(files.map((file) => relative(projectDir, file).replaceAll(sep, '/')))
+  return modules.some((file) => runsProduct.test(readFileSync(at(file), 'utf8')))
 }

@@ -34,7 +34,7 @@ jobs:
   full:
     name: All suites against real programs
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 70
     container:
       image: node:22-bookworm
       # Some tests attach strace to a process or create a mount namespace.

@@ -27,8 +27,8 @@ import { until } from '../support/until'
 
 /**
  * Installs etcdscope in each documented way, for a user who has no etcd and is not root. The long run
- * (`test:acceptance`) installs the committed code from a clone, a tarball, an image and a git URL. The short run (`npm
- * test`) only runs the tarball of the current build.
+ * (`test:acceptance`) installs the committed code from a clone, a tarball, an image and a git URL. The short run
+ * only runs the tarball of the current build.
  */
 
 const projectDir = path.resolve(import.meta.dirname, '../..')

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { clusterSnapshot } from '@/lib/contract'
 import { systemClock } from '@/lib/core/clock'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { checkWorld } from './support/checkSeed'
 import { openSharedDatabase, runWorld, type SharedDatabase, type WorldPlan } from './support/runWorld'

@@ -1,3 +1,5 @@
+// @module-tag openssl
+
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { type AddressInfo, connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'

@@ -35,7 +35,6 @@ const requirements = (): Requirement[] => [
   ['pgbouncer', 'PgBouncer', isInstalled('pgbouncer'), install('pgbouncer')],
   ['patroni', 'Patroni', isInstalled('patroni', 'patronictl'), 'sudo apt-get install patroni python3-etcd'],
   ['nginx', 'nginx', isInstalled('nginx'), install('nginx-light', 'nginx')],
-  ['haproxy', 'HAProxy', isInstalled('haproxy'), install('haproxy')],
   ['tinyproxy', 'Tinyproxy', isInstalled('tinyproxy'), install('tinyproxy-bin', 'tinyproxy')],
   ['helm', 'Helm', isInstalled('helm'), conda('helm', 'kubernetes-helm')],
   ['prometheus', 'Prometheus and promtool', isInstalled('prometheus', 'promtool'), install('prometheus')],
@@ -60,6 +59,7 @@ const requirements = (): Requirement[] => [
   ['node-20', 'Node.js 20.19', isInstalled('node-20'), conda('node-20.19', 'nodejs=20.19')],
   ['node-26', 'Node.js 26', isInstalled('node-26'), conda('node-26', 'nodejs=26')],
   ['actionlint', 'actionlint', isInstalled('actionlint'), conda('actionlint', 'actionlint')],
+  ['openssl', 'OpenSSL', succeeds('openssl', 'version'), install('openssl')],
   ...['bash', 'fish', 'zsh'].map((shell): Requirement => [shell, shell, succeeds(shell, '-c', 'true'), install(shell)]),
   [
     'systemd',

@@ -10,7 +10,7 @@ export function describeEachEtcd(name: string, define: (version: EtcdVersion) =>
   describeVersions(allVersions(), name, define)
 }
 
-/** Defines a slow suite. `npm test` runs it on the newest installed etcd, and `npm run test:acceptance` on all. */
+/** Defines a slow suite. The short run uses the newest installed etcd, and `npm run test:acceptance` all of them. */
 export function describeNewestEtcd(name: string, define: (version: EtcdVersion) => void): void {
   const newest =
     allVersions()

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it } from 'vitest'
 import { ChangeTally, tallyLimit } from '@/lib/alerts/evaluation/changeTally'
 

@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { unplannedLeaderChanges } from '@/lib/alerts/evaluation/states/leaderStates'
 import { triage } from '@/lib/api/triage'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { Caller } from '@/lib/access'
 import { type EndpointName, endpoints } from '@/lib/contract'

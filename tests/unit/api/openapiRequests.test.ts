@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { createAccess } from '@/lib/access/access'
 import { builtInRules } from '@/lib/alerts/builtin'

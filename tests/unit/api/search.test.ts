@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { createAttributor } from '@/lib/audit/attribution/attributor'

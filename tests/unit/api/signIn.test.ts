@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { scryptSync } from 'node:crypto'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { createAccess } from '@/lib/access/access'

@@ -1,3 +1,5 @@
+// @module-tag openssl
+
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'

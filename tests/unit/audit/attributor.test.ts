@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it, onTestFinished } from 'vitest'
 import { createAttributor } from '@/lib/audit/attribution/attributor'
 import { systemClock } from '@/lib/core/clock'

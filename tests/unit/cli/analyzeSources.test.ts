@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import { describe, expect, it, vi } from 'vitest'

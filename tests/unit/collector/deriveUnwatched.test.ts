@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { deriveUnwatched } from '@/lib/collector/deriveUnwatched'
 import { createIngest } from '@/lib/collector/ingest/ingest'

@@ -1,3 +1,5 @@
+// @module-tag openssl
+
 import { once } from 'node:events'
 import { copyFile, mkdtemp, readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:https'

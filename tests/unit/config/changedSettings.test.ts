@@ -1,3 +1,5 @@
+// @module-tag openssl
+
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { allControllers } from '@/lib/demo/controllers/allControllers'
 import { setCondition } from '@/lib/demo/controllers/conditions'

@@ -1,3 +1,5 @@
+// @module-tag openssl
+
 import { once } from 'node:events'
 import { copyFileSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:tls'

@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { gunzipSync } from 'node:zlib'

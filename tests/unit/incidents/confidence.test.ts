@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { afterAll, describe, expect, it } from 'vitest'
 import { analyze } from '@/lib/incidents/analyze'
 import { diagnose } from '@/lib/incidents/diagnose'

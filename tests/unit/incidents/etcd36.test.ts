@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import path from 'node:path'
 import { expect, it } from 'vitest'
 import { faultFixtures } from '../../support/history/faultRecording'

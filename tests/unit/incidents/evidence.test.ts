@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { afterAll, expect, it } from 'vitest'
 import { createLogParser } from '@/lib/logs/parse/logParser'
 import { type ClusterRef, openAuditStore } from '@/lib/store'

@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { afterAll, describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'

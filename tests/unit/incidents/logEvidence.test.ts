@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -98,4 +100,4 @@ it('without detectors, incidents quote the injected fault, and harmless scenario
   const harmless = results.filter(({ truth }) => truth.kinds.length === 0)
   expect(harmless.length).toBeGreaterThanOrEqual(4)
   expect(harmless.flatMap(({ incidents }) => incidents).filter(({ severity }) => severity !== 'info')).toEqual([])
-}, 300_000)
+})

@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { randomUUID } from 'node:crypto'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'

@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { createLogParser } from '@/lib/logs/parse/logParser'
 import { openAuditStore } from '@/lib/store'

@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { expect, it, onTestFinished } from 'vitest'
 import { incidentDetail } from '@/lib/contract'
 import { hullOf } from '@/lib/core/time/timeSpan'

@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { expect, it } from 'vitest'
 import { readFailuresMetric } from '@/lib/contract'
 import { faultFixtures } from '../../support/history/faultRecording'
@@ -21,7 +23,7 @@ it('names the causes of the recorded faults, and pages nobody for the harmless s
   expect(withLogs.wrongShare, report).toBeLessThanOrEqual(0.02)
   expect(withoutLogs.wrongShare, report).toBeLessThanOrEqual(0.05)
   expect(withLogs.paged + withoutLogs.paged, report).toBe(0)
-}, 300_000)
+})
 
 it('names no wrong cause if members are scraped only every 15 seconds, as in a fleet', async () => {
   const some = () =>

@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { afterAll, expect, it } from 'vitest'
 import { overlaps } from '@/lib/core/time/timeSpan'
 import { Analyzer } from '@/lib/incidents/analyzer'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { presentValue } from '@/lib/kubernetes'
 import { liveKeysAt, readRecordedHistory, readRecordedLists } from '../../support/history/recordedHistory'

@@ -1,9 +1,10 @@
-import { beforeAll, describe, expect, it } from 'vitest'
+// @module-tag replay
+
+import { describe, expect, it } from 'vitest'
 import { falseStatements, findingsOf } from '../../support/history/sourceJudge'
-import { loadSources, recordedScenarios, type SourceRecording } from '../../support/history/sourceRecording'
+import { loadSources, recordedScenarios } from '../../support/history/sourceRecording'
 import { replaySource, type Statements, sources } from '../../support/history/sourceReplay'
 import { truthOf } from '../../support/history/sourceTruth'
-import { shortOrLong } from '../../support/longRun'
 
 /** Replays each fault through every source. A weaker source may say less, or say it later, but nothing false. */
 
@@ -37,28 +38,13 @@ const matrix: Record<string, readonly string[]> = {
   'unreachable-metrics': ['', '', '', ''],
 }
 
-/** The short run replays one scenario with each kind of outcome. The release checks replay all of them. */
-const scenarios = shortOrLong(
-  ['blind-quorum', 'crashed-follower', 'slow-member', 'stopped-leader', 'unreachable-metrics'],
-  Object.keys(matrix),
-)
-
 it('has a row for every recording', () => {
   expect(Object.keys(matrix).sort()).toEqual(recordedScenarios().sort())
 })
 
-describe.each(scenarios)('%s', (scenario) => {
-  const row = matrix[scenario]
-  let recording: SourceRecording
-  beforeAll(() => {
-    recording = loadSources(scenario)
-    // Vitest keeps this closure until the file ends.
-    return () => {
-      recording = undefined
-    }
-  })
-
+describe.each(Object.entries(matrix))('%s', (scenario, row) => {
   it.each(sources)('is described truthfully by %s', async (source) => {
+    const recording = loadSources(scenario)
     const [truth, timeline] = [truthOf(recording), await replaySource(recording, source)]
     expect.soft(falseStatements(truth, source, timeline)).toEqual([])
     expect(findingsOf(truth, source, timeline)).toBe(row[sources.indexOf(source)])

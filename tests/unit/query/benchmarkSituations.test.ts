@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { explain } from '@/lib/query/explain/explain'
 import { rollback } from '@/lib/query/restore/rollback'

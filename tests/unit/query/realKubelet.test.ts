@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { explain } from '@/lib/query/explain/explain'
 import { workload } from '@/lib/query/workloads/detail'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { readdirSync, statSync, writeFileSync } from 'node:fs'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { parseAllDocuments } from 'yaml'

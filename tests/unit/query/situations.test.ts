@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'
 import { openClusterView } from '@/lib/alerts'

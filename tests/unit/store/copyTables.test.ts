@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import { openReader, openWriter } from '@/lib/store'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { expect, it, onTestFinished } from 'vitest'
 import { clusterListOf } from '@/lib/collector/lifecycle'
 import { systemClock } from '@/lib/core/clock'

@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { createHash } from 'node:crypto'
 import { inflateSync } from 'node:zlib'
 import { expect, it } from 'vitest'

@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { ResponseOf, WorkloadItem } from '@/lib/contract'
 import { endpoints } from '@/lib/contract'

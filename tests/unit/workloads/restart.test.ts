@@ -1,3 +1,5 @@
+// @module-tag replay
+
 import { expect, it } from 'vitest'
 import { systemClock } from '@/lib/core/clock'
 import type { StoreWriter } from '@/lib/store'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import { outboxLimit } from '@/lib/alerts/notify/planner'
 import { notSent } from '@/lib/alerts/notify/sendOutcome'

@@ -1,3 +1,5 @@
+// @module-tag openssl
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it } from 'vitest'
 import type { ChangeInput } from '@/lib/store'
 import { bytes, change, noEnd, type TestDatabase, testDatabase, text } from '../testDatabase'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { ChangeFilter, ChangeInput } from '@/lib/store'
 import { needleOf, packSummaries, unpackSummaries } from '@/lib/store/summary/page'

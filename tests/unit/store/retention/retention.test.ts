@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { inflateRawSync } from 'node:zlib'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { maxBigInt } from '@/lib/core/int64'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { decodeValue, encodeValue, hashOf } from '@/lib/store/value/encoding'
 import { seededRandom } from '../../../support/generators/seededRandom'

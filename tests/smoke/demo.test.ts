@@ -1,0 +1,46 @@
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { kindConditions } from '@/app/_screens/alerts/rules/templates'
+import type { Alert, Change, Cluster } from '@/lib/contract'
+import { type Product, startProduct } from '../support/product/product'
+import { until } from '../support/until'
+
+/** Follows the tutorial in the built product, without a browser. */
+
+let product: Product
+const list = async <T>(route: string): Promise<T[]> =>
+  (await (await fetch(`${product.address}/api/v1/${route}`)).json()).items
+
+beforeAll(async () => {
+  // With this PATH, the demo simulates its members even if etcd is installed.
+  product = await startProduct({ ETCDSCOPE_DEMO: '1', PATH: '/nowhere' })
+  await until('the demo to be recorded', async () => (await list<Cluster>('clusters'))[0]?.state === 'live', 280_000)
+})
+afterAll(() => product?.dispose())
+
+it('serves the page of the demo, and its scripts', async () => {
+  const page = await fetch(`${product.address}/c/demo/overview`)
+  const html = await page.text()
+  expect([page.status, html]).toEqual([200, expect.stringMatching(/<title>[^<]*etcdscope/)])
+  const scripts = [...html.matchAll(/<script [^>]*src="([^"]+)"/g)].map(([, path]) => `${product.address}${path}`)
+  const statuses = await Promise.all(scripts.map(async (url) => (await fetch(url, { method: 'HEAD' })).status))
+  expect(new Set(statuses)).toEqual(new Set([200]))
+})
+
+it('shows the change that broke a workload, with its author', async () => {
+  const changes = await list<Change>('clusters/demo/changes?key=/registry/configmaps/shop/checkout-config')
+  expect(changes.find(({ summary }) => summary.includes('PAYMENTS_URL removed'))).toMatchObject({
+    op: 'update',
+    by: { user: 'ben@shop.example' },
+  })
+})
+
+it('fires an alert from the template for leader churn', async () => {
+  const created = await fetch(`${product.address}/api/v1/alert-rules`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ name: 'Churn', ...kindConditions.state }),
+  })
+  expect(created.status, await created.text()).toBe(200)
+  const alert = await until('the alert', async () => (await list<Alert>('alerts?rule=Churn'))[0])
+  expect(alert).toMatchObject({ state: 'firing', summary: expect.stringMatching(/^demo: \d+ leader changes/) })
+})
