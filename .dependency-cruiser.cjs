@@ -5,7 +5,7 @@ const may = {
   config: ['promql', 'core', 'contract', 'http'],
   contract: ['core'],
   etcd: ['core', 'config', 'contract'],
-  apiserver: ['core', 'config'],
+  apiserver: ['core', 'config', 'contract'],
   kubernetes: ['core', 'contract'],
   applications: ['core', 'contract', 'kubernetes'],
   store: ['core', 'config', 'contract'],
@@ -19,6 +19,7 @@ const may = {
   http: ['core', 'contract'],
   collector: [
     'doctor',
+    'format',
     'members',
     'promql',
     'core',

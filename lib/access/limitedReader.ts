@@ -4,6 +4,7 @@ import type { AlertRow, ClusterRef, StoreReader } from '../store'
 import { canAccessCluster, isLimited } from './caller'
 import { withoutClient } from './limitedLogEntry'
 import { isSilenceShown } from './limitedOperator'
+import { withinNamespaces } from './limitedStatus'
 
 /**
  * Restricts reads to the clusters and namespaces of a grant. This is the only place that enforces that isolation. Every
@@ -85,8 +86,11 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     onCommit: reader.onCommit,
     close: reader.close,
 
-    clusters: async () => (await reader.clusters()).filter(isAllowed),
-    cluster: async (name) => (isAllowed({ name }) ? reader.cluster(name) : null),
+    clusters: async () => (await reader.clusters()).filter(isAllowed).map((row) => withinNamespaces(row, namespaces)),
+    async cluster(name) {
+      const row = isAllowed({ name }) ? await reader.cluster(name) : null
+      return row && withinNamespaces(row, namespaces)
+    },
     changeCounters: async () => (await reader.changeCounters()).filter(({ cluster }) => isAllowed({ name: cluster })),
 
     revisionAt: requireCluster(reader.revisionAt),

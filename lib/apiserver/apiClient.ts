@@ -20,8 +20,8 @@ import { type ApiResponse, SharedConnections } from './sharedConnections'
 export interface ApiClient {
   /** Resolves when the headers arrive. The caller must read or destroy the body. Rejects unless the status is 200. */
   open(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<ApiResponse>
-  /** Returns the body as text. Rejects if it exceeds the size limit. */
-  text(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<string>
+  /** Returns the body as text. Rejects if it stalls or exceeds the size limit. */
+  text(path: string, query: SearchParams, signal: AbortSignal, accept?: string, onHeaders?: () => void): Promise<string>
   json(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<JsonObject>
   /** Returns the text of `/metrics`. It is requested with compression, which makes it about twenty times smaller. */
   metrics(signal: AbortSignal): Promise<string>
@@ -142,8 +142,10 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     }
   }
 
-  async function text(path: string, query: SearchParams, signal: AbortSignal, accept?: string): Promise<string> {
-    const response = await open(path, query, signal, accept)
+  async function textOf(opening: Promise<ApiResponse>, onHeaders?: () => void): Promise<string> {
+    const response = await opening
+    onHeaders?.()
+    response.setTimeout(limits.responseTimeoutMs, () => response.destroy(new Error('the response stalled')))
     try {
       return await readBody(response, limits.responseBytes)
     } catch (error) {
@@ -164,11 +166,18 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
     signIn: async () => void (await credentials(new AbortController().signal)),
     server: () => server,
     open,
-    text,
+    text: (path, query, signal, accept, onHeaders) => textOf(open(path, query, signal, accept), onHeaders),
     metrics: (signal) =>
-      text(metricsPath, {}, AbortSignal.any([signal, AbortSignal.timeout(2 * limits.responseTimeoutMs)]), 'text/plain'),
+      textOf(
+        open(
+          metricsPath,
+          {},
+          AbortSignal.any([signal, AbortSignal.timeout(2 * limits.responseTimeoutMs)]),
+          'text/plain',
+        ),
+      ),
     json: async (path, query, signal, accept) =>
-      parseJson(await text(path, query, signal, accept), `the response from ${path}`),
+      parseJson(await textOf(open(path, query, signal, accept)), `the response from ${path}`),
   }
 }
 

@@ -61,6 +61,9 @@ function statusText(path: string, status: number): [ErrorCode, string] {
   return ['UNREACHABLE', `The apiserver returned status ${status} for ${path}.`]
 }
 
+export const isDeniedOrMissing = (error: unknown) =>
+  error instanceof AppError && (error.code === 'PERMISSION_DENIED' || error.code === 'NOT_FOUND')
+
 /** Adds the entry of the kubeconfig that can correct a failure. `context` is null for a Pod's service account. */
 export function withEntry(error: unknown, context: KubeContext | null): unknown {
   if (!(error instanceof AppError)) return error

@@ -1,7 +1,9 @@
 import { AppError } from '../core/errors'
 import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
-import type { ApiClient } from './apiClient'
 import type { ApiResource } from './apiEvent'
+import { mapConcurrently } from './concurrency'
+import { parseJson } from './parseObject'
+import { type ReadContext, readPage } from './readPage'
 
 export interface Discovered {
   readonly resources: readonly ApiResource[]
@@ -20,7 +22,8 @@ const aliasGroups = new Set(['events.k8s.io', 'extensions'])
  * Returns all resources that can be listed and watched, each in the most preferred version that serves it. Aggregated
  * discovery (Kubernetes 1.26 and later) takes two requests. Plain discovery takes one more per group and version.
  */
-export async function discover(client: ApiClient, signal: AbortSignal): Promise<Discovered> {
+export async function discover(context: ReadContext): Promise<Discovered> {
+  const { client, signal } = context
   const roots = await Promise.all(
     ['/api', '/apis'].map(async (root) => ({ root, document: await client.json(root, {}, signal, aggregated) })),
   )
@@ -28,7 +31,7 @@ export async function discover(client: ApiClient, signal: AbortSignal): Promise<
   const unknownGroups = new Set<string>()
   for (const { root, document } of roots) {
     if (document.kind === 'APIGroupDiscoveryList') readAggregated(document, resources, unknownGroups)
-    else await readPlain(root, document, client, signal, resources, unknownGroups)
+    else await readPlain(root, document, context, resources, unknownGroups)
   }
   return { resources: resources.filter(({ group }) => !aliasGroups.has(group)), unknownGroups }
 }
@@ -52,24 +55,28 @@ function readAggregated(document: JsonObject, resources: ApiResource[], unknownG
 async function readPlain(
   root: string,
   document: JsonObject,
-  client: ApiClient,
-  signal: AbortSignal,
+  context: ReadContext,
   resources: ApiResource[],
   unknownGroups: Set<string>,
 ): Promise<void> {
-  for (const { group, versions } of plainGroups(root, document)) {
+  const { client, limits, signal } = context
+  const impatient = { ...context, compareWith: () => client.json(root, {}, signal) }
+  const groups = await mapConcurrently(plainGroups(root, document), limits.requests, async ({ group, versions }) => {
     const seen = new Set<string>()
+    const found: ApiResource[] = []
     for (const version of versions) {
       const path = group === '' ? `${root}/${version}` : `${root}/${group}/${version}`
       try {
-        const listed = await client.json(path, {}, signal)
-        for (const entry of list(listed.resources)) add(entry, group, version, seen, resources)
+        const listed = parseJson(await readPage(path, {}, impatient), `the response from ${path}`)
+        for (const entry of list(listed.resources)) add(entry, group, version, seen, found)
       } catch (error) {
         if (signal.aborted || (error instanceof AppError && error.code === 'UNAUTHENTICATED')) throw error
         unknownGroups.add(group)
       }
     }
-  }
+    return found
+  })
+  resources.push(...groups.flat())
 }
 
 function plainGroups(root: string, document: JsonObject): { group: string; versions: string[] }[] {

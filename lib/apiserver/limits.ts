@@ -23,14 +23,16 @@ export interface ApiLimits {
    * only when the watch ends. The watch must be short, because the API server keeps only five minutes of history.
    */
   readonly noBookmarkWatchSeconds: number
-  /** If a watch lasts this long and ends normally, it is assumed to have delivered every write that preceded it. */
-  readonly backlogMs: number
+  /** A watch that has been open for this long counts as working, even if it has delivered nothing. */
+  readonly stableWatchMs: number
   /** Bookmarks arrive every minute, so a watch that is silent for this long has a dead connection. */
   readonly silenceMs: number
   /** The discovery interval. A change of a CRD or an APIService triggers discovery earlier. */
   readonly discoverEveryMs: number
   /** The delay from a CRD or APIService change to discovery. It merges a burst of changes into one discovery. */
   readonly discoverSoonMs: number
+  /** The delay before a failed discovery is repeated. */
+  readonly rediscoverMs: number
   /** How often each resource's frontier (the revision up to which it is complete) is reported for saving. */
   readonly frontiersEveryMs: number
   /** How long a missing revision blocks the release of later revisions, if all streams are open. */
@@ -43,6 +45,14 @@ export interface ApiLimits {
   readonly heldBytes: number
   /** The maximum number of concurrent discovery and list requests. */
   readonly requests: number
+  /** A slower request no longer counts towards `requests`. */
+  readonly slotMs: number
+  /** How long other resources wait for one that does not respond. See `readPage`. */
+  readonly patienceMs: number
+  /** The longest delay between the attempts to read a resource that fails while others work. */
+  readonly retryAloneMs: number
+  /** The maximum number of requests with which one re-list recovers skipped versions. */
+  readonly traceRequests: number
   /** A stream that has been failing for this long is reported in the cluster's status. */
   readonly reportFailureAfterMs: number
 }
@@ -58,15 +68,20 @@ export const apiLimits: ApiLimits = {
   credentialKeepMs: 60_000,
   watchSeconds: 300,
   noBookmarkWatchSeconds: 60,
-  backlogMs: 30_000,
+  stableWatchMs: 5_000,
   silenceMs: 150_000,
   discoverEveryMs: 60_000,
   discoverSoonMs: 500,
+  rediscoverMs: 15_000,
   frontiersEveryMs: 5_000,
   holdMs: 1_000,
   holdUnopenedMs: 10_000,
   settleMs: 100,
   heldBytes: 64 * 1024 * 1024,
   requests: 8,
+  slotMs: 1_000,
+  patienceMs: 3_000,
+  retryAloneMs: 60_000,
+  traceRequests: 300,
   reportFailureAfterMs: 10_000,
 }

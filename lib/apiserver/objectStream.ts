@@ -5,6 +5,21 @@ import { type ServedObject, storedValueOf, type WatchLine } from './parseObject'
 
 type Change = Extract<WatchLine, { type: 'ADDED' | 'MODIFIED' | 'DELETED' }>
 
+/** A revision, and a time at which no later revision was known. */
+export interface Position {
+  readonly revision: bigint
+  readonly atMs: number
+}
+
+/**
+ * How a listed version relates to the key's known state:
+ * - `first`: it created the object.
+ * - `next`: it directly follows the known version.
+ * - `created`: the object is new, but earlier versions of it may be missing.
+ * - `unknown`: versions may be missing.
+ */
+export type Succession = 'first' | 'next' | 'created' | 'unknown'
+
 /**
  * The state of one resource's watch, without I/O. Its frontier is the revision up to which it is complete. It also
  * remembers each object's last change, to drop duplicate events and to count the writes since an object's creation.
@@ -15,6 +30,10 @@ export class ObjectStream {
   readonly keyPrefix: string
   /** The last known version of each object, keyed by the part of its etcd key after the prefix. */
   readonly #known: Map<string, KnownObject>
+  /** While the frontier is 0, the resource's changes after this revision are missing. */
+  missingAfter = 0n
+  /** Every known object was created before this time. */
+  knownAtMs = Number.POSITIVE_INFINITY
   #frontier: bigint
   /** The newest revision received. More events with that revision may follow. */
   #newest: bigint
@@ -57,10 +76,6 @@ export class ObjectStream {
     return this.#lastChange
   }
 
-  get isEmpty(): boolean {
-    return this.#known.size === 0
-  }
-
   /** Null if the object does not exist or its creation was not seen. */
   createRevisionOf(name: string): bigint | null {
     return this.#known.get(name)?.createRevision || null
@@ -90,22 +105,39 @@ export class ObjectStream {
       this.#known.delete(name)
       return deletion(this.keyPrefix + name, revision)
     }
-    const version = versionOf(type, revision, known)
+    const version = versionOf(type, revision, type === 'ADDED' ? undefined : known)
     this.#known.set(name, { modRevision: revision, ...version })
     const key = Buffer.from(this.keyPrefix + name)
     return { type: 'put', key, value: storedValueOf(text), modRevision: revision, ...version, leaseId: 0n }
   }
 
-  /** Converts a listed object and adds its name to `alive`. Returns null if this version is already known. */
-  acceptListed(object: ListedObject, alive: Set<string>): ObjectEvent | null {
+  knows(object: ServedObject): boolean {
+    return this.#known.has(keyTail(object))
+  }
+
+  /** Whether the object's own timestamp shows that it is newer than every known object. */
+  isCreatedLater({ createdAt }: ListedObject): boolean {
+    return createdAt !== null && Date.parse(createdAt) > this.knownAtMs
+  }
+
+  /** Adds a listed object's name to `alive`. Returns false if this version is already known. */
+  isChanged(object: ServedObject, alive: Set<string>): boolean {
     const name = keyTail(object)
     alive.add(name)
-    const key = Buffer.from(this.keyPrefix + name)
     // An object that is excluded from recording is never stored, so it must not count as a missed change.
-    if ((this.#known.get(name)?.modRevision ?? -1n) >= object.revision || !this.#isRecorded(key)) return null
-    const known = { modRevision: object.revision, createRevision: 0n, version: 0n }
+    return (this.#known.get(name)?.modRevision ?? -1n) < object.revision && this.isRecorded(name)
+  }
+
+  /** Converts a version that a list returned. */
+  acceptListed(object: ListedObject, succession: Succession): ObjectEvent {
+    const name = keyTail(object)
+    const version =
+      succession === 'first' || succession === 'next'
+        ? versionOf('ADDED', object.revision, succession === 'next' ? this.#known.get(name) : undefined)
+        : { createRevision: 0n, version: succession === 'created' ? 1n : 0n }
+    const known = { modRevision: object.revision, ...version }
     this.#known.set(name, known)
-    return { type: 'put', key, value: object.value, ...known, leaseId: 0n }
+    return { type: 'put', key: Buffer.from(this.keyPrefix + name), value: object.value, ...known, leaseId: 0n }
   }
 
   /** Yields deletes for the known objects that are missing from the list at `revision`. */
@@ -150,5 +182,5 @@ function versionOf(type: 'ADDED' | 'MODIFIED', revision: bigint, known: KnownObj
     return type === 'ADDED' ? { createRevision: revision, version: 1n } : { createRevision: 0n, version: 0n }
   }
   const { createRevision, version } = known
-  return { createRevision, version: version === 0n ? 0n : version + 1n }
+  return { createRevision, version: createRevision === 0n ? 0n : version + 1n }
 }

@@ -1,5 +1,6 @@
-import { AppError } from '../core/errors'
+import type { AppError } from '../core/errors'
 import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
+import { ResourceError } from './failureCause'
 import { memberOf, withoutMember } from './rawJson'
 
 /** Parses objects and watch events from the API server's JSON. Errors never quote the input. */
@@ -22,8 +23,8 @@ export type WatchLine =
       readonly retryAfterMs: number | null
     }
 
-export function parseError(what: string): AppError {
-  return new AppError('UNREACHABLE', `Cannot parse the apiserver response: ${what}.`)
+export function parseError(what: string, reason: ResourceError['reason'] = 'server-error'): AppError {
+  return new ResourceError(reason, `Cannot parse the apiserver response: ${what}.`)
 }
 
 /** Hides the JSON.parse error, because it quotes the input, which may be a Secret. */
@@ -76,7 +77,7 @@ export function revisionOf(object: JsonObject): bigint {
   const metadata = object.metadata
   const text = isJsonObject(metadata) ? metadata.resourceVersion : undefined
   if (typeof text !== 'string' || !/^\d{1,19}$/.test(text))
-    throw parseError('a resourceVersion is not a valid revision')
+    throw parseError('a resourceVersion is not a valid revision', 'unsupported')
   return BigInt(text)
 }
 

@@ -1,15 +1,16 @@
-import type { Clock } from '../core/clock'
 import { AppError, errorMessage } from '../core/errors'
 import { minBigInt } from '../core/int64'
-import type { Backoff } from '../core/time/backoff'
-import type { ApiClient } from './apiClient'
-import { namespacedPrefix, type ObjectEvent } from './apiEvent'
+import type { ObjectEvent } from './apiEvent'
 import { rolledBackError } from './callFailure'
-import type { ApiLimits } from './limits'
+import { mapConcurrently } from './concurrency'
+import { causeOf, isSpecific, ResourceError } from './failureCause'
 import { type ListedObject, listResource } from './listResource'
-import { keyTail, type ObjectStream } from './objectStream'
-import { RestoredError, revertedError, undeletedError } from './restoreEvidence'
+import type { ObjectStream } from './objectStream'
+import type { ReadContext } from './readPage'
+import { gapsOf, type Loss } from './relistGaps'
+import { RestoredError, verifyListed } from './restoreEvidence'
 import type { SourceItem } from './sourceItem'
+import { traceVersions } from './traceVersions'
 
 const highChurnResources = new Set(['events', 'leases'])
 
@@ -17,204 +18,152 @@ export interface RelistTarget {
   readonly name: string
   readonly stream: ObjectStream
   readonly isGone: boolean
-  /** For a new resource: the latest revision at which it was not served yet. */
-  readonly absentAt: bigint
-  /** When the resource's last working watch ended. Null if it has had no working watch in this session. */
-  readonly watchedMs: number | null
+  /** Why the resource could not be read, if that is known. */
+  readonly unreadable: string | null
 }
 
-/** A watch outage shorter than this counts as brief, such as one caused by an API server restart. */
-const briefMs = 60_000
-
-export interface RelistContext<W extends RelistTarget> {
-  readonly client: ApiClient
-  readonly limits: ApiLimits
-  readonly clock: Clock
-  readonly signal: AbortSignal
-  readonly backoff: Backoff
+export interface RelistContext extends ReadContext {
   /** Returns the revision that created the resource's CRD, or null if that was not recorded. */
   readonly definitionRevisionOf: (name: string) => bigint | null
   readonly deliveredThrough: () => bigint
-  /** The total number of watched resources. */
-  readonly watched: () => number
   readonly readHead: () => Promise<bigint>
   readonly hasChangeAt: (revision: bigint) => Promise<boolean>
   readonly onGap: (gap: Extract<SourceItem, { kind: 'gap' }>) => void
-  readonly push: (target: W, event: ObjectEvent) => Promise<void>
-  readonly onError: (target: W, error: AppError) => void
-  /** Called when the stream is complete up to the listed revision. */
-  readonly onListed: (target: W) => void
+  readonly push: (target: RelistTarget, event: ObjectEvent) => Promise<void>
+}
+
+export interface RelistFailure {
+  readonly error: AppError
+  /** True if other resources could be read at the same time. */
+  readonly isOwn: boolean
+}
+
+/** The state that the lists at one revision share. */
+interface Batch extends RelistContext {
+  readonly pinned: bigint
+  /** The remaining requests for the recovery of skipped versions. */
+  traceRequests: number
 }
 
 /**
  * Re-lists the resources that a watch cannot update: new ones, removed ones, and those whose watch history has expired.
  * That history expires at every API server restart. All lists use the same revision. A known object that is missing
- * from its list is recorded as deleted at that revision.
+ * from its list is recorded as deleted at that revision. A resource's gap is reported before its first changed object.
  *
- * A gap in history is reported before the first changed object. ADR 0007 specifies which resources the gap covers.
- * Retries until all resources are listed or the signal aborts. Rejects if the cluster was restored. Any list can prove
- * that, so the results are held until all are read. Otherwise, the restored state would enter the old epoch.
+ * Returns the resources that failed. Rejects if the cluster was restored. Any list can prove that, so the results are
+ * held until all are read. Otherwise, the restored state would enter the old epoch.
  */
-export async function relist<W extends RelistTarget>(targets: readonly W[], context: RelistContext<W>): Promise<void> {
-  const { signal, clock, backoff, deliveredThrough } = context
-  let waiting = [...targets]
-  while (waiting.length > 0 && !signal.aborted) {
-    let first: AppError | null = null
-    const held = createHeldResults(context.limits.heldBytes)
-    try {
-      // Read the delivered revision before the head revision. Other watches keep delivering, so a later reading could
-      // exceed the head and look like a rollback.
-      const delivered = deliveredThrough()
-      const pinned = await context.readHead()
-      if (pinned < delivered) throw rolledBackError(pinned, delivered)
-      // Events and leases change constantly. List them last, so that they can share a gap with the other resources.
-      const isLowChurn = (one: W) => !highChurnResources.has(one.stream.resource.plural)
-      const listed = [...waiting.filter(isLowChurn), ...waiting.filter((one) => !isLowChurn(one))]
-      const lost = new Map(listed.map((one) => [one, lossOf(one, pinned, context.definitionRevisionOf)]))
-      const reportGap = (about: readonly W[]) => {
-        const losses = about.flatMap((one) => lost.get(one) ?? [])
-        for (const one of about) lost.delete(one)
-        for (const gap of sharingGaps(losses).map((group) => gapOf(group, pinned))) held.add(() => context.onGap(gap))
-      }
-      const nowMs = clock.nowMs()
-      const wasBrief = ({ watchedMs }: W) => watchedMs !== null && nowMs - watchedMs < briefMs
-      const push = (target: W, event: ObjectEvent) => {
-        reportGap(isLowChurn(target) ? listed.filter((one) => one === target || !wasBrief(one)) : [target])
-        held.add(() => context.push(target, event), event.key.byteLength + event.value.byteLength)
-        return held.releaseIfFull()
-      }
-      const canDeferGap = (one: W) =>
-        one.stream.resource.plural === 'events' ||
-        (one.stream.frontier === 0n && context.definitionRevisionOf(one.name) !== null)
-      if (!listed.every(canDeferGap) && listed.length * 2 < context.watched()) reportGap(listed)
-      // List one resource at a time, because a restarted server is already busy with requests from all its clients.
-      for (const each of listed) {
-        first = await relistOne(each, pinned, { ...context, push })
-        if (first !== null) break
-        waiting = waiting.filter((one) => one !== each)
-        held.add(() => {
-          each.stream.bookmark(pinned)
-          context.onListed(each)
-        })
-      }
-    } catch (error) {
-      if (signal.aborted) return
-      if (error instanceof AppError && error.code === 'NOT_COVERED') throw error
-      first = toAppError(error)
-    }
-    await held.release()
-    const failure = first
+export async function relist(
+  targets: readonly RelistTarget[],
+  context: RelistContext,
+): Promise<ReadonlyMap<RelistTarget, RelistFailure>> {
+  // Read the delivered revision before the head revision. Other watches keep delivering, so a later reading could
+  // exceed the head and look like a rollback.
+  const delivered = context.deliveredThrough()
+  const pinned = await context.readHead().catch(unlessRestored)
+  if (pinned instanceof AppError) return new Map(targets.map((target) => [target, { error: pinned, isOwn: false }]))
+  if (pinned < delivered) throw rolledBackError(pinned, delivered)
+  const compareWith = targets.length > 1 ? context.readHead : undefined
+  const batch: Batch = { ...context, pinned, compareWith, traceRequests: context.limits.traceRequests }
+  const held = createHeldResults(batch)
+  const failures = new Map<RelistTarget, RelistFailure>()
+  /** The resources of a group usually share a webhook or a server, so one that stalls postpones the others. */
+  const stalledGroups = new Map<string, RelistFailure>()
+  let outage: RelistFailure | undefined
+  // Events and leases change constantly. List them last, so that the versions of other objects are recovered first.
+  const churnOf = ({ stream }: RelistTarget) => Number(highChurnResources.has(stream.resource.plural))
+  // List one resource at a time, because a restarted server is already busy with requests from all its clients.
+  for (const target of targets.toSorted((a, b) => churnOf(a) - churnOf(b))) {
+    const { group } = target.stream.resource
+    const failure = outage ?? stalledGroups.get(group) ?? (await tryToList(target, batch, held))
     if (failure === null) continue
-    for (const each of waiting) context.onError(each, failure)
-    await clock.sleep(backoff.next(), signal)
+    failures.set(target, failure)
+    if (!failure.isOwn) outage = failure
+    else if (group !== '' && causeOf(failure.error).reason === 'no-response') stalledGroups.set(group, failure)
   }
+  await held.release()
+  for (const target of targets) if (!failures.has(target)) target.stream.bookmark(pinned)
+  return failures
 }
 
-/** Returns the error, or null on success. */
-async function relistOne<W extends RelistTarget>(target: W, pinned: bigint, context: RelistContext<W>) {
-  const { stream } = target
+async function tryToList(target: RelistTarget, batch: Batch, held: HeldResults): Promise<RelistFailure | null> {
+  const error = await listOne(target, batch, held).catch(unlessRestored)
+  if (error === undefined) return null
+  if (error instanceof ResourceError || isSpecific(causeOf(error))) return { error, isOwn: true }
+  return { error, isOwn: !((await batch.readHead().catch(unlessRestored)) instanceof AppError) }
+}
+
+async function listOne(target: RelistTarget, batch: Batch, held: HeldResults): Promise<undefined> {
+  const { name, stream, isGone, unreadable } = target
+  const { pinned, limits } = batch
+  const isNew = stream.frontier === 0n
+  const definedAt = isNew ? batch.definitionRevisionOf(name) : null
+  const completeThrough = isNew ? minBigInt(definedAt ?? pinned, stream.missingAfter) : stream.frontier
+  const fromRevision = minBigInt(completeThrough, pinned - 1n) + 1n
+  const loss: Loss = { name, stream, fromRevision, isNew, isGone, unreadable, isMinor: false }
+  /** Whether all objects at the start of the gap are known. A resource whose creation was recorded had none. */
+  const hasKnownStart = !isNew || definedAt !== null
+  let isTracing = hasKnownStart
+  // The objects of a resource that was removed before its first list were never seen.
+  let isRecovered = hasKnownStart && !(isNew && isGone)
+  const tracing = {
+    ...batch,
+    mayRead: () => isTracing && batch.traceRequests-- > 0,
+    onFailure: () => {
+      isTracing = false
+    },
+    wasCreated: (object: ListedObject) =>
+      (hasKnownStart && !stream.knows(object)) || (object.revision > completeThrough && stream.isCreatedLater(object)),
+  }
   const alive = new Set<string>()
-  try {
-    if (!target.isGone) {
-      for await (const page of listResource(context.client, stream.resource, pinned, context.limits, context.signal)) {
-        for (const object of page.objects) {
-          if (page.isExact) await verifyListed(stream, object, pinned, context)
-          const event = stream.acceptListed(object, alive)
-          if (event !== null) await context.push(target, event)
-        }
-      }
+  for await (const page of isGone ? [] : listResource(stream.resource, pinned, batch)) {
+    for (const object of page.isExact ? page.objects : []) await verifyListed(stream, object, pinned, batch.hasChangeAt)
+    isRecovered &&= page.isExact
+    const changed = page.objects.filter((object) => stream.isChanged(object, alive))
+    for (const trace of await mapConcurrently(changed, limits.requests, (one) => traceVersions(stream, one, tracing))) {
+      isRecovered &&= trace.isComplete
+      for (const { object, succession } of trace.versions)
+        await held.add(target, loss, stream.acceptListed(object, succession))
     }
-  } catch (error) {
-    if (error instanceof RestoredError) throw error
-    // The caller retries at a newer revision. By then, discovery may have found a new version or removed the resource.
-    return toAppError(error)
   }
-  for (const event of stream.deleteUnlisted(alive, pinned)) await context.push(target, event)
-  return null
+  for (const event of stream.deleteUnlisted(alive, pinned)) {
+    isRecovered = false
+    await held.add(target, loss, event)
+  }
+  loss.isMinor = isRecovered
+  held.addLoss(loss)
 }
 
-/** Rejects with a `RestoredError` if the recorded history rules out this version of an object at `pinned`. */
-async function verifyListed(
-  stream: ObjectStream,
-  object: ListedObject,
-  pinned: bigint,
-  { hasChangeAt }: Pick<RelistContext<RelistTarget>, 'hasChangeAt'>,
-): Promise<void> {
-  const name = keyTail(object)
-  const known = stream.modRevisionOf(name)
-  if (known !== null) {
-    if (object.revision < known && known <= pinned) throw revertedError(stream.keyPrefix + name, known, object.revision)
-    return
-  }
-  // A watch can lose an event, so an unknown object is no proof by itself. A change that is recorded at its revision is:
-  // either that is this version, which was deleted later, or the revision was used twice.
-  const isPast = object.revision <= stream.frontier && stream.frontier < pinned
-  if (isPast && stream.isRecorded(name) && (await hasChangeAt(object.revision)))
-    throw undeletedError(stream.keyPrefix + name, object.revision)
-}
+type HeldResults = ReturnType<typeof createHeldResults>
 
-/** Defers the effects of a re-list, in their order. Above the limit, they are released early. */
-function createHeldResults(limitBytes: number) {
-  const effects: (() => void | Promise<void>)[] = []
+/** Defers the gaps and events of a re-list. Above the limit, they are released early. */
+function createHeldResults({ limits, pinned, onGap, push }: Batch) {
+  const seen = new Set<Loss>()
+  const losses: Loss[] = []
+  const events: [RelistTarget, ObjectEvent][] = []
   let heldBytes = 0
+  function addLoss(loss: Loss): void {
+    if (!seen.has(loss)) losses.push(loss)
+    seen.add(loss)
+  }
   async function release(): Promise<void> {
     heldBytes = 0
-    for (const effect of effects.splice(0)) await effect()
+    for (const gap of gapsOf(losses.splice(0), pinned)) onGap(gap)
+    for (const [target, event] of events.splice(0)) await push(target, event)
   }
   return {
-    add(effect: () => void | Promise<void>, bytes = 0): void {
-      effects.push(effect)
-      heldBytes += bytes
+    addLoss,
+    async add(target: RelistTarget, loss: Loss, event: ObjectEvent): Promise<void> {
+      addLoss(loss)
+      events.push([target, event])
+      heldBytes += event.key.byteLength + event.value.byteLength
+      if (heldBytes > limits.heldBytes) await release()
     },
     release,
-    releaseIfFull: async () => (heldBytes > limitBytes ? release() : undefined),
   }
 }
 
-function toAppError(error: unknown): AppError {
+function unlessRestored(error: unknown): AppError {
+  if (error instanceof RestoredError) throw error
   return error instanceof AppError ? error : new AppError('UNREACHABLE', errorMessage(error))
-}
-
-/** A resource's history may be incomplete from `fromRevision` up to the revision of the re-list. */
-interface Loss {
-  readonly target: RelistTarget
-  readonly fromRevision: bigint
-  readonly isNew: boolean
-}
-
-function lossOf(target: RelistTarget, pinned: bigint, definitionRevisionOf: (name: string) => bigint | null): Loss {
-  const isNew = target.stream.frontier === 0n
-  const completeThrough = isNew ? (definitionRevisionOf(target.name) ?? target.absentAt) : target.stream.frontier
-  return { target, fromRevision: minBigInt(completeThrough, pinned - 1n) + 1n, isNew }
-}
-
-/**
- * Groups the losses that can share a gap, which starts at the earliest of them. A quiet resource is often known to be
- * complete only up to an old revision. Its gap must not cover the changes that a busier resource delivered since then.
- */
-function sharingGaps(losses: readonly Loss[]): Loss[][] {
-  const groups: [Loss, ...Loss[]][] = []
-  for (const loss of losses.toSorted((a, b) => Number(a.fromRevision - b.fromRevision))) {
-    const last = groups.at(-1)
-    const fits = (from: bigint) => from === loss.fromRevision || from > loss.target.stream.lastChange
-    if (last !== undefined && fits(last[0].fromRevision)) last.push(loss)
-    else groups.push([loss])
-  }
-  return groups
-}
-
-function gapOf(losses: readonly Loss[], pinned: bigint): Extract<SourceItem, { kind: 'gap' }> {
-  const names = losses.length > 3 ? `${losses.length} resources` : losses.map(({ target }) => target.name).join(', ')
-  const reason = losses.every(({ isNew }) => isNew)
-    ? `${names} was first listed at revision ${pinned}`
-    : losses.every(({ target }) => target.isGone)
-      ? `${names} went away unseen`
-      : `the apiserver had dropped changes of ${names} before they were read`
-  return {
-    kind: 'gap',
-    fromRevision: losses.map(({ fromRevision }) => fromRevision).reduce(minBigInt),
-    toRevision: pinned,
-    reason,
-    keyPrefixes: losses.map(({ target }) => namespacedPrefix(target.stream.keyPrefix, target.stream.resource)),
-  }
 }

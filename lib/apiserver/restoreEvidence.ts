@@ -1,9 +1,7 @@
 import { AppError } from '../core/errors'
-import { isJsonObject } from '../core/json/jsonObject'
-import type { ApiClient } from './apiClient'
-import { pathOf } from './apiEvent'
-import type { ObjectStream } from './objectStream'
-import { revisionOf, servedObject } from './parseObject'
+import { type ListedObject, readObjectAt } from './listResource'
+import { keyTail, type ObjectStream } from './objectStream'
+import type { ReadContext } from './readPage'
 
 /**
  * Finds what proves that the cluster behind an API server was restored (ADR 0011). Only a list at exactly the requested
@@ -28,43 +26,54 @@ interface RecordedChange {
 
 /** Reads an object at the revision of its recorded change. Rejects with a `RestoredError` if the two differ. */
 export async function verifyChange(
-  client: ApiClient,
   streams: readonly Pick<ObjectStream, 'keyPrefix' | 'resource'>[],
   { revision, isDelete, ...change }: RecordedChange,
-  signal: AbortSignal,
+  context: ReadContext,
 ): Promise<void> {
   const key = Buffer.from(change.key).toString('utf8')
   const stream = streams.find(({ keyPrefix }) => key.startsWith(keyPrefix))
   if (stream === undefined) return
   const parts = key.slice(stream.keyPrefix.length).split('/')
-  const namespace = stream.resource.namespaced ? parts.shift() : undefined
-  const name = parts.join('/')
-  const query = {
-    fieldSelector: `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`,
-    resourceVersion: String(revision),
-    resourceVersionMatch: 'Exact',
-  }
-  const list = await client.json(pathOf({ ...stream.resource, namespace }), query, signal).catch(nullIfUnreadable)
-  if (list === null || !Array.isArray(list.items) || revisionOf(list) !== revision) return
-  const found = list.items
-    .filter(isJsonObject)
-    .map(servedObject)
-    .find((object) => object.name === name && object.namespace === (namespace ?? null))
+  const namespace = (stream.resource.namespaced && parts.shift()) || null
+  const object = { namespace, name: parts.join('/') }
+  const found = await readObjectAt(stream.resource, object, revision, context).catch(unknownIfUnreadable)
+  if (found === 'unknown') return
   if (isDelete) {
-    if (found !== undefined && found.revision < revision) throw undeletedError(key, found.revision)
-  } else if (found === undefined) {
+    if (found !== null && found.revision < revision) throw undeletedError(key, found.revision)
+  } else if (found === null) {
     throw new RestoredError(`${key} was recorded at revision ${revision}, but did not exist then`)
   } else if (found.revision < revision) throw revertedError(key, revision, found.revision)
 }
 
-export const revertedError = (key: string, recorded: bigint, served: bigint) =>
+/** Rejects with a `RestoredError` if the recorded history rules out this version of an object at `pinned`. */
+export async function verifyListed(
+  stream: ObjectStream,
+  object: ListedObject,
+  pinned: bigint,
+  hasChangeAt: (revision: bigint) => Promise<boolean>,
+): Promise<void> {
+  const name = keyTail(object)
+  const known = stream.modRevisionOf(name)
+  if (known !== null) {
+    if (object.revision < known && known <= pinned) throw revertedError(stream.keyPrefix + name, known, object.revision)
+    return
+  }
+  // A watch can lose an event, so an unknown object is no proof by itself. A change that is recorded at its revision is:
+  // either that is this version, which was deleted later, or the revision was used twice.
+  const isPast = object.revision <= stream.frontier && stream.frontier < pinned
+  if (isPast && stream.isRecorded(name) && (await hasChangeAt(object.revision)))
+    throw undeletedError(stream.keyPrefix + name, object.revision)
+}
+
+const revertedError = (key: string, recorded: bigint, served: bigint) =>
   new RestoredError(`${key} was recorded at revision ${recorded}, but the apiserver has it from revision ${served}`)
 
-export const undeletedError = (key: string, served: bigint) =>
+const undeletedError = (key: string, served: bigint) =>
   new RestoredError(`${key} is not in the recorded state, but the apiserver has it from revision ${served}`)
 
 /** A compacted revision, a removed resource and a withdrawn permission prove nothing. */
-function nullIfUnreadable(error: unknown): null {
-  if (error instanceof AppError && ['NOT_COVERED', 'NOT_FOUND', 'PERMISSION_DENIED'].includes(error.code)) return null
+function unknownIfUnreadable(error: unknown): 'unknown' {
+  if (error instanceof AppError && ['NOT_COVERED', 'NOT_FOUND', 'PERMISSION_DENIED'].includes(error.code))
+    return 'unknown'
   throw error
 }

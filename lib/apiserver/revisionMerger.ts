@@ -69,8 +69,9 @@ export class RevisionMerger<E extends Mergeable> {
     return this.#bytes >= this.#limits.heldBytes
   }
 
+  /** Makes other streams wait for this one. It has no effect if they already do. */
   addStream(stream: string, frontier: bigint, nowMs: number): void {
-    this.#streams.set(stream, { frontier, activeMs: nowMs, unopenedMs: nowMs })
+    if (!this.#streams.has(stream)) this.#streams.set(stream, { frontier, activeMs: nowMs, unopenedMs: nowMs })
   }
 
   removeStream(stream: string): void {

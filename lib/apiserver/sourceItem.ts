@@ -22,9 +22,14 @@ export type SourceItem =
       readonly fromRevision: bigint
       readonly toRevision: bigint
       readonly reason: string
-      /** The key prefixes of the affected resources. All other resources are complete. */
-      readonly keyPrefixes: readonly string[]
+      /** The key prefixes of the affected resources. All other resources are complete. Absent for all keys. */
+      readonly keyPrefixes?: readonly string[] | undefined
     }
-  /** The revision up to which each resource is complete. It can be saved once all earlier items are stored. */
-  | { readonly kind: 'frontiers'; readonly frontiers: ReadonlyMap<string, bigint> }
+  /** The revision up to which each resource is complete, or 0. It can be saved once all earlier items are stored. */
+  | {
+      readonly kind: 'frontiers'
+      readonly frontiers: ReadonlyMap<string, bigint>
+      /** The resources that are no longer served, and whose changes have all been delivered. */
+      readonly removed: readonly string[]
+    }
   | { readonly kind: 'connection'; readonly state: 'open' | 'lost'; readonly error: AppError | null }

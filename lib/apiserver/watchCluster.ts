@@ -1,59 +1,34 @@
-import type { Clock } from '../core/clock'
 import { AppError, errorMessage } from '../core/errors'
 import { minBigInt } from '../core/int64'
-import { createBackoff } from '../core/time/backoff'
-import type { ApiClient } from './apiClient'
 import { type ObjectEvent, resourceName } from './apiEvent'
-import { rolledBackError } from './callFailure'
-import type { ApiLimits } from './limits'
-import type { ObjectStream } from './objectStream'
+import { rolledBackError, StatusError } from './callFailure'
+import { createLimiter } from './concurrency'
+import { isAboutResource } from './failureCause'
+import type { ObjectStream, Position } from './objectStream'
+import type { ReadContext } from './readPage'
 import { itemsOf, type Received } from './releasedItems'
-import { relist } from './relist'
+import { RelistQueue } from './relistQueue'
+import { type FollowContext, ResourceFollower } from './resourceFollower'
 import { RevisionMerger } from './revisionMerger'
 import type { SourceItem } from './sourceItem'
-import { watchResource } from './watchResource'
 
-export interface WatchClusterOptions {
-  readonly client: ApiClient
-  readonly clock: Clock
-  readonly signal: AbortSignal
-  readonly limits: ApiLimits
-  /** History is recorded up to this revision. */
-  readonly through: bigint
-  /** The cluster's latest revision at the start. Events up to this revision count as catching up, not as live. */
-  readonly head: bigint
+interface Streams {
   /** Each stream resumes at its frontier, the revision up to which it is complete. A frontier of 0 starts a list. */
   readonly streams: readonly ObjectStream[]
   /** Streams of resources that are no longer served. Their remaining objects are deleted. */
   readonly gone: readonly ObjectStream[]
-  /** Runs discovery. Returns the head revision and the current streams, both new and already watched. */
-  readonly rediscover: (
-    watched: ReadonlyMap<string, ObjectStream>,
-  ) => Promise<{ readonly streams: readonly ObjectStream[]; readonly head: bigint }>
-  readonly readHead: (signal: AbortSignal) => Promise<bigint>
-  /** Whether the recorded history has a change at this revision. */
-  readonly hasChangeAt: (revision: bigint) => Promise<boolean>
-  /** Receives a message while a resource cannot be read, and null otherwise. */
-  readonly onError: (errorText: string | null) => void
-  readonly log: (message: string) => void
-  readonly random?: () => number
 }
 
-interface Watch {
-  readonly name: string
-  readonly stream: ObjectStream
-  readonly abort: AbortController
-  running: Promise<void>
-  isOpen: boolean
-  /** The resource is no longer served, so its remaining objects are deleted. */
-  isGone: boolean
-  readonly absentAt: bigint
-  watchedMs: number | null
-  /** The resource is waiting for a re-list, or is being re-listed. */
-  needsRelist: boolean
-  /** The watch request returned 404. Discovery determines whether the resource was removed or has a new version. */
-  isNotFound: boolean
-  failure: { readonly sinceMs: number; readonly error: AppError } | null
+export interface WatchClusterOptions extends Streams, ReadContext, Pick<FollowContext, 'failures' | 'log'> {
+  /** History is recorded up to this position. */
+  readonly through: Position
+  /** Reads the cluster's latest revision. Events up to its first value count as catching up, not as live. */
+  readonly head: FollowContext['head']
+  /** Runs discovery. `streams` has both the watched ones and new ones, which were not served at `absent`. */
+  readonly rediscover: (watched: ReadonlyMap<string, ObjectStream>, absent: Position) => Promise<Streams>
+  /** Whether the recorded history has a change at this revision. */
+  readonly hasChangeAt: (revision: bigint) => Promise<boolean>
+  readonly random?: () => number
 }
 
 /** A change to one of these resources can add or remove other resources. */
@@ -62,233 +37,187 @@ const definitions = new Set(['customresourcedefinitions', 'apiservices'])
 const definitionsName = 'customresourcedefinitions.apiextensions.k8s.io'
 
 /**
- * Merges all watches of one cluster into one stream in revision order. It continues when resources are added or
- * removed, and when the server drops undelivered revisions. It ends when the signal aborts, and rejects if the cluster
- * was rolled back.
+ * Merges all watches of one cluster into one stream in revision order. It continues when resources are added, removed
+ * or unreadable, and when the server drops undelivered revisions. It ends when the signal aborts, and rejects if the
+ * cluster was rolled back.
  */
 export async function* watchCluster(options: WatchClusterOptions): AsyncGenerator<SourceItem> {
-  const { client, clock, limits, random = Math.random } = options
+  const { client, clock, limits, head, failures, random = Math.random } = options
   const sessionAbort = new AbortController()
   const signal = AbortSignal.any([options.signal, sessionAbort.signal])
-  const merger = new RevisionMerger<Received>(options.through, limits)
-  const watches = new Map<string, Watch>()
+  const merger = new RevisionMerger<Received>(options.through.revision, limits)
+  const followers = new Map<string, ResourceFollower>()
+  const openWatches = new Set<ResourceFollower>()
+  /** Removed resources whose last changes may still wait in the merger. */
+  const finished = new Set<ResourceFollower>()
+  const running = new Set<Promise<void>>()
   const controlItems: SourceItem[] = []
   const fatalErrors: unknown[] = []
-  /** Watches that need a re-list. They are batched, because many usually need one at the same time. */
-  const relistQueue: Watch[] = []
-  let relistQueuedMs: number | null = null
   let connected = false
-  let lastLostMessage = ''
-  let newest = options.head
-  let deliveredThrough = options.through
-  /** `deliveredThrough` when the latest discovery started. A resource that the next discovery adds was absent then. */
-  let discoveredAt = options.through
+  let lastOutage = ''
+  let newest = head.latest
+  let deliveredThrough = options.through.revision
+  /** The delivered position when the latest discovery started. A resource that the next one adds was absent then. */
+  let discovered = options.through
   let discoverAtMs = clock.nowMs() + limits.discoverEveryMs
   let frontiersAtMs = clock.nowMs() + limits.frontiersEveryMs
-  let discovering: Promise<void> | null = null
-  const relists = new Set<Promise<void>>()
+  let isDiscovering = false
   let sleepAbort = new AbortController()
   const blockedProducers: (() => void)[] = []
   // Without a reason, each abort would create an error with a stack trace.
   const wake = () => sleepAbort.abort(null)
-  const someWatch = (test: (watch: Watch) => boolean) => [...watches.values()].some(test)
-  const backoffOf = () => createBackoff({ firstMs: 200, limitMs: 10_000, random })
+  const someFollower = (test: (follower: ResourceFollower) => boolean) => [...followers.values()].some(test)
   signal.addEventListener('abort', wake)
 
-  function addWatch(stream: ObjectStream, isGone: boolean, absentAt = options.through): void {
-    const name = resourceName(stream.resource)
-    const abort = new AbortController()
-    const watch: Watch = {
-      name,
-      stream,
-      abort,
-      running: Promise.resolve(),
-      isOpen: false,
-      isGone,
-      absentAt,
-      watchedMs: null,
-      needsRelist: false,
-      isNotFound: false,
-      failure: null,
-    }
-    watches.set(name, watch)
-    merger.addStream(name, stream.frontier, clock.nowMs())
-    if (isGone || stream.frontier === 0n) queueRelist(watch, limits.holdMs)
-    else startWatch(watch)
-  }
-
-  function startWatch(watch: Watch): void {
-    watch.running = run(watch).catch((error: unknown) => {
-      if (!signal.aborted) fatalErrors.push(error)
-      wake()
-    })
-  }
-
-  async function run(watch: Watch): Promise<void> {
-    const { name, stream } = watch
-    let openedAt = newest
-    let openedMs = Number.POSITIVE_INFINITY
-    const end = await watchResource(
-      stream,
-      {
-        event: (event, bytes) => {
-          if (definitions.has(stream.resource.plural)) {
-            discoverAtMs = Math.min(discoverAtMs, clock.nowMs() + limits.discoverSoonMs)
-          }
-          return push(name, event, bytes, event.modRevision <= openedAt)
-        },
-        advanced: () => advanced(watch),
-        opened: () => {
-          openedAt = newest
-          openedMs = clock.nowMs()
-          setOpen(watch, true, null)
-        },
-        ended: (error) => {
-          // Remember when the last working watch ended. A restarted server may accept a watch and then fail it with
-          // HTTP 410. That does not count as a working watch, because `ended` is not called in that case.
-          if (openedMs !== Number.POSITIVE_INFINITY) watch.watchedMs = clock.nowMs()
-          if (error === null && clock.nowMs() - openedMs >= limits.backlogMs) {
-            stream.bookmark(openedAt)
-            advanced(watch)
-          }
-          openedMs = Number.POSITIVE_INFINITY
-          setOpen(watch, false, error)
-        },
-      },
-      { client, limits, clock, random, signal: AbortSignal.any([signal, watch.abort.signal]), backoff: backoffOf() },
-    )
-    if (end === 'stopped') return
-    setOpen(watch, false, null)
-    if (end === 'expired') return queueRelist(watch, 0)
-    watch.isNotFound = true
-    discoverAtMs = Math.min(discoverAtMs, clock.nowMs() + limits.holdMs)
-    wake()
-  }
-
-  /** Queues a re-list. The wait before it starts (see `relistAtMs`) is shortened by `earlierByMs`. */
-  function queueRelist(watch: Watch, earlierByMs: number): void {
-    watch.needsRelist = true
-    relistQueue.push(watch)
-    relistQueuedMs = Math.min(relistQueuedMs ?? Number.POSITIVE_INFINITY, clock.nowMs() - earlierByMs)
-    wake()
-  }
-
-  async function relistWatches(batch: readonly Watch[]): Promise<void> {
-    await relist(batch, {
-      client,
-      limits,
-      clock,
-      signal,
-      backoff: backoffOf(),
-      definitionRevisionOf: (name) => watches.get(definitionsName)?.stream.createRevisionOf(name) ?? null,
+  const limit = createLimiter(clock, limits)
+  const read = { client, clock, limits, signal }
+  const relists = new RelistQueue(
+    {
+      ...read,
+      definitionRevisionOf: (name) => followers.get(definitionsName)?.stream.createRevisionOf(name) ?? null,
       deliveredThrough: () => deliveredThrough,
-      watched: () => watches.size,
-      readHead: () => options.readHead(signal),
+      readHead: head.read,
       hasChangeAt: options.hasChangeAt,
-      onGap: (gap) => {
-        controlItems.push(gap)
+      onGap: report,
+      push: (target, event) => push(target, event, true),
+    },
+    limit,
+  )
+  const context: FollowContext = {
+    ...read,
+    random,
+    head,
+    limit,
+    relists,
+    failures,
+    newest: () => newest,
+    hasOpenWatch: () => openWatches.size > 0,
+    push,
+    advanced({ name, stream }) {
+      stream.knownAtMs = clock.nowMs()
+      merger.advance(name, stream.frontier, stream.knownAtMs)
+      wake()
+    },
+    changed,
+    discoverSoon: () => discoverIn(limits.holdMs),
+    log: options.log,
+  }
+
+  function report(item: SourceItem): void {
+    controlItems.push(item)
+    wake()
+  }
+
+  function discoverIn(ms: number): void {
+    discoverAtMs = Math.min(discoverAtMs, clock.nowMs() + ms)
+    wake()
+  }
+
+  function inBackground(work: Promise<void>): void {
+    const task: Promise<void> = work
+      .catch((error: unknown) => void (signal.aborted || fatalErrors.push(error)))
+      .finally(() => {
+        running.delete(task)
         wake()
-      },
-      push: ({ name }, event) => push(name, event, event.key.byteLength + event.value.byteLength, true),
-      onError: (watch, error) => {
-        watch.failure ??= { sinceMs: clock.nowMs(), error }
-      },
-      onListed: (watch) => {
-        watch.failure = null
-        watch.needsRelist = false
-        advanced(watch)
-        if (watch.isGone) removeWatch(watch)
-        else startWatch(watch)
-      },
-    })
+      })
+    running.add(task)
   }
 
-  function advanced({ name, stream }: Watch): void {
-    merger.advance(name, stream.frontier, clock.nowMs())
-    wake()
+  async function follow(stream: ObjectStream, isGone = false): Promise<void> {
+    const follower = new ResourceFollower(stream, context)
+    const { name } = follower
+    followers.set(name, follower)
+    if (isGone) follower.remove()
+    changed(follower)
+    await follower.run()
+    if (signal.aborted) return
+    failures.clear(name)
+    merger.removeStream(name)
+    finished.add(follower)
   }
 
-  async function push(name: string, event: ObjectEvent, bytes: number, catchingUp: boolean): Promise<void> {
+  async function push(
+    { name, stream }: Pick<ResourceFollower, 'name' | 'stream'>,
+    event: ObjectEvent,
+    catchingUp: boolean,
+  ): Promise<void> {
     const receivedAtMs = clock.nowMs()
+    const bytes = event.key.byteLength + event.value.byteLength
     merger.push(name, { ...event, receivedAtMs, catchingUp }, bytes, receivedAtMs)
+    if (stream.frontier > 0n) stream.knownAtMs = receivedAtMs
     if (event.modRevision > newest) newest = event.modRevision
+    if (definitions.has(stream.resource.plural)) discoverIn(limits.discoverSoonMs)
     wake()
-    if (merger.isFull) await new Promise<void>((resolve) => blockedProducers.push(resolve))
+    if (merger.isFull && !signal.aborted) await new Promise<void>((resolve) => blockedProducers.push(resolve))
   }
 
-  function setOpen(watch: Watch, isOpen: boolean, error: AppError | null): void {
+  function changed(follower: ResourceFollower, lost?: AppError | 'cut'): void {
+    const { name, stream, isOpen, isAwaited } = follower
     const now = clock.nowMs()
-    watch.isOpen = isOpen
-    merger.setOpen(watch.name, isOpen, now)
-    if (isOpen) watch.failure = null
-    else if (error !== null) watch.failure = { sinceMs: watch.failure?.sinceMs ?? now, error }
+    if (isAwaited) merger.addStream(name, stream.frontier, now)
+    else merger.removeStream(name)
+    merger.setOpen(name, isOpen, now)
+    if (isOpen) openWatches.add(follower)
+    else openWatches.delete(follower)
+    wake()
     if (isOpen && !connected) {
       connected = true
-      lastLostMessage = ''
-      controlItems.push({ kind: 'connection', state: 'open', error: null })
-    } else if (error !== null && error.message !== lastLostMessage && !someWatch((one) => one.isOpen)) {
-      // Report each new error while disconnected, because a later one, such as a denial, may explain the outage.
-      connected = false
-      lastLostMessage = error.message
-      controlItems.push({ kind: 'connection', state: 'lost', error })
+      lastOutage = ''
+      report({ kind: 'connection', state: 'open', error: null })
     }
-    wake()
+    if (lost === undefined || openWatches.size > 0) return
+    if (lost === 'cut') connected = false
+    else if (isOutage(lost)) reportOutage(lost)
   }
 
-  /** Removes a watch. If its stream still has known objects, a final re-list first records their deletion. */
-  function removeWatch(watch: Watch): void {
-    watch.abort.abort()
-    if (watch.needsRelist || !watch.stream.isEmpty) {
-      watch.isGone = true
-      if (!watch.needsRelist) queueRelist(watch, 0)
-      return
-    }
-    watches.delete(watch.name)
-    merger.removeStream(watch.name)
-    wake()
+  /** The server's answer about one resource says nothing about the others, until all of them have failed. */
+  const isOutage = (error: AppError) => !isAboutResource(error) || !someFollower(({ failure }) => failure === null)
+
+  /** Reports each new kind of error while disconnected, because a later one, such as a denial, may explain the outage. */
+  function reportOutage(error: AppError): void {
+    const kind = error instanceof StatusError ? String(error.status) : error.message
+    if (kind === lastOutage) return
+    connected = false
+    lastOutage = kind
+    report({ kind: 'connection', state: 'lost', error })
   }
 
   async function runDiscovery(): Promise<void> {
-    const watched = new Map([...watches].map(([name, { stream }]) => [name, stream]))
+    const watched = new Map([...followers].map(([name, { stream }]) => [name, stream]))
+    // Read the delivered revision before the head revision. Watches keep delivering, so a later reading could exceed
+    // the head and look like a rollback.
+    const delivered = { revision: deliveredThrough, atMs: clock.nowMs() }
     try {
-      // Read the delivered revision before discovery returns the head revision. Watches keep delivering, so a later
-      // reading could exceed the head and look like a rollback.
-      const delivered = deliveredThrough
-      const { streams, head } = await options.rediscover(watched)
-      if (head < delivered) throw rolledBackError(head, delivered)
-      const absentAt = discoveredAt
-      discoveredAt = delivered
-      const current = new Map(streams.map((stream) => [resourceName(stream.resource), stream]))
-      for (const [name, watch] of watches)
-        if (!current.has(name) && !watch.isGone && watched.has(name)) removeWatch(watch)
-      for (const [name, stream] of current) {
-        const watch = watches.get(name)
-        if (watch === undefined) addWatch(stream, false, absentAt)
-        else if (watch.isNotFound) {
-          watch.isNotFound = false
-          startWatch(watch)
-        }
-      }
+      const latest = await head.read()
+      if (latest < delivered.revision) throw rolledBackError(latest, delivered.revision)
+      const { streams, gone } = await options.rediscover(watched, discovered)
+      if (signal.aborted) return
+      discovered = delivered
+      const current = new Set(streams.map((stream) => resourceName(stream.resource)))
+      for (const [name, follower] of followers) if (!current.has(name)) follower.remove()
+      for (const stream of streams) if (!watched.has(resourceName(stream.resource))) inBackground(follow(stream))
+      for (const stream of gone) inBackground(follow(stream, true))
     } catch (error) {
-      if (error instanceof AppError && error.code === 'NOT_COVERED') fatalErrors.push(error)
+      if (error instanceof AppError && error.code === 'NOT_COVERED') throw error
       // Existing watches continue, and discovery is retried.
-      else if (!signal.aborted) {
-        options.log(`discovery failed: ${errorMessage(error)}`)
-        if (someWatch(({ isNotFound }) => isNotFound)) discoverAtMs = clock.nowMs() + limits.reportFailureAfterMs
-      }
+      if (!signal.aborted) options.log(`discovery failed: ${errorMessage(error)}`)
+      discoverIn(limits.rediscoverMs)
+    } finally {
+      isDiscovering = false
     }
-    wake()
   }
 
-  function releaseProducers(): void {
-    if (merger.isFull) return
-    for (const resume of blockedProducers.splice(0)) resume()
-  }
-
-  /** Returns each stream's frontier, capped at `through`. Call this function in the same tick as `merger.take`. */
-  function frontiersAt(through: bigint): ReadonlyMap<string, bigint> {
-    const known = [...watches].filter(([, { stream }]) => stream.frontier > 0n)
-    return new Map(known.map(([name, { stream }]) => [name, minBigInt(stream.frontier, through)]))
+  /** Reports each stream's frontier, capped at `through`. Call this function in the same tick as `merger.take`. */
+  function frontiersAt(through: bigint): SourceItem {
+    const removed = [...finished].filter(({ stream }) => stream.frontier <= through)
+    for (const follower of removed) {
+      finished.delete(follower)
+      followers.delete(follower.name)
+      // The resource may be served again by now.
+      discoverIn(limits.holdMs)
+    }
+    const frontiers = new Map([...followers].map(([name, { stream }]) => [name, minBigInt(stream.frontier, through)]))
+    return { kind: 'frontiers', frontiers, removed: removed.map(({ name }) => name) }
   }
 
   /**
@@ -296,37 +225,24 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
    * therefore longer while some watches are disconnected, because they may still join the queue.
    */
   function relistAtMs(): number {
-    if (relistQueuedMs === null) return Number.POSITIVE_INFINITY
-    const hasDisconnected = someWatch((watch) => !watch.isOpen && !watch.needsRelist && !watch.isNotFound)
-    return relistQueuedMs + (hasDisconnected ? limits.holdUnopenedMs : limits.holdMs)
+    if (relists.queuedMs === Number.POSITIVE_INFINITY) return relists.queuedMs
+    const mayJoin = ({ isOpen, isAwaited, step }: ResourceFollower) => isAwaited && !isOpen && step !== 'queued'
+    return relists.queuedMs + (someFollower(mayJoin) ? limits.holdUnopenedMs : limits.holdMs)
   }
 
   /** Starts the re-lists and discovery that are due, and returns the next due time. */
   function runDueTasks(now: number): number {
-    if (now >= relistAtMs()) {
-      relistQueuedMs = null
-      const relisting: Promise<void> = relistWatches(relistQueue.splice(0))
-        .catch((error: unknown) => {
-          if (!signal.aborted) fatalErrors.push(error)
-        })
-        .finally(() => {
-          relists.delete(relisting)
-          wake()
-        })
-      relists.add(relisting)
-    }
-    if (now >= discoverAtMs && discovering === null) {
+    if (now >= relistAtMs()) relists.start()
+    if (now >= discoverAtMs && !isDiscovering) {
       discoverAtMs = now + limits.discoverEveryMs
-      discovering = runDiscovery().finally(() => {
-        discovering = null
-      })
+      isDiscovering = true
+      inBackground(runDiscovery())
     }
-    options.onError(failureMessage(watches, now - limits.reportFailureAfterMs))
-    return Math.min(discoverAtMs, frontiersAtMs, relistAtMs())
+    return Math.min(isDiscovering ? frontiersAtMs : discoverAtMs, frontiersAtMs, relistAtMs())
   }
 
-  for (const stream of options.streams) addWatch(stream, false)
-  for (const stream of options.gone) addWatch(stream, true)
+  for (const stream of options.streams) inBackground(follow(stream))
+  for (const stream of options.gone) inBackground(follow(stream, true))
   try {
     while (!signal.aborted) {
       // After a restore, the events that wait in the merger can belong to the new history.
@@ -334,14 +250,14 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
       const now = clock.nowMs()
       const released = merger.take(now)
       const frontiers = now >= frontiersAtMs ? frontiersAt(released.through) : null
-      releaseProducers()
+      if (!merger.isFull) for (const resume of blockedProducers.splice(0)) resume()
       // A gap must precede the events of its re-list.
       yield* controlItems.splice(0)
       yield* itemsOf(released, deliveredThrough)
       deliveredThrough = released.through
       if (frontiers !== null) {
         frontiersAtMs = now + limits.frontiersEveryMs
-        yield { kind: 'frontiers', frontiers }
+        yield frontiers
       }
       const dueMs = runDueTasks(now)
       const untilMs = Math.min(released.wakeAtMs ?? dueMs, dueMs)
@@ -352,20 +268,6 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     sessionAbort.abort()
     signal.removeEventListener('abort', wake)
     for (const resume of blockedProducers) resume()
-    await Promise.all([...watches.values()].map(({ running }) => running))
-    await Promise.all(relists)
-    await discovering
+    await Promise.all(running)
   }
-}
-
-/** Lists the resources that cannot be read, with the error of the first. */
-function failureMessage(watches: ReadonlyMap<string, Watch>, sinceMs: number): string | null {
-  const failing = [...watches].flatMap(([name, { failure }]) =>
-    failure !== null && failure.sinceMs <= sinceMs ? [{ name, error: failure.error }] : [],
-  )
-  const [first] = failing
-  if (first === undefined) return null
-  const names = failing.slice(0, 3).map(({ name }) => name)
-  const rest = failing.length > names.length ? ` and ${failing.length - names.length} more` : ''
-  return `${failing.length} of ${watches.size} resources cannot be read (${names.join(', ')}${rest}): ${first.error.message}`
 }

@@ -1,91 +1,80 @@
-import type { Clock } from '../core/clock'
+import { startTimer } from '../core/clock'
 import { AppError } from '../core/errors'
-import type { Backoff } from '../core/time/backoff'
-import type { ApiClient } from './apiClient'
 import { type ObjectEvent, pathOf } from './apiEvent'
 import { StatusError, transportFailure } from './callFailure'
-import type { ApiLimits } from './limits'
+import { ResourceError } from './failureCause'
 import { linesOf } from './linesOf'
 import type { ObjectStream } from './objectStream'
 import { parseWatchLine, type WatchLine } from './parseObject'
+import type { ReadContext } from './readPage'
+import type { WatchTimeout } from './watchTimeout'
 
-/**
- * Receives the output of one resource's watch. After any end or failure, the next watch starts at the stream's frontier
- * (the revision up to which it is complete), so no event is lost. Repeated events are delivered only once.
- */
+/** Receives the output of one watch. Events that an earlier watch delivered are left out. */
 export interface WatchSink {
   /** Resolves when the sink has capacity for more events. The watch is not read until then. */
-  event(event: ObjectEvent, bytes: number): Promise<void>
+  event(event: ObjectEvent): Promise<void>
   advanced(): void
   opened(): void
-  /** `error` is null if the server ended the watch normally. */
-  ended(error: AppError | null): void
+  /** Called once, when the watch has advanced or has stayed open for a while. */
+  proven(): void
 }
 
-export interface WatchContext {
-  readonly client: ApiClient
-  readonly limits: ApiLimits
-  readonly clock: Clock
-  readonly signal: AbortSignal
-  readonly backoff: Backoff
-  readonly random: () => number
-}
+/**
+ * - `complete`: the watch had nothing to deliver, and lasted until the server ended it at the requested timeout.
+ * - `cut`: a working watch lost its stream or connection, as at the idle timeout of a proxy.
+ * - `ended`: the server ended the watch, which proves nothing about undelivered events.
+ */
+export type WatchEnd = 'complete' | 'cut' | 'ended'
 
-/** `expired`: the server dropped the revisions after the frontier. `gone`: it no longer serves the resource. */
-export type WatchEnd = 'expired' | 'gone' | 'stopped'
+/** The server starts its timer before the response arrives. */
+const timeoutSlackMs = 2_000
 
-export async function watchResource(stream: ObjectStream, sink: WatchSink, context: WatchContext): Promise<WatchEnd> {
-  const { clock, signal, backoff } = context
-  // Kubernetes Events have no watch cache, so they get no bookmarks. Other resources are assumed to get bookmarks,
-  // until a watch times out without having received any.
-  const features = { hasBookmarks: stream.resource.plural !== 'events' }
-  while (!signal.aborted) {
-    const from = stream.frontier
-    try {
-      await watchOnce(stream, sink, context, features)
-      sink.ended(null)
-      // Backs off if the watch made no progress, to avoid a busy loop.
-      if (stream.frontier > from) backoff.reset()
-      else await clock.sleep(backoff.next(), signal)
-    } catch (error) {
-      if (signal.aborted) return 'stopped'
-      const failure = error instanceof AppError ? error : transportFailure(pathOf(stream.resource), error)
-      if (failure.code === 'NOT_COVERED') return 'expired'
-      sink.ended(failure)
-      if (failure.code === 'NOT_FOUND') return 'gone'
-      if (stream.frontier > from) backoff.reset()
-      await clock.sleep(Math.max(backoff.next(), (failure instanceof StatusError && failure.retryAfterMs) || 0), signal)
-    }
-  }
-  return 'stopped'
-}
-
-async function watchOnce(
+/** Runs one watch from the stream's frontier (the revision up to which it is complete), so no event is lost. */
+export async function watchResource(
   stream: ObjectStream,
   sink: WatchSink,
-  context: WatchContext,
-  features: { hasBookmarks: boolean },
-): Promise<void> {
-  const { client, limits, signal, random } = context
+  timeout: WatchTimeout,
+  { client, limits, clock, signal }: ReadContext,
+): Promise<WatchEnd> {
   const path = pathOf(stream.resource)
-  // The timeout is randomized, so that the watches of a cluster do not all end at once.
-  const seconds = features.hasBookmarks ? limits.watchSeconds : limits.noBookmarkWatchSeconds
-  const timeoutSeconds = String(Math.ceil(seconds * (1 + random())))
-  const query = { watch: 'true', allowWatchBookmarks: 'true', resourceVersion: String(stream.frontier), timeoutSeconds }
-  const response = await client.open(path, query, signal)
-  let sawBookmark = false
+  const from = stream.frontier
+  const seconds = timeout.nextSeconds()
+  const position = { resourceVersion: String(from), timeoutSeconds: String(seconds) }
+  const response = await client.open(path, { watch: 'true', allowWatchBookmarks: 'true', ...position }, signal)
+  const openedMs = clock.nowMs()
+  let heardMs = openedMs
+  let [sawBookmark, isProven] = [false, false]
+  const prove = () => {
+    if (!isProven) sink.proven()
+    isProven = true
+  }
   response.setTimeout(limits.silenceMs, () => {
-    features.hasBookmarks = sawBookmark
-    response.destroy(new AppError('UNREACHABLE', `The watch of ${path} timed out waiting for data.`))
+    timeout.hasBookmarks = sawBookmark
+    response.destroy(new ResourceError('no-response', `The watch of ${path} timed out waiting for data.`))
   })
   sink.opened()
+  const cancelTimer = startTimer(clock, limits.stableWatchMs, prove)
   try {
     for await (const line of linesOf(response, limits.lineBytes)) {
       if ((await handleLine(line, stream, sink)) === 'BOOKMARK') sawBookmark = true
+      heardMs = clock.nowMs()
+      if (stream.frontier > from) prove()
     }
+  } catch (error) {
+    if (error instanceof AppError || signal.aborted) throw error
+    if (!isProven) throw transportFailure(client.server() ?? path, error)
+    timeout.noteCut(clock.nowMs() - heardMs)
+    return 'cut'
   } finally {
+    cancelTimer()
     response.destroy()
   }
+  if (clock.nowMs() - openedMs >= seconds * 1000 - timeoutSlackMs)
+    return stream.frontier === from ? 'complete' : 'ended'
+  if (!isProven) throw new AppError('UNREACHABLE', `The watch of ${path} ended at once.`)
+  // Some proxies end a quiet stream as if the server had done so.
+  timeout.noteCut(clock.nowMs() - heardMs)
+  return 'ended'
 }
 
 async function handleLine(line: string, stream: ObjectStream, sink: WatchSink): Promise<string> {
@@ -98,7 +87,7 @@ async function handleLine(line: string, stream: ObjectStream, sink: WatchSink): 
   }
   const before = stream.frontier
   const event = stream.accept(parsed)
-  const capacity = event === null ? null : sink.event(event, event.key.byteLength + event.value.byteLength)
+  const capacity = event === null ? null : sink.event(event)
   if (stream.frontier > before) sink.advanced()
   if (capacity !== null) await capacity
   return parsed.type

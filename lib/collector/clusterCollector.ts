@@ -350,6 +350,7 @@ export function snapshotOf(
     alarmsKnown: view?.alarmsKnown ?? false,
     endpoint: collector.endpoint,
     restrictions: [...(view?.restrictions ?? [])],
+    ...(view?.unreadable && { unreadable: [...view.unreadable] }),
     ...(view?.lastObserved && { lastObserved: view.lastObserved }),
     ...(view?.storage && { storage: view.storage }),
   }

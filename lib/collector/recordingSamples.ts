@@ -1,13 +1,18 @@
+import { isClusterProblem, unreadableResourceMetric } from '../contract'
+import { unreadableCause } from '../format/unreadable'
 import type { SampleInput } from '../store'
 import type { CollectorView } from './collectorStatus'
 import type { MembersView } from './members'
 import { gauge } from './members/metrics/scrape'
 
+/** One operator can define hundreds of resources. The status document lists all of them. */
+const maxUnreadableSeries = 50
+
 /** Converts the recording status to samples, so that rules can query it for any past time. */
 export function recordingSamples(
   { state, lagMs }: CollectorView,
   isOverloaded = false,
-  members: Pick<MembersView, 'healthy'> | null = null,
+  members: Pick<MembersView, 'healthy' | 'unreadable'> | null = null,
 ): SampleInput[] {
   // An overloaded collector can miss its own watch deadlines. A successful read then shows that etcd is reachable.
   const isReachable = state === 'live' || state === 'backfilling' || (isOverloaded && members?.healthy === true)
@@ -15,5 +20,15 @@ export function recordingSamples(
     gauge('etcdscope_source_reachable', isReachable),
     ...(lagMs === null ? [] : [gauge('etcdscope_recording_lag_seconds', lagMs / 1000)]),
     ...(isOverloaded ? [gauge('etcdscope_collector_overloaded', true)] : []),
+    ...(members?.unreadable ?? [])
+      .filter(isClusterProblem)
+      .slice(0, maxUnreadableSeries)
+      .map((one) =>
+        gauge(unreadableResourceMetric, true, {
+          resource: one.resource,
+          reason: one.reason,
+          cause: unreadableCause(one),
+        }),
+      ),
   ]
 }

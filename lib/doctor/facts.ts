@@ -1,4 +1,4 @@
-import type { Cluster, EtcdLoad } from '../contract'
+import type { Cluster, EtcdLoad, UnreadableResource } from '../contract'
 import type { StartSettings } from './settings'
 
 /** What the checks know about a cluster. A survey, the history and saved files each supply a part of it. */
@@ -86,6 +86,8 @@ export type Facts = {
   unreadCertificates: readonly string[]
   secrets: { readonly arePlain: boolean; readonly evidence: string }
   load: EtcdLoad
+  /** The Kubernetes resources that cannot be listed or watched. */
+  unreadable: readonly Omit<UnreadableResource, 'since'>[]
 }>
 
 const withoutUnknown = <T extends object>(facts: T) =>

@@ -18,6 +18,7 @@ import { loopbackUrls } from './checks/loopbackUrls'
 import { memberLists } from './checks/memberLists'
 import { nextUpgrade } from './checks/nextUpgrade'
 import { quota } from './checks/quota'
+import { readableResources } from './checks/readableResources'
 import { secrets } from './checks/secrets'
 import { unfinishedUpgrade } from './checks/unfinishedUpgrade'
 import { unsafeFlags } from './checks/unsafeFlags'
@@ -29,6 +30,7 @@ import type { Facts } from './facts'
 export const checks: readonly Check[] = [
   health,
   memberLists,
+  readableResources,
   unsafeFlags,
   databaseSize,
   certificates,

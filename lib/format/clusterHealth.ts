@@ -1,4 +1,4 @@
-import { type Cluster, hasLeader } from '../contract/plain'
+import { type Cluster, hasLeader, isClusterProblem } from '../contract/plain'
 import type { StatusTone } from './statusTone'
 import { formatBytes, formatRoundedDuration, formatTimestamp, plural } from './units'
 
@@ -67,6 +67,7 @@ export function clusterProblems(cluster: Cluster, nowMs: number): readonly Healt
     ...dataProblems(cluster),
     ...(isUnreachable(cluster) ? [] : recordingProblems(cluster, nowMs)),
     ...quotaProblems(cluster, nowMs),
+    ...unreadableProblems(cluster),
   ]
   return problems.sort((a, b) => Number(b.tone === 'critical') - Number(a.tone === 'critical'))
 }
@@ -210,6 +211,14 @@ function recordingProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
     ]
   }
   return [{ tone, label: 'Not recorded', detail, predicate: `is not recorded (${detail})` }]
+}
+
+function unreadableProblems({ unreadable = [] }: Cluster): HealthProblem[] {
+  const names = unreadable.filter(isClusterProblem).map(({ resource }) => resource)
+  if (names.length === 0) return []
+  const count = plural(names.length, 'unreadable resource')
+  const detail = `${names.slice(0, 3).join(', ')}${names.length > 3 ? ' and others' : ''}`
+  return [{ tone: 'warn', label: count, detail, predicate: `has ${count}` }]
 }
 
 /** Returns the time until the database reaches its quota and the urgency, or null without a forecast. */

@@ -79,8 +79,14 @@ export function formatRecordingStatus(cluster: Cluster, gaps: readonly unknown[]
   if (cluster.state === 'reconnecting') return cluster.error ?? 'reconnecting'
   if (cluster.state === 'stopped') return cluster.error ?? 'stopped'
   if (formatBacklog(cluster) !== null) return gaps.length > 0 ? `${plural(gaps.length, 'gap')}, ${lag}` : lag
-  const state = gaps.length > 0 ? plural(gaps.length, 'gap') : cluster.scope ? 'complete within its scope' : 'complete'
+  const state = gaps.length > 0 ? plural(gaps.length, 'gap') : completeness(cluster)
   return cluster.state === 'archived' ? state : `${state}, ${lag}`
+}
+
+function completeness({ unreadable = [], minorGaps, scope }: Cluster): string {
+  if (unreadable.length > 0) return `${plural(unreadable.length, 'resource')} not recorded`
+  if (minorGaps !== undefined) return plural(minorGaps.length, 'minor gap')
+  return scope ? 'complete within its scope' : 'complete'
 }
 
 export interface WorkloadsStatus {

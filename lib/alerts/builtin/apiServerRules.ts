@@ -11,6 +11,7 @@ import {
   number,
   rate,
   rule,
+  stateMeasure,
 } from './build'
 
 /** Rules for clusters whose source is the API server. The database rules apply to those clusters too. */
@@ -54,6 +55,21 @@ export const apiServerRules: readonly BuiltInRule[] = [
       'Run `kubectl get --raw /readyz/etcd`.',
     ],
     mitigation: ['If the database is full, delete objects that are not needed.', contactProvider],
+  }),
+  rule('ResourceUnreadable', stateMeasure('resource-unreadable'), '>', [['warning', 0, 2 * minute]], {
+    summary: '{{ cluster }}: cannot read {{ labels.resource }}: {{ labels.cause }}',
+    description: 'Changes of this resource are not recorded. Other clients probably cannot list it either.',
+    meaning:
+      'The API server serves other resources, but fails to list or watch this one. A resource that etcdscope may not read does not count.',
+    impact:
+      "Controllers, backups and garbage collection can stall. The history has a gap for this resource's keys only.",
+    diagnosis: [
+      'Run `etcdscope doctor` to see the cause and its fix.',
+      'List the resource with kubectl to see the complete error.',
+    ],
+    mitigation: [
+      'Repair the conversion webhook, restore the encryption key, or remove the damaged object from etcd. Recording resumes automatically.',
+    ],
   }),
   rule('TooManyObjects', expression(latest(storageObjectsMetric)), '>', [['warning', 200_000, 15 * minute]], {
     summary: '{{ cluster }}: etcd stores {{ value }} {{ labels.resource }}',

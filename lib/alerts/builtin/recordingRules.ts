@@ -64,7 +64,7 @@ export const recordingRules: readonly BuiltInRule[] = [
     summary: '{{ cluster }}: up to {{ value }} revision(s) missing from the history',
     description: '{{ labels.reason }}',
     meaning:
-      'etcdscope could not read a range of revisions, usually because etcd compacted them while recording was stopped. A gap of single Kubernetes resources counts only if one of their objects changed, other than an Event or a Lease.',
+      'etcdscope could not read a range of revisions, usually because etcd compacted them while recording was stopped. A gap of single Kubernetes resources counts only if a change could not be recovered, other than one of an Event or a Lease. Each gap has its own alert.',
     impact: 'The individual changes in the gap cannot be recovered. The history after the gap is complete.',
     diagnosis: ['Open Settings > Integrity to see the range and the cause of the gap.'],
     mitigation: ['Keep etcdscope running continuously, or configure etcd to keep more history before it compacts.'],

@@ -3,6 +3,7 @@ import {
   type Cluster,
   healthOf,
   type Incident,
+  isClusterProblem,
   type Member,
   noMetricsMessage,
   type RecoveryPlan,
@@ -22,6 +23,7 @@ import { factsOfSilent, lastKnownText } from '../../format/recovery/lastKnown'
 import { severitiesDescending, unsuppressed } from '../../format/severity'
 import type { StatusTone } from '../../format/statusTone'
 import { formatBytes, formatDuration, formatSpan, formatTimestamp } from '../../format/units'
+import { unreadableSentences } from '../../format/unreadable'
 import { timeHead } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { firstItems } from '../pages'
@@ -148,6 +150,7 @@ function formatClusterStatus(
     ['history', formatHistory(cluster)],
     ...(cluster.scope ? [['scope', scopeText(cluster.scope)] as const] : []),
     ...(cluster.prometheus ? [['note', prometheusNote(cluster.prometheus, nowMs).text] as const] : []),
+    ...unreadableSentences((cluster.unreadable ?? []).filter(isClusterProblem)).map((text) => ['note', text] as const),
     ...cluster.restrictions.map(
       ({ what, remedy }) => ['note', remedy === null ? what : `${what}. Run: ${remedy}`] as const,
     ),

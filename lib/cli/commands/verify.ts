@@ -104,6 +104,9 @@ function linesOf({ cluster, record, etcd }: Verified, knownHead: string | undefi
     ...gaps.map(
       (gap) => `  gap: epoch ${gap.epoch}, revisions ${gap.fromRevision} to ${gap.toRevision}: ${gap.reason}`,
     ),
+    ...(cluster.minorGaps ?? []).map(
+      (gap) => `  minor gap: epoch ${gap.epoch}, revisions ${gap.fromRevision} to ${gap.toRevision}: ${gap.reason}`,
+    ),
     ...(firstBad === null
       ? [
           `  intact: ${chain.links} links, head ${chain.head}`,

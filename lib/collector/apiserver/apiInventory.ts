@@ -1,38 +1,49 @@
 import {
   type ApiClient,
-  type ApiLimits,
   type ApiResource,
+  causeOf,
+  createLimiter,
   discover,
-  readHeadRevision,
+  type FailureCause,
+  HeadReader,
+  headCandidates,
+  isAboutResource,
+  isDeniedOrMissing,
+  parseJson,
+  probeResource,
+  probeWatch,
+  type ReadContext,
+  readPage,
   resourceName,
 } from '../../apiserver'
+import type { ClusterSettings } from '../../config/settings'
 import { AppError } from '../../core/errors'
+import { inScope } from './resourceScope'
 
-/** The resources that an API server serves when a session starts, and which of them can be recorded. */
-export interface ApiInventory {
-  /** Resources that can be listed and are stored in the same etcd as `reference`. */
-  readonly readable: readonly ApiResource[]
-  /** The resources that cannot be recorded, each with a short reason. */
-  readonly unreadable: ReadonlyMap<string, string>
-  /** All discovered resources, readable or not. */
+/** The resources that an API server serves within the cluster's scope. */
+export interface Served {
+  /** By name, readable or not. */
   readonly served: ReadonlyMap<string, ApiResource>
   /** Groups whose discovery failed. Their resources may exist although they are missing from `served`. */
   readonly unknownGroups: ReadonlySet<string>
-  /** The head revision when the inventory was taken. No readable resource is ahead of it. */
-  readonly head: bigint
-  /** The resource that is listed to read the head revision. */
-  readonly reference: ApiResource
+  /** The resources from which the head revision can be read. */
+  readonly references: readonly ApiResource[]
+}
+
+export interface ApiInventory extends Served {
+  /** It has been read once. */
+  readonly head: HeadReader
 }
 
 /** Derives a cluster ID from the UID of the kube-system namespace. Returns null if that cannot be read. */
-export async function clusterIdOf(client: ApiClient, signal: AbortSignal): Promise<string | null> {
+export async function clusterIdOf(context: ReadContext): Promise<string | null> {
   try {
-    const { metadata } = await client.json('/api/v1/namespaces/kube-system', {}, signal)
+    const { metadata } = parseJson(await readPage('/api/v1/namespaces/kube-system', {}, context), 'a Namespace')
     const uid = typeof metadata === 'object' && metadata !== null && 'uid' in metadata ? String(metadata.uid) : ''
     const digits = uid.toLowerCase().replaceAll('-', '').slice(0, 16)
     return /^[0-9a-f]{16}$/.test(digits) ? digits : null
   } catch (error) {
-    if (isDeniedOrMissing(error)) return null
+    if (isAboutResource(error)) return null
     throw error
   }
 }
@@ -48,91 +59,54 @@ export async function versionOf(client: ApiClient, signal: AbortSignal): Promise
   }
 }
 
-/**
- * Finds the resources that can be recorded. The names in `skip` were checked earlier and are assumed readable.
- * Aggregated APIs or Events may use a separate etcd, whose revisions cannot be ordered against those of the main one.
- * To detect this, each resource is read between two reads of a reference resource. It is in the same etcd if its
- * revision lies between the two reference revisions.
- */
-export async function takeInventory(
-  client: ApiClient,
-  limits: ApiLimits,
-  signal: AbortSignal,
-  skip: ReadonlySet<string> = new Set(),
-  inScope: (resource: ApiResource) => readonly ApiResource[] = (resource) => [resource],
-): Promise<ApiInventory> {
-  const { unknownGroups, ...discovered } = await discover(client, signal)
-  const resources = discovered.resources.flatMap(inScope)
-  const reference = await findReference(client, resources, discovered.resources, signal)
-  const before = await readHeadRevision(client, reference, signal)
-  const toProbe = resources.filter((resource) => !skip.has(resourceName(resource)))
-  const probes = await mapConcurrently(toProbe, limits.requests, (resource) => probeHead(client, resource, signal))
-  const head = await readHeadRevision(client, reference, signal)
-  const readable: ApiResource[] = resources.filter((resource) => skip.has(resourceName(resource)))
-  const unreadable = new Map<string, string>()
-  for (const { resource, result } of probes) {
-    if (typeof result === 'string') unreadable.set(resourceName(resource), result)
-    else if (result >= before && result <= head) readable.push(resource)
-    else unreadable.set(resourceName(resource), 'stored in a different etcd')
-  }
-  const served = new Map(resources.map((resource) => [resourceName(resource), resource]))
-  return { readable, unreadable, served, unknownGroups, head, reference }
+export async function discoverServed(settings: ClusterSettings, context: ReadContext): Promise<Served> {
+  const { unknownGroups, resources } = await discover(context)
+  const recorded = resources.flatMap(inScope(settings))
+  const served = new Map(recorded.map((resource) => [resourceName(resource), resource]))
+  return { served, unknownGroups, references: headCandidates(recorded, resources) }
 }
 
-async function probeHead(client: ApiClient, resource: ApiResource, signal: AbortSignal) {
+/** Runs discovery and reads the head revision. */
+export async function takeInventory(settings: ClusterSettings, context: ReadContext): Promise<ApiInventory> {
+  const found = await discoverServed(settings, context)
+  const head = new HeadReader(found.references, context)
   try {
-    return { resource, result: await readHeadRevision(client, resource, signal) }
+    await head.read()
+    return { ...found, head }
   } catch (error) {
-    if (signal.aborted || !(error instanceof AppError) || error.code === 'UNAUTHENTICATED') throw error
-    return { resource, result: error.code === 'PERMISSION_DENIED' ? 'not permitted' : 'not responding' }
+    if (!isDeniedOrMissing(error)) throw error
+    const namespaces = settings.scope?.namespaces ?? []
+    throw new AppError(
+      'PERMISSION_DENIED',
+      namespaces.length > 0
+        ? `These credentials cannot list any core resource in ${namespaces.join(', ')}. Grant them the list and watch permissions there.`
+        : 'These credentials cannot list any core resource in all namespaces. Grant them the list and watch permissions ' +
+            'with a ClusterRoleBinding, or list the permitted namespaces in scope.namespaces or ETCDSCOPE_NAMESPACES.',
+    )
   }
 }
 
-/** Picks the resource to read the head revision from. The core group is preferred, because it is never aggregated. */
-async function findReference(
-  client: ApiClient,
-  recorded: readonly ApiResource[],
-  served: readonly ApiResource[],
-  signal: AbortSignal,
-) {
-  const namespaces = [...new Set(recorded.flatMap(({ namespace }) => namespace ?? []))]
-  // Namespaces are tried first: they are few and usually readable. Events are left out: they can be in another etcd.
-  const core = (namespaces.length > 0 ? recorded : served).filter(
-    ({ group, plural }) => group === '' && plural !== 'events',
-  )
-  const first = core.filter(({ plural }) => plural === 'namespaces')
-  for (const resource of new Set([...first, ...core, ...recorded.filter(({ group }) => group === 'apps')])) {
+/**
+ * Tries each resource once, and returns those that cannot be recorded. Rejects if the whole server fails, which is not
+ * the fault of any resource.
+ */
+export async function findUnreadable(
+  { served, head }: ApiInventory,
+  context: ReadContext,
+  options: { readonly opensWatches: boolean },
+): Promise<(FailureCause & { readonly resource: string })[]> {
+  const impatient = { ...context, compareWith: head.read }
+  const limit = createLimiter(context.clock, context.limits)
+  async function probe(resource: ApiResource): Promise<FailureCause | null> {
     try {
-      await readHeadRevision(client, resource, signal)
-      return resource
+      await probeResource(resource, head, impatient)
+      return options.opensWatches ? await probeWatch(resource, head, impatient) : null
     } catch (error) {
-      if (!isDeniedOrMissing(error)) throw error
+      if (!isAboutResource(error)) await head.read()
+      return causeOf(error)
     }
   }
-  throw new AppError(
-    'PERMISSION_DENIED',
-    namespaces.length > 0
-      ? `These credentials cannot list any core resource in ${namespaces.join(', ')}. Grant them the list and watch permissions there.`
-      : 'These credentials cannot list any core resource in all namespaces. Grant them the list and watch permissions ' +
-          'with a ClusterRoleBinding, or list the permitted namespaces in scope.namespaces or ETCDSCOPE_NAMESPACES.',
-  )
-}
-
-function isDeniedOrMissing(error: unknown): boolean {
-  return error instanceof AppError && (error.code === 'PERMISSION_DENIED' || error.code === 'NOT_FOUND')
-}
-
-/** Runs `work` on all items, at most `limit` at a time. Rejects with the first failure. */
-export async function mapConcurrently<T, R>(
-  items: readonly T[],
-  limit: number,
-  work: (item: T) => Promise<R>,
-): Promise<R[]> {
-  const results: R[] = new Array(items.length)
-  let next = 0
-  const worker = async () => {
-    for (let i = next++; i < items.length; i = next++) results[i] = await work(items[i] as T)
-  }
-  await Promise.all(Array.from({ length: Math.min(limit, items.length) }, worker))
-  return results
+  const causes = await Promise.all([...served.values()].map((resource) => limit(() => probe(resource))))
+  await head.read()
+  return [...served.keys()].flatMap((resource, i) => (causes[i] ? [{ resource, ...causes[i] }] : []))
 }

@@ -1,4 +1,6 @@
+import type { UnreadableResource } from '../../contract'
 import { maxBigInt } from '../../core/int64'
+import { unreadableSummary } from '../../format/unreadable'
 import type { MembersView, MemberWatch } from '../members'
 
 /** Replaces the member watch for API server sources. An API server exposes no members, so they stay unknown. */
@@ -11,7 +13,7 @@ export interface ApiView extends MemberWatch {
   }): void
   /** Advances the head revision. An older revision is ignored. */
   reached(revision: bigint): void
-  setError(message: string | null): void
+  setUnreadable(resources: readonly UnreadableResource[]): void
   /** Sets the result of the latest scrape of the API server's metrics. `restrictions` lists what could not be read. */
   setStorage(storage: MembersView['storage'] | null, restrictions: MembersView['restrictions']): void
 }
@@ -53,8 +55,8 @@ export function createApiView(): ApiView {
     setStorage: (storage, restrictions) => {
       view = { ...view, storage: storage ?? undefined, restrictions }
     },
-    setError: (error) => {
-      if (view.error !== error) view = { ...view, error }
+    setUnreadable: (unreadable) => {
+      view = { ...view, unreadable, error: unreadableSummary(unreadable) }
     },
   }
 }

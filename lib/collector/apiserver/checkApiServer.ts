@@ -1,11 +1,11 @@
-import { type ApiClient, apiLimits, createApiClient, type PluginContext, pathOf, resourceName } from '../../apiserver'
+import { type ApiClient, apiLimits, createApiClient, type PluginContext, type ReadContext } from '../../apiserver'
 import { type ClusterSettings, sourceOf } from '../../config/settings'
 import type { ConnectionResponse } from '../../contract'
 import { apiServerSteps } from '../../contract/api/constants'
 import { type Clock, systemClock } from '../../core/clock'
 import { AppError, errorMessage } from '../../core/errors'
-import { mapConcurrently, takeInventory, versionOf } from './apiInventory'
-import { inScope, unreadableMessage } from './apiSource'
+import { unreadableSummary } from '../../format/unreadable'
+import { findUnreadable, takeInventory, versionOf } from './apiInventory'
 import { restrictionOf } from './watchStorage'
 
 type Checked = ConnectionResponse['endpoints'][number]
@@ -51,7 +51,7 @@ export async function checkApiServer(
         ? passed('The TLS handshake succeeded')
         : { outcome: 'not-needed', detail: 'The API server does not use TLS' },
     'sign-in': () => passed('The API server accepts the credentials'),
-    permission: async () => passed(await describePermissions(client, cluster, signal)),
+    permission: async () => passed(await describePermissions(cluster, { client, limits, clock, signal })),
     metrics: () => checkMetrics(client, signal),
     version: async () => {
       const version = await versionOf(client, signal)
@@ -82,21 +82,11 @@ function stepOf(error: unknown): Step {
 }
 
 /** Says which resources in the scope can be listed and watched. Throws if none can. */
-async function describePermissions(client: ApiClient, cluster: ClusterSettings, signal: AbortSignal): Promise<string> {
-  const inventory = await takeInventory(client, limits, signal, new Set(), inScope(cluster))
-  const unreadable = new Map(inventory.unreadable)
-  const query = { watch: 'true', resourceVersion: String(inventory.head), timeoutSeconds: '1' }
-  await mapConcurrently(inventory.readable, limits.requests, async (resource) => {
-    try {
-      const response = await client.open(pathOf(resource), query, signal)
-      response.destroy()
-    } catch (error) {
-      const isDenied = error instanceof AppError && error.code === 'PERMISSION_DENIED'
-      unreadable.set(resourceName(resource), isDenied ? 'watch not permitted' : 'not responding')
-    }
-  })
-  const recorded = inventory.served.size - unreadable.size
-  const rest = unreadableMessage(unreadable)
+async function describePermissions(cluster: ClusterSettings, context: ReadContext): Promise<string> {
+  const inventory = await takeInventory(cluster, context)
+  const unreadable = await findUnreadable(inventory, context, { opensWatches: true })
+  const recorded = inventory.served.size - unreadable.length
+  const rest = unreadableSummary(unreadable)
   if (recorded === 0) {
     const message = `No resource can be recorded. Grant the list and watch permissions. ${rest ?? ''}`
     throw new AppError('PERMISSION_DENIED', message.trim())

@@ -11,6 +11,8 @@ export async function* sessionItems(
     /** Awaited before the items of a new connection are passed on. */
     readonly onOpen?: () => Promise<void>
     readonly onLost: (error: AppError) => void
+    /** Called once all changes of a removed resource are stored. */
+    readonly onRemoved: (name: string) => void
     readonly saveFrontiers: (frontiers: ReadonlyMap<string, bigint>) => Promise<void>
   },
 ): AsyncGenerator<SessionItem> {
@@ -20,7 +22,12 @@ export async function* sessionItems(
       else await on.onOpen?.()
       yield { ...item, endpoint: on.server() ?? 'apiserver', etcdClusterId: null }
     } else if (item.kind === 'frontiers') {
-      yield { kind: 'after', run: () => on.saveFrontiers(item.frontiers) }
+      const { frontiers, removed } = item
+      const run = () => {
+        for (const name of removed) on.onRemoved(name)
+        return on.saveFrontiers(frontiers)
+      }
+      yield { kind: 'after', run }
     } else {
       if (item.kind === 'events' || item.kind === 'progress') on.view.reached(item.through)
       yield item

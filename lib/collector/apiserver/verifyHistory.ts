@@ -1,13 +1,17 @@
-import { type ApiClient, type ApiLimits, type ObjectStream, RestoredError, verifyChange } from '../../apiserver'
-import type { Clock } from '../../core/clock'
+import {
+  causeOf,
+  isSpecific,
+  mapConcurrently,
+  type ObjectStream,
+  type ReadContext,
+  ResourceError,
+  RestoredError,
+  verifyChange,
+} from '../../apiserver'
 import { isTransient } from '../../core/errors'
 import type { ClusterRef, StoreWriter } from '../../store'
-import { mapConcurrently } from './apiInventory'
 
-interface Context {
-  readonly client: ApiClient
-  readonly limits: ApiLimits
-  readonly clock: Clock
+interface Context extends ReadContext {
   readonly cluster: ClusterRef
   readonly writer: Pick<StoreWriter, 'cursor' | 'lastChanged'>
 }
@@ -22,18 +26,25 @@ const attempts = 5
  * restore without a revision bump, a watch resumes without an error once the cluster has reached its revision again.
  */
 export async function verifyHistory(
-  { client, limits, clock, cluster, writer }: Context,
+  context: Context,
   streams: readonly ObjectStream[],
   readHead: () => Promise<bigint>,
-  signal: AbortSignal,
 ): Promise<void> {
+  const { limits, clock, cluster, writer, signal } = context
   const { epoch, revision } = await writer.cursor(cluster)
   const changes = await writer.lastChanged(cluster, epoch, revision, comparedObjects)
   for (let attempt = 1; ; attempt++) {
     try {
       const head = await readHead()
       if (head < revision) throw new RestoredError(`the newest revision fell from ${revision} to ${head}`)
-      await mapConcurrently(changes, limits.requests, (change) => verifyChange(client, streams, change, signal))
+      const unlessUnreadable = (error: unknown) => {
+        // An unreadable resource proves nothing, and must not stop the recording of the others.
+        const isFinal = attempt === attempts || error instanceof ResourceError || isSpecific(causeOf(error))
+        if (error instanceof RestoredError || !isFinal) throw error
+      }
+      await mapConcurrently(changes, limits.requests, (change) =>
+        verifyChange(streams, change, { ...context, compareWith: readHead }).catch(unlessUnreadable),
+      )
       return
     } catch (error) {
       if (error instanceof RestoredError || !isTransient(error) || attempt === attempts || signal.aborted) throw error

@@ -29,7 +29,7 @@ export async function watchKinds(context: KindsContext): Promise<void> {
   const failureMessage = 'failed to discover resource kinds'
   while (!signal.aborted) {
     try {
-      const { resources } = await discover(client, signal)
+      const { resources } = await discover({ client, limits, clock, signal })
       const rows = resources.map(({ group, version, plural, kind, namespaced, shortNames }) => ({
         resource: recordedResource({ group, plural }),
         apiVersion: group === '' ? version : `${group}/${version}`,

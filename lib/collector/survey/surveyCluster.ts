@@ -1,8 +1,10 @@
-import { apiLimits, createApiClient } from '../../apiserver'
+import { type ApiClient, apiLimits, createApiClient } from '../../apiserver'
 import { type ClusterSettings, hasMetricsPorts } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { AppError, errorMessage } from '../../core/errors'
 import type { Facts, MemberFacts } from '../../doctor/facts'
+import { findUnreadable, takeInventory } from '../apiserver/apiInventory'
+import type { SurveyContext } from './surveyContext'
 import { surveyEndpoints } from './surveyEndpoints'
 import { surveyMetricsPorts } from './surveyMetricsPorts'
 import { type SurveyedPod, surveyPodCertificates, surveyPods } from './surveyPods'
@@ -12,7 +14,7 @@ interface SurveyOptions {
   readonly clock: Clock
   /** When it aborts, the survey ends with what it has. */
   readonly signal: AbortSignal
-  /** Measuring the load takes a few seconds. A recorded cluster has it in its history. */
+  /** Measuring the load and trying each resource take a few seconds. A recorded cluster has both in its history. */
   readonly measuresLoad: boolean
 }
 
@@ -49,7 +51,10 @@ export async function surveyCluster(settings: ClusterSettings, options: SurveyOp
     surveyMembers(),
     client && attempt("The API server's metrics", surveyStorage(client, context, options.measuresLoad)),
   ])
+  // These requests come last, because they would count as load.
+  const unreadable = client && options.measuresLoad ? await surveyResources(client, context) : undefined
   return {
+    unreadable,
     nowMs: clock.nowMs(),
     origin: isDirect ? 'etcd' : 'apiserver',
     members: [],
@@ -62,6 +67,14 @@ export async function surveyCluster(settings: ClusterSettings, options: SurveyOp
     hasKubeconfig: Boolean(client),
     notes: [...notes],
   }
+}
+
+/** The result is unknown if no resource can be listed. The notes on the other requests already give the reason. */
+async function surveyResources(client: ApiClient, { settings, clock, signal }: SurveyContext) {
+  const context = { client, limits: apiLimits, clock, signal }
+  return takeInventory(settings, context)
+    .then((inventory) => findUnreadable(inventory, context, { opensWatches: true }))
+    .catch(() => undefined)
 }
 
 /** The member list and the command line of the process are more current than the spec of its Pod. */

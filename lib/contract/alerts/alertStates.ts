@@ -121,6 +121,13 @@ export const alertStateCatalogue = {
     forMs: 2 * MINUTE_MS,
   }),
   'gap-revisions': count('Revisions lost in gaps', 'revisions lost in gaps', { windowMs: 15 * MINUTE_MS }),
+  'resource-unreadable': count(
+    'Unreadable Kubernetes resource',
+    '1 for a resource that the API server fails to serve',
+    {
+      forMs: 2 * MINUTE_MS,
+    },
+  ),
   'source-reachable': ratio('Cluster is recorded', '1 while the cluster is being recorded', {
     comparison: '<',
     value: 1,

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { clusterName, hexId, int64, time } from '../api/common'
 import { prometheusStatus } from './prometheus'
+import { unreadableResource } from './unreadable'
 
 export const backfill = z.object({
   keys: z
@@ -136,6 +137,16 @@ export const cluster = z.object({
     .default({ kubernetes: null, applications: false }),
   coverage: z.array(coverage),
   gaps: z.array(gap),
+  minorGaps: z
+    .array(gap)
+    .optional()
+    .describe(
+      'Ranges that can lack only objects that were both created and deleted in them. Absent if there are none.',
+    ),
+  unreadable: z
+    .array(unreadableResource)
+    .optional()
+    .describe('Kubernetes resources that the API server serves, but that are not recorded. Absent if there are none.'),
   dbSizeBytes: z.number().nullable(),
   dbSizeInUseBytes: z.number().nullable(),
   quotaBytes: z.number().nullable(),

@@ -107,6 +107,7 @@ const rows: readonly Row[] = [
   ['etcdscope_failures_tolerated', 'count', 'gauge', 'Additional member failures that quorum can survive.'],
   ['etcdscope_recording_lag_seconds', 'seconds', 'gauge', 'Age of the oldest revision that is not yet recorded.'],
   ['etcdscope_collector_overloaded', 'ratio', 'gauge', '1 while the collector is overloaded. Absent otherwise.'],
+  ['etcdscope_resource_unreadable', 'ratio', 'gauge', '1 for each resource that the API server fails to serve.'],
   [
     'etcdscope_source_reachable',
     'ratio',

@@ -4,6 +4,7 @@ import { profile } from '../applications/profile'
 import { alarm, backfill, clusterLabels, collectorState, foreignEndpoint, lastObserved, restriction } from './cluster'
 import { member } from './member'
 import { prometheusCursor, prometheusStatus } from './prometheus'
+import { unreadableResource } from './unreadable'
 
 const urls = z.array(z.string()).readonly()
 
@@ -51,6 +52,7 @@ export const clusterSnapshot = z.object({
   endpoint: z.string().nullable().describe('The endpoint that the watch reads from.'),
   // Snapshots written by earlier etcdscope releases lack this field.
   restrictions: z.array(restriction).default([]),
+  unreadable: z.array(unreadableResource).optional(),
   /** The database size and quota of a cluster whose source is the API server. */
   storage: z
     .object({

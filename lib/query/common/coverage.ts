@@ -93,6 +93,12 @@ export function withGapsOf(row: ClusterRow, range: KeyBounds): ClusterRow {
   return { ...row, gaps: row.gaps.filter(affectsRange) }
 }
 
+/** Drops the gaps that lie entirely in branches below the prefix, so that a tree still leads to the other branches. */
+export function withoutGapsBelow(row: ClusterRow, prefix: Uint8Array): ClusterRow {
+  const text = Buffer.from(prefix).toString()
+  return { ...row, gaps: row.gaps.filter((gap) => gap.keyPrefixes?.some((own) => text.startsWith(own)) ?? true) }
+}
+
 export function gapsOf(row: ClusterRow, epoch: number): GapRow[] {
   return row.gaps
     .filter((gap) => gap.epoch === epoch)

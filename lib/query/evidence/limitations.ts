@@ -20,7 +20,7 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
     fromRevision <= (filter.toRevision ?? fromRevision) &&
     Math.max(atMs, afterMs ?? atMs) >= fromMs &&
     (beforeMs ?? toMs) <= toMs
-  const gaps = cluster.gaps
+  const gaps = [...cluster.gaps, ...(cluster.minorGaps ?? [])]
     .filter(inRange)
     .map((gap) => ({ ...rangeItem(gap), reason: gap.reason, keyPrefixes: gap.keyPrefixes ?? null }))
 

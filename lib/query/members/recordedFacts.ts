@@ -73,6 +73,7 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
       expiryMs: (points.at(-1)?.[1] ?? 0) * 1000,
     })),
     load: await recordedLoad(read),
+    unreadable: cluster.unreadable ?? (row.source === 'apiserver' && cluster.state === 'live' ? [] : undefined),
   }
 }
 

@@ -8,7 +8,7 @@ import {
   unscrapedMembersMessage,
 } from '../../contract'
 import { timeOf, timeOrNull } from '../../core/time/instant'
-import type { ClusterRow, EpochRow } from '../../store/store'
+import type { ClusterRow, EpochRow, GapRow } from '../../store/store'
 import { ifAllowed } from '../allClusters/selectClusters'
 import { contentsOf } from '../applications/contents'
 import { changeCoverage, rangeItem } from '../common/coverage'
@@ -44,6 +44,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const degraded = members.flatMap(({ id, name, isLearner, degraded: reason }) =>
     reason === null || isLearner ? [] : [{ memberId: id, name, reason }],
   )
+  const unreadable = lastSnapshot?.unreadable ?? []
   const sizes = { ...sizesOf(members), ...lastSnapshot?.storage }
   // If the cluster's history cannot be read, the list must still show the other clusters.
   const isReadable = row.storageError === undefined
@@ -78,14 +79,9 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     ...(epoch?.scope && { scope: epoch.scope }),
     contents: await contentsOf(scope.reader, row, scope.nowMs),
     coverage: changeCoverage(row).map(rangeItem),
-    gaps: row.gaps.map((gap) => ({
-      ...rangeItem(gap),
-      reason: gap.reason,
-      ...(gap.keyPrefixes === undefined ? {} : { keyPrefixes: [...gap.keyPrefixes] }),
-      at: timeOf(gap.atMs),
-      from: timeOrNull(gap.beforeMs),
-      to: timeOrNull(gap.afterMs),
-    })),
+    gaps: row.gaps.map(gapItem),
+    ...(row.minorGaps && { minorGaps: row.minorGaps.map(gapItem) }),
+    ...(staleness === null && unreadable.length > 0 && { unreadable }),
     ...sizes,
     quota: {
       ...(liveBytes !== null && { liveBytes }),
@@ -105,6 +101,15 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
   }
 }
+
+const gapItem = (gap: GapRow): Cluster['gaps'][number] => ({
+  ...rangeItem(gap),
+  reason: gap.reason,
+  ...(gap.keyPrefixes === undefined ? {} : { keyPrefixes: [...gap.keyPrefixes] }),
+  at: timeOf(gap.atMs),
+  from: timeOrNull(gap.beforeMs),
+  to: timeOrNull(gap.afterMs),
+})
 
 /** A stale collector status can be caused by an unwritable database. In that case, returns the write error. */
 async function preferWriteError({ reader }: Scope, staleness: string | null): Promise<string | null> {

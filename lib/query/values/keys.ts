@@ -4,6 +4,7 @@ import type { InputOf, KeyItem, ResponseOf } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { keyFieldsOf, keyOf, prefixOf, prefixRange, textOfBytes } from '../../core/text/keyBytes'
 import type { KeyAtRow } from '../../store/store'
+import { withoutGapsBelow } from '../common/coverage'
 import { digits, pageFrom, readCursor, writeCursor } from '../common/pageCursor'
 import { prunedAt } from '../common/pruned'
 import { readInBatches } from '../common/readInBatches'
@@ -21,9 +22,10 @@ export async function keys(scope: Scope, input: InputOf<'keys'>): Promise<Respon
   const kind = input.delimiter === undefined ? 'keys' : 'tree'
   const cursor = readCursor(input.cursor, kind, cursorShape)
   const prefix = prefixOf(input)
+  const known = kind === 'tree' ? withoutGapsBelow(cluster, prefix) : cluster
   const point = cursor
     ? { epoch: cursor[0], revision: BigInt(cursor[1]) }
-    : await resolveCoveredPoint(scope, cluster, input.at, { epoch: input.epoch, range: prefixRange(prefix) })
+    : await resolveCoveredPoint(scope, known, input.at, { epoch: input.epoch, range: prefixRange(prefix) })
   const page = { limit: input.limit + 1, afterKey: cursor ? new Uint8Array(Buffer.from(cursor[2], 'base64url')) : null }
   const rows: (Branch | KeyAtRow)[] =
     input.delimiter === undefined

@@ -71,6 +71,8 @@ export interface ClusterRow extends ClusterRef {
   /** Newest last. Empty only with a `storageError`. */
   readonly epochs: readonly EpochRow[]
   readonly gaps: readonly GapRow[]
+  /** These gaps are not in `gaps`, because they can lack only short-lived objects. Absent if there are none. */
+  readonly minorGaps?: readonly GapRow[]
   /** The cluster's status document, not validated, and the time when it was written. */
   readonly snapshot: { readonly document: unknown; readonly atMs: number } | null
 }

@@ -63,7 +63,7 @@ describe.each([
   ['aggregated discovery', true],
   ['per-group discovery, as before Kubernetes 1.26', false],
 ])('%s', (_name, aggregated) => {
-  it('records a newly defined kind from its first list, after a gap', async () => {
+  it('records every version of a newly defined kind, also those before its first list', async () => {
     const model = smallCluster()
     const [server, recording] = await startRecording(model, (started) => {
       started.aggregated = aggregated
@@ -83,14 +83,14 @@ describe.each([
     const { cluster, rows } = await readVerifiedHistory(recording)
     const own = rows.filter(({ resource }) => resource === 'databases.db.acme.example')
     expect(own.map(formatRow)).toEqual([
+      `${listedAt - 1n} create /registry/db.acme.example/databases/shop/orders`,
       `${listedAt} update /registry/db.acme.example/databases/shop/orders`,
       `${listedAt + 1n} update /registry/db.acme.example/databases/shop/orders`,
       `${listedAt + 2n} create /registry/db.acme.example/databases/shop/users`,
     ])
-    expect(cluster.gaps.map(({ fromRevision, toRevision }) => [fromRevision, toRevision])).toEqual([
-      [1n, 3n],
-      [definedAt + 1n, listedAt],
-    ])
+    const rangesOf = (gaps = []) => gaps.map(({ fromRevision, toRevision }) => [fromRevision, toRevision])
+    expect(rangesOf(cluster.gaps)).toEqual([[1n, 3n]])
+    expect(rangesOf(cluster.minorGaps)).toEqual([[definedAt, listedAt]])
   })
 })
 

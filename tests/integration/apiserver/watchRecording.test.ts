@@ -341,7 +341,11 @@ describe('an unreliable API server connection', () => {
     await waitForAllResources(server, recording, model.head)
     const cluster = await expectEqualsModel(recording, model)
     expect([heard, found].map((change) => inGap(cluster, change.revision, keyOf(change)))).toEqual([false, true])
-    expect(inGap(cluster, heard.revision, prefixOfPath(paths.configmaps))).toBe(true)
+    const withMinor = { ...cluster, gaps: cluster.minorGaps }
+    expect([cluster, withMinor].map((one) => inGap(one, heard.revision, prefixOfPath(paths.configmaps)))).toEqual([
+      false,
+      true,
+    ])
   })
 
   it('records delayed events after the collector restarts', async () => {

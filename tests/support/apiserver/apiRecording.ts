@@ -42,6 +42,9 @@ export const quickLimits: ApiLimits = {
   discoverSoonMs: 10,
   frontiersEveryMs: 50,
   reportFailureAfterMs: 50,
+  stableWatchMs: 50,
+  retryAloneMs: 200,
+  rediscoverMs: 100,
   credentialMs: 5_000,
   pluginRetryMs: 50,
 }

@@ -1,5 +1,5 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import { createSecureServer } from 'node:http2'
+import { createSecureServer, type Http2ServerResponse, type Http2Session } from 'node:http2'
 import type { ServerOptions } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { type ApiserverModel, bookmarkOf, expiredLine, lineOf, type ServedKind } from './apiserverModel'
@@ -25,6 +25,9 @@ export interface Refusal {
   readonly match?: (request: { path: string; watch: boolean }) => boolean
 }
 
+/** Answers a request for one resource in place of the server. Returns false to let the server answer. */
+export type Interceptor = (request: { readonly watch: boolean; readonly url: URL }, response: ServerResponse) => boolean
+
 export interface FakeApiserver {
   readonly url: string
   readonly model: ApiserverModel
@@ -36,8 +39,16 @@ export interface FakeApiserver {
   cutMidEvent(path: string): void
   /** Drops every connection. */
   cut(): void
-  /** Ends each watch normally, as the API server does at its timeout. */
-  endWatches(): void
+  /** Ends each watch normally, or only those of one path. */
+  endWatches(path?: string): void
+  /** Resets the HTTP/2 stream of each watch of the path. */
+  resetWatches(path: string, code: number): void
+  /** Sends GOAWAY on every HTTP/2 connection. */
+  goAway(): void
+  /** Restarts the watch cache of one path, or all. Watches cannot start at an earlier revision, but lists still can. */
+  restartCache(path?: string): void
+  /** Null removes the interceptor. */
+  intercept(path: string, interceptor: Interceptor | null): void
   /** Rejects watches that start below the revision, with HTTP 410 or with an error event in the stream. */
   expireBelow(below: bigint, how: 'status' | 'event'): void
   /** Answers lists of the path at an exact revision from a cache that stopped at `revision`. */
@@ -58,6 +69,8 @@ export interface FakeApiserverOptions {
   readonly token?: string
   /** The revision that is visible at the start. It defaults to the model's head. */
   readonly through?: bigint
+  /** Sends bookmarks every minute and ends each watch at its timeout. By default, the test does both. */
+  readonly hasTimers?: boolean
 }
 
 export async function startApiserver(
@@ -71,6 +84,8 @@ export async function startApiserver(
   const watches = new Set<OpenWatch>()
   const stalled = new Set<string>()
   const staleAt = new Map<string, bigint>()
+  const interceptors = new Map<string, Interceptor>()
+  const cacheStarts = new Map<string, bigint>()
   const requests: string[] = []
   const discoveryMode = { aggregated: true }
 
@@ -85,12 +100,11 @@ export async function startApiserver(
     }
     if (token !== null && request.headers.authorization !== `Bearer ${token}`) return void status(response, 401)
     if (request.method !== 'GET') return void status(response, 405)
-    const kind = model.kinds.get(url.pathname)
-    if (kind !== undefined) return void (watch ? openWatch(kind, url, response) : list(kind, url, response))
     // A list of one object is answered with all objects of its kind, among which the client finds it.
-    const ofOne = url.searchParams.has('fieldSelector') && url.pathname.replace(/\/namespaces\/[^/]+\//, '/')
-    const kindOfOne = ofOne && model.kinds.get(ofOne)
-    if (kindOfOne) return void list(kindOfOne, url, response)
+    const isOfOne = url.searchParams.has('fieldSelector')
+    const kind = model.kinds.get(isOfOne ? url.pathname.replace(/\/namespaces\/[^/]+\//, '/') : url.pathname)
+    if (kind !== undefined && interceptors.get(kind.path)?.({ watch, url }, response)) return
+    if (kind !== undefined) return void (watch ? openWatch(kind, url, response) : list(kind, url, response))
     const isAggregated = discoveryMode.aggregated && (request.headers.accept ?? '').includes('APIGroupDiscoveryList')
     const found = discovery(url.pathname, model, isAggregated) ?? single(url.pathname, model, through)
     return void (found === null ? status(response, 404) : json(response, found))
@@ -117,11 +131,29 @@ export async function startApiserver(
     if (from < oldest.below && oldest.how === 'status') return void status(response, 410)
     response.writeHead(200, { 'content-type': 'application/json' })
     response.flushHeaders()
-    if (from < oldest.below) return void response.end(expiredLine())
+    if (from < oldest.below || from < (cacheStarts.get(kind.path) ?? 0n)) return void response.end(expiredLine())
     const watch = { kind, response, sent: from, stalled: stalled.has(kind.path) }
     watches.add(watch)
     response.on('close', () => watches.delete(watch))
     flush(watch)
+    if (options.hasTimers) startTimers(watch, 1000 * Number(url.searchParams.get('timeoutSeconds')))
+  }
+
+  /** A real server sends a last bookmark two seconds before the timeout. Events have no cache, so they get none. */
+  function startTimers(watch: OpenWatch, timeoutMs: number): void {
+    const mark = () => watches.has(watch) && !watch.kind.path.endsWith('/events') && sendBookmark(watch)
+    const end = () => !watch.stalled && watches.delete(watch) && watch.response.end()
+    const timers = [setInterval(mark, 60_000), setTimeout(mark, timeoutMs - 2_000), setTimeout(end, timeoutMs)]
+    watch.response.on('close', () => timers.forEach(clearTimeout))
+  }
+
+  function sendBookmark(watch: OpenWatch): void {
+    if (!watch.stalled) watch.response.write(bookmarkOf(watch.kind.kind, watch.sent))
+  }
+
+  /** Returns the watches of one path, or all, and sends them nothing further. */
+  function takeWatches(path: string | undefined): OpenWatch[] {
+    return [...watches].filter((watch) => (path ?? watch.kind.path) === watch.kind.path && watches.delete(watch))
   }
 
   function flush(watch: OpenWatch): void {
@@ -137,6 +169,8 @@ export async function startApiserver(
       : createSecureServer({ ...options.tls, requestCert: true, allowHTTP1: true }, handle)
   const sockets = new Set<Socket>()
   server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))))
+  const sessions = new Set<Http2Session>()
+  server.on('session', (session) => sessions.add(session.once('close', () => sessions.delete(session))))
   const closeConnections = () => {
     for (const socket of sockets) socket.destroy()
   }
@@ -164,9 +198,7 @@ export async function startApiserver(
       for (const watch of watches) flush(watch)
     },
     bookmark() {
-      for (const watch of watches) {
-        if (!watch.stalled) watch.response.write(bookmarkOf(watch.kind.kind, watch.sent))
-      }
+      for (const watch of watches) sendBookmark(watch)
     },
     cutMidEvent(path) {
       for (const watch of [...watches].filter(({ kind }) => kind.path === path)) {
@@ -182,9 +214,27 @@ export async function startApiserver(
       watches.clear()
       closeConnections()
     },
-    endWatches() {
-      for (const watch of [...watches]) watch.response.end()
-      watches.clear()
+    endWatches(path) {
+      for (const watch of takeWatches(path)) watch.response.end()
+    },
+    resetWatches(path, code) {
+      for (const { response } of takeWatches(path)) {
+        const { stream } = response as unknown as Http2ServerResponse
+        // With NO_ERROR, `close` would end the stream properly first.
+        if (code === 0) stream.destroy()
+        else stream.on('error', () => undefined).close(code)
+      }
+    },
+    goAway() {
+      for (const session of sessions) session.close()
+    },
+    restartCache(path) {
+      for (const own of path === undefined ? model.kinds.keys() : [path]) cacheStarts.set(own, through)
+      for (const watch of takeWatches(path)) watch.response.end()
+    },
+    intercept(path, interceptor) {
+      if (interceptor === null) interceptors.delete(path)
+      else interceptors.set(path, interceptor)
     },
     staleLists: (path, revision) => void staleAt.set(path, revision),
     expireBelow(below, how) {

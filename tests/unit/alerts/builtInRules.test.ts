@@ -366,6 +366,12 @@ const cases: Readonly<Record<string, Case>> = {
     // One gap is old, and the other covers revisions that were compacted before recording started.
     silent: (r) => gap(r, -20, faultMinute + 0.4),
   },
+  ResourceUnreadable: {
+    fires: (r) => unreadable(r, (m) => m >= faultMinute),
+    at: ['warning 32'],
+    // The last sample is still within the lookback, but the collector's later status no longer has it.
+    silent: (r) => unreadable(r, (m) => m >= faultMinute && m < faultMinute + 1),
+  },
   etcdscopeSourceUnreachable: {
     fires: (r) => r.gauge('etcdscope_source_reachable', {}, from(0, 1)),
     at: ['critical 32'],
@@ -577,6 +583,11 @@ function writeActivity(record: FakeHistory, bytes: Record<string, number>) {
     })),
     labels: 2,
   }
+}
+
+function unreadable(record: FakeHistory, isFailing: (minute: number) => boolean) {
+  record.gauge('etcdscope_source_reachable', {}, always(1))
+  record.gauge('etcdscope_resource_unreadable', { resource: 'secrets' }, (m) => (isFailing(m) ? 1 : null))
 }
 
 function gap(record: FakeHistory, minutes: number, beforeRecord: number | null = null) {
@@ -833,4 +844,19 @@ test.each([
   }
   const at = await gapRevisions.read(reader, cluster, { fromMs: start, toMs: start, windowMs: 60_000 })
   expect(at({ nowMs: start })).toMatchObject([{ value }])
+})
+
+test('a second gap has its own alert, and the first list of a resource has none', async () => {
+  const gapAt = (toRevision: bigint, reason: string, atMs: number) => {
+    return { epoch: 1, fromRevision: toRevision - 4n, toRevision, reason, atMs, beforeMs: null, afterMs: null }
+  }
+  const gaps = [
+    gapAt(9n, 'compacted', atMinute(10)),
+    gapAt(19n, 'widgets.example.com was not recorded before its first list', atMinute(12)),
+    gapAt(29n, 'compacted', atMinute(14)),
+  ]
+  const fill = (r: FakeHistory) => {
+    r.record.clusters = [clusterRow({ gaps })]
+  }
+  expect((await firingsOf('etcdscopeRecordingGap', fill)).sort()).toEqual(['warning 10', 'warning 14'])
 })

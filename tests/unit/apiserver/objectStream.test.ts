@@ -66,8 +66,7 @@ it('ignores objects outside the scope during a re-list', () => {
   const objects = new ObjectStream(pods, '/registry/pods/', 100n, [], (key) => !String(key).endsWith('/excluded'))
   objects.accept(line('ADDED', 101, 'excluded'))
   expect([...objects.deleteUnlisted(new Set(), 200n)]).toEqual([])
-  const listed = (name) =>
-    objects.acceptListed({ namespace: 'shop', name, revision: 5n, value: Buffer.from('{}') }, new Set())
-  expect(listed('excluded')).toBeNull()
-  expect(listed('web')).toMatchObject({ type: 'put' })
+  const isChanged = (name) => objects.isChanged({ namespace: 'shop', name, revision: 5n }, new Set())
+  expect(isChanged('excluded')).toBe(false)
+  expect(isChanged('web')).toBe(true)
 })

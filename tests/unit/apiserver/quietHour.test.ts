@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { apiLimits } from '@/lib/apiserver'
+import { apiLimits, ResourceFailures } from '@/lib/apiserver'
 import type { ApiClient } from '@/lib/apiserver/apiClient'
 import { ObjectStream } from '@/lib/apiserver/objectStream'
 import type { SourceItem } from '@/lib/apiserver/sourceItem'
@@ -114,7 +114,7 @@ describe('a mostly idle hour', () => {
     const server = new QuietServer()
     const stop = new AbortController()
     const items: SourceItem[] = []
-    const errors = new Set<string | null>()
+    const failures: unknown[] = []
     const plurals = ['configmaps', 'leases', 'events']
     const streams = plurals.map((plural) => new ObjectStream(resource(plural), `/registry/${plural}/`, 100n))
     const client = { open: async (...request: Parameters<QuietServer['open']>) => server.open(...request) }
@@ -124,18 +124,16 @@ describe('a mostly idle hour', () => {
         clock: systemClock,
         signal: stop.signal,
         limits: apiLimits,
-        through: 100n,
-        head: 100n,
+        through: { revision: 100n, atMs: Date.now() },
+        head: { latest: 100n, read: async () => server.head },
         streams,
         gone: [],
         async rediscover() {
-          const { head } = server
           await new Promise((resolve) => setTimeout(resolve, discoveryMs))
-          return { streams, head }
+          return { streams, gone: [] }
         },
         hasChangeAt: async () => false,
-        readHead: async () => server.head,
-        onError: (message: string | null) => errors.add(message),
+        failures: new ResourceFailures((all) => failures.push(...all)),
         log: () => {},
         random: () => 0.5,
       }
@@ -152,7 +150,7 @@ describe('a mostly idle hour', () => {
     await watched
 
     expect(items.filter(({ kind }) => kind === 'gap')).toEqual([])
-    expect([...errors]).toEqual([null])
+    expect(failures).toEqual([])
     const delivered = items.flatMap((item) => (item.kind === 'events' || item.kind === 'late' ? item.events : []))
     expect(delivered.map(({ modRevision }) => Number(modRevision))).toEqual(
       server.writes.map(({ revision }) => revision),

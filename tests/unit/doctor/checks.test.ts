@@ -34,6 +34,17 @@ it.each(['etcd', 'apiserver', 'files'])('neither passes nor finds anything witho
   }
 })
 
+it.each([
+  ['decryption', 'failed'],
+  ['flow-control', 'warning'],
+  ['forbidden', 'passed'],
+])('rates a resource that is unreadable because of %s as %s', (reason, status) => {
+  const result = resultsOf([], { origin: 'apiserver', unreadable: [{ resource: 'secrets', reason }] })[
+    'readable-resources'
+  ]
+  expect(result).toMatchObject({ status, text: expect.stringContaining('secrets') })
+})
+
 describe('recordings of real faults', () => {
   /** The facts of the time during the fault, as if it had lasted. */
   async function during(name: string, settings = {}) {

@@ -1,4 +1,4 @@
-import { gapsWithin } from '@/lib/contract/history/gaps'
+import { firstListMarker, gapsWithin } from '@/lib/contract/history/gaps'
 import { prefixRange } from '@/lib/core/text/keyBytes'
 import type { ClusterRef, GapRow, StoreReader } from '@/lib/store'
 import type { RecordedState } from './state'
@@ -51,7 +51,10 @@ function slidingSum(points: readonly (readonly [number, number])[]): (fromMs: nu
   return (fromMs, toMs) => (sums[indexOf(toMs)] ?? 0) - (sums[indexOf(fromMs)] ?? 0)
 }
 
-/** The number of revisions lost in gaps that were detected within the window. */
+/**
+ * The number of revisions lost in gaps that were detected within the window. Each gap has its own series, which counts
+ * the earlier gaps too, so that an open alert does not hide a new loss. The gaps of one re-list share a series.
+ */
 export const gapRevisions: RecordedState = {
   kind: 'record',
   metrics: () => ({}),
@@ -62,18 +65,24 @@ export const gapRevisions: RecordedState = {
     const gaps = recent.filter((_, index) => isLoss[index])
     return ({ nowMs }) => {
       const found = gaps.filter(({ atMs }) => atMs > nowMs - windowMs && atMs <= nowMs)
-      const reason = found.at(-1)?.reason
-      return [{ labels: {}, value: distinctRevisions(found), ...(reason === undefined ? {} : { details: { reason } }) }]
+      const newestById = new Map(found.map((gap) => [`${gap.epoch}:${gap.toRevision}`, gap]))
+      if (newestById.size === 0) return [{ labels: {}, value: 0 }]
+      return [...newestById].map(([gap, { epoch, toRevision, reason }]) => {
+        const upToIt = found.filter((one) => one.epoch < epoch || (one.epoch === epoch && one.toRevision <= toRevision))
+        return { labels: { gap }, value: distinctRevisions(upToIt), details: { reason } }
+      })
     }
   },
 }
 
 /**
  * The watches of single resources expire whenever etcd or the API server restarts. Their gap is a loss only if the
- * re-list found a changed object. Events and Leases change all the time, and are not worth a notification.
+ * re-list found a changed object. Events and Leases change all the time, and are not worth a notification. Neither
+ * is the first list of a resource, which follows a new CRD, a new permission or the end of a reported failure.
  */
 async function showsLoss(reader: StoreReader, cluster: ClusterRef, gap: GapRow): Promise<boolean> {
   const { epoch, fromRevision, toRevision, keyPrefixes } = gap
+  if (gap.reason.includes(firstListMarker)) return false
   if (keyPrefixes === undefined || keyPrefixes.length > maxCheckedPrefixes) return true
   const reads = keyPrefixes
     .filter((prefix) => !/\/(events|leases)\//.test(prefix))

@@ -30,6 +30,7 @@ import {
 } from './sampledStates'
 import { secretAgeDays } from './secretState'
 import type { StateTable } from './state'
+import { resourceUnreadable } from './unreadableState'
 import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from './workloadStates'
 
 export const stateTable: StateTable = {
@@ -58,6 +59,7 @@ export const stateTable: StateTable = {
   'writer-share': writerShare,
   'recording-lag-seconds': recordingLag,
   'gap-revisions': gapRevisions,
+  'resource-unreadable': resourceUnreadable,
   'source-reachable': sourceReachable,
   'workload-unconverged-seconds': workloadUnconvergedSeconds,
   'rollout-failed': rolloutFailed,

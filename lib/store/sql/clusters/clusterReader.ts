@@ -1,4 +1,5 @@
 import { isLeaderTransition } from '../../../contract/clusters/leaderTransition'
+import { isMinorGap } from '../../../contract/history/gaps'
 import { AppError } from '../../../core/errors'
 import type { ClusterRow, EpochRow, GapRow, LeaderChangeInput, StoreReader } from '../../store'
 import { flag, int, int64, json, mapped, ofTable, optional, text } from '../engine/columns'
@@ -101,10 +102,10 @@ export function createClusterReader(statements: Statements, statementsOf?: (id: 
       [clusterRows, ...values],
     ])
     const [epochsOf, gapsOf] = [byCluster(epochs), byCluster(gaps)]
-    return clusters.map((cluster) => {
-      const gaps = gapsOf.get(cluster.id) ?? []
-      return { ...cluster, gaps, epochs: (epochsOf.get(cluster.id) ?? []).map((epoch) => withGapStart(epoch, gaps)) }
-    })
+    return clusters.map((cluster) => ({
+      ...cluster,
+      ...historyOf(epochsOf.get(cluster.id) ?? [], gapsOf.get(cluster.id) ?? []),
+    }))
   }
 
   return {
@@ -125,7 +126,9 @@ export function createClusterReader(statements: Statements, statementsOf?: (id: 
   }
 }
 
-function historyInSchema(statements: Statements): Pick<ClusterRow, 'epochs' | 'gaps'> {
+type History = Pick<ClusterRow, 'epochs' | 'gaps' | 'minorGaps'>
+
+function historyInSchema(statements: Statements): History {
   const [epochs, gaps] = statements.batch([
     [statements.select(epochColumns).from('epoch AS e ORDER BY e.epoch')],
     [
@@ -134,7 +137,12 @@ function historyInSchema(statements: Statements): Pick<ClusterRow, 'epochs' | 'g
         .from('epoch AS e JOIN gap AS g ON g.epoch_id = e.id ORDER BY e.epoch, g.from_revision'),
     ],
   ])
-  return { gaps, epochs: epochs.map((epoch) => withGapStart(epoch, gaps)) }
+  return historyOf(epochs, gaps)
+}
+
+function historyOf(epochs: readonly EpochRow[], all: readonly GapRow[]): History {
+  const [gaps, minorGaps] = [all.filter((gap) => !isMinorGap(gap)), all.filter(isMinorGap)]
+  return { gaps, ...(minorGaps.length > 0 && { minorGaps }), epochs: epochs.map((epoch) => withGapStart(epoch, gaps)) }
 }
 
 function byCluster<T>(rows: readonly { clusterId: number; row: T }[]): ReadonlyMap<number, readonly T[]> {

@@ -1,3 +1,4 @@
+import { isMinorGap } from '@/lib/contract/history/gaps'
 import { AppError } from '@/lib/core/errors'
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import { codeOf, FIRST_INSIGNIFICANT, linkCodes, OP_DELETE, opCodes, roleCodes } from '../../codes'
@@ -110,10 +111,11 @@ export function createDerivationReader(parts: {
   function declaredGaps(clusterId: number, epochId: number, filter: ObjectFilter): DerivationGap[] {
     const wanted = new Set(resources.of(filter).map(({ text }) => text))
     return statements
-      .select(gapWithTimes)
+      .select({ ...gapWithTimes, reason: text('g.reason') })
       .from('gap AS g WHERE epoch_id = ? ORDER BY from_revision')
       .all(epochId)
-      .flatMap(({ keyPrefixes, afterMs, ...gap }): DerivationGap[] => {
+      .flatMap(({ keyPrefixes, afterMs, reason, ...gap }): DerivationGap[] => {
+        if (isMinorGap({ reason })) return []
         if (keyPrefixes === null) return [{ ...gap, resources: null }]
         const lost = keyPrefixes.flatMap((prefix) => resourceUnder(clusterId, prefix) ?? [])
         const own = lost.filter((resource) => wanted.has(resource))

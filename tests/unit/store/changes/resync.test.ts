@@ -1,6 +1,7 @@
 // @module-tag slow
 
 import { describe, expect, it } from 'vitest'
+import { minorGapMarker } from '@/lib/contract/history/gaps'
 import type { ChangeInput } from '@/lib/store'
 import { bytes, change, noEnd, type TestDatabase, testDatabase, text } from '../testDatabase'
 
@@ -58,6 +59,26 @@ describe('resync', () => {
     expect(await record.writer.cursor(record.cluster)).toMatchObject({ revision: 30n, lastAtMs: times.at(-1) })
     const row = await record.reader.cluster('prod')
     expect(row?.gaps).toEqual([{ ...gap, epoch: 1, beforeMs: 3000, afterMs: null }])
+    expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
+  })
+
+  it('does not extend the gap of other keys, or hide a loss in a minor gap', async () => {
+    const record = await beforeTheGap()
+    const declare = (toRevision: bigint, prefix: string, reason = gap.reason) =>
+      record.writer.finishResync(record.cluster, 1, record.ownership, {
+        through: 30n,
+        gap: { ...gap, toRevision, keyPrefixes: [prefix], reason },
+      })
+    await declare(15n, '/a/', minorGapMarker)
+    await declare(15n, '/a/')
+    await declare(30n, '/b/')
+    const { gaps, minorGaps } = await record.reader.cluster('prod')
+    const rangesOf = (all) => all.map((one) => [one.fromRevision, one.toRevision, ...one.keyPrefixes])
+    expect(rangesOf(minorGaps)).toEqual([[11n, 15n, '/a/']])
+    expect(rangesOf(gaps)).toEqual([
+      [9n, 30n, '/b/'],
+      [10n, 15n, '/a/'],
+    ])
     expect((await record.reader.verify(record.cluster)).firstBad).toBeNull()
   })
 

@@ -1,0 +1,51 @@
+import { type ApiResource, pathOf } from './apiEvent'
+import { causeOf, type FailureCause, isSpecific, ResourceError } from './failureCause'
+import type { HeadReader } from './headReader'
+import { listResource, readHeadRevision } from './listResource'
+import type { ReadContext } from './readPage'
+
+type Head = Pick<HeadReader, 'latest' | 'read'>
+
+/**
+ * Rejects unless the resource can be listed and is stored in the main etcd. Aggregated APIs or Events may use a separate
+ * etcd, whose revisions cannot be ordered against those of the main one. A resource is in the main etcd if its revision
+ * lies between two readings of the head.
+ */
+export async function probeResource(resource: ApiResource, head: Head, context: ReadContext): Promise<void> {
+  const before = head.latest
+  const revision = await readHeadRevision(resource, context)
+  if (revision >= before && (revision <= head.latest || revision <= (await head.read()))) return
+  throw new ResourceError('other-etcd', `${pathOf(resource)} is stored in a different etcd.`)
+}
+
+/**
+ * Finds the cause of a failed watch. A watch cache that cannot fill only asks for a retry, but a list reads etcd and
+ * names the cause. Returns null if the list succeeds.
+ */
+export async function diagnose(resource: ApiResource, context: ReadContext): Promise<FailureCause | null> {
+  try {
+    for await (const _page of listResource(resource, null, context));
+    return null
+  } catch (error) {
+    return causeOf(error)
+  }
+}
+
+/** Opens and closes a watch. Returns why that fails, or null. */
+export async function probeWatch(resource: ApiResource, head: Head, context: ReadContext) {
+  const { client, limits, signal } = context
+  const query = { watch: 'true', resourceVersion: String(head.latest), timeoutSeconds: '1' }
+  try {
+    const response = await client.open(
+      pathOf(resource),
+      query,
+      AbortSignal.any([signal, AbortSignal.timeout(limits.patienceMs)]),
+    )
+    response.destroy()
+    return null
+  } catch (error) {
+    const cause = causeOf(error)
+    // A watch cache starts at the first request for a custom resource, so a single failure of its watch proves nothing.
+    return isSpecific(cause) ? cause : diagnose(resource, context)
+  }
+}

@@ -1,0 +1,41 @@
+import type { UnreadableResource } from '../contract'
+import { timeOf } from '../core/time/instant'
+import type { FailureCause } from './failureCause'
+
+/** `changed` is absent if a resource has become readable. */
+type Listener = (all: UnreadableResource[], changed: UnreadableResource | undefined) => void
+
+/** The resources of one cluster that cannot be read. It outlives a watch session, so that a warning stays open. */
+export class ResourceFailures {
+  readonly #failures = new Map<string, UnreadableResource>()
+  readonly #onChange: Listener
+
+  constructor(onChange: Listener) {
+    this.#onChange = onChange
+  }
+
+  get(resource: string): UnreadableResource | undefined {
+    return this.#failures.get(resource)
+  }
+
+  set(resource: string, cause: FailureCause, sinceMs: number): void {
+    const known = this.#failures.get(resource)
+    const next = { resource, ...cause, since: known?.since ?? timeOf(sinceMs) }
+    if (JSON.stringify(known) === JSON.stringify(next)) return
+    this.#failures.set(resource, next)
+    this.#changed(resource)
+  }
+
+  clear(resource: string): void {
+    if (this.#failures.delete(resource)) this.#changed(resource)
+  }
+
+  /** Forgets the resources that no longer exist. */
+  keepOnly(exists: (resource: string) => boolean): void {
+    for (const resource of this.#failures.keys()) if (!exists(resource)) this.clear(resource)
+  }
+
+  #changed(resource: string): void {
+    this.#onChange([...this.#failures.values()], this.#failures.get(resource))
+  }
+}

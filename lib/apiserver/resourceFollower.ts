@@ -1,0 +1,217 @@
+import { isClusterProblem } from '../contract'
+import type { AppError } from '../core/errors'
+import { type Backoff, createBackoff } from '../core/time/backoff'
+import { type ObjectEvent, resourceName } from './apiEvent'
+import { StatusError, transportFailure } from './callFailure'
+import type { Limiter } from './concurrency'
+import { causeOf, type FailureCause, isSpecific } from './failureCause'
+import type { HeadReader } from './headReader'
+import type { ObjectStream } from './objectStream'
+import { diagnose, probeResource } from './probeResource'
+import type { ReadContext } from './readPage'
+import type { RelistQueue } from './relistQueue'
+import type { ResourceFailures } from './resourceFailures'
+import { watchResource } from './watchResource'
+import { WatchTimeout } from './watchTimeout'
+
+/** What the followers of one cluster share. */
+export interface FollowContext extends ReadContext {
+  readonly random: () => number
+  readonly head: Pick<HeadReader, 'latest' | 'read'>
+  readonly limit: Limiter
+  readonly relists: RelistQueue
+  readonly failures: ResourceFailures
+  /** The newest revision that any watch has delivered. */
+  newest(): bigint
+  hasOpenWatch(): boolean
+  /** Resolves when there is capacity for more events. */
+  push(follower: ResourceFollower, event: ObjectEvent, catchingUp: boolean): Promise<void>
+  advanced(follower: ResourceFollower): void
+  /** Called after `step`, `isOpen` or `isAwaited` has changed, with the reason if the watch was lost. */
+  changed(follower: ResourceFollower, lost?: AppError | 'cut'): void
+  discoverSoon(): void
+  log(message: string): void
+}
+
+/** A failing watch is diagnosed with a complete list at most this often. */
+const diagnoseEveryMs = 5 * 60_000
+
+/** Keeps one resource up to date. Each step is retried with the resource's own backoff, so that it fails alone. */
+export class ResourceFollower {
+  readonly name: string
+  readonly stream: ObjectStream
+  /** `queued` is a list that is waiting for its batch or is running. */
+  step: 'probe' | 'list' | 'queued' | 'watch'
+  isOpen = false
+  /** The resource is no longer served, so its remaining objects are deleted. */
+  isGone = false
+  /** Whether the changes of other resources wait for this one, so that they are stored in revision order. */
+  isAwaited: boolean
+  /** The failures since the resource last worked. `isOwn` means that other resources could be read in that time. */
+  failure: { readonly sinceMs: number; count: number; isOwn: boolean } | null = null
+  /** Why the resource could not be read since its last list, if that is known. */
+  unreadable: string | null = null
+  readonly #context: FollowContext
+  readonly #removed = new AbortController()
+  readonly #read: ReadContext
+  readonly #timeout: WatchTimeout
+  readonly #backoff: Backoff
+  readonly #ownBackoff: Backoff
+  #isJustListed = false
+  #diagnosedMs = Number.NEGATIVE_INFINITY
+
+  constructor(stream: ObjectStream, context: FollowContext) {
+    const { client, limits, clock, random } = context
+    this.name = resourceName(stream.resource)
+    this.stream = stream
+    this.step = stream.frontier === 0n ? 'probe' : 'watch'
+    this.isAwaited = this.step === 'watch'
+    this.#context = context
+    this.#read = { client, limits, clock, signal: AbortSignal.any([context.signal, this.#removed.signal]) }
+    this.#timeout = new WatchTimeout(stream.resource.plural !== 'events', limits, random)
+    this.#backoff = createBackoff({ firstMs: 200, limitMs: 10_000, random })
+    const known = context.failures.get(this.name)
+    const firstMs = known === undefined || isClusterProblem(known) ? limits.holdMs : limits.retryAloneMs
+    this.#ownBackoff = createBackoff({ firstMs, limitMs: limits.retryAloneMs, random })
+  }
+
+  remove(): void {
+    this.isGone = true
+    this.#removed.abort(null)
+  }
+
+  /** Ends when the session does, or after the last list of a removed resource. Rejects if the cluster was restored. */
+  async run(): Promise<void> {
+    const { clock, signal } = this.#read
+    while (!signal.aborted) {
+      const error = await (this.step === 'watch' ? this.#watch() : this.step === 'probe' ? this.#probe() : this.#list())
+      if (error !== null && !signal.aborted) await clock.sleep(await this.#failed(error), signal)
+    }
+    const session = this.#context.signal
+    while (!session.aborted && (await this.#list()) !== null) await clock.sleep(this.#backoff.next(), session)
+  }
+
+  async #probe(): Promise<AppError | null> {
+    const { head, limit } = this.#context
+    try {
+      await limit(() => probeResource(this.stream.resource, head, this.#read))
+    } catch (error) {
+      return this.#asAppError(error)
+    }
+    this.step = 'list'
+    return null
+  }
+
+  async #list(): Promise<AppError | null> {
+    const { relists, clock, limits, failures } = this.#context
+    const isNew = this.stream.frontier === 0n
+    const known = failures.get(this.name)
+    if (known !== undefined) this.unreadable = known.reason
+    const isAlone = (this.failure?.isOwn === true || known !== undefined) && !this.isGone
+    // Expired watches wait for each other, but a new or removed resource has no reason to.
+    const queuedMs = clock.nowMs() - (this.isGone || isNew ? limits.holdMs : 0)
+    const listing = isAlone ? relists.alone(this) : relists.together(this, queuedMs)
+    this.#update({ step: 'queued', isAwaited: !isAlone })
+    const failure = await listing
+    if (failure === null) {
+      if (isNew && !this.isGone) this.#context.log(`started recording ${this.name}`)
+      this.#isJustListed = true
+      this.unreadable = null
+      this.#update({ step: 'watch' })
+      this.#context.advanced(this)
+      return null
+    }
+    this.failure ??= { sinceMs: clock.nowMs(), count: 0, isOwn: false }
+    this.failure.isOwn = failure.isOwn
+    this.#update({ step: 'list' })
+    return failure.error
+  }
+
+  async #watch(): Promise<AppError | null> {
+    const context = this.#context
+    const { clock, signal } = this.#read
+    let openedAt = context.newest()
+    const sink = {
+      event: (event: ObjectEvent) => context.push(this, event, event.modRevision <= openedAt),
+      advanced: () => context.advanced(this),
+      opened: () => {
+        openedAt = context.newest()
+        this.#update({ isOpen: true, isAwaited: true })
+      },
+      proven: () => this.#recovered(),
+    }
+    try {
+      const end = await watchResource(this.stream, sink, this.#timeout, this.#read)
+      if (end === 'complete') {
+        this.stream.bookmark(openedAt)
+        context.advanced(this)
+      }
+      this.#update({ isOpen: false }, end === 'cut' ? end : undefined)
+      // After a lost connection, the pause lets every watch notice it. The next one to open then verifies the history.
+      if (end === 'cut') await clock.sleep(this.#backoff.next(), signal)
+      return null
+    } catch (thrown) {
+      const error = this.#asAppError(thrown)
+      const isExpired = error.code === 'NOT_COVERED'
+      this.#update({ isOpen: false, step: isExpired ? 'list' : 'watch' })
+      // An expired revision is routine, unless it is the one that was just listed.
+      return isExpired && !this.#isJustListed ? null : error
+    }
+  }
+
+  #recovered(): void {
+    this.failure = null
+    this.unreadable = null
+    this.#isJustListed = false
+    this.#backoff.reset()
+    this.#ownBackoff.reset()
+    this.#context.failures.clear(this.name)
+  }
+
+  /** Reports the failure if it is the resource's own, and returns the delay before the next attempt. */
+  async #failed(error: AppError): Promise<number> {
+    const context = this.#context
+    const { clock, limits, head, failures } = context
+    this.failure ??= { sinceMs: clock.nowMs(), count: 0, isOwn: false }
+    const failure = this.failure
+    failure.count++
+    const cause = causeOf(error)
+    const isLasting = clock.nowMs() - failure.sinceMs >= limits.reportFailureAfterMs
+    const wasOwn = failure.isOwn
+    if (error.code === 'NOT_FOUND' && failure.count <= 2) context.discoverSoon()
+    const isRefused = error instanceof StatusError && failure.count > 1
+    this.#update({ isAwaited: this.isAwaited && !wasOwn && !isRefused && !isSpecific(cause) }, error)
+    if (isSpecific(cause)) {
+      failure.isOwn = true
+      failures.set(this.name, cause, failure.sinceMs)
+    } else if (isLasting) {
+      // The failures before and after a successful read of another resource cannot both be an outage of the server.
+      failure.isOwn = context.hasOpenWatch() && (await head.read().then(Boolean, () => false))
+      if (wasOwn && failure.isOwn) await this.#report(cause, failure.sinceMs)
+    }
+    const backoff =
+      failure.isOwn && (this.step !== 'watch' || context.hasOpenWatch()) ? this.#ownBackoff : this.#backoff
+    return Math.max(backoff.next(), (error instanceof StatusError && error.retryAfterMs) || 0)
+  }
+
+  async #report(cause: FailureCause, sinceMs: number): Promise<void> {
+    const { clock, failures, limit } = this.#context
+    if (this.step !== 'watch') return failures.set(this.name, cause, sinceMs)
+    if (clock.nowMs() - this.#diagnosedMs < diagnoseEveryMs && failures.get(this.name) !== undefined) return
+    const found = await limit(() => diagnose(this.stream.resource, this.#read))
+    if (this.#read.signal.aborted) return
+    this.#diagnosedMs = clock.nowMs()
+    failures.set(this.name, found ?? cause, sinceMs)
+    // The list works, so the watch may be failing on one past version. A re-list skips that version.
+    if (found === null && cause.reason !== 'flow-control') this.step = 'list'
+  }
+
+  #update(state: Partial<Pick<ResourceFollower, 'step' | 'isOpen' | 'isAwaited'>>, lost?: AppError | 'cut'): void {
+    Object.assign(this, state)
+    this.#context.changed(this, lost)
+  }
+
+  #asAppError(error: unknown): AppError {
+    return transportFailure(this.#context.client.server() ?? '', error)
+  }
+}

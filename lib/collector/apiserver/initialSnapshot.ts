@@ -1,0 +1,64 @@
+import { causeOf, isSpecific, namespacedPrefix, type ReadContext, resourceName } from '../../apiserver'
+import { AppError } from '../../core/errors'
+import type { ResyncPage } from '../ingest/storePage'
+import type { KeyspaceSnapshot } from '../recording/recordSource'
+import { type ApiInventory, findUnreadable } from './apiInventory'
+import { apiPages } from './apiPages'
+import { ResourcePositions } from './resourcePositions'
+import { prefixOf } from './resourceScope'
+import type { SourceContext } from './sourceContext'
+
+/**
+ * Lists all readable resources at one revision, to start an epoch. Earlier changes are not recorded. A resource that
+ * fails is left out, and the watch session retries it. The revision defaults to the head.
+ */
+export async function initialSnapshot(
+  source: SourceContext,
+  inventory: ApiInventory,
+  { epoch, revision: wanted }: { readonly epoch: number; readonly revision: bigint | undefined },
+  context: ReadContext,
+): Promise<KeyspaceSnapshot> {
+  const { writer, cluster, settings, failures, clock } = source
+  const { served, unknownGroups, head } = inventory
+  const unreadable = await findUnreadable(inventory, context, { opensWatches: false })
+  for (const { resource, ...cause } of unreadable) if (isSpecific(cause)) failures.set(resource, cause, clock.nowMs())
+  const start = { revision: wanted ?? head.latest, atMs: clock.nowMs() }
+  const ranges = [...served]
+    .filter(([name]) => !unreadable.some(({ resource }) => resource === name))
+    .map(([, resource]) => ({ resource, keyPrefix: prefixOf(settings, resource) }))
+    .map((range) => ({ ...range, firstKey: Buffer.from(namespacedPrefix(range.keyPrefix, range.resource)) }))
+    .sort((a, b) => Buffer.compare(a.firstKey, b.firstKey))
+  const listed = new Set<string>()
+
+  async function* pages(): AsyncGenerator<ResyncPage> {
+    const stalledGroups = new Set<string>()
+    for (const range of ranges) {
+      const { resource } = range
+      if (stalledGroups.has(resource.group)) continue
+      try {
+        yield* apiPages(range, start.revision, { ...context, compareWith: head.read })
+        listed.add(resourceName(resource))
+      } catch (error) {
+        // All lists have to start again if their revision is compacted, or if the whole server fails.
+        if (!(error instanceof AppError) || error.code === 'NOT_COVERED') throw error
+        await head.read()
+        const cause = causeOf(error)
+        if (isSpecific(cause)) failures.set(resourceName(resource), cause, clock.nowMs())
+        if (cause.reason === 'no-response' && resource.group !== '') stalledGroups.add(resource.group)
+      }
+    }
+  }
+
+  return {
+    revision: start.revision,
+    pages: pages(),
+    gapReason: 'before this record began',
+    onStored() {
+      const positions = new ResourcePositions()
+      for (const name of served.keys()) positions.noteMissing(name, start)
+      positions.noteUnknownGroups(unknownGroups, start)
+      positions.advance([...listed].map((name) => [name, start.revision]))
+      return writer.saveResourceCursors(cluster, epoch, source.ownership(), positions.toSaved())
+    },
+  }
+}

@@ -1,0 +1,65 @@
+import type { Position } from '../../apiserver'
+import { groupOf } from './resourceScope'
+
+/** Stands for the resources of a group that cannot be discovered, and whose names are therefore unknown. */
+const anyOf = (group: string) => `*.${group}`
+
+/**
+ * How far each resource is recorded. A resource that has been listed has a frontier. Any other has the position since
+ * which it is missing, so that its gap starts there even after a restart. Both are stored as resource cursors, the
+ * second under the name `RESOURCE@MILLISECONDS`.
+ */
+export class ResourcePositions {
+  readonly #frontiers = new Map<string, bigint>()
+  readonly #missing = new Map<string, Position>()
+
+  constructor(saved: ReadonlyMap<string, bigint> = new Map()) {
+    for (const [key, revision] of saved) {
+      const [name = '', atMs] = key.split('@')
+      if (atMs === undefined) this.#frontiers.set(name, revision)
+      else this.#missing.set(name, { revision, atMs: Number(atMs) })
+    }
+  }
+
+  names(): string[] {
+    return [...this.#frontiers.keys(), ...this.#missing.keys()].filter((name) => name !== anyOf(groupOf(name)))
+  }
+
+  /** Returns 0 if the resource has not been listed. */
+  frontierOf(name: string): bigint {
+    return this.#frontiers.get(name) ?? 0n
+  }
+
+  /** Notes that a resource is not listed yet, and returns the earliest position since which that is so. */
+  noteMissing(name: string, since: Position): Position {
+    const position = this.#missing.get(name) ?? this.#missing.get(anyOf(groupOf(name))) ?? since
+    this.#missing.set(name, position)
+    return position
+  }
+
+  /** Call this function after the resources of the same discovery have been noted. */
+  noteUnknownGroups(groups: ReadonlySet<string>, since: Position): void {
+    for (const name of this.#missing.keys())
+      if (name === anyOf(groupOf(name)) && !groups.has(groupOf(name))) this.#missing.delete(name)
+    for (const group of groups) this.noteMissing(anyOf(group), since)
+  }
+
+  /** A frontier of 0 is ignored. */
+  advance(frontiers: Iterable<readonly [string, bigint]>): void {
+    for (const [name, revision] of frontiers) {
+      if (revision === 0n) continue
+      this.#frontiers.set(name, revision)
+      this.#missing.delete(name)
+    }
+  }
+
+  forget(name: string): void {
+    this.#frontiers.delete(name)
+    this.#missing.delete(name)
+  }
+
+  toSaved(): Map<string, bigint> {
+    const missing = [...this.#missing].map(([name, { revision, atMs }]) => [`${name}@${atMs}`, revision] as const)
+    return new Map([...this.#frontiers, ...missing])
+  }
+}

@@ -1,0 +1,26 @@
+import type { ApiClient, ApiLimits, ResourceFailures } from '../../apiserver'
+import type { ClusterSettings, KubernetesSettings } from '../../config/settings'
+import type { Clock } from '../../core/clock'
+import type { Log } from '../../core/log'
+import type { ClusterRef, Ownership, StoreWriter } from '../../store'
+import type { CollectorStatus } from '../collectorStatus'
+import type { ApiView } from './apiView'
+
+export interface ApiSourceOptions {
+  readonly settings: ClusterSettings
+  readonly kubernetes: KubernetesSettings
+  readonly cluster: ClusterRef
+  readonly ownership: () => Ownership
+  readonly writer: StoreWriter
+  readonly view: ApiView
+  readonly status: Pick<CollectorStatus, 'lastSeen'>
+  readonly clock: Clock
+  readonly log: Log
+  readonly limits?: ApiLimits
+}
+
+export interface SourceContext extends ApiSourceOptions {
+  readonly client: ApiClient
+  readonly limits: ApiLimits
+  readonly failures: ResourceFailures
+}

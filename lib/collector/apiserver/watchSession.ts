@@ -1,0 +1,111 @@
+import {
+  type ApiResource,
+  HeadReader,
+  namespacedPrefix,
+  ObjectStream,
+  type Position,
+  RestoredError,
+  resourceName,
+  watchCluster,
+} from '../../apiserver'
+import { scopeFilter } from '../../kubernetes'
+import type { Cursor } from '../../store'
+import type { SessionItem } from '../recording/recorder'
+import { revisionBump } from '../recording/revisionBump'
+import { type ApiInventory, discoverServed, type Served } from './apiInventory'
+import { prefixEnd } from './apiPages'
+import { ResourcePositions } from './resourcePositions'
+import { groupOf, prefixOf, resourceNamed } from './resourceScope'
+import { sessionItems } from './sessionItems'
+import type { SourceContext } from './sourceContext'
+import { verifyHistory } from './verifyHistory'
+
+/** Watches all served resources, each from its saved position. */
+export async function* watchSession(
+  source: SourceContext,
+  inventory: ApiInventory,
+  cursor: Cursor,
+  signal: AbortSignal,
+): AsyncGenerator<SessionItem> {
+  const { client, limits, clock, view, log, cluster, writer, settings, failures } = source
+  const context = { client, limits, clock, signal }
+  const positions = new ResourcePositions(await writer.resourceCursors(cluster, cursor.epoch))
+  const through = { revision: cursor.revision, atMs: cursor.lastAtMs ?? clock.nowMs() }
+  const isRecorded = scopeFilter(settings.scope ?? null, settings.kubernetesPrefixes)
+
+  /** Creates the stream of a resource at its saved frontier. Without one, the stream starts with a list. */
+  async function streamOf(resource: ApiResource, absent: Position): Promise<ObjectStream> {
+    const name = resourceName(resource)
+    const keyPrefix = prefixOf(settings, resource)
+    const start = namespacedPrefix(keyPrefix, resource)
+    const live = await writer.liveKeys(cluster, cursor.epoch, Buffer.from(start), prefixEnd(start))
+    const known = live.map((own) => [Buffer.from(own.key).toString('utf8').slice(keyPrefix.length), own] as const)
+    const stream = new ObjectStream(resource, keyPrefix, positions.frontierOf(name), known, isRecorded)
+    const since = stream.frontier === 0n ? positions.noteMissing(name, absent) : through
+    return Object.assign(stream, { missingAfter: since.revision, knownAtMs: since.atMs })
+  }
+
+  /** The recorded resources of the groups that fail discovery. Their watches resume when discovery recovers. */
+  let parked = positions.names()
+  async function streamsOf(
+    { served, unknownGroups }: Served,
+    watched: ReadonlyMap<string, ObjectStream>,
+    absent: Position,
+  ) {
+    const exists = (name: string) => served.has(name) || unknownGroups.has(groupOf(name))
+    const streams = [...watched].flatMap(([name, stream]) => (exists(name) ? [stream] : []))
+    for (const [name, resource] of served) {
+      watched.get(name)?.updateResource(resource)
+      if (!watched.has(name)) streams.push(await streamOf(resource, absent))
+    }
+    const gone: ObjectStream[] = []
+    for (const name of parked) if (!exists(name)) gone.push(await streamOf(resourceNamed(name), absent))
+    parked = parked.filter((name) => exists(name) && !served.has(name))
+    for (const name of parked) failures.set(name, { reason: 'no-response' }, clock.nowMs())
+    failures.keepOnly(exists)
+    positions.noteUnknownGroups(unknownGroups, absent)
+    return { streams, gone }
+  }
+
+  const reader = new HeadReader(inventory.head.candidates, context, inventory.head.latest)
+  const head = {
+    get latest() {
+      return reader.latest
+    },
+    async read() {
+      const revision = await reader.read()
+      const bump = revisionBump(source.status.lastSeen().get(cursor.epoch), revision, clock.nowMs())
+      if (bump !== null) throw new RestoredError(bump)
+      return revision
+    },
+  }
+  const { streams, gone } = await streamsOf(inventory, new Map(), through)
+  const items = watchCluster({
+    ...context,
+    through,
+    head,
+    streams,
+    gone,
+    failures,
+    async hasChangeAt(revision) {
+      const [newest] = await writer.lastChanged(cluster, cursor.epoch, revision, 1)
+      return newest?.revision === revision && !newest.isDelete
+    },
+    rediscover: async (watched, absent) => streamsOf(await discoverServed(settings, context), watched, absent),
+    log: (message) => log(`${cluster.name}: ${message}`),
+  })
+  yield* sessionItems(items, {
+    view,
+    server: client.server,
+    onOpen() {
+      const readable = streams.filter(({ resource }) => failures.get(resourceName(resource)) === undefined)
+      return verifyHistory({ ...context, cluster, writer }, readable, head.read)
+    },
+    onLost: (error) => log(`${cluster.name}: ${error.message}`, 'warn'),
+    onRemoved: (name) => positions.forget(name),
+    saveFrontiers(frontiers) {
+      positions.advance(frontiers)
+      return writer.saveResourceCursors(cluster, cursor.epoch, source.ownership(), positions.toSaved())
+    },
+  })
+}
