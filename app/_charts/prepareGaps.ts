@@ -5,13 +5,22 @@ import { noDataSince } from '@/lib/format/clusterHealth'
 import { recordedSince } from '@/lib/format/clusterStatus'
 import type { ChartGap } from './prepareSeries'
 
+const isOfWorkloads = (keyPrefix: string) =>
+  /\/(pods|deployments|statefulsets|daemonsets|replicasets|jobs)\//.test(keyPrefix)
+
 /**
  * Returns the parts of a span that history does not cover: recorded gaps, the time before recording began, and the time
- * since it stopped. A gap extends from the last revision before it to the first one after it.
+ * since it stopped. A gap extends from the last revision before it to the first one after it. A gap of single
+ * resources counts only if `concerns` accepts one of its key prefixes, so that it does not blank unrelated charts.
  */
-export function historyGaps(cluster: Cluster | undefined, span: TimeSpan): readonly ChartGap[] {
+export function historyGaps(
+  cluster: Cluster | undefined,
+  span: TimeSpan,
+  concerns = isOfWorkloads,
+): readonly ChartGap[] {
   if (cluster === undefined) return []
   const declared = gapsWithin(cluster).flatMap((gap): ChartGap[] => {
+    if (gap.keyPrefixes?.some(concerns) === false) return []
     const fromMs = gap.from === null ? span.fromMs : Date.parse(gap.from)
     const toMs = gap.to === null ? Math.max(Date.parse(gap.at), fromMs) : Date.parse(gap.to)
     if (toMs <= span.fromMs || fromMs >= span.toMs || toMs <= fromMs) return []

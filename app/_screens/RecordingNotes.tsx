@@ -1,13 +1,17 @@
 import { Status } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
-import { v2InUseMessage } from '@/lib/contract/plain'
+import { isClusterProblem, v2InUseMessage } from '@/lib/contract/plain'
 import { scopeText } from '@/lib/core/cluster/recordingScope'
+import { unreadableSentences, unreadableSummary } from '@/lib/format/unreadable'
 
 /** Explains why some or all keys of a cluster are missing from its history. */
 export function RecordingNotes({ cluster }: { cluster: Cluster | undefined }) {
   if (cluster === undefined) return null
-  const { scope, restrictions, storedRevision, state } = cluster
+  const { scope, restrictions, storedRevision, state, unreadable = [] } = cluster
+  const limits = unreadableSummary(unreadable.filter((one) => !isClusterProblem(one)))
   const notes = [
+    ...unreadableSentences(unreadable.filter(isClusterProblem)).map((text) => ({ tone: 'warn' as const, text })),
+    limits !== null && { tone: 'info' as const, text: `${limits}.` },
     scope && { tone: 'info' as const, text: `Only part of this cluster is recorded: ${scopeText(scope)}.` },
     restrictions.some(({ what }) => what === v2InUseMessage) && { tone: 'warn' as const, text: `${v2InUseMessage}.` },
     state === 'live' &&

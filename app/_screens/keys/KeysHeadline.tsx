@@ -40,7 +40,7 @@ export function KeysHeadline({ cluster, shown, root, prefix }: KeysHeadlineProps
       reasons={
         <>
           <AsOf shown={shown} />
-          {gap !== null && ` Re-read after a gap: ${gap.fromRevision} to ${gap.toRevision} are not recorded.`}
+          {gap !== null && ` ${gapNote(gap)}`}
         </>
       }
       actions={
@@ -92,6 +92,12 @@ function AsOf({ shown }: { shown: SelectedPoint }) {
       .
     </>
   )
+}
+
+function gapNote({ fromRevision, toRevision, keyPrefixes }: NonNullable<ReturnType<typeof gapAt>>): string {
+  if (keyPrefixes === undefined) return `Re-read after a gap: ${fromRevision} to ${toRevision} are not recorded.`
+  const others = keyPrefixes.length > 1 ? ' and other prefixes' : ''
+  return `Keys under ${keyPrefixes[0]}${others} are not recorded from ${fromRevision} to ${toRevision}.`
 }
 
 function useGapAt(cluster: string, revision: string | null) {

@@ -13,7 +13,12 @@ import { epochLines } from './prepareRecord'
 export function CoveragePanel({ cluster }: { cluster: Cluster }) {
   const epochs = epochLines(cluster)
   const gaps = gapsWithin(cluster).length
-  const hasGaps = cluster.gaps.length > 0
+  const { minorGaps = [] } = cluster
+  const all = [...cluster.gaps, ...minorGaps].sort(
+    (a, b) => a.epoch - b.epoch || Number(a.toRevision) - Number(b.toRevision),
+  )
+  const hasGaps = all.length > 0
+  const counts = [gaps > 0 && plural(gaps, 'gap'), minorGaps.length > 0 && plural(minorGaps.length, 'minor gap')]
   return (
     <div className="grid-12">
       <Panel
@@ -62,11 +67,11 @@ export function CoveragePanel({ cluster }: { cluster: Cluster }) {
       {hasGaps && (
         <Panel
           title="Gaps"
-          note={gaps === 0 ? 'none since recording started' : plural(gaps, 'gap')}
+          note={counts.filter(Boolean).join(', ') || 'none since recording started'}
           flush
           className="col-span-12 lg:col-span-7"
         >
-          <Gaps gaps={cluster.gaps} />
+          <Gaps gaps={all} />
         </Panel>
       )}
     </div>
@@ -100,7 +105,7 @@ function Gaps({ gaps }: { gaps: Cluster['gaps'] }) {
             <td>
               <Time value={gap.at} as="moment" />
             </td>
-            <td>{gap.reason}</td>
+            <td className="whitespace-normal">{gap.reason}</td>
           </tr>
         ))}
       </tbody>

@@ -10,9 +10,18 @@ export interface StatusMessage {
 }
 
 /** Says whether every revision between the first and the last is stored. It does not check the hash chain. */
-export function coverageHeadline(cluster: Pick<Cluster, 'coverage' | 'gaps' | 'epochs' | 'scope'>): StatusMessage {
+export function coverageHeadline(
+  cluster: Pick<Cluster, 'coverage' | 'gaps' | 'minorGaps' | 'unreadable' | 'epochs' | 'scope'>,
+): StatusMessage {
   if (cluster.coverage.length === 0) return { tone: 'unknown', sentence: 'Nothing recorded yet' }
   const gaps = gapsWithin(cluster).length
+  if (gaps === 0 && cluster.unreadable !== undefined)
+    return { tone: 'info', sentence: `No gap, but ${plural(cluster.unreadable.length, 'resource')} cannot be recorded` }
+  if (gaps === 0 && cluster.minorGaps !== undefined)
+    return {
+      tone: 'info',
+      sentence: `${plural(cluster.minorGaps.length, 'minor gap')}: only short-lived objects can be missing`,
+    }
   return gaps === 0
     ? {
         tone: 'ok',

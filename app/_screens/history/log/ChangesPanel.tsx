@@ -4,10 +4,11 @@ import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
 import { ChartScope, useChartScope } from '@/app/_charts/ChartScope'
 import { MarkLegend } from '@/app/_charts/MarkLegend'
+import { historyGaps } from '@/app/_charts/prepareGaps'
 import type { ChartGap } from '@/app/_charts/prepareSeries'
 import { dayOf, formatCount } from '@/app/_client/format'
 import { goTo } from '@/app/_client/navigation'
-import { useLeaderChanges } from '@/app/_client/queries'
+import { useCluster, useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -109,7 +110,8 @@ export function ChangesPanel(props: ChangesPanelProps) {
 /** Leader changes would crowd out the matches of a filter, so only the chart shows them then. */
 function useLogRows(cluster: string, { query }: ChangeLogState, withLeaders: boolean): readonly LogRow[] {
   const { span, params } = useRange()
-  const { gaps } = useChartScope()
+  // Unlike the charts, the list shows the gaps of every resource.
+  const gaps = historyGaps(useCluster(cluster).data, span, () => true)
   const { data } = useLeaderChanges(cluster, params)
   const leaders = withLeaders ? data : undefined
   const items = query.data?.items

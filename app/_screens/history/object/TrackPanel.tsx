@@ -41,11 +41,11 @@ export function TrackPanel({ cluster, named, versions, more, selection }: TrackP
   const [trackParam, setTrackParam] = useUrlParam('track')
   const { span, which } = trackSpan(versions, range, nowMs, trackParam)
   const data = useCluster(cluster).data
-  const gaps = useMemo(
-    () => historyGaps(data, span).filter((gap) => gap.kind === undefined),
-    [data, span.fromMs, span.toMs],
-  )
   const text = keyText(named)
+  const gaps = useMemo(
+    () => historyGaps(data, span, (prefix) => text.startsWith(prefix)).filter((gap) => gap.kind === undefined),
+    [data, span.fromMs, span.toMs, text],
+  )
   const [newest] = versions
   const counts = countShapes(versions, span)
   return (

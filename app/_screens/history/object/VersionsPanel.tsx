@@ -41,7 +41,8 @@ export function VersionsPanel({ cluster, log, removed, selection }: VersionsPane
     const newest = versions[0]
     if (oldest === undefined || newest === undefined) return []
     const span = { fromMs: Date.parse(oldest.at), toMs: Date.parse(newest.at) + 1 }
-    return prepareVersionRows({ versions, gaps: historyGaps(data, span), removed, all, ends })
+    const gaps = historyGaps(data, span, (prefix) => newest.key?.startsWith(prefix) ?? true)
+    return prepareVersionRows({ versions, gaps, removed, all, ends })
   }, [versions, data, removed, all, ends])
   const scroller = useRef<HTMLElement>(null)
   const virtual = useVirtualizer({
