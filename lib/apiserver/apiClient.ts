@@ -82,7 +82,7 @@ export function createApiClient({ settings, ...pluginContext }: ApiClientOptions
       server = login.server
       const validUntilMs = Math.min(rereadMs, fromPlugin?.renewAtMs ?? rereadMs)
       const isDirect = login.server.startsWith('https:') && !used?.cluster.fields['proxy-url'] && !proxyOf(used)
-      const connections = isDirect ? new SharedConnections(login.options) : null
+      const connections = isDirect ? new SharedConnections(login.options, cached?.connections) : null
       cached = { ...login, context: used, fromPlugin, connections, validUntilMs }
       return cached
     } catch (error) {

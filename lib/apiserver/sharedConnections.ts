@@ -4,7 +4,12 @@ import { type ClientHttp2Session, type ClientHttp2Stream, constants, connect as 
 import type { RequestOptions } from 'node:https'
 import { PassThrough, type Readable } from 'node:stream'
 import { connect, type TLSSocket } from 'node:tls'
+import { type Clock, systemClock } from '../core/clock'
+import { systemErrorCode } from '../core/errors'
 import { bareHost } from '../core/outbound/proxyFor'
+import { tlsIdentity } from '../core/outbound/tlsIdentity'
+import { createBackoff } from '../core/time/backoff'
+import { ConnectionPinger } from './connectionPinger'
 
 /** Sends the requests of one login over shared HTTP/2 connections, so that a watch needs no handshake (ADR 0066). */
 
@@ -19,20 +24,26 @@ export interface ApiResponse extends Readable {
 
 /** An unused connection is closed after this time. It is long enough for a series of requests. */
 const idleMs = 5_000
-/** The idle time before TCP keep-alive probes, which detect a dead peer. */
-const keepAliveAfterMs = 30_000
 /** The default window of 64 KiB would limit a list to that much per round trip. */
 const streamWindowBytes = 4 * 1024 * 1024
 const connectionWindowBytes = 64 * 1024 * 1024
 const sessionMemoryMb = 256
+/** A server that is shutting down refuses requests, and so can the next one behind a load balancer. */
+const maxRefusals = 5
 
 export class SharedConnections {
   readonly #options: RequestOptions
+  readonly #clock: Clock
+  /** Every connection that is not closed, including those of earlier credentials. The least recently used is first. */
+  readonly #living: Set<Connection>
   #current: Connection | null = null
   #hasHttp2 = true
 
-  constructor(options: RequestOptions) {
+  /** `earlier` has the connections of the credentials that `options` replaces. */
+  constructor(options: RequestOptions, earlier?: SharedConnections | null, clock = systemClock) {
     this.#options = options
+    this.#clock = clock
+    this.#living = earlier ? earlier.#living : new Set()
   }
 
   /** Sends a GET request. Resolves to null if the server does not offer HTTP/2. */
@@ -41,63 +52,128 @@ export class SharedConnections {
     const basic = auth && { authorization: `Basic ${Buffer.from(auth).toString('base64')}` }
     const hasOwn = Object.keys(headers).some((name) => name.toLowerCase() === 'authorization')
     const all = { ...(!hasOwn && basic), ...headers, ':path': url.pathname + url.search }
-    for (let mayRetry = true; this.#hasHttp2; ) {
+    const backoff = createBackoff({ firstMs: 50 })
+    let spare: Connection | undefined
+    for (let [mayRetry, refusals] = [true, 0]; this.#hasHttp2; ) {
       signal.throwIfAborted()
-      if (!this.#current?.isOpen) this.#current = new Connection(url, this.#options)
-      const connection = this.#current
+      const connection: Connection = spare ?? this.#open(url)
       const isReused = connection.hasResponded
       try {
         const response = await connection.get(all, signal)
         if (response === 'unsupported') this.#hasHttp2 = false
         else if (response !== 'full') return response
+        spare = undefined
       } catch (error) {
-        // The server may have closed the connection just before the request, which is no evidence of a failure.
-        if (!isReused || !mayRetry || signal.aborted) throw error
-        mayRetry = false
+        if (signal.aborted || connection === spare) throw error
+        if (error instanceof Refused) {
+          if (++refusals > maxRefusals) throw error
+          await this.#clock.sleep(backoff.next(), signal)
+        } else if (isReused && mayRetry) {
+          // The server may have closed the connection just before the request, which is no evidence of a failure.
+          mayRetry = false
+        } else {
+          spare = !isReused && isTurnedAway(error) ? this.#spare(url) : undefined
+          if (spare === undefined) throw error
+        }
       }
     }
     return null
   }
+
+  #open(url: URL): Connection {
+    if (this.#current?.isOpen) return this.#current
+    const connection = new Connection(url, this.#options, this.#clock, () => this.#living.delete(connection))
+    this.#living.add(connection)
+    this.#current = connection
+    return connection
+  }
+
+  /**
+   * Returns a retired connection that still works. While etcd is down, every API server fails the health check of its
+   * load balancer, which then accepts no new connection. Only the old ones can still ask an API server what is wrong.
+   */
+  #spare(url: URL): Connection | undefined {
+    const spare = [...this.#living].find((one) => one.origin === url.origin && one.isSpare)
+    if (spare !== undefined && this.#living.delete(spare)) this.#living.add(spare)
+    return spare
+  }
+}
+
+/** A TLS error does not count, because the user must learn of it. */
+const isTurnedAway = (error: unknown) => ['ECONNREFUSED', 'ECONNRESET', 'EPIPE'].includes(systemErrorCode(error))
+
+/** The server did not process the request: it sent REFUSED_STREAM, or a GOAWAY that excludes the stream. */
+class Refused extends Error {
+  readonly code = 'ERR_HTTP2_REFUSED_STREAM'
 }
 
 class Connection {
   hasResponded = false
+  readonly origin: string
+  readonly #clock: Clock
   readonly #socket: TLSSocket
   readonly #ready: Promise<ClientHttp2Session | null>
   #session: ClientHttp2Session | null = null
+  #pinger: ConnectionPinger | null = null
+  /** Set by a GOAWAY. The server processes no stream with a higher ID. */
+  #lastStreamId: number | null = null
   /** The requests that wait for the connection or use it. */
   #users = 0
   #streams = 0
   #isRetired = false
   #idleTimer: NodeJS.Timeout | undefined
 
-  constructor(url: URL, options: RequestOptions) {
+  constructor(url: URL, options: RequestOptions, clock: Clock, onClose: () => void) {
+    this.origin = url.origin
+    this.#clock = clock
     const { path: _path, host: _host, port: _port, ...tls } = options
     const address = { host: bareHost(url.hostname), port: Number(url.port || 443) }
-    this.#socket = connect({ ...tls, ...address, ALPNProtocols: ['h2', 'http/1.1'] })
+    // Unlike an HTTPS request, a TLS socket sends no server name by default.
+    const servername = tls.servername ?? tlsIdentity(address.host).servername
+    this.#socket = connect({ ...tls, ...address, servername, ALPNProtocols: ['h2', 'http/1.1'] })
     // After a TLS alert, Node.js leaves the socket open, and the session would wait for its end.
-    this.#socket.on('error', () => this.#socket.destroy()).setKeepAlive(true, keepAliveAfterMs)
+    this.#socket.on('error', () => this.#socket.destroy()).once('close', onClose)
     this.#ready = this.#start(url)
   }
 
   /** Whether it accepts new requests. After a failure, they use a new connection, which may reach another server. */
   get isOpen(): boolean {
-    return !this.#isRetired && !this.#socket.destroyed && !this.#session?.closed && !this.#session?.destroyed
+    return !this.#isRetired && !this.#isClosing
+  }
+
+  /** Whether it could take a request, although it may be retired. */
+  get isSpare(): boolean {
+    return this.hasResponded && !this.#isClosing && this.#hasRoom && !this.#pinger?.isOverdue
+  }
+
+  get #isClosing(): boolean {
+    return this.#socket.destroyed || Boolean(this.#session?.closed || this.#session?.destroyed)
+  }
+
+  /** Further streams would wait for the end of a watch. */
+  get #hasRoom(): boolean {
+    return this.#streams < Math.max(1, this.#session?.remoteSettings.maxConcurrentStreams ?? 1)
   }
 
   async get(headers: OutgoingHttpHeaders, signal: AbortSignal): Promise<ApiResponse | 'full' | 'unsupported'> {
     this.#use(1)
+    let stream: ClientHttp2Stream | undefined
+    let streamId = Number.POSITIVE_INFINITY
     try {
       const session = await unlessAborted(this.#ready, signal)
       if (session === null) return 'unsupported'
-      // Further streams would wait for the end of a watch.
-      if (this.#streams < Math.max(1, session.remoteSettings.maxConcurrentStreams ?? 1))
-        return await this.#request(session, headers, signal)
+      if (this.#hasRoom) {
+        stream = session.request(headers, { signal })
+        streamId = stream.id ?? streamId
+        return await this.#responseOf(stream)
+      }
       this.#isRetired = true
       return 'full'
     } catch (error) {
       this.#isRetired = true
-      throw error
+      const isExcluded = this.#lastStreamId !== null && streamId > this.#lastStreamId
+      if (signal.aborted || !(isExcluded || stream?.rstCode === constants.NGHTTP2_REFUSED_STREAM)) throw error
+      throw new Refused('the server refused the request', { cause: error })
     } finally {
       this.#use(-1)
     }
@@ -114,16 +190,19 @@ class Connection {
     })
     // Each stream receives the error too.
     session.on('error', () => undefined)
+    session.on('goaway', (_code, lastStreamId) => {
+      this.#lastStreamId = lastStreamId
+    })
     // A server rejects a client certificate after the handshake, and only the socket reports why.
     await Promise.race([once(socket, 'close'), beforeClose(session, 'remoteSettings')])
     if (socket.destroyed) throw connectionLost()
     session.setLocalWindowSize(connectionWindowBytes)
     this.#session = session
+    this.#pinger = new ConnectionPinger(session, socket, this.#clock)
     return session
   }
 
-  async #request(session: ClientHttp2Session, headers: OutgoingHttpHeaders, signal: AbortSignal): Promise<ApiResponse> {
-    const stream = session.request(headers, { signal })
+  async #responseOf(stream: ClientHttp2Stream): Promise<ApiResponse> {
     this.#streams++
     this.#use(1)
     stream.once('close', () => {
@@ -147,6 +226,7 @@ class Connection {
   #use(change: 1 | -1): void {
     this.#users += change
     clearTimeout(this.#idleTimer)
+    this.#pinger?.setActive(this.#users > 0)
     const close = () => (this.#session ?? this.#socket).destroy()
     if (this.#users > 0) this.#session?.ref()
     else if (this.#session === null || !this.isOpen) close()
@@ -157,14 +237,24 @@ class Connection {
   }
 }
 
-/** Node.js ends a stream without an error if its connection is lost. A watch must not take that for a normal end. */
+/**
+ * Node.js ends a stream without an error if its connection is lost, or if it is reset with NO_ERROR. A watch must not
+ * take that for a normal end.
+ */
 function bodyOf(stream: ClientHttp2Stream) {
   const body = Object.assign(new PassThrough(), { complete: false })
   // The reader may not have started yet. It receives the error when it does.
   body.on('error', () => undefined).once('close', () => stream.close(constants.NGHTTP2_CANCEL))
   stream.on('error', (error) => body.destroy(error))
+  // Node.js has no event for END_STREAM. Only that flag ends the data of a stream that is not closed yet.
+  let hasEndStream = false
+  const push = stream.push.bind(stream)
+  stream.push = (chunk, encoding) => {
+    hasEndStream ||= chunk === null && !stream.closed && !stream.destroyed
+    return push(chunk, encoding)
+  }
   stream.once('end', () => {
-    body.complete = !stream.destroyed && stream.rstCode === constants.NGHTTP2_NO_ERROR
+    body.complete = hasEndStream && !stream.destroyed
     if (body.complete) body.end()
     else body.destroy(connectionLost())
   })
