@@ -35,6 +35,7 @@ const requirements = (): Requirement[] => [
   ['pgbouncer', 'PgBouncer', isInstalled('pgbouncer'), install('pgbouncer')],
   ['patroni', 'Patroni', isInstalled('patroni', 'patronictl'), 'sudo apt-get install patroni python3-etcd'],
   ['nginx', 'nginx', isInstalled('nginx'), install('nginx-light', 'nginx')],
+  ['haproxy', 'HAProxy', isInstalled('haproxy'), install('haproxy')],
   ['tinyproxy', 'Tinyproxy', isInstalled('tinyproxy'), install('tinyproxy-bin', 'tinyproxy')],
   ['helm', 'Helm', isInstalled('helm'), conda('helm', 'kubernetes-helm')],
   ['prometheus', 'Prometheus and promtool', isInstalled('prometheus', 'promtool'), install('prometheus')],

@@ -5,24 +5,40 @@ import { get } from 'node:https'
 import path from 'node:path'
 import { type EtcdCluster, startEtcd } from '../etcd/etcdServer'
 import { freePorts } from '../network/freePorts'
+import { type BalancerOptions, type Haproxy, readyPath, startHaproxy } from '../network/haproxy'
 import { program } from '../processes/programs'
 import { until } from '../until'
 
 /** A real API server and controller manager with their own etcd, on loopback. There is no node or kubelet. */
 export interface ControlPlane {
   readonly etcd: EtcdCluster
+  /** The address of the balancer, or of the only API server. */
   readonly address: string
+  /** Its context is named `test`. */
   readonly kubeconfig: string
+  readonly apiservers: readonly Apiserver[]
+  readonly balancer: Haproxy | null
   /** Returns kubectl's output, or rejects with its errors. `input` is written to its standard input. */
   kubectl(args: readonly string[], input?: string): Promise<string>
   /** Like `kubectl`, but resolves on failure too. `kubectl create` can fail on one list item and create the rest. */
   tryKubectl(args: readonly string[], input?: string): Promise<KubectlResult>
-  /** Restarts the API server with these additional flags. */
+  /** Restarts the API servers one after the other, with these additional flags. */
   restartApiserver(flags?: readonly string[], signal?: NodeJS.Signals): Promise<void>
-  /** Kills the API server and the controllers, and leaves etcd as it is. */
+  /** Kills the API servers and the controllers, and leaves etcd as it is. */
   stopComponents(): Promise<void>
   startComponents(): Promise<void>
   stop(): Promise<void>
+}
+
+export interface Apiserver {
+  readonly address: string
+  /** Reaches this API server without the balancer. */
+  readonly kubeconfig: string
+  /** Starts it with these additional flags, and waits until it is ready and the balancer uses it. */
+  start(flags?: readonly string[], etcdEndpoints?: readonly string[]): Promise<void>
+  stop(signal?: NodeJS.Signals): Promise<void>
+  /** Sends a signal that does not end the process, such as SIGSTOP. */
+  signal(signal: NodeJS.Signals): void
 }
 
 export interface KubectlResult {
@@ -42,6 +58,8 @@ export interface ControlPlaneOptions {
   readonly users?: readonly string[]
   /** Additional flags for the first start of the API server. */
   readonly apiserverFlags?: readonly string[]
+  /** Runs two API servers behind HAProxy. */
+  readonly balancer?: BalancerOptions
   /** Runs the controller manager. The default is true, but false with a `snapshot`, whose objects it would change. */
   readonly withControllers?: boolean
   /** Also runs the scheduler, and gives each component and controller its own user, as kubeadm does. */
@@ -63,7 +81,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
   const file = (name: string) => path.join(etcd.folder, name)
   const certificates = etcd.certificates
   if (certificates === null) throw new Error('the etcd has no certificates')
-  const [port = 0, managerPort = 0] = await freePorts(2)
+  const [managerPort = 0, port = 0, ...backendPorts] = await freePorts(options.balancer ? 4 : 2)
   const address = `https://127.0.0.1:${port}`
   const kubeconfig = file('kubeconfig')
   await writeFile(
@@ -97,19 +115,20 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
   process.on('exit', killAll)
 
   /** Checks a route over HTTPS directly. Polling with kubectl would take CPU from the programs that are starting. */
-  const responds = (route: string) =>
+  const responds = (route: string, server = address) =>
     new Promise<boolean>((resolve) => {
       const headers = { authorization: `Bearer ${token}` }
       const signal = AbortSignal.timeout(30_000)
-      get(`${address}${route}`, { ca: certificates.ca, headers, signal, agent: false }, (response) =>
+      get(`${server}${route}`, { ca: certificates.ca, headers, signal, agent: false }, (response) =>
         resolve(response.resume().statusCode === 200),
       ).on('error', () => resolve(false))
     })
 
-  let apiserver: ChildProcess | null = null
-  const startApiserver = async (extraFlags: readonly string[]) => {
+  let balancer: Haproxy | null = null
+  const apiserverAt = async (port: number, index: number): Promise<Apiserver> => {
+    const [name, own] = [index === 0 ? 'apiserver' : `apiserver-${index + 1}`, `https://127.0.0.1:${port}`]
+    await writeFile(file(`${name}.kubeconfig`), kubeconfigOf(own, certificates.caFile))
     const baseFlags = [
-      `--etcd-servers=${etcd.endpoints.join(',')}`,
       `--etcd-cafile=${certificates.caFile}`,
       `--secure-port=${port}`,
       '--bind-address=127.0.0.1',
@@ -123,13 +142,28 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
       `--token-auth-file=${file('tokens.csv')}`,
       '--authorization-mode=RBAC',
     ]
-    const child = start(binaries.apiserver, [...baseFlags, ...extraFlags], 'apiserver')
-    apiserver = child
-    await until('the apiserver to be ready', async () => {
-      if (!running.has(child)) throw new Error(`the apiserver ended:\n${await lastLines(file('apiserver.log'))}`)
-      return await responds('/readyz')
-    })
+    let current: ChildProcess | null = null
+    return {
+      address: own,
+      kubeconfig: file(`${name}.kubeconfig`),
+      async start(extraFlags = options.apiserverFlags ?? [], endpoints = etcd.endpoints) {
+        const child = start(
+          binaries.apiserver,
+          [`--etcd-servers=${endpoints.join(',')}`, ...baseFlags, ...extraFlags],
+          name,
+        )
+        current = child
+        await until('the apiserver to be ready', async () => {
+          if (!running.has(child)) throw new Error(`the apiserver ended:\n${await lastLines(file(`${name}.log`))}`)
+          return await responds(options.balancer ? readyPath : '/readyz', own)
+        })
+        await until('the balancer to use it', async () => balancer === null || (await balancer.inUse())[index])
+      },
+      stop: (signal) => end(current, signal),
+      signal: (signal) => void current?.kill(signal),
+    }
   }
+  const apiservers = await Promise.all((options.balancer ? backendPorts : [port]).map(apiserverAt))
   const tryKubectl = (args: readonly string[], input = '') =>
     new Promise<KubectlResult>((resolve, reject) => {
       const child = spawn(binaries.kubectl, ['--kubeconfig', kubeconfig, ...args], { stdio: 'pipe' })
@@ -149,6 +183,10 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
     etcd,
     address,
     kubeconfig,
+    apiservers,
+    get balancer() {
+      return balancer
+    },
     tryKubectl,
     async kubectl(args, input) {
       const { code, out, err } = await tryKubectl(args, input)
@@ -156,19 +194,22 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
       return out
     },
     async restartApiserver(extraFlags = [], signal = 'SIGKILL') {
-      await end(apiserver, signal)
-      await startApiserver(extraFlags)
+      for (const apiserver of apiservers) {
+        await apiserver.stop(signal)
+        await apiserver.start(extraFlags)
+      }
     },
     stopComponents: async () => void (await Promise.all([...running].map((child) => end(child)))),
     startComponents,
     async stop() {
       await plane.stopComponents()
       process.off('exit', killAll)
+      await balancer?.stop()
       await etcd.stop()
     },
   }
   async function startComponents(): Promise<void> {
-    await startApiserver(options.apiserverFlags ?? [])
+    await Promise.all(apiservers.map((apiserver) => apiserver.start()))
     const { withControllers = options.snapshot === undefined, withScheduler = false } = options
     if (!withControllers) return
     const election = `--leader-elect=${options.electsLeaders ?? false}`
@@ -194,6 +235,7 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
     await until('the controllers to run', () => responds('/api/v1/namespaces/default/serviceaccounts/default'))
   }
   try {
+    if (options.balancer) balancer = await startHaproxy(certificates, port, backendPorts, options.balancer)
     await startComponents()
   } catch (error) {
     await plane.stop()

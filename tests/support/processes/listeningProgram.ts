@@ -11,6 +11,9 @@ export async function startListening(
 ): Promise<() => Promise<void>> {
   const child = spawn(file, args, { stdio: ['ignore', 'ignore', 'pipe'] })
   const closed = once(child, 'close')
+  const killAtExit = () => child.kill('SIGKILL')
+  process.on('exit', killAtExit)
+  child.once('exit', () => process.off('exit', killAtExit))
   let errors = ''
   child.stderr.on('data', (chunk) => {
     errors += chunk

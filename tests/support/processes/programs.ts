@@ -70,6 +70,7 @@ const finders = {
   helm: () => findAll('helm')[0],
   actionlint: () => findAll('actionlint')[0],
   nginx: () => findAll('nginx')[0],
+  haproxy: () => findAll('haproxy')[0],
   tinyproxy: () => findAll('tinyproxy')[0],
   pgbouncer: () => findAll('pgbouncer')[0],
 }
