@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { constants } from 'node:http2'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'

@@ -1,3 +1,5 @@
+// @module-tag slow
+
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { shortOrLong } from '../support/longRun'
 import { runApiSchedule } from './support/api/apiSchedule'

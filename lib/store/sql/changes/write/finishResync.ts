@@ -91,7 +91,8 @@ function canMerge(stored: StoredGap, gap: GapInput): boolean {
   const kindOf = (one: { readonly reason: string }) => `${isMinorGap(one)} ${one.reason.includes(firstListMarker)}`
   if (kindOf(stored) !== kindOf(gap)) return false
   if (stored.keyPrefixes === null || gap.keyPrefixes === undefined) return true
-  return stored.to === gap.toRevision || stored.keyPrefixes === JSON.stringify(gap.keyPrefixes.toSorted())
+  const isSameLoss = stored.to === gap.toRevision && stored.reason === gap.reason
+  return isSameLoss || stored.keyPrefixes === JSON.stringify(gap.keyPrefixes.toSorted())
 }
 
 /**
