@@ -10,6 +10,7 @@ import {
   type SampleInput,
   type StatusDocumentInput,
 } from '../../../lib/store'
+import { loadedOnce } from './loadedOnce'
 
 /**
  * The file format of a recorded fault: Brotli-compressed JSON. It holds the arguments of calls to the store's writer,
@@ -188,9 +189,11 @@ export function saveRecording(folder: string, recording: FaultRecording): void {
   writeFileSync(path.join(folder, `${truth.scenario}-${truth.seed}.json.br`), bytes)
 }
 
-export function loadRecording(file: string): FaultRecording {
+function decodeRecording(file: string): FaultRecording {
   const packed = revive(JSON.parse(brotliDecompressSync(readFileSync(file)).toString())) as FaultRecording &
     Record<'states' | 'changes', Columns> & { samples: ReturnType<typeof packSamples> }
   const { samples, states, changes } = packed
   return { ...packed, samples: unpackSamples(samples), states: unpackRows(states), changes: unpackRows(changes) }
 }
+
+export const loadRecording = loadedOnce(decodeRecording)

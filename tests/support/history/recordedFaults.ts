@@ -22,9 +22,10 @@ export async function replayFault(
   const known = <T extends { atMs: number }>(rows: readonly T[]) => rows.filter(({ atMs }) => atMs <= throughMs)
   const cluster = await writer.ensureCluster(`${truth.scenario}-${truth.seed}`, 'etcd', false)
   await writer.importSamples(cluster, known(recording.samples))
-  for (const { members, atMs, pausedAfterMs } of known(recording.states)) {
-    await writer.observeMembers(cluster, members, atMs, pausedAfterMs)
-  }
+  // Writes that start together share one transaction.
+  await Promise.all(
+    known(recording.states).map((one) => writer.observeMembers(cluster, one.members, one.atMs, one.pausedAfterMs)),
+  )
   for (const change of known(recording.leaderChanges)) await writer.recordLeaderChange(cluster, change)
   const changes = known(recording.changes).map(withoutValue)
   const ownership = await writer.acquire(cluster, 'replay', 60_000, Date.now())

@@ -6,6 +6,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
+import { loadedOnce } from './loadedOnce'
 
 export type RecordedEvent = {
   op: 'put' | 'delete'
@@ -20,7 +21,9 @@ export type RecordedEvent = {
 const folder = new URL('../../fixtures/kubernetes/', import.meta.url)
 
 /** Returns all 12,000 events in revision order. */
-export function readRecordedHistory(): RecordedEvent[] {
+export const readRecordedHistory = loadedOnce(decodeHistory)
+
+function decodeHistory(): readonly RecordedEvent[] {
   const bytes = brotliDecompressSync(readFileSync(new URL('history.br', folder)))
   const events: RecordedEvent[] = []
   let at = 0

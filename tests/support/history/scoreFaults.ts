@@ -6,6 +6,7 @@ import { systemClock } from '../../../lib/core/clock'
 import { createLogParser } from '../../../lib/logs/parse/logParser'
 import { type ClusterRef, openAuditStore, openReader, openWriter } from '../../../lib/store'
 import { analyzedQueries } from './analyzedQueries'
+import { emptyDatabase } from './emptyDatabase'
 import type { FaultRecording, Truth } from './faultRecording'
 import { replayFault } from './recordedFaults'
 
@@ -24,7 +25,7 @@ interface Verdict {
 
 export async function scoreFaults(recordings: readonly FaultRecording[]) {
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-replay-'))
-  const options = { databaseUrl: `file:${path.join(folder, 'etcdscope.db')}`, clock: systemClock }
+  const options = { databaseUrl: await emptyDatabase(folder), clock: systemClock }
   const { incidents } = analyzedQueries(options)
   const writer = await openWriter(options)
   const logStore = await openAuditStore(options)

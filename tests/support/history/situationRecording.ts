@@ -1,7 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib'
 import type { ResyncPage } from '../../../lib/collector/ingest/storePage'
 import type { SessionItem } from '../../../lib/collector/recording/recorder'
+import { loadedOnce } from './loadedOnce'
 
 /** The format of the recording that tests/acceptance/situations writes. The file is Brotli-compressed JSON. */
 
@@ -51,7 +53,12 @@ export function writeRecording(recording: SituationRecording, file: string | URL
   writeFileSync(file, brotliCompressSync(text, { params }))
 }
 
-export function readRecording(file: string | URL = fixture): SituationRecording {
+const loadRecording = loadedOnce(decodeRecording)
+
+export const readRecording = (file: string | URL = fixture) =>
+  loadRecording(typeof file === 'string' ? file : fileURLToPath(file))
+
+function decodeRecording(file: string): SituationRecording {
   return JSON.parse(brotliDecompressSync(readFileSync(file)).toString(), (_name, value) => {
     if (value?.$bytes !== undefined) return Buffer.from(value.$bytes, 'latin1')
     if (value?.$map !== undefined) return new Map(value.$map)

@@ -15,6 +15,7 @@ import {
 } from '../../../lib/store'
 import { createDeriver } from '../../../lib/workloads/deriver'
 import { emptyDatabase } from './emptyDatabase'
+import { loadedOnce } from './loadedOnce'
 import { type RecordedEvent, readRecordedHistory, readRecordedTimeline } from './recordedHistory'
 
 /** A temporary database to which a test appends Kubernetes changes, and from which it derives workloads. */
@@ -66,8 +67,14 @@ export async function openWorkloadDatabase(): Promise<WorkloadDatabase> {
   }
 }
 
+const wholeHistory = loadedOnce(() => describeEvents(readRecordedHistory()))
+
 /** Returns the history fixture as the collector would store it, with times from the fixture's timeline. */
-export function recordedChanges(events: readonly RecordedEvent[] = readRecordedHistory()): ChangeInput[] {
+export function recordedChanges(events?: readonly RecordedEvent[]): ChangeInput[] {
+  return events === undefined ? [...wholeHistory()] : describeEvents(events)
+}
+
+function describeEvents(events: readonly RecordedEvent[]): ChangeInput[] {
   const describer = createDescriber({ prefixes: ['/registry'], fingerprintKey: Buffer.alloc(32, 1) })
   const previous = new Map<string, Described>()
   const timeOf = recordedTimes(events)
