@@ -29,8 +29,8 @@ const withBusyProcesses = { maxWorkers: '100%', sequence: { groupOrder: 2 } }
 /** These suites often wait for other processes, so they use more workers than there are cores. */
 const withProcesses = { maxWorkers: 4, sequence: { groupOrder: 3 } }
 
-/** The complete run lowers the priority of the replays, which then get only a small share of a busy core. */
-const timeoutMs = getPriority() > 10 ? 3_600_000 : 300_000
+/** The complete run lowers the priority of the in-process tests, which then get a small share of a busy core. */
+const timeoutMs = getPriority() > 10 ? 1_800_000 : 300_000
 
 /** Like the tag of a program, each of these keeps a file out of `npm test`. */
 const tierTags = [
@@ -56,7 +56,7 @@ export default defineConfig({
       suite('smoke', inProcess),
       suite('unit', inProcess),
       suite('simulation', inProcess),
-      suite('postgresql', withBusyProcesses),
+      suite('postgresql', { ...withBusyProcesses, globalSetup: 'tests/postgresql/globalSetup.mjs' }),
       suite('integration', withProcesses),
       suite('e2e', withBusyProcesses),
       suite('systems', withBusyProcesses),

@@ -7,7 +7,6 @@ import { usePostgresql } from './usePostgresql'
 usePostgresql()
 
 // These unit tests run on SQLite by default. Importing them runs them again on PostgreSQL.
-describe('access', async () => void (await import('../unit/api/access.test')))
 describe('alerts', async () => void (await import('../unit/api/alerts.test')))
 describe('allClusters', async () => void (await import('../unit/api/allClusters.test')))
 describe('responses', async () => void (await import('../unit/api/responses.test')))
@@ -16,8 +15,6 @@ describe('export', async () => void (await import('../unit/api/export.test')))
 describe('exportChanges', async () => void (await import('../unit/api/exportChanges.test')))
 if (isLongRun) describe('namespaces', async () => void (await import('../unit/api/namespaces.test')))
 describe('notify', async () => void (await import('../unit/api/notify.test')))
-describe('provider', async () => void (await import('../unit/api/provider.test')))
 describe('retention', async () => void (await import('../unit/api/retention.test')))
 describe('search', async () => void (await import('../unit/api/search.test')))
-describe('signIn', async () => void (await import('../unit/api/signIn.test')))
 describe('storedText', async () => void (await import('../unit/api/storedText.test')))

@@ -24,7 +24,10 @@ async function setUp() {
       return { cluster, ownership, append }
     }),
   )
-  const waiting = async () => (await sql`SELECT FROM pg_locks WHERE NOT granted`).length
+  const waiting = async () =>
+    (
+      await sql`SELECT FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE NOT granted AND datname = current_database()`
+    ).length
   return { databaseUrl, writer, sql, slow, other, waiting }
 }
 

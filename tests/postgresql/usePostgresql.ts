@@ -1,46 +1,36 @@
-import { beforeAll, vi } from 'vitest'
-import { systemClock } from '../../lib/core/clock'
-import { openWriter } from '../../lib/store'
-import { hasClusterSchemas, migrateSchema } from '../../lib/store/sql/citus/schemas'
-import { findMigrations, readMigrations } from '../../lib/store/sql/engine/migrations'
-import { openForWriting } from '../../lib/store/sql/engine/openDatabase'
-import { createDatabase, startPostgres } from '../support/postgresql/postgresServer'
+import postgres from 'postgres'
+import { beforeAll, beforeEach, inject, vi } from 'vitest'
+import { ownDatabasePrefix } from '../support/postgresql/postgresServer'
 
-/** Creates two spare schemas for new clusters to use. On Citus, creating a schema takes longer than most tests. */
-function addUnusedSchemas(url: string): void {
-  const db = openForWriting(url)
-  if (hasClusterSchemas(db)) {
-    for (const id of [1, 2]) migrateSchema(db, id, readMigrations(findMigrations('postgresql')))
-    db.exec("SELECT setval(pg_get_serial_sequence('cluster', 'id'), 2)")
-  }
-  db.close()
+/** Makes `emptyDatabase` return databases on the shared PostgreSQL server in this test file. */
+export function usePostgresql(): void {
+  beforeAll(() => {
+    const { url, template } = inject('postgresql')
+    vi.stubEnv('ETCDSCOPE_TEST_POSTGRESQL', url)
+    vi.stubEnv('ETCDSCOPE_TEST_TEMPLATE', template)
+    return () => void vi.unstubAllEnvs()
+  })
+  // A given server may be Citus, whose workers have their own copy of each database.
+  if (!process.env.POSTGRESQL_UNDER_TEST) dropFinishedDatabases()
 }
 
-/** Makes `emptyDatabase` return PostgreSQL databases in this test file. */
-export function usePostgresql(): void {
-  beforeAll(async () => {
-    const given = process.env.POSTGRESQL_UNDER_TEST
-    // Durability is off for speed: each test creates a database with hundreds of files, and none simulates a power
-    // loss. Autovacuum is postponed, because it would keep visiting the databases of finished tests.
-    const server = given
-      ? { url: given, dispose: async () => undefined }
-      : await startPostgres(
-          'fsync=off',
-          'full_page_writes=off',
-          'autovacuum_naptime=1d',
-          'wal_level=minimal',
-          'max_wal_senders=0',
-          'wal_init_zero=off',
-        )
-    // Copying a template is faster than running the migrations for each test.
-    const template = await createDatabase(server.url)
-    await (await openWriter({ databaseUrl: template, clock: systemClock })).close()
-    addUnusedSchemas(template)
-    vi.stubEnv('ETCDSCOPE_TEST_POSTGRESQL', server.url)
-    vi.stubEnv('ETCDSCOPE_TEST_TEMPLATE', new URL(template).pathname.slice(1))
-    return async () => {
-      vi.unstubAllEnvs()
-      await server.dispose()
+/** Drops the databases that a test has created and closed. Together they would take several gigabytes. */
+function dropFinishedDatabases(): void {
+  let sql: postgres.Sql
+  const ownDatabases = () => sql`
+    SELECT datname AS name, datname IN (SELECT datname FROM pg_stat_activity) AS open
+    FROM pg_database WHERE starts_with(datname, ${ownDatabasePrefix})`
+  async function dropExcept(kept: readonly string[]) {
+    for (const { name, open } of await ownDatabases()) {
+      if (!open && !kept.includes(name)) await sql`DROP DATABASE ${sql(name)} WITH (FORCE)`
     }
+  }
+  beforeAll(() => {
+    sql = postgres(inject('postgresql').url, { max: 1, onnotice: () => undefined })
+    return () => dropExcept([]).finally(() => sql.end())
+  })
+  beforeEach(async ({ onTestFinished }) => {
+    const existing = (await ownDatabases()).map(({ name }) => name)
+    onTestFinished(() => dropExcept(existing))
   })
 }

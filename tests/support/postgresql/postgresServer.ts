@@ -181,9 +181,12 @@ export async function workersOf(server: string): Promise<string[]> {
 export const callWithNode = (name: string, node: string): string =>
   `SELECT ${name}('${new URL(node).hostname}', ${new URL(node).port})`
 
+/** The names of the databases that this process creates start with this. */
+export const ownDatabasePrefix = `test_${process.pid}_`
+
 /** Creates a database from a template on a running server and its Citus workers, and returns its URL. */
 export async function createDatabase(server: string, template = 'template1'): Promise<string> {
-  const name = `test_${randomUUID().replaceAll('-', '')}`
+  const name = `${ownDatabasePrefix}${randomUUID().replaceAll('-', '')}`
   const workers = await workersOf(server)
   const isNewCitus = workers.length > 0 && template === 'template1'
   // Disconnects the template's sessions, such as Citus's maintenance, because a database in use cannot be copied.

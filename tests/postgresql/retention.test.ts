@@ -1,0 +1,11 @@
+// @module-tag postgresql
+
+import { describe } from 'vitest'
+import { usePostgresql } from './usePostgresql'
+
+usePostgresql()
+
+// These unit tests run on SQLite by default. Importing them runs them again on PostgreSQL.
+describe('sweeps', async () => void (await import('../unit/store/retention/sweeps.test')))
+describe('purge', async () => void (await import('../unit/store/retention/purge.test')))
+describe('lifecycle', async () => void (await import('../unit/store/lifecycle.test')))
