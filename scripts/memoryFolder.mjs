@@ -2,8 +2,8 @@ import { accessSync, chmodSync, constants, mkdtempSync, readFileSync, rmSync, st
 import { freemem } from 'node:os'
 
 const sharedMemory = '/dev/shm'
-/** The complete run needs less than half of this at any time. */
-const neededBytes = 3 * 1024 ** 3
+/** Each etcd member reserves 128 MB for its log, and several clusters and databases exist at the same time. */
+const neededBytes = 6 * 1024 ** 3
 
 /**
  * Creates a temporary folder in memory, where databases and etcd do not wait for a disk. It is removed when this process

@@ -50,7 +50,8 @@ export async function runSuites(projects, { name = projects.join('+'), args = []
  */
 export async function runFiles(name, files, { stopAtFailure = false, ...options } = {}) {
   const args = [...(stopAtFailure ? ['--bail=1'] : []), ...files.map(({ path }) => path)]
-  const results = await runSuites([...new Set(files.map(({ suite }) => suite))], { ...options, name, args })
+  const env = { ...options.env, ETCDSCOPE_TEST_RUN: name }
+  const results = await runSuites([...new Set(files.map(({ suite }) => suite))], { ...options, name, args, env })
   // Vitest reports the tests that it cancelled as skipped.
   return stopAtFailure && results.failed > 0 ? { ...results, skipped: [] } : results
 }

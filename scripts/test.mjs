@@ -4,7 +4,7 @@ import { checks, runCheck } from './checks.mjs'
 import { prepare } from './prepare.mjs'
 import { main, printLine, seconds } from './runStep.mjs'
 import { runFiles, runSuites } from './suites.mjs'
-import { allSuites, isQuick, listTestFiles } from './testFiles.mjs'
+import { allSuites, inProcessSuites, isQuick, listTestFiles } from './testFiles.mjs'
 import { summarize } from './testResults.mjs'
 
 /** @typedef {import('./testResults.mjs').Results} Results */
@@ -40,15 +40,29 @@ async function runQuickTier() {
   return [await runFiles('quick', files.filter(isQuick))]
 }
 
-/** Browsers and servers often wait, so the replays run beside the other tests at a lower priority. */
+/**
+ * Browsers and servers often wait, so the in-process tests run beside them at a lower priority than their nice 10.
+ * The replays do not depend on real time, and can take what is left.
+ */
 function runEverything() {
   const files = listTestFiles()
-  const replays = files.filter(({ tags }) => tags.includes('replay'))
-  const others = files.filter((file) => !replays.includes(file))
-  return Promise.all([
-    runFiles('all', others),
-    runFiles('replays', replays, { env: { VITEST_MAX_WORKERS: '1' }, nice: 17 }),
-  ])
+  const laneOf = ({ suite, tags }) =>
+    tags.includes('replay') ? 'replays' : inProcessSuites.includes(suite) ? 'in-process' : 'programs'
+  const oneWorker = (portRange) => ({ VITEST_MAX_WORKERS: '1', ETCDSCOPE_TEST_PORT_RANGE: portRange })
+  const lanes = {
+    programs: {},
+    'in-process': { env: oneWorker('6'), nice: 13 },
+    replays: { env: oneWorker('7'), nice: 16 },
+  }
+  return Promise.all(
+    Object.entries(lanes).map(([name, options]) =>
+      runFiles(
+        name,
+        files.filter((file) => laneOf(file) === name),
+        options,
+      ),
+    ),
+  )
 }
 
 /** Stops at the first failure. The tests that are nearest to the change run even before the static checks. */

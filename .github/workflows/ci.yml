@@ -38,7 +38,7 @@ jobs:
     container:
       image: node:22-bookworm
       # Some tests attach strace to a process or create a mount namespace.
-      options: --init --privileged --shm-size 4g
+      options: --init --privileged --shm-size 8g
     steps:
       - uses: actions/checkout@v4
       - uses: mamba-org/setup-micromamba@v2

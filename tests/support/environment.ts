@@ -17,6 +17,8 @@ export function prepareEnvironment(env: NodeJS.ProcessEnv): void {
   }
   // On macOS the temporary folder is behind a symbolic link, so paths in messages would differ from the expected ones.
   env.TMPDIR = realpathSync(tmpdir())
+  // Go programs such as the API server then collect garbage less often, which saves CPU. Long tests measure their memory.
+  if (env.ETCDSCOPE_TEST_LONG !== '1') env.GOGC ??= '400'
   // The collector lowers its own priority to nice 10. Tests with a higher priority would starve it of CPU.
   setPriority(Math.max(10, getPriority()))
 }

@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { deriveUnwatched } from '@/lib/collector/deriveUnwatched'

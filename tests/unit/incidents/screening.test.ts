@@ -106,7 +106,6 @@ it.each(recordings.map((one) => [`${one.truth.scenario}-${one.truth.seed}`, one]
     expect(screened.read.rollups).toBeGreaterThan(0)
     expect(screened.results).toEqual((await analyzed(cluster, fromMs, toMs, { hasRollups: false })).results)
   },
-  60_000,
 )
 
 it.each([

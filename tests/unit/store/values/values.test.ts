@@ -1,4 +1,4 @@
-// @module-tag slow
+// @module-tag replay
 
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { decodeValue, encodeValue, hashOf } from '@/lib/store/value/encoding'
