@@ -153,7 +153,6 @@ async function apiserver(
     // Watches are not taped. The API server renews its own Lease, and a watch delivers that whenever it is committed.
     const renewal = changes.findLast(({ key, atMs }) => atMs <= nowMs && `${key}`.startsWith('/registry/leases/'))
     if (renewal) api.reached(renewal.revision)
-    api.setError(tape.lists.findLast(({ endedMs }) => endedMs <= nowMs)?.error?.message ?? null)
     await members.extendStates()
     await saveStatus(members.view())
   })
