@@ -8,12 +8,13 @@ import { createApiView } from '../../../lib/collector/apiserver/apiView'
 import { noNamedMetrics } from '../../../lib/collector/members/metrics/namedMetrics'
 import type { ClusterSnapshot } from '../../../lib/contract'
 import { FailureLog } from '../../../lib/core/failureLog'
+import { IncidentRecorder } from '../../../lib/incidents/record/recorder'
 import { createLogIngest } from '../../../lib/logs/logIngest'
+import { incidents } from '../../../lib/query/incidents/incidents'
 import { leaderChanges as explainedChanges } from '../../../lib/query/members/leaderChanges'
-import { openAuditStore, openReader, openWriter } from '../../../lib/store'
+import { openAuditStore, openIncidentStore, openReader, openWriter } from '../../../lib/store'
 import { clusterSettings } from '../collector/collectorHarness'
 import { FakeClock } from '../fakes/fakeClock'
-import { analyzedQueries } from './analyzedQueries'
 import { emptyDatabase } from './emptyDatabase'
 import { replayFault } from './recordedFaults'
 import { serveSamples } from './sourcePrometheus'
@@ -52,6 +53,9 @@ async function openReplay(recording: SourceRecording, source: Source) {
   const [reader, store] = [await openReader(database), await openAuditStore(database)]
   const kind = source === 'direct' || source === 'logs' ? 'etcd' : 'apiserver'
   const cluster = await writer.ensureCluster(`${scenario}-${seed}`, kind, false)
+  // As in the server, one recorder keeps what it has read from one analysis to the next.
+  const incidentStore = await openIncidentStore(database)
+  const recorder = new IncidentRecorder(reader, incidentStore, cluster)
   const abort = new AbortController()
   const warnings: string[] = []
   const log = (message: string, level?: string) => void (level === 'warn' && warnings.push(message))
@@ -61,7 +65,8 @@ async function openReplay(recording: SourceRecording, source: Source) {
     const atMs = clock.nowMs()
     const range = { cluster: cluster.name, from: String(fromMs), to: String(atMs) }
     const scope = { reader, nowMs: atMs, version: '' }
-    const { items } = await analyzedQueries(database).incidents(scope, range)
+    await recorder.catchUp(atMs)
+    const { items } = await incidents(scope, range)
     const metrics = ['etcdscope_has_quorum', 'etcdscope_members']
     return {
       atMs,
@@ -109,7 +114,7 @@ async function openReplay(recording: SourceRecording, source: Source) {
     },
     async close() {
       abort.abort()
-      for (const opened of [reader, store, writer]) await opened.close()
+      for (const opened of [reader, store, incidentStore, writer]) await opened.close()
       await rm(folder, { recursive: true, force: true })
     },
   }
