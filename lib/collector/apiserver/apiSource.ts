@@ -11,7 +11,7 @@ import { watchSession } from './watchSession'
 /** Records a cluster through its API server, in revision order, for users who have no access to etcd. */
 export function createApiSource(options: ApiSourceOptions): RecordSource {
   const { limits = apiLimits, clock, kubernetes, view, settings, cluster, log } = options
-  const client = createApiClient({ settings: kubernetes, clock, limits })
+  const client = options.client ?? createApiClient({ settings: kubernetes, clock, limits })
   const failures = new ResourceFailures((all, changed) => {
     view.setUnreadable(all)
     if (changed === undefined) return
@@ -27,6 +27,7 @@ export function createApiSource(options: ApiSourceOptions): RecordSource {
     async contact(signal) {
       const context = { client, limits, clock, signal }
       const inventory = await takeInventory(settings, context)
+      options.onHeadRead?.(inventory.head.candidates)
       const head = inventory.head.latest
       const clusterId = await clusterIdOf({ ...context, compareWith: inventory.head.read })
       view.identified({ clusterId, version: await versionOf(client, signal), revision: head })

@@ -1,4 +1,4 @@
-import type { ApiClient, ApiLimits, ResourceFailures } from '../../apiserver'
+import type { ApiClient, ApiLimits, ApiResource, ResourceFailures } from '../../apiserver'
 import type { ClusterSettings, KubernetesSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
@@ -17,6 +17,9 @@ export interface ApiSourceOptions {
   readonly clock: Clock
   readonly log: Log
   readonly limits?: ApiLimits
+  readonly client?: ApiClient
+  /** Called at each contact. The resource that was read comes first. */
+  readonly onHeadRead?: (candidates: readonly ApiResource[]) => void
 }
 
 export interface SourceContext extends ApiSourceOptions {
