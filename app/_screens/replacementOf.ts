@@ -1,5 +1,5 @@
 import type { Cluster } from '@/lib/contract'
-import { hasNeverConnected } from '@/lib/format/clusterHealth'
+import { hasFailingStorage, hasNeverConnected } from '@/lib/format/clusterHealth'
 import type { FoundScreen } from './screenPaths'
 
 /** The screens that have no URL. Each takes the place of another screen, depending on the state of the cluster. */
@@ -17,7 +17,9 @@ export function replacementOf(
   const hasPrometheus = first.prometheus !== undefined
   const showsMembers =
     (first.quorum.voters > 0 || hasPrometheus) && /^(members(?!\/leases)|metrics|incidents)/.test(path)
-  if (shown.every(hasNeverConnected) && !showsMembers) return { path: 'not-connected', cluster: first.name }
+  const showsOutage = hasFailingStorage(first) && path.startsWith('incidents')
+  if (shown.every(hasNeverConnected) && !showsMembers && !showsOutage)
+    return { path: 'not-connected', cluster: first.name }
   if (first.source !== 'apiserver' || first.quorum.voters > 0) return null
   if (path === 'members') return { path: 'nodes', cluster: first.name }
   // Keep the Metrics screen if Prometheus supplies etcd's own metrics.

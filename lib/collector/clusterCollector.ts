@@ -1,3 +1,4 @@
+import { apiLimits, createApiClient } from '../apiserver'
 import { clusterDefaults } from '../config/clusters/clusterDefaults'
 import { type ClusterSettings, hasMetricsPorts, type KubernetesSettings, sourceOf } from '../config/settings'
 import { type ClusterSnapshot, clusterSnapshot } from '../contract'
@@ -9,6 +10,7 @@ import { scopeFilter } from '../kubernetes'
 import type { AsyncReader, ClusterRef, Ownership, StoreWriter } from '../store'
 import { createApiSource } from './apiserver/apiSource'
 import { createApiView } from './apiserver/apiView'
+import { ReadEvidence } from './apiserver/readEvidence'
 import { watchKinds } from './apiserver/watchKinds'
 import { pollStorageMetrics } from './apiserver/watchStorage'
 import { type CollectorStatus, createCollectorStatus } from './collectorStatus'
@@ -98,6 +100,11 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   const stored = clusterSnapshot
     .pick({ members: true, formerMembers: true, lastSeen: true })
     .safeParse(lastSnapshot).data
+  const newClient = () => createApiClient({ settings: kubernetesOf(settings), clock, limits: apiLimits })
+  const evidence =
+    sourceOf(settings) === 'apiserver'
+      ? new ReadEvidence({ newClient, clock, log: (message, level) => log(`${settings.name}: ${message}`, level) })
+      : undefined
   const status = createCollectorStatus(
     () => clock.nowMs(),
     () => {
@@ -106,6 +113,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     },
     renewals,
     stored?.lastSeen?.map(({ epoch, at, revision }) => [epoch, { atMs: Date.parse(at), revision: BigInt(revision) }]),
+    evidence,
   )
   const ownSnapshot = (): ClusterSnapshot => ({
     ...snapshotOf(members.view(), status, members.headRevision()),
@@ -233,6 +241,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     .finally(() => ownedAbort.abort())
   const kinds = kubernetes && watchKinds({ ...owned, kubernetes })
   const storage = kubernetes && api && pollStorageMetrics({ ...owned, kubernetes, settings, view: api })
+  const probing = evidence?.run(signal)
 
   try {
     const forwardingStatus: CollectorStatus = {
@@ -252,9 +261,17 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     const recording = { ...context, ...owned, status: forwardingStatus, members, changeWriter: ingest }
     const { headRevision, newestRevision, hasDiverged } = members
     const source =
-      api === null
+      api === null || evidence === undefined
         ? createEtcdSource({ ...recording, membership, headRevision, newestRevision, hasDiverged })
-        : createApiSource({ ...recording, view: api, kubernetes: kubernetesOf(settings) })
+        : evidence.observe(
+            createApiSource({
+              ...recording,
+              view: api,
+              kubernetes: kubernetesOf(settings),
+              client: evidence.client,
+              onHeadRead: evidence.headWasRead,
+            }),
+          )
     const { scope = null } = settings
     await superviseRecording(
       scope === null ? source : scopedSource(source, scopeFilter(scope, settings.kubernetesPrefixes)),
@@ -272,7 +289,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   } finally {
     ownedAbort.abort()
     ingestAbort.abort()
-    await Promise.all([writing, ingesting, kinds, storage, prometheus?.stopped, members.stop()])
+    await Promise.all([writing, ingesting, kinds, storage, probing, prometheus?.stopped, members.stop()])
     status.stopped()
     await write()
     await writer.release(cluster, ownership)

@@ -19,8 +19,20 @@ export interface CollectorView {
   readonly lagMs: number | null
   /** Null while disconnected. */
   readonly eventsPerSecond: number | null
+  /** How long the source's storage has been failing. Absent if it is not. */
+  readonly storageFailureMs?: number
   /** Set only during a backfill. */
   readonly backfill?: Backfill
+}
+
+/** What a source knows about its own reads, if an open watch does not prove that it works. */
+export interface SourceEvidence {
+  /** The time of the last successful read. */
+  readonly readMs: number | null
+  /** The error to show while reads keep failing. */
+  readonly doubt: string | null
+  /** Set from when the source reports that its storage fails until a read succeeds. */
+  readonly storageFailsSinceMs: number | null
 }
 
 export interface CollectorStatus {
@@ -50,6 +62,7 @@ export function createCollectorStatus(
   onStateChange: () => void,
   renewals?: Pick<RenewalTracker, 'dueRevision'>,
   seenBefore: Iterable<readonly [number, LastSeen]> = [],
+  evidence?: SourceEvidence,
 ): CollectorStatus {
   const lastSeen = new Map(seenBefore)
   let epoch = 1
@@ -68,7 +81,7 @@ export function createCollectorStatus(
   let recent: { atMs: number; changes: number }[] = []
 
   const enter = (next: CollectorState) => {
-    if (next === state) return
+    if (next === state || (evidence?.doubt && (next === 'live' || next === 'backfilling'))) return
     state = next
     backfill = initialBackfill
     sinceMs = nowMs()
@@ -140,25 +153,31 @@ export function createCollectorStatus(
       const head = renewals ? renewals.dueRevision(polled, stored) : polled
       const now = nowMs()
       const behindSinceMs = oldestUnstoredMs(head)
+      const { readMs = now, doubt = null, storageFailsSinceMs = null } = evidence ?? {}
+      if (doubt !== null && state !== 'stopped') enter('reconnecting')
+      else if (connected && state === 'reconnecting') enter('backfilling')
+      const isReading = connected && doubt === null
       if (state === 'backfilling' && connected && isNear(head ?? headAtContact)) enter('live')
-      if (state === 'live' && connected && stored !== null)
-        lastSeen.set(epoch, { atMs: behindSinceMs ?? now, revision: stored })
+      if (state === 'live' && connected && stored !== null && readMs !== null)
+        lastSeen.set(epoch, { atMs: Math.min(readMs, behindSinceMs ?? now), revision: stored })
       const windowed = recent.filter((r) => r.atMs >= now - rateWindowMs)
       // When every revision is stored, the lag is 0 if nothing was written recently, or if the last write ended a
       // backlog. That write has a large lag, and reporting it would suggest that the backlog continues.
       const isCaughtUp = windowed.length === 0 || (head !== null && lastLagMs >= rateWindowMs)
       // Without a connection, a lack of events does not prove that the lag is 0.
-      const lagAtHeadMs = !connected || stored === null ? null : isCaughtUp ? 0 : lastLagMs
+      const lagAtHeadMs = !isReading || stored === null ? null : isCaughtUp ? 0 : lastLagMs
       return {
         state,
         sinceMs,
-        error,
+        // The error of a failed connection is more specific than a failed read, but it does not explain an outage of etcd.
+        error: storageFailsSinceMs === null ? (error ?? doubt) : doubt,
+        ...(storageFailsSinceMs !== null && { storageFailureMs: now - storageFailsSinceMs }),
         endpoint,
         storedRevision: stored,
         headRevision: head,
         ...(state === 'backfilling' && { backfill }),
         lagMs: behindSinceMs === null ? lagAtHeadMs : now - behindSinceMs,
-        eventsPerSecond: connected ? windowed.reduce((n, r) => n + r.changes, 0) / (rateWindowMs / 1000) : null,
+        eventsPerSecond: isReading ? windowed.reduce((n, r) => n + r.changes, 0) / (rateWindowMs / 1000) : null,
       }
     },
   }

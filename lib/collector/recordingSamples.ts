@@ -1,4 +1,4 @@
-import { isClusterProblem, unreadableResourceMetric } from '../contract'
+import { isClusterProblem, storageFailureMetric, unreadableResourceMetric } from '../contract'
 import { unreadableCause } from '../format/unreadable'
 import type { SampleInput } from '../store'
 import type { CollectorView } from './collectorStatus'
@@ -10,7 +10,7 @@ const maxUnreadableSeries = 50
 
 /** Converts the recording status to samples, so that rules can query it for any past time. */
 export function recordingSamples(
-  { state, lagMs }: CollectorView,
+  { state, lagMs, storageFailureMs }: CollectorView,
   isOverloaded = false,
   members: Pick<MembersView, 'healthy' | 'unreadable'> | null = null,
 ): SampleInput[] {
@@ -19,6 +19,7 @@ export function recordingSamples(
   return [
     gauge('etcdscope_source_reachable', isReachable),
     ...(lagMs === null ? [] : [gauge('etcdscope_recording_lag_seconds', lagMs / 1000)]),
+    ...(storageFailureMs === undefined ? [] : [gauge(storageFailureMetric, storageFailureMs / 1000)]),
     ...(isOverloaded ? [gauge('etcdscope_collector_overloaded', true)] : []),
     ...(members?.unreadable ?? [])
       .filter(isClusterProblem)

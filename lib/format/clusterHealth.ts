@@ -1,4 +1,4 @@
-import { type Cluster, hasLeader, isClusterProblem } from '../contract/plain'
+import { type Cluster, hasLeader, isClusterProblem, storageFailureMessage } from '../contract/plain'
 import type { StatusTone } from './statusTone'
 import { formatBytes, formatRoundedDuration, formatTimestamp, plural } from './units'
 
@@ -62,10 +62,12 @@ export function clusterProblems(cluster: Cluster, nowMs: number): readonly Healt
   if (cluster.state === 'stopped') return recordingProblems(cluster, nowMs)
   const problems = [
     ...clusterIdProblems(cluster),
-    ...quorumProblems(cluster, nowMs),
+    ...(hasFailingStorage(cluster) && cluster.quorum.state !== 'lost'
+      ? storageProblem
+      : quorumProblems(cluster, nowMs)),
     ...degradedProblems(cluster),
     ...dataProblems(cluster),
-    ...(isUnreachable(cluster) ? [] : recordingProblems(cluster, nowMs)),
+    ...(isUnreachable(cluster) || hasFailingStorage(cluster) ? [] : recordingProblems(cluster, nowMs)),
     ...quotaProblems(cluster, nowMs),
     ...unreadableProblems(cluster),
   ]
@@ -75,6 +77,10 @@ export function clusterProblems(cluster: Cluster, nowMs: number): readonly Healt
 const critical = (label: string, detail: string, predicate: string): HealthProblem[] => [
   { tone: 'critical', label, detail, predicate },
 ]
+
+export const hasFailingStorage = ({ error }: Pick<Cluster, 'error'>): boolean => error === storageFailureMessage
+
+const storageProblem = critical('Storage failure', 'the API server cannot read from etcd', 'has a storage failure')
 
 function memberCount({ quorum: { healthy, voters, unknown, isPartial }, degraded = [] }: Cluster): string {
   return [

@@ -9,6 +9,7 @@ import { defragmentationsOf } from './detectors/defragmentation'
 import { failedStartsOf } from './detectors/failedStart'
 import { massExpiriesOf } from './detectors/leaseExpiry'
 import { snapshotsOf } from './detectors/snapshotTransfer'
+import { storageObservedMs } from './detectors/storageFailure'
 import { withDifferences } from './differences'
 import { type DetectorFinding, findingOf } from './finding'
 import { type Symptom, symptomsOf } from './symptoms'
@@ -26,7 +27,10 @@ export interface Analysis {
   readonly logSurges: readonly Symptom[]
   readonly operations: readonly TimedOperation[]
   readonly leaderChanges: readonly LeaderChangeInput[]
-  /** The periods in which members were observed. `isProbed` is true if any member was probed with reads. */
+  /**
+   * The periods in which members, or a failure of the API server's storage, were observed.
+   * `isProbed` is true if any member was probed with reads.
+   */
   readonly observed: readonly (TimeSpan & { readonly members: readonly string[]; readonly isProbed: boolean })[]
 }
 
@@ -38,8 +42,9 @@ export interface Events {
 
 export function analyze(timeline: Timeline, { logSurges = [], deletions = [] }: Events = {}): Analysis {
   const { members, span } = timeline
+  const storageMs = storageObservedMs(timeline)
   const toMs = Math.max(
-    span.fromMs,
+    storageMs ?? span.fromMs,
     ...timeline.histories.map(({ states }) => states.at(-1)?.toMs ?? 0),
     ...timeline.blindness.map(({ toMs }) => toMs),
   )
@@ -52,7 +57,7 @@ export function analyze(timeline: Timeline, { logSurges = [], deletions = [] }: 
     logSurges,
     operations: operationsOf(timeline),
     leaderChanges: timeline.leaderChanges,
-    observed: members.length === 0 ? [] : [{ fromMs: span.fromMs, toMs, members, isProbed }],
+    observed: members.length === 0 && storageMs === null ? [] : [{ fromMs: span.fromMs, toMs, members, isProbed }],
   }
 }
 

@@ -39,7 +39,7 @@ export function IncidentScreen({ cluster, parts: [id = ''] }: ScreenProps) {
 function Incident({ cluster, incident }: { cluster: string; incident: IncidentDetail }) {
   const { nowMs, params } = useRange()
   useRangeAround(incident)
-  // A mass deletion is also found in a cluster whose members cannot be observed.
+  // A mass deletion or a storage failure is also found in a cluster whose members cannot be observed.
   const hasMembers = useHasIncidents(cluster)
   const start = formatTimestamp(Date.parse(incident.from), nowMs)
   return (

@@ -20,7 +20,7 @@ interface IncidentTimelineProps {
   readonly incidents: readonly ReviewedIncident[]
   /** Incidents before this time were left out. */
   readonly truncatedBefore: string | null
-  /** True if members are not observed, so that incidents come only from the history. */
+  /** True if members are not observed, so that incidents come only from the history and the API server. */
   readonly isBlind: boolean
 }
 

@@ -25,7 +25,7 @@ export function IncidentsScreen({ cluster }: ScreenProps) {
     <div className="panel">
       <UnknownState title="Most incidents are not visible through the API server">
         They are found in the metrics and the log of etcd's members, which need access to etcd, its Pods or Prometheus.
-        Mass deletions are found in the history, so they are listed here.
+        Mass deletions, and outages in which the API server cannot read from etcd, are listed here.
       </UnknownState>
     </div>
   )

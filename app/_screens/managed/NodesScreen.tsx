@@ -2,6 +2,7 @@
 
 import dynamic from 'next/dynamic'
 import { useSteadyCluster } from '@/app/_client/queries'
+import { useDenialReason } from '@/app/_client/session'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Time } from '@/app/_ui/Figures'
 import { Headline } from '@/app/_ui/Headline'
@@ -10,7 +11,9 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import { objectHref } from '@/lib/contract/plain'
+import { hasFailingStorage } from '@/lib/format/clusterHealth'
 import { ChecksPanel } from '../members/ChecksPanel'
+import { RecoveryPanel } from '../members/RecoveryPanel'
 import { nodesStatus, useNodes } from './nodes'
 
 const PrometheusLeaders = dynamic(async () => (await import('./PrometheusLeaders')).PrometheusLeaders, { ssr: false })
@@ -18,8 +21,11 @@ const PrometheusLeaders = dynamic(async () => (await import('./PrometheusLeaders
 /** Replaces the Members screen if the source is the API server, which does not expose etcd's members. */
 export function NodesScreen({ cluster }: { cluster: string }) {
   const prometheus = useSteadyCluster(cluster)?.prometheus
+  const mayRecover = useDenialReason('recovery') === null
   return (
     <div className="stack">
+      {/* Without members, only the API server's own report tells an outage from a lost connection. */}
+      {mayRecover && <RecoveryPanel cluster={cluster} isNeeded={hasFailingStorage} />}
       <Nodes cluster={cluster} />
       <ChecksPanel cluster={cluster} />
       <p className="mid">

@@ -27,11 +27,11 @@ const mayBeDown = ({ quorum, state }: Cluster) =>
   (quorum.state === 'unknown' && (state === 'reconnecting' || (state === 'live' && quorum.voters > 0)))
 
 /** The plan of `etcdscope recover`. It stays while an option is open, because steps follow the return of the quorum. */
-export function RecoveryPanel({ cluster }: { cluster: string }) {
+export function RecoveryPanel({ cluster, isNeeded = mayBeDown }: { cluster: string; isNeeded?: typeof mayBeDown }) {
   const status = useCluster(cluster).data
   const { query, mark, clear, setDistribution } = useRecoveryPlan(cluster)
   const [open, setOpen] = useOpenProcedure()
-  if (open === null && !(status && mayBeDown(status))) return null
+  if (open === null && !(status && isNeeded(status))) return null
   const plan = query.data
   const change = (apply: () => void) => {
     setOpen(null)

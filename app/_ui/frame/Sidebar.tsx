@@ -1,6 +1,5 @@
 'use client'
 
-import { useHasIncidents } from '@/app/_client/incidentQueries'
 import { useConnectivity } from '@/app/_client/live/connectivity'
 import { goTo } from '@/app/_client/navigation'
 import { useClustersSelector } from '@/app/_client/queries'
@@ -35,12 +34,11 @@ export function Sidebar({
   const target = cluster ?? (clusters?.length === 1 ? (clusters[0] ?? null) : null)
   const hasKubernetes = useHasKubernetes(target)
   const isManaged = useIsManaged(target)
-  const hasIncidents = useHasIncidents(target)
   return (
     <>
       <ClusterSwitcher cluster={cluster} section={section} />
       <div className="rail-places">
-        {visibleSections(user, hasKubernetes, isManaged, hasIncidents).map((one) => {
+        {visibleSections(user, hasKubernetes, isManaged).map((one) => {
           const content = (
             <>
               <Icon name={one.icon} />

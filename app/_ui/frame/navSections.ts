@@ -56,10 +56,8 @@ export function visibleSections(
   user: Grant | null | undefined,
   hasKubernetes = true,
   isManaged = false,
-  hasIncidents = false,
 ): readonly NavSection[] {
   return navSections
-    .filter(({ id }) => !isManaged || hasIncidents || id !== 'incidents')
     .filter(({ endpoint }) => user == null || endpointDenialReason(routes[endpoint], user) === null)
     .map((section) => adaptTitle(section, hasKubernetes, isManaged))
 }

@@ -55,6 +55,10 @@ export const quotaGuessedMetric = 'etcdscope_quota_guessed'
 export const apiServerScrapeMs = 30_000
 /** The prefix of every message that explains why the API server's storage metrics are unavailable. */
 export const storageMetricsMessage = 'Storage metrics are missing'
+export const storageFailureTitle = 'The API server cannot read from etcd'
+/** A cluster's `error` from when its API server reports that etcd fails until a read succeeds. */
+export const storageFailureMessage = `${storageFailureTitle}: its health check of etcd failed, and no read has succeeded since.`
+export const storageFailureMetric = 'etcdscope_storage_failure_seconds'
 
 /** The functions that each kind of metric supports. The first is the default. */
 export const aggregationsOf: Readonly<Record<'gauge' | 'counter' | 'histogram', readonly Aggregation[]>> = {

@@ -46,6 +46,7 @@ export const causeKinds = [
   'certificate-expired',
   'auth-required',
   'mass-deletion',
+  'storage-failure',
   'unknown',
 ] as const
 export type CauseKind = (typeof causeKinds)[number]

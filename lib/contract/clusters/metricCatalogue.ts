@@ -115,6 +115,12 @@ const rows: readonly Row[] = [
     'Whether the collector can connect to the cluster and read from it: 1 or 0.',
   ],
   [
+    'etcdscope_storage_failure_seconds',
+    'seconds',
+    'gauge',
+    'How long no read has succeeded, after the API server reported that etcd fails. Absent otherwise.',
+  ],
+  [
     'etcdscope_certificate_expiry_time_seconds',
     'seconds',
     'gauge',

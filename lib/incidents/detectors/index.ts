@@ -36,6 +36,7 @@ import { slowDisk } from './slowDisk'
 import { slowScrapes } from './slowScrapes'
 import { slowWatchers } from './slowWatchers'
 import { snapshotTransfer } from './snapshotTransfer'
+import { storageFailure } from './storageFailure'
 import { clientTls, peerTls } from './tlsFailures'
 import { trafficDrop } from './trafficDrop'
 import { unreachable } from './unreachable'
@@ -87,6 +88,7 @@ export const detectorOf: Readonly<Record<Exclude<CauseKind, 'unknown'>, Detector
   'cluster-mismatch': clusterMismatch,
   'rejected-requests': rejectedRequests,
   'traffic-drop': trafficDrop,
+  'storage-failure': storageFailure,
   unreachable,
   'mass-deletion': massDeletion,
 }

@@ -15,6 +15,7 @@ export const unreachable: Detector = {
   explains: [memberFailure, { inputs: /^(quorum-lost|source-reachable)$/ }],
   quietWhen: {},
   isClusterWide: true,
+  effectOf: ['storage-failure'],
   unprobedImpact: () => 'Whether clients were affected is unknown.',
   detect: (timeline) =>
     timeline.blindness.map(({ fromMs, toMs, keptWorking, hasSameTerm }) => {

@@ -6,6 +6,7 @@ import {
   readProbesMetric,
   scrapeDurationMetric,
   stallMetric,
+  storageFailureMetric,
 } from '../../contract'
 import { groupBy } from '../../core/groupBy'
 
@@ -59,6 +60,7 @@ export const signals = {
   ownStall: signal(stallMetric, 'Stall of etcdscope', 'seconds'),
   ownOverload: signal('etcdscope_collector_overloaded', 'Overload of etcdscope', 'ratio'),
   ownLag: signal('etcdscope_recording_lag_seconds', 'Recording lag of etcdscope', 'seconds'),
+  storageFailure: signal(storageFailureMetric, "Failure of the API server's storage", 'seconds', { as: 'last' }),
   failedCalls: signal(calls, 'Failed client requests', '1/s', {
     where: (labels) => labels.grpc_type === 'unary' && serverErrors.has(labels.grpc_code ?? ''),
   }),

@@ -1,5 +1,6 @@
 import type { InputOf, RecoveryPlan, RecoveryStep } from '../../contract'
 import { timeOf } from '../../core/time/instant'
+import { hasFailingStorage } from '../../format/clusterHealth'
 import { saveSnapshot } from '../../format/etcdctl'
 import { distributions } from '../../format/recovery/distributions'
 import { fillSteps } from '../../format/recovery/fillSteps'
@@ -68,11 +69,13 @@ function summaryOf(situation: Situation): string {
   }
   if (cluster.state === 'stopped')
     return 'The quorum is unknown, because no collector is running. This plan uses the last recorded state.'
+  const failure = hasFailingStorage(cluster) ? ' The API server reports that it cannot read from etcd.' : ''
   if (members.every(({ id }) => id === null))
-    return `The quorum is unknown, because etcd's members are not observed.${cluster.state === 'live' ? ' The watches of the API server are open.' : ''}`
+    return `The quorum is unknown, because etcd's members are not observed.${cluster.state === 'live' ? ' The watches of the API server are open.' : failure}`
   const responding = voters.filter(({ state }) => state === 'responding').length
   const counts = `${responding} of ${plural(voters.length, 'voting member')} ${responding === 1 ? 'responds' : 'respond'}, and a quorum needs ${majorityOf(situation)}.`
-  if (responding === 0) return `No member responds. Either the quorum is lost, or etcdscope cannot reach the cluster.`
+  if (responding === 0)
+    return `No member responds.${failure || ' Either the quorum is lost, or etcdscope cannot reach the cluster.'}`
   return `${cluster.quorum.state === 'lost' ? 'The quorum is lost.' : 'The quorum is not confirmed.'} ${counts}`
 }
 

@@ -126,7 +126,7 @@ describe('an API server with the captured cluster', () => {
     await main.getByRole('link', { name: 'An audit log' }).waitFor()
     await expectNoEmptyPanel()
     expect((await main.locator('.key-figure').allInnerTexts()).join()).not.toContain('Unknown')
-    expect(await navigation.innerText()).not.toMatch(/Members|Incidents/)
+    expect(await navigation.innerText()).not.toContain('Members')
 
     await navigation.getByRole('link', { name: 'Nodes' }).click()
     await main.getByRole('row', { name: /ip-10-20-1-11\S+ NotReady/ }).waitFor()
@@ -135,7 +135,7 @@ describe('an API server with the captured cluster', () => {
     await expect.poll(() => cardsOf('Storage').count(), { timeout: 120_000 }).toBe(5)
     await cardsOf('What loads etcd').getByText('etcd time by resource').first().waitFor()
     await expectNoEmptyPanel()
-    await page.goto(`${product.address}/c/default/incidents`)
+    await navigation.getByRole('link', { name: 'Incidents' }).click()
     await main.getByText('Most incidents are not visible through the API server').waitFor()
     await page.goto(`${product.address}/c/default/settings/connect`)
     await main.getByRole('button', { name: 'Test default' }).click()

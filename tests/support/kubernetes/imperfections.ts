@@ -5,7 +5,7 @@ import { freePorts } from '../network/freePorts'
 import { until } from '../until'
 import type { ControlPlane } from './controlPlane'
 
-/** A fault of a control plane. Both methods can be called again, and in any order. */
+/** A fault of a control plane. Both methods can be repeated. Most need every API server to reach etcd. */
 export interface Imperfection {
   break(): Promise<void>
   repair(): Promise<void>
