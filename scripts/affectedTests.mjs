@@ -9,6 +9,7 @@ import { isWebUiNeeded } from './webUiNeeded.mjs'
 
 /** The distance of a test that a change can affect, although no chain of imports connects them. */
 const far = 100
+const unaffected = far + 1
 
 /**
  * Selects the tests that the changed files can affect, and puts them into stages. A stage is more likely to fail, or
@@ -20,8 +21,16 @@ const far = 100
  */
 export function affectedTests(changed, tests) {
   const stages = { nearest: [], quick: [], nearPrograms: [], slow: [], programs: [] }
-  const ranked = tests.map((test) => ({ test, ...relationOf(test, changed) }))
-  ranked.sort((a, b) => Number(isQuick(b.test)) - Number(isQuick(a.test)) || a.distance - b.distance)
+  const distances = tests.map((test) => distancesOf(test, changed))
+  const shortest = changed.map((_, i) => Math.min(far - 1, ...distances.map((row) => row[i])))
+  const ranked = tests.map((test, t) => {
+    const affecting = changed.filter((_, i) => distances[t][i] <= far)
+    const sharedNames = Math.max(0, ...affecting.map((file) => countSharedNames(test, file)))
+    // A test is near if it is named after a changed module, or if no other test has a shorter way to that module.
+    const isNear = sharedNames > 0 || distances[t].some((distance, i) => distance <= Math.max(1, shortest[i]))
+    return { test, sharedNames, isNear, distance: Math.min(unaffected, ...distances[t]), cost: Number(!isQuick(test)) }
+  })
+  ranked.sort((a, b) => b.sharedNames - a.sharedNames || a.cost - b.cost || a.distance - b.distance)
   for (const { test, distance, isNear } of ranked) {
     const isInProcess = inProcessSuites.includes(test.suite)
     if (isNear && isInProcess) stages.nearest.push(test)
@@ -32,24 +41,21 @@ export function affectedTests(changed, tests) {
   return stages
 }
 
-/** A test is near if it or its support code uses a changed file directly, or if it is named after the file's module. */
-function relationOf(test, changed) {
+/** Returns the number of imports from a test, or from its support code, to each changed file. */
+function distancesOf(test, changed) {
   const ownModules = withTestModules([test.path])
   const reached = reachedFrom(ownModules)
   const text = ownModules.map((file) => readFileSync(at(file), 'utf8')).join('\n')
   const servesUi = isWebUiNeeded([at(test.path)])
 
-  const distanceTo = (file) => {
+  return changed.map((file) => {
     if (reached.has(file)) return reached.get(file)
-    if (file.endsWith('.md')) return text.includes(posix.basename(file)) ? 1 : Number.MAX_VALUE
-    if (file.startsWith('app/') && servesUi) return test.suite === 'e2e' ? 1 : far
+    if (file.endsWith('.md')) return text.includes(posix.basename(file)) ? 1 : unaffected
+    if (servesUi && file.startsWith('app/')) return test.suite === 'e2e' ? 1 : far
     if (servesUi && file.startsWith('lib/')) return far
-    if (isFullyKnown(file)) return Number.MAX_VALUE
+    if (isFullyKnown(file)) return unaffected
     return text.includes(posix.basename(file)) ? 1 : far
-  }
-  const distances = changed.map(distanceTo)
-  const isNear = changed.some((file, i) => distances[i] <= 1 || (distances[i] <= far && isNamedAfter(test, file)))
-  return { distance: Math.min(Number.MAX_VALUE, ...distances), isNear }
+  })
 }
 
 /** Vitest loads these files for every test. */
@@ -65,9 +71,11 @@ function isFullyKnown(file) {
   return !reachedFrom(testSetup).has(file)
 }
 
-/** For `lib/doctor/checks/voters.ts`, these are the tests with a folder or file named `doctor` or `voters`. */
-function isNamedAfter(test, file) {
+/** Counts the folder and file names, such as `store` and `retention`, that a test's path shares with a file in `lib`. */
+function countSharedNames(test, file) {
   const namesOf = (path) => path.replace(/\..*$/, '').split('/')
   const [top, module, ...rest] = namesOf(file)
-  return top === 'lib' && namesOf(test.path).some((name) => name === module || name === rest.at(-1))
+  const shared = namesOf(test.path).filter((name) => name === module || rest.includes(name))
+  // Many modules have a folder such as `rules` or `engine`, so an inner folder does not count on its own.
+  return top === 'lib' && (shared.includes(module) || shared.includes(rest.at(-1))) ? shared.length : 0
 }

@@ -42,6 +42,10 @@ it('selects the replays that reach a module, and no test that does not', () => {
   expect(selected).not.toContain('integration/etcd/watch')
 })
 
+it('starts with a replay if no test has a shorter way to the module', () => {
+  expect(stagesAfter('lib/explain/rules/storage')['unit/query/realKubelet']).toBe('nearest')
+})
+
 it('follows a thread to the entry point of its bundle', () => {
   expect(selectedAfter('lib/workloads/scripts/luaThreadMain')).toContain('unit/query/realKubelet')
 })
