@@ -5,7 +5,10 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { checkBasePath, parseBasePath, requestedBasePath } from '@/lib/config/basePathSetting'
 import { externalAddress } from '@/lib/config/server/externalAddress'
-import { withBasePath } from '@/lib/core/basePath'
+import { openapiDocument } from '@/lib/contract/api/openapi'
+import { allHistoryHref, screenHref } from '@/lib/contract/api/pages'
+import { setBasePath, withBasePath } from '@/lib/core/basePath'
+import { safeRedirectPath } from '@/lib/core/safeRedirectPath'
 import { removePrefix, restorePrefix } from '@/lib/http/requestPrefix'
 
 it.each([
@@ -62,6 +65,14 @@ it.each([
 
 it('a link gets the base path once', () => {
   expect(withBasePath(withBasePath('/c/scope/keys', '/scope'), '/scope')).toBe('/scope/c/scope/keys')
+})
+
+it("the server's links have the base path that is set after their modules have loaded", () => {
+  setBasePath('/scope')
+  onTestFinished(() => setBasePath(''))
+  expect([screenHref('prod', 'members'), allHistoryHref({})]).toEqual(['/scope/c/prod/members', '/scope/history'])
+  expect(openapiDocument('1')).toMatchObject({ servers: [{ url: '/scope' }] })
+  expect(safeRedirectPath('/scope/c/prod/keys')).toBe('/c/prod/keys')
 })
 
 it('the web UI has no absolute path that bypasses the base path', () => {

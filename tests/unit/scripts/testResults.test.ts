@@ -23,6 +23,14 @@ it('lists the slowest files of all runs before the totals', () => {
   ])
 })
 
+it('says what a run left out, and still ends with the totals', () => {
+  const options = { failOnSkip: false, slowest: 0, notes: ['Left out: 2 files.'] }
+  expect(summarize([countResults([file('passed', passed)], 0)], options).lines).toEqual([
+    'Left out: 2 files.',
+    '1 passed, 0 failed',
+  ])
+})
+
 it('counts a skipped test as failed if failOnSkip is set', () => {
   const { failed, lines } = summarize([countResults([file('passed', passed, skipped)], 0)], {
     failOnSkip: true,
