@@ -3,6 +3,7 @@
  * version, and most changes come from a few keys, such as leases and busy pods.
  */
 import { createBoundedCache } from '../../core/boundedCache'
+import { cborAsJson, isCbor } from './cbor'
 import { bufferOf, decodeObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { isKubernetesJson, parseContainer } from './recogniseValue'
 
@@ -49,11 +50,15 @@ export class DecodedObjectCache {
   }
 }
 
-/** Decodes protobuf or JSON, without a cache. For protobuf, the field sets in managedFields stay text. */
+/** Decodes protobuf, CBOR or JSON, without a cache. For protobuf, the field sets in managedFields stay text. */
 export function decodeStored(value: Uint8Array): DecodedValue {
   if (isKubernetesProtobuf(value)) {
     const decoded = decodeObject(value, { fieldSetsAsText: true })
     return { object: decoded.object ?? null, failure: decoded.failure ?? null, undecoded: decoded.undecoded }
+  }
+  if (isCbor(value)) {
+    const json = cborAsJson(value)
+    return json === null ? { object: null, failure: 'it is not valid CBOR' } : decodeStored(json)
   }
   if (value[0] !== 0x7b) return { object: null, failure: null }
   const parsed = parseContainer(bufferOf(value).toString('utf8'))

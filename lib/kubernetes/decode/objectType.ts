@@ -1,3 +1,4 @@
+import { cborAsJson, isCbor } from './cbor'
 import { bufferOf, isKubernetesProtobuf, kindOfValue } from './decodeObject'
 import { isKubernetesJson, parseContainer } from './recogniseValue'
 
@@ -17,6 +18,7 @@ const maxHeaderBytes = 512
  */
 export function objectTypeOf(value: Uint8Array): ObjectType | null {
   if (isKubernetesProtobuf(value)) return kindOfValue(value)
+  if (isCbor(value)) return objectTypeOf(cborAsJson(value) ?? Buffer.alloc(0))
   const first = value[0]
   // A JSON object starts with an opening brace or whitespace.
   if (first !== 0x7b && first !== 0x20 && first !== 0x0a && first !== 0x0d && first !== 0x09) return null

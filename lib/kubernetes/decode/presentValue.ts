@@ -4,6 +4,7 @@ import { stringifyExactJson } from '../../core/json/exactJson'
 import { printJson } from '../../core/json/printJson'
 import { codeText } from '../../core/text/codeLine'
 import { printYaml } from '../../core/text/printYaml'
+import { isCbor } from './cbor'
 import { bufferOf, isJsonObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { hexDump } from './hexDump'
 import { plainText } from './plainText'
@@ -34,7 +35,9 @@ export function presentValue(_key: Uint8Array, value: Uint8Array, modRevision: b
 function jsonOf(recognised: Recognised, value: Uint8Array): string {
   if (recognised.encoding === 'json') return recognised.text
   if (recognised.encoding !== 'kubernetes') return ''
-  return isKubernetesProtobuf(value) ? stringifyExactJson(recognised.object) : bufferOf(value).toString()
+  return isKubernetesProtobuf(value) || isCbor(value)
+    ? stringifyExactJson(recognised.object)
+    : bufferOf(value).toString()
 }
 
 function asStored(bytes: Uint8Array, reason: string): PresentedValue {

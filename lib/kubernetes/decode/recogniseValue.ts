@@ -1,5 +1,6 @@
 /** Detects a value's encoding from its bytes, and never throws. `note` explains any incomplete decoding. */
 import { parseExactJson } from '../../core/json/exactJson'
+import { cborAsJson, isCbor } from './cbor'
 import { bufferOf, decodeObject, isJsonObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { encryptionOf } from './encryptionAtRest'
 import { plainText } from './plainText'
@@ -21,11 +22,10 @@ export function recogniseValue(value: Uint8Array): Recognised {
     const key = encryption.key === '' ? '' : ` with key ${encryption.key}`
     return { encoding: 'encrypted', note: `Encrypted at rest by the apiserver${by}${key}.` }
   }
-  if (bytes[0] === 0xd9 && bytes[1] === 0xd9 && bytes[2] === 0xf7) {
-    return {
-      encoding: 'binary',
-      note: 'The value is CBOR, a storage format for custom resources. etcdscope does not decode it.',
-    }
+  if (isCbor(bytes)) {
+    const recognised = recogniseJson(cborAsJson(bytes)?.toString() ?? '')
+    if (recognised?.encoding === 'kubernetes') return recognised
+    return { encoding: 'binary', note: 'The value is CBOR, but it is not a valid Kubernetes object.' }
   }
   const text = plainText(bytes)
   if (text === null) return { encoding: 'binary', note: 'The value is neither text nor a supported binary format.' }

@@ -150,7 +150,7 @@ class RecentWrites {
   }
 }
 
-/** Summarises a value that cannot be decoded because it is encrypted, CBOR or corrupt. */
+/** Summarises a value that cannot be decoded because it is encrypted or corrupt. */
 function opaqueSummary(verb: string, value: Uint8Array, decoded: DecodedValue | null): string {
   const size = sizeText(value.length)
   if (encryptionOf(value) !== null) return `encrypted value ${verb}, ${size}`

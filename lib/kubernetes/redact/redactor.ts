@@ -1,5 +1,6 @@
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { stringifyExactJson } from '../../core/json/exactJson'
+import { cborAsJson, isCbor } from '../decode/cbor'
 import { bufferOf, isKubernetesProtobuf } from '../decode/decodeObject'
 import { objectTypeOf } from '../decode/objectType'
 import {
@@ -71,7 +72,10 @@ export function redactorOf(
       const isSecret = isSecretKeyText(text, prefixes) || type?.kind === 'Secret'
       return { text, printable, parsed, resource, type, isSecret, isKubernetesKey: parsed !== null }
     },
-    redact(subject, value) {
+    redact(subject, stored) {
+      // The rules see CBOR as JSON, which is also what is stored if they redact a part. They cannot check invalid CBOR.
+      const value = isCbor(stored) ? cborAsJson(stored) : stored
+      if (value === null) return 'whole'
       const plan = rules.planFor(subject, bufferOf(value))
       if (plan === 'whole') return 'whole'
       // A Secret's data is never stored, so a path rule must be meant for its metadata. `whole` drops the metadata too.
