@@ -1,5 +1,6 @@
 import { compareVersions } from '../core/cluster/serverVersion'
 import { goDurationMs } from '../core/parse/goText'
+import { withoutUserInfo } from '../core/text/withoutUserInfo'
 
 /** Reads a member's settings from its command line and environment, or from the line that it logs at its start. */
 
@@ -99,7 +100,7 @@ function normalized(values: Readonly<Record<string, string>>): Settings {
     if (/^(heartbeat-interval|election-timeout)$/.test(name)) return `${goDurationMs(value) ?? value}ms`
     if (name === 'auto-compaction-retention') return retentionOf(value, values['auto-compaction-mode'] === 'revision')
     // A URL can have a user and a password.
-    return name.endsWith('-urls') ? value.replace(/\/\/[^/,]*@/g, '//').replaceAll(' ', '') : value
+    return name.endsWith('-urls') ? withoutUserInfo(value).replaceAll(' ', '') : value
   }
   return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, spellingOf(name, value)]))
 }

@@ -4,7 +4,7 @@ import { systemClock } from '../core/clock'
 import { AppError } from '../core/errors'
 import { byteText } from '../core/text/byteText'
 import { withoutCredentials } from '../kubernetes/redact/credentials'
-import { maxTextLength, scrub } from '../logs/parse/scrub'
+import { rescrub, withoutQuoted } from '../logs/parse/scrub'
 import { createMasker, type Masker } from '../query/redaction/masker'
 import { redactionForReading } from '../query/redaction/recordedRedaction'
 import { summariesToRedact } from '../query/redaction/summariesToRedact'
@@ -59,6 +59,7 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
       logTexts += await purger.purgeLog(cluster, {
         scrubNote: withoutCredentials,
         scrub: rescrub,
+        scrubUnknown: (text) => rescrub(withoutQuoted(text)),
         apply,
         signal,
         by: `${accountName()} (command line)`,
@@ -70,14 +71,6 @@ export async function purgeHistory(request: PurgeRequest): Promise<PurgeResult> 
     await purger.close()
     await reader.close()
   }
-}
-
-/** `scrub` also shortens long text, which alone is no reason to change it. */
-function rescrub(text: string, message?: string): string {
-  const result = scrub(text, message)
-  return result === text.trim() || (result.length > maxTextLength && text.startsWith(result.slice(0, -1)))
-    ? text
-    : result
 }
 
 async function purgeCluster(purger: Purger, cluster: ClusterRef, masker: Masker, request: PurgeRequest) {

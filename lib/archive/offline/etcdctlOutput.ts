@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { withoutUserInfo } from '../../core/text/withoutUserInfo'
 import { memberIdOf } from '../../members/identity'
 import { badFile } from '../badFile'
 import { failedHealthCheck, type MemberFacts } from './memberFacts'
@@ -7,7 +8,9 @@ import { failedHealthCheck, type MemberFacts } from './memberFacts'
 
 /** Returns null if the text is something else. It may include what etcdctl wrote to standard error. */
 export function etcdctlFacts(text: string): MemberFacts[] | null {
-  const output = text.replace(/\r\n?/g, '\n').replace(/^(\{"level"|```).*/gm, '')
+  const output = withoutUserInfo(text)
+    .replace(/\r\n?/g, '\n')
+    .replace(/^(\{"level"|```).*/gm, '')
   if (/^"(ClusterID|Endpoint)" : /m.test(output)) throw badFile('It is in the fields format. Save it with -w json.')
   const json = /^\s*[[{][\s{]*("|\}\s*$)[\s\S]*/m
     .exec(output)?.[0]

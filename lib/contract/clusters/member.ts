@@ -1,12 +1,16 @@
 import { z } from 'zod'
+import { withoutUserInfo } from '../../core/text/withoutUserInfo'
 import { hexId, int64, time } from '../api/common'
 import { leaderClassifications } from './leaderTransition'
+
+/** A status document of an earlier release can have a password in a URL. */
+export const memberUrls = z.array(z.string().overwrite(withoutUserInfo))
 
 export const member = z.object({
   id: hexId,
   name: z.string(),
-  clientUrls: z.array(z.string()),
-  peerUrls: z.array(z.string()),
+  clientUrls: memberUrls,
+  peerUrls: memberUrls,
   isLeader: z.boolean(),
   isLearner: z.boolean(),
   version: z.string().nullable(),

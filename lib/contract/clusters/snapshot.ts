@@ -2,11 +2,11 @@ import { z } from 'zod'
 import { int64, time } from '../api/common'
 import { profile } from '../applications/profile'
 import { alarm, backfill, clusterLabels, collectorState, foreignEndpoint, lastObserved, restriction } from './cluster'
-import { member } from './member'
+import { member, memberUrls } from './member'
 import { prometheusCursor, prometheusStatus } from './prometheus'
 import { unreadableResource } from './unreadable'
 
-const urls = z.array(z.string()).readonly()
+const urls = memberUrls.readonly()
 
 /** What the collector needs to find the cluster again after a restart. */
 const storedMembership = z.object({

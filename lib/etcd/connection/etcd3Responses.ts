@@ -1,5 +1,6 @@
 import type { IAlarmResponse, ILeaseTimeToLiveResponse, IMemberListResponse, IPermission, IResponseHeader } from 'etcd3'
 import { hexOfId } from '../../core/int64'
+import { withoutUserInfo } from '../../core/text/withoutUserInfo'
 import { emptyHeader, type ResponseHeader } from '../wire/header'
 
 /** Converts responses of the `etcd3` library, whose 64-bit integers are decimal strings, to hex IDs and bigints. */
@@ -57,8 +58,8 @@ export function toMemberList({ header, members }: IMemberListResponse): MemberLi
     members: members.map(({ ID, name, peerURLs, clientURLs, isLearner }) => ({
       id: hex(ID),
       name,
-      peerUrls: peerURLs,
-      clientUrls: clientURLs,
+      peerUrls: peerURLs.map(withoutUserInfo),
+      clientUrls: clientURLs.map(withoutUserInfo),
       isLearner,
     })),
   }

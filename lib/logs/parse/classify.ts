@@ -58,9 +58,11 @@ export function classify(record: LogRecord, isSurvey = false): { kind: LogKind; 
   for (const name of ['remote', 'user', 'role', 'signal', 'alarm', 'version', 'name', 'error'] as const) {
     if (fields[name] !== undefined) fields[name] = scrub(fields[name], message)
   }
-  const isFreeText = zap === undefined && (known.kind === 'other' || readRequest !== undefined)
+  const isFreeText = known.kind === 'other' || (zap === undefined && readRequest !== undefined)
   const stored = scrub(isFreeText ? withoutQuoted(message) : message)
-  const systemError = errorRules.find(([, pattern]) => pattern.test(`${stored} ${fields.error}`))?.[0]
+  // The quotes in a JSON line's message can contain the error of another library.
+  const errorText = `${zap === undefined ? stored : scrub(message)} ${fields.error}`
+  const systemError = errorRules.find(([, pattern]) => pattern.test(errorText))?.[0]
   const kind = record.level === 'fatal' ? 'fatal' : known.kind === 'other' ? (systemError ?? 'other') : known.kind
   return { kind, message: stored, fields: defined(fields) }
 }

@@ -3,25 +3,38 @@ import type { JsonObject } from '../../core/json/jsonObject'
 /** Keeps tokens, passwords, values and keys out of the text that is stored. Keys are stored only in their own field. */
 
 export const maxTextLength = 600
+const maxDetailLength = 200
 export const maxDetails = 24
 /** The line that a member logs at its start lists its settings. */
 export const maxStartDetails = 64
 
+const credentialName = '(?:password|passwd|passphrase|secret|token|credentials?|(?:api|access|secret|private)[-_]?key)'
+
 const replacements: readonly (readonly [RegExp, string])[] = [
   // A request in protobuf's text format, or a Go struct. Its end cannot be found reliably, so the rest is removed.
   [/\b(header|put|txn|range|delete_range|authenticate|auth_\w{1,40}|compare):? ?[<{].*/s, '$1 …'],
-  [/\b(key|range_end|value|val|path)(: ?["[]|=).*/is, '$1 …'],
-  [/\b(\w{0,40}(?:password|passwd|secret|token))( ?[:=] ?).*/is, '$1$2…'],
+  [/\b(key|range_end|value|val|path)(\\?["']: ?|: ?["[]|=).*/is, '$1 …'],
+  [new RegExp(String.raw`\b(\w{0,40}${credentialName})(\\?["']? ?[:=] ?).*`, 'is'), '$1$2…'],
+  // Prose can name a credential without a separator. Words such as "provider" in "token provider" are kept.
+  [
+    /\b([Tt]oken|[Pp]assword|[Ss]ecret) (?:["'][^"']*["']?|\S*[A-Z\d_]\S*|(?!provider|type|file)\S{3,}(?= (?:is|was|has)\b))/g,
+    '$1 …',
+  ],
+  [/(?<=[?&])([\w.-]{1,40}=)[^\s&"']+/g, '$1…'],
+  // A key names an object and its namespace, which not every reader of the log may see.
+  [/(?<=^|[\s"'=(])(\/(?:registry|kubernetes\.io|openshift\.io)\/)[^\s"')]+/g, '$1…'],
   [/\b(environment variable \w{1,100}=).*/s, '$1…'],
   // bbolt prints keys in hex when it finds corruption.
   [/\(hex\)[0-9a-f]+/g, '…'],
   [/\b(deleting token|Bearer|Basic) \S+/g, '$1 …'],
   // etcd's simple tokens, and JSON Web Tokens.
   [/\b[A-Za-z]{16}\.\d+\b|\beyJ[\w.-]{10,}/g, '…'],
-  [/(:\/\/)[^\s/@]{1,300}@/g, '$1…@'],
+  [/(:\/\/)[^\s/]{1,1200}@/g, '$1…@'],
   // biome-ignore lint/suspicious/noControlCharactersInRegex: PostgreSQL rejects NUL, and terminals act on the others.
   [/[\u0000-\u001f\u007f-\u009f]/g, ' '],
 ]
+
+const cutUrl = /(:\/\/)[^\s/]*$/
 
 /** Most messages, errors and IDs repeat on line after line. */
 const recent = new Map<string, string>()
@@ -29,7 +42,8 @@ const maxRecent = 100
 
 /** `message` is the message of the line, if `text` is one of its fields. */
 export function scrub(text: string, message = ''): string {
-  let result = text.slice(0, 2 * maxTextLength)
+  // A URL at the cut is shortened, because the `@` that marks its password may be beyond the cut.
+  let result = text.length > 2 * maxTextLength ? text.slice(0, 2 * maxTextLength).replace(cutUrl, '$1…') : text
   // The path of a discovery URL is the token that lets a member join the cluster.
   if (/discovery/i.test(result) || /discovery/i.test(message))
     result = result.replace(/(:\/\/[^\s/"]{1,300}\/|\/_etcd\/registry\/)[^\s")]+/g, '$1…')
@@ -42,6 +56,15 @@ export function scrub(text: string, message = ''): string {
   if (recent.size >= maxRecent) recent.clear()
   recent.set(result, safe)
   return safe
+}
+
+/** Scrubs text that is already stored. Earlier releases cut a detail first, which could leave the start of a password. */
+export function rescrub(text: string, message?: string): string {
+  const isCutInPassword = text.length === maxDetailLength && /:\/\/[^\s/:@[]*:(?!\d*(,|$))[^\s/@]*$/.test(text)
+  const result = scrub(isCutInPassword ? text.replace(cutUrl, '$1…') : text, message)
+  // `scrub` also shortens long text, which alone is no reason to change it.
+  const isSame = result === text.trim() || (result.length > maxTextLength && text.startsWith(result.slice(0, -1)))
+  return isSame ? text : result
 }
 
 /** Removes quoted text, except addresses, from an unknown message, because Go logs keys and values in quotes. */
@@ -73,7 +96,7 @@ export function detailsOf(
     const text = Array.isArray(value) && value.every((one) => typeof one === 'string') ? value.join(', ') : value
     if (typeof text === 'number' || typeof text === 'boolean') details.push([name, String(text)])
     else if (typeof text === 'string' && text !== '' && harmlessName.test(name))
-      details.push([name, scrub(text.slice(0, 200), message)])
+      details.push([name, scrub(text, message).slice(0, maxDetailLength)])
     if (details.length === limit) break
   }
   return details.length === 0 ? undefined : Object.fromEntries(details)

@@ -20,11 +20,13 @@ export interface PurgeOptions {
 
 export interface TextPurge extends Pick<PurgeOptions, 'apply' | 'signal'> {
   readonly scrub: (text: string, message?: string) => string
+  /** Replaces `scrub` for the message of a line whose kind is unknown. */
+  readonly scrubUnknown: (text: string) => string
   readonly scrubNote: (text: string) => string
 }
 
 export interface Purger {
-  /** Scrubs log lines, their quotes in incidents and leader changes, and notes. Returns the number of changed texts. */
+  /** Scrubs log lines, their quotes, notes and member URLs. Returns the number of changed texts. */
   purgeLog(cluster: ClusterRef, options: TextPurge & Pick<PurgeOptions, 'by'>): Promise<number>
   /** Rewrites changes in short transactions, so a collector can keep writing. Rejects if verification fails. */
   purge(cluster: ClusterRef, options: PurgeOptions): Promise<void>

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { logFields } from '@/lib/contract'
 import { createLogParser } from '@/lib/logs/parse/logParser'
+import { rescrub, scrub } from '@/lib/logs/parse/scrub'
 import { afterLogsMs, parseLog, recordedLog, zapLine } from '../../support/history/recordedLogs'
 
 const formats = ['3.4-capnslog', '3.4-zap', '3.5']
@@ -129,11 +130,36 @@ describe('messages', () => {
     zapLine(at, 'failed to parse a JWT token', { error: 'bad eyJhbGciOiJC4naryIn0.e30' }),
     zapLine(at, 'a future message', { key: 'C4nary', payload: 'C4nary', url: 'https://root:C4nary@etcd' }),
     zapLine(at, 'request stats', { 'request content': 'key:"/a" value:"C4nary"' }),
+    zapLine(at, 'hook failed', { error: 'Post "https://hook.test/a?sig=C4nary&access_key=C4nary": EOF' }),
+    zapLine(at, 'hook failed', { error: 'bad input {"password":"C4nary","token": "C4nary"}' }),
+    zapLine(at, 'hook failed', { error: 'bad input "{\\"apiKey\\":\\"C4nary\\"}"' }),
+    zapLine(at, 'hook failed', { error: 'token C4nary is malformed' }),
+    zapLine(at, 'cannot decode entry "C4nary" of /registry/secrets/C4nary/C4nary', {}),
+    zapLine(at, 'hook failed', { error: 'dial http://u:a@C4nary@host: refused' }),
+    zapLine(at, 'starting an etcd server', {
+      'initial-cluster': `${'a'.repeat(180)}=http://u:C4nary${'x'.repeat(30)}@h:2380`,
+    }),
     'panic: bad entry key:"/a" value:"C4nary"',
   ])('removes the secret from %s', (line) => {
     expect(entryOf(line).message).not.toBe('')
     expect(JSON.stringify(entryOf(line))).not.toContain('C4nary')
   })
+})
+
+it.each([
+  'invalid auth token',
+  'token provider is not configured',
+  'the token is expired',
+  'open /var/lib/registry/member/wal: permission denied',
+  'dial http://10.0.0.1:2380/raft/stream',
+])('keeps the harmless text %s', (text) => {
+  expect(scrub(text)).toBe(text)
+})
+
+it('removes the start of a password that an earlier release stored in a cut detail', () => {
+  const cutAt = (end: string) => `m0=http://${end}`.padStart(200, 'a')
+  expect(rescrub(cutAt('u:C4na'))).not.toContain('C4na')
+  expect(rescrub(cutAt('host:23'))).toBe(cutAt('host:23'))
 })
 
 describe('wrappers', () => {

@@ -1,3 +1,4 @@
+import { withoutUserInfo } from '../../../core/text/withoutUserInfo'
 import type { TextPurge } from '../../interfaces/purge'
 import { int, int64, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -9,10 +10,11 @@ import { insightsColumn, textOfInsights } from '../workloads/workloadColumns'
 const quoting = ['summary', 'text', 'evidence', 'observations']
 const logged = ['error', 'remote', 'user', 'details']
 const places = [
-  { table: 'log_line', column: 'message', time: 'at_ms', message: 'message', fields: null },
+  { table: 'log_line', column: 'message', time: 'at_ms', message: 'kind', fields: null },
   { table: 'log_line', column: 'fields', time: 'at_ms', message: 'message', fields: logged },
   { table: 'incident', column: 'document', time: 'to_ms', message: "''", fields: quoting },
   { table: 'analysis_result', column: 'document', time: 'at_ms', message: "''", fields: quoting },
+  { table: 'snapshot', column: 'document', time: 'at_ms', message: "''", fields: ['peerUrls', 'clientUrls'] },
   { table: 'incident_note', column: 'text', time: 'at_ms', message: "''", fields: null },
   { table: 'incident_note', column: 'cause', time: 'at_ms', message: "''", fields: null },
 ]
@@ -31,11 +33,11 @@ export async function purgeLogTexts(
   statements: Statements,
   write: (work: () => void) => void,
   clusterId: number,
-  { scrub: scrubLog, scrubNote, apply, signal }: TextPurge,
+  { scrub: scrubLog, scrubUnknown, scrubNote, apply, signal }: TextPurge,
 ) {
   let count = 0
   for (const { table, column, time, message, fields } of places) {
-    const scrub: typeof scrubLog = table === 'incident_note' ? scrubNote : scrubLog
+    const scrub: typeof scrubLog = { incident_note: scrubNote, snapshot: withoutUserInfo }[table] ?? scrubLog
     const rest = `${table} WHERE cluster_id = ? AND ${column} IS NOT NULL AND ${time} > ?`
     const pageEnd = statements.select(int(time)).from(`${rest} ORDER BY ${time} LIMIT 1 OFFSET ${rowsPerRead}`)
     const page = statements
@@ -48,7 +50,8 @@ export async function purgeLogTexts(
       signal.throwIfAborted()
       const toMs = pageEnd.get(clusterId, afterMs) ?? Number.MAX_SAFE_INTEGER
       const changed = page.all(clusterId, afterMs, toMs).flatMap(({ atMs, before, context }) => {
-        const after = fields === null ? scrub(before) : scrubJson(before, fields, (one) => scrub(one, context))
+        const scrubWhole = message === 'kind' && context === 'other' ? scrubUnknown : scrub
+        const after = fields === null ? scrubWhole(before) : scrubJson(before, fields, (one) => scrub(one, context))
         return after === before ? [] : [[after, clusterId, atMs, before]]
       })
       afterMs = toMs
