@@ -6,6 +6,7 @@
 export * from './access/permissions'
 export * from './alerts/alertStates'
 export * from './alerts/channelKinds'
+export * from './alerts/leaderChurn'
 export * from './api/constants'
 export * from './api/pages'
 export * from './api/routes'

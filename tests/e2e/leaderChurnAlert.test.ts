@@ -44,7 +44,10 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
   await page.goto(`${product.address}/c/prod/alerts/rules/new?for=slow-disk`)
   await page.getByRole('button', { name: 'Leader churn' }).click()
   const countsPlanned = page.getByLabel('Count planned changes')
-  await countsPlanned.uncheck()
+  await page.getByRole('link', { name: 'Edit the built-in rule instead' }).waitFor()
+  await countsPlanned.check()
+  await page.getByRole('textbox', { name: 'Threshold', exact: true }).first().fill('4')
+  await page.getByRole('textbox', { name: 'Pending period', exact: true }).first().fill('0')
   await page.getByRole('button', { name: 'Add a channel' }).click()
   const form = page.getByRole('complementary', { name: 'Channel' })
   await form.getByLabel('Name').fill('on call')
@@ -52,8 +55,7 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
   await form.getByRole('button', { name: 'Create' }).click()
   await form.getByRole('button', { name: 'Send a test' }).waitFor()
   await form.getByRole('button', { name: 'Close' }).click()
-  expect(await countsPlanned.isChecked(), 'the draft survives adding a channel').toBe(false)
-  await countsPlanned.check()
+  expect(await countsPlanned.isChecked(), 'the draft survives adding a channel').toBe(true)
   await page.getByRole('button', { name: 'Save rule' }).click()
   await page.waitForURL((url) => !url.pathname.endsWith('/new'))
 
@@ -76,9 +78,11 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
         .find(({ groupLabels }) => groupLabels.alertname === 'Leader churn'),
     )
   const [direct, relayed] = [await payloadAt('/direct'), await payloadAt('/alertmanager')]
-  const summary = 'prod: 4 leader changes in the last hour (threshold 3)'
+  const summary = 'prod: 4 leader changes in the last 15 minutes (threshold 4)'
   expect(direct.title).toBe(`[FIRING:1] ${summary}`)
-  expect(direct.text).toMatch(/^Current health .*3 of 3 members healthy.*\n(Cause|Possible cause): .+\nDetails: http/)
+  expect(direct.text).toMatch(
+    /^Current health .*3 of 3 members healthy.*\n(Cause|Possible cause): .+\n(- .+ leader at .+\n){4}Details: http/,
+  )
   expect(relayed.alerts[0].annotations).toMatchObject({ summary, description: direct.text.split('\nDetails')[0] })
   expect(await list<Alert>('alerts?rule=etcdUnexplainedLeaderChurn')).toEqual([])
 

@@ -15,7 +15,7 @@ import { LinkButton } from '@/app/_ui/Button'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
-import { leaderChangeId, ruleHref } from '@/lib/contract/plain'
+import { leaderChangeId, leaderChurnRule, ruleHref } from '@/lib/contract/plain'
 import { comparisonWindows } from './leaderChanges/prepareComparison'
 import { ActivityTrack, MetricTracks } from './MetricTracks'
 import type { NamedMember } from './memberNames'
@@ -66,7 +66,7 @@ export const LeaderPanel = memo(function LeaderPanel(props: LeaderPanelProps) {
       note={selected === null ? undefined : 'Values at the selected change'}
       actions={
         mayAlert && (
-          <LinkButton icon="alerts" href={ruleHref(cluster, 'etcdUnexplainedLeaderChurn')}>
+          <LinkButton icon="alerts" href={ruleHref(cluster, leaderChurnRule)}>
             Alert on this
           </LinkButton>
         )

@@ -1,4 +1,5 @@
-import { type BuiltInRule, compared, expression, latest, minute, number, rule, second, stateMeasure } from './build'
+import { leaderChurnCondition as churn, leaderChurnRule } from '../../contract'
+import { type BuiltInRule, compared, expression, latest, minute, number, rule, stateMeasure } from './build'
 
 export const leaderRules: readonly BuiltInRule[] = [
   rule(
@@ -47,13 +48,10 @@ export const leaderRules: readonly BuiltInRule[] = [
     { enabled: false },
   ),
   rule(
-    'etcdUnexplainedLeaderChurn',
-    stateMeasure('unplanned-leader-changes', 15 * minute),
-    '>=',
-    [
-      ['warning', 3, 30 * second],
-      ['critical', 6, 30 * second],
-    ],
+    leaderChurnRule,
+    churn.measure,
+    churn.comparison,
+    churn.thresholds.map(({ severity, value, forMs }) => [severity, value, forMs]),
     {
       summary:
         '{{ cluster }}: {{ labels.changes }} in the last {{ window }} (threshold {{ threshold }}){{ labels.cause }}',

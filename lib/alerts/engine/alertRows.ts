@@ -6,7 +6,7 @@ import { type Labels, labelsKey } from '../evaluation/measured'
 import type { AlertState, RuleState } from '../evaluation/ruleState'
 import { annotationPlaceholders } from '../rules/checkRule'
 import { defaultSummary } from '../rules/defaultSummary'
-import type { EffectiveRule } from '../rules/effectiveRules'
+import { type EffectiveRule, isUsersRule } from '../rules/effectiveRules'
 import { windowText } from '../rules/ruleWindow'
 import { fillTemplate, type TemplateValues, truncated, valueText } from '../rules/template'
 
@@ -77,7 +77,10 @@ export function openAlert(
     summary: annotations.summary ?? defaultSummary(rule, cluster.name, state, unit),
     annotations,
     runbookUrl: rule.runbookUrl,
-    groupKey: problem === undefined ? groupKeyOf(subject, labels) : JSON.stringify(['problem', cluster.name, group]),
+    groupKey:
+      problem === undefined || isUsersRule(subject.effective)
+        ? groupKeyOf(subject, labels)
+        : JSON.stringify(['problem', cluster.name, group]),
     supersededBy: inhibitingAlertId(subject, state, all),
     leaderChangeTerm: termOf(state),
     state,

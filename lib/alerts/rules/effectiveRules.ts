@@ -17,6 +17,9 @@ export interface EffectiveRule {
   readonly unused: string | null
 }
 
+/** Whether a user has written or edited the rule. Its first alert is then never left to another rule's notification. */
+export const isUsersRule = ({ source, modified }: EffectiveRule) => source !== 'builtin' || modified
+
 export const builtinId = (name: string) => `builtin-${name}`
 export const settingsId = (name: string) => `settings-${name}`
 

@@ -23,9 +23,9 @@ describe('the rule editor', () => {
         ]),
       ),
     ).toMatchObject({
-      measure: { state: 'leader-changes', windowMs: 3_600_000 },
-      comparison: '>',
-      thresholds: [{ value: 3, forMs: 0 }],
+      measure: { state: 'unplanned-leader-changes', windowMs: 900_000 },
+      comparison: '>=',
+      thresholds: [{ value: 3 }, { value: 6 }],
     })
   })
 
@@ -49,7 +49,7 @@ describe('the rule editor', () => {
       ]),
     )
     const critical = { severity: 'critical', value: suggestedThreshold(rule, 'critical'), forMs: 0 } as const
-    expect(() => checkRule({ ...rule, thresholds: [...rule.thresholds, critical] })).not.toThrow()
+    expect(() => checkRule({ ...rule, thresholds: [rule.thresholds[0], critical] })).not.toThrow()
   })
 
   it('suggests correctly ordered critical and info thresholds if the warning threshold is negative', () => {
@@ -93,10 +93,11 @@ describe('the rule editor', () => {
       channel('shop', { matchers: [{ name: 'cluster', op: '=', value: 'shop' }] }),
       channel('by member', { matchers: [{ name: 'member', op: '=', value: 'etcd-1' }] }),
     ]
-    expect(matchingChannels({ ...newRule, name: 'x' }, channels, 'prod').map(({ name }) => name)).toEqual([
-      '#ops',
-      'by member',
-    ])
+    expect(
+      matchingChannels({ ...newRule, name: 'x', thresholds: newRule.thresholds.slice(0, 1) }, channels, 'prod').map(
+        ({ name }) => name,
+      ),
+    ).toEqual(['#ops', 'by member'])
   })
 
   it('limits the backtest to the recorded history', () => {

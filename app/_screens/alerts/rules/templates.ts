@@ -1,5 +1,5 @@
 import type { AlertExpression, AlertMeasure, AlertRuleInput, AlertStateName } from '@/lib/contract'
-import { alertStateCatalogue } from '@/lib/contract/plain'
+import { alertStateCatalogue, leaderChurnCondition } from '@/lib/contract/plain'
 
 /** A rule's firing condition. A threshold is specific to its measure, so a template replaces both together. */
 export type RuleCondition = Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresholds'>
@@ -24,7 +24,7 @@ export function stateCondition(state: AlertStateName): RuleCondition {
 export const promqlCondition = (expr: string): RuleCondition => condition({ kind: 'promql', expr }, 'any', 0)
 
 export const kindConditions: Readonly<Record<AlertMeasure['kind'], RuleCondition>> = {
-  state: stateCondition('leader-changes'),
+  state: leaderChurnCondition,
   metric: condition(
     {
       kind: 'metric',

@@ -6,7 +6,7 @@ import { asOfNow } from '../../../incidents/present'
 import type { AcknowledgeableAlert, ClusterRef, SilenceRow, StoreReader } from '../../../store'
 import { builtInRules } from '../../builtin'
 import { incidentRule } from '../../builtin/memberRules'
-import { effectiveRules } from '../../rules/effectiveRules'
+import { effectiveRules, isUsersRule } from '../../rules/effectiveRules'
 import { labelsOf, type NotifiedAlert } from '../notification'
 import { isQuiet } from '../quietHours'
 import type { ChannelRoute } from '../routes'
@@ -37,10 +37,11 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
   const incidents = new Map<number, Promise<readonly Incident[]>>()
 
-  async function ruleNamed(name: string) {
+  async function effectiveNamed(name: string) {
     rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
-    return (await rules).find(({ unused, rule }) => unused === null && rule.name === name)?.rule
+    return (await rules).find(({ unused, rule }) => unused === null && rule.name === name)
   }
+  const ruleNamed = async (name: string) => (await effectiveNamed(name))?.rule
 
   function incidentsOf(cluster: ClusterRef): Promise<readonly Incident[]> {
     // An incident that cannot be read explains nothing, so the alert is sent by itself.
@@ -79,6 +80,18 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
     return candidates.filter(({ labels }) => found.some(({ id }) => id === labels.incident))
   }
 
+  /** An incident that was sent after one election says nothing about the churn that followed it. */
+  async function isStatedBy(
+    { cluster, labels, startsMs }: AcknowledgeableAlert,
+    alert: NotifiedAlert,
+  ): Promise<boolean> {
+    const rule = await ruleNamed(alert.rule)
+    if (rule === undefined || alert.threshold <= 1 || !countsLeaderChanges(rule.measure)) return true
+    const incident = (await incidentsOf(cluster)).find(({ id }) => id === labels.incident)
+    const stated = incident?.leaderChanges.filter(({ planned, at }) => !planned && Date.parse(at) <= (startsMs ?? 0))
+    return (stated?.length ?? 0) >= alert.threshold
+  }
+
   return {
     /** Returns the IDs of the firing alerts that stand for an incident with a known cause. */
     async explainedOf(alerts: readonly NotifiedAlert[]): Promise<Set<string>> {
@@ -102,6 +115,8 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
       alert: NotifiedAlert,
       { channel, accepts }: ChannelRoute,
     ): Promise<AcknowledgeableAlert | 'wait' | null> {
+      const effective = await effectiveNamed(alert.rule)
+      if (effective !== undefined && isUsersRule(effective)) return null
       const reaches = (severity: NotifiedAlert['severity'], labels: Record<string, string>) =>
         accepts(severity, labels) &&
         channel.groupBy.every((name) => labels[name] === alert.labels[name]) &&
@@ -112,7 +127,9 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
       for (const one of candidates.filter(({ phase }) => phase === 'firing')) {
         const delivery = (await reader.notifiedOf([one.id])).find(({ channelId }) => channelId === channel.id)
         // If nothing is queued yet, both alerts are sent in the same message.
-        if (delivery === undefined || delivery.state === 'sent') return one
+        if (delivery === undefined) return one
+        if (!(await isStatedBy(one, alert))) return null
+        if (delivery.state === 'sent') return one
       }
       if (candidates.length > 0) return ageMs < maxWaitMs ? 'wait' : null
       const { cluster, severity } = alert

@@ -43,29 +43,31 @@ export async function explain(input: ExplainInput): Promise<string | null> {
   }
 }
 
-/** Names the most frequent cause of leader changes in the window. Planned changes count only if there are no others. */
+/** Names the most frequent cause, and lists the latest leader changes. Planned ones count only if there are no others. */
 async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
   const changes = await changesBetween(input, input.nowMs - windowMsOf(input.rule.measure), input.nowMs)
-  const latest = changes.at(-1)
-  if (latest === undefined) return null
+  if (changes.length === 0) return null
   const notPlanned = changes.filter(({ planned }) => !planned)
   const candidates = (notPlanned.length > 0 ? notPlanned : changes).slice(-rankedChangesLimit).reverse()
-  const causes = (await Promise.all(candidates.map((change) => firstCause(input, change)))).filter(
-    (one) => one !== null,
-  )
+  const causeOfEach = await Promise.all(candidates.map((change) => firstCause(input, change)))
+  const causes = causeOfEach.filter((one) => one !== null)
   const counts = (['unplanned', 'unknown', 'planned'] as const).flatMap((type) => {
     const count = changes.filter((change) => classificationOf(change) === type).length
     return count === 0 ? [] : `${count} ${type === 'unknown' ? 'of unknown type' : type}`
   })
   const frequency = (kind: string) => causes.filter((one) => one.kind === kind).length
   const [cause] = causes.toSorted((a, b) => frequency(b.kind) - frequency(a.kind))
-  return [
+  const elections = candidates.map((change, at) => {
+    const own = causeOfEach[at]
+    return `- ${describeLeaderChange(change)} ${own ? `${causeLabels[own.confidence]}: ${own.evidence}.` : 'The cause is unknown.'}`
+  })
+  const overall = [
     cause === undefined ? 'The cause is unknown.' : `${causeLabels[cause.confidence]}: ${cause.evidence}.`,
     ...(cause?.check ? [cause.check.replaceAll('`', '')] : []),
     // The summary has the count from when the alert fired, which can be minutes before it is sent.
     `Changes by now (${utcTime(input.nowMs)}): ${counts.join(', ')}.`,
-    `Latest change: ${describeLeaderChange(latest)}`,
   ].join(' ')
+  return [overall, ...elections].join('\n')
 }
 
 /** Lists the member failures and the leader change just before the alert fired. They may be its cause or its effect. */

@@ -14,12 +14,14 @@ export function incidentText(incident: Incident): string {
   if (cause === undefined) return impact.summary
   const isKnown = cause.kind !== 'unknown'
   const omitted = precededBy.length > maxChanges ? ` (the last ${maxChanges} of ${precededBy.length} changes)` : ''
+  const elections = incident.leaderChanges.filter(({ planned }) => !planned).length
   const changes = precededBy.slice(-maxChanges).map(({ summary }) => asSentence(summary))
   return [
     causeLine(incident) ?? cause.summary,
     cause.check && !cause.summary.includes(cause.check) && `To confirm: ${cause.check}`,
     ...unquotedLogGroups(incident).map((group) => `${logGroupsHeading}: ${logGroupText(group)}`),
     isKnown && `Impact: ${impact.level === 'none' ? 'No effect on clients was measured.' : impact.summary}`,
+    elections > 1 && `Leader churn: ${elections} unplanned leader changes`,
     changes.length > 0 && `Just before${omitted}: ${changes.join(' ')}`,
     `Next step: ${cause.nextStep}`,
   ]

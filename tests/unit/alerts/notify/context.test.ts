@@ -156,9 +156,9 @@ describe('a notification', () => {
     const documented = JSON.parse(/```json\n(.*?)```/s.exec(readFileSync('docs/guides/alerting.md', 'utf8'))?.[1] ?? '')
     expect(payload).toMatchObject(documented)
     const [{ annotations, generatorURL }] = documented.alerts
-    expect(payload.text.split('\n').slice(0, 3)).toEqual([
+    expect(payload.text.split('\n').slice(0, 6)).toEqual([
       annotations.health,
-      annotations.surroundings,
+      ...annotations.surroundings.split('\n'),
       `Details: ${generatorURL}`,
     ])
   })

@@ -194,6 +194,56 @@ describe('an alert that an incident explains', () => {
   })
 })
 
+describe('leader churn during an incident that has been sent', () => {
+  async function churnAfter(electionsBeforeMessage: number) {
+    const found = []
+    const fixture = await running(undefined, async () => found)
+    const electionAt = (ms: number) => ({ planned: false, at: new Date(fixture.clock.nowMs() + ms).toISOString() })
+    const leaderChanges = [0, 1, 2].map((at) => electionAt(at < electionsBeforeMessage ? -1_000 : 2_000))
+    found.push({ ...incidentOf('member-crash'), leaderChanges })
+    await fixture.set('incident')
+    await fixture.set('churn', 'firing', { threshold: 3 })
+    return { ...fixture, incident: found[0] }
+  }
+
+  it('is sent if the message of the incident has not stated it', async () => {
+    expect((await churnAfter(1)).sent()).toEqual(['firing [incident] []', 'firing [churn] []'])
+  })
+
+  it('is not sent if that message has stated it', async () => {
+    const { sent, incident } = await churnAfter(3)
+    expect(sent()).toEqual(['firing [incident] []'])
+    expect(incidentText(incident)).toContain('Leader churn: 3 unplanned leader changes.')
+  })
+})
+
+describe.each([
+  ['created', 'database', 'Leader churn'],
+  ['edited', 'builtin', 'etcdUnexplainedLeaderChurn'],
+])('a rule that a user has %s', (_how, source, name) => {
+  async function withRule() {
+    const fixture = await running([fakeChannel('hook', { groupIntervalMs: 5 * minuteMs })])
+    const document = { ...builtInRules.find((rule) => rule.name === 'etcdUnexplainedLeaderChurn'), name }
+    await fixture.operator.saveAlertRule({ id: `${source}-${name}`, name, source, document })
+    return fixture
+  }
+
+  it.each(['pending', 'firing'])('sends its first message at once while an incident is %s', async (phase) => {
+    const { set, sent } = await withRule()
+    await set('incident', phase)
+    await set('churn', 'firing', { rule: name })
+    expect(sent()).toContain('firing [churn] []')
+  })
+
+  it('is still silenced with the incident', async () => {
+    const { set, sent, silence } = await withRule()
+    await silence({ forMs: 60 * minuteMs, label: ['incident', 'one'] })
+    await set('incident')
+    await set('churn', 'firing', { rule: name })
+    expect(sent()).toEqual([])
+  })
+})
+
 it.each([
   ['slow-disk', { member: 'm1' }, 'etcdMemberLagging etcdHighFsyncDurations etcdHighCommitDurations'],
   ['slow-disk', { member: 'm2' }, ''],
