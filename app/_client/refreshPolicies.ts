@@ -51,6 +51,7 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   explain: { everyMs: 5000 },
   // The audit event that names the author can arrive 30 seconds after the change.
   author: { everyMs: 10_000 },
+  authors: { everyMs: 30_000 },
   gitops: { everyMs: 15_000 },
   effects: { everyMs: 30_000 },
   growth: { everyMs: 30_000 },

@@ -103,7 +103,10 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     apiResources: requireCluster(reader.apiResources),
     derivedThrough: requireCluster(reader.derivedThrough),
     auditSpan: requireCluster(reader.auditSpan),
+    lastAuditMs: requireCluster(reader.lastAuditMs),
+    auditCoverage: requireCluster(reader.auditCoverage),
     authorsOf: requireCluster(reader.authorsOf),
+    authorNames: requireCluster(reader.authorNames),
     notableRequests: async (cluster, query) =>
       (await requireCluster(reader.notableRequests)(cluster, query)).filter(({ request }) => {
         // A workload's own requests explain its failures, even if they are for cluster-scoped objects.

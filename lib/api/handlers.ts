@@ -65,6 +65,7 @@ export const handlers = {
   encryption: async () => (await import('../query/values/encryption')).encryption,
   podConfig: async () => (await import('../query/values/podConfig')).podConfig,
   author: async () => (await import('../query/audit/author')).author,
+  authors: async () => (await import('../query/audit/authors')).authors,
   explain: async () => (await import('../query/explain/explain')).explain,
   effects: async () => (await import('../query/explain/effects')).effects,
   triage: async () => (await import('./triage')).triage,

@@ -14,7 +14,7 @@ import { groupBy } from '../core/groupBy'
 import { parseRange } from '../core/time/instant'
 import { objectName, stepAuthor, stepText } from '../format/explanation'
 import { impactLabels, incidentDuration } from '../format/incident'
-import { severityRank, unsuppressed } from '../format/severity'
+import { oncePerChangeRule, severityRank, unsuppressed } from '../format/severity'
 import { plural } from '../format/units'
 import { findIncidents, openIncidents } from '../incidents/findIncidents'
 import { clusterOf, type WriteScope } from '../query/common/scope'
@@ -133,7 +133,10 @@ function alertItems(
   const [worst] = firing
   if (worst === undefined) return []
   const href = alertsHref(cluster, 'firing')
-  const subject = { text: `${nextCursor === null ? '' : 'At least '}${plural(firing.length, 'alert')} firing`, href }
+  const subject = {
+    text: `${nextCursor === null ? '' : 'At least '}${plural(oncePerChangeRule(firing).length, 'alert')} firing`,
+    href,
+  }
   const related = [...groupBy(firing, ({ rule }) => rule)].map(([rule, [first = worst, ...others]]) =>
     others.length === 0
       ? { text: alertText(first, incidents), href: alertHref(first) }

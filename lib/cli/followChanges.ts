@@ -1,4 +1,4 @@
-import type { Change, Cluster } from '../contract'
+import { authorWaitMs, type Change, type Cluster, filterWaitMs } from '../contract'
 import { systemClock } from '../core/clock'
 import { isTransient } from '../core/errors'
 import { createBackoff } from '../core/time/backoff'
@@ -8,6 +8,7 @@ import type { ChangeNotification, Parameters, Source } from './source/source'
 type Filter = Omit<Parameters<'changes'>, 'cluster' | 'order' | 'epoch' | 'fromRevision' | 'toRevision' | 'cursor'>
 
 const pageLimit = 1000
+const authorPollMs = 1_000
 
 /**
  * Yields new changes in order and exactly once, even across disconnections and restarts. Each request asks for the
@@ -16,7 +17,7 @@ const pageLimit = 1000
 export async function* followChanges(
   source: Source,
   filter: Filter,
-  since: { readonly cluster: Cluster; readonly newest: Change | undefined },
+  since: { readonly cluster: Cluster; readonly newest: Change | undefined; readonly hasAuditLog?: boolean },
   signal: AbortSignal,
 ): AsyncGenerator<readonly Change[]> {
   const { name } = since.cluster
@@ -28,9 +29,13 @@ export async function* followChanges(
     // A restored cluster starts a new epoch. The remaining changes of the old epoch come first.
     for (let { epoch } = position; epoch <= recorded.epoch; epoch++) {
       const fromRevision = epoch === position.epoch ? String(position.revision + 1n) : '0'
+      // Later changes wait for their own notification, because they have not waited for their authors yet.
+      const toRevision = since.hasAuditLog && epoch === recorded.epoch ? String(recorded.revision) : undefined
+      const range = { ...filter, cluster: name, order: 'asc', epoch, fromRevision, toRevision, limit: pageLimit }
+      if (since.hasAuditLog) await waitForAuthors(source, range, signal)
       let cursor: string | undefined
       do {
-        const parameters = { ...filter, cluster: name, order: 'asc', epoch, fromRevision, limit: pageLimit, cursor }
+        const parameters = { ...range, cursor }
         const page = await withRetries(() => source.request('changes', parameters), signal)
         if (page === null) return
         if (page.items.length > 0) yield page.items
@@ -40,6 +45,30 @@ export async function* followChanges(
       } while (cursor !== undefined)
     }
     position = later(position, recorded)
+  }
+}
+
+export const selectsAuthors = ({ user, author, people }: Filter) => (user ?? author ?? people) !== undefined
+
+/** Waits until each change in the range has an author, or is too old to get one. */
+async function waitForAuthors(source: Source, range: Parameters<'changes'>, signal: AbortSignal): Promise<void> {
+  const waitMs = selectsAuthors(range) ? filterWaitMs : authorWaitMs
+  // This limit applies if the server's clock is ahead.
+  const deadlineMs = systemClock.nowMs() + waitMs
+  const isWaiting = ({ by, at, significance }: Change) =>
+    by === undefined &&
+    (selectsAuthors(range) || significance === 'spec' || significance === 'metadata') &&
+    systemClock.nowMs() < Math.min(deadlineMs, Date.parse(at) + waitMs)
+  const { user, author, people, q, ...byAnyone } = range
+  let next: Parameters<'changes'> = byAnyone
+  for (;;) {
+    const page = await withRetries(() => source.request('changes', next), signal)
+    const waiting = page?.items.find(isWaiting)
+    if (waiting !== undefined) {
+      next = { ...byAnyone, fromRevision: waiting.revision }
+      await systemClock.sleep(authorPollMs, signal)
+    } else if (page?.nextCursor) next = { ...next, cursor: page.nextCursor }
+    else return
   }
 }
 

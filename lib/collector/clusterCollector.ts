@@ -122,6 +122,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
     ...(overload.slowdown() > 1 && { overloaded: true }),
     ...(overload.intervalFactor() > 1 && { intervalFactor: overload.intervalFactor() }),
     ...(settings.logs?.length && { readsLog: true }),
+    ...(settings.automation && { automation: [...settings.automation] }),
     ...(settings.profiles && { profiles: settings.profiles }),
     // These settings are stored because they still apply after the cluster is removed from the configuration.
     ...{

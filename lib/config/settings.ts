@@ -111,6 +111,8 @@ export interface ClusterSettings {
   /** The policy from the configuration file. If absent, the policy from the UI applies, or else everything is kept. */
   readonly retention?: RetentionSettings | undefined
   readonly audit?: AuditSettings | undefined
+  /** Users that are not people, in addition to the built-in ones. */
+  readonly automation?: readonly string[] | undefined
   /** The sources of etcd's own log. */
   readonly logs?: readonly LogSourceSettings[] | undefined
   readonly keepLogsMs?: number | undefined
@@ -133,6 +135,8 @@ export interface AuditSettings {
   /** The absolute path of the file to follow. It is null if events arrive another way or not at all. */
   readonly logFile: string | null
   readonly keepMs: number
+  /** Undefined keeps an author as long as the change. */
+  readonly keepAuthorsMs?: number | undefined
   /** How much of each client IP address is stored. */
   readonly addresses: AddressRule
 }

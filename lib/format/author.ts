@@ -1,10 +1,7 @@
 import type { AuditRequestItem, Change } from '../contract'
+import { shortUser } from '../contract/plain'
 
-/** Shortens `system:serviceaccount:shop:deployer` to `shop/deployer`. Other names are unchanged. */
-export function shortUser(user: string): string {
-  const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user)
-  return account === null ? user : `${account[1]}/${account[2]}`
-}
+export { shortUser }
 
 export function formatUser({ user, actingAs }: Pick<AuditRequestItem, 'user' | 'actingAs'>): string {
   const name = user === '' ? 'unknown user' : shortUser(user)

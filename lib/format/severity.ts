@@ -19,3 +19,14 @@ export function unsuppressed<T extends Pick<Alert, 'silencedBy' | 'supersededBy'
 export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Severity | null {
   return severitiesDescending.find((one) => alerts.some(({ severity }) => severity === one)) ?? null
 }
+
+/** The alerts of a rule about changes are events, so together they count as one problem. */
+export function oncePerChangeRule<T extends Pick<Alert, 'ruleId' | 'severity' | 'annotations'>>(
+  alerts: readonly T[],
+): T[] {
+  const seen = new Set<string>()
+  return alerts.filter(({ ruleId, severity, annotations }) => {
+    const id = `${ruleId} ${severity}`
+    return annotations.change_id === undefined || (!seen.has(id) && seen.add(id))
+  })
+}

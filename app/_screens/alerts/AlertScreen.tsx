@@ -48,7 +48,8 @@ function AlertDetails({ alert }: { alert: Alert }) {
   const runbook = rule?.runbook ?? null
   // Hide an annotation that repeats the runbook's mitigation. Unedited built-in rules have such an annotation.
   const annotations = Object.entries(alert.annotations).filter(
-    ([name, text]) => name !== 'summary' && text !== '' && text !== runbook?.mitigation.join(' '),
+    ([name, text]) =>
+      name !== 'summary' && name !== 'change_id' && text !== '' && text !== runbook?.mitigation.join(' '),
   )
   return (
     <div className="stack">

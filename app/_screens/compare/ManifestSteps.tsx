@@ -9,6 +9,7 @@ import { queryState } from '@/app/_ui/States'
 import type { RollbackResponse } from '@/lib/contract'
 import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
+import { PatchSteps } from './PatchSteps'
 import { Steps } from './Steps'
 
 /**
@@ -27,7 +28,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
     },
   )
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
-  const { file, commands, objects, unchanged, truncated, warnings } = query.data
+  const { file, commands, objects, unchanged, truncated, warnings, patch } = query.data
   const save = ({ name, text, exportQuery }: NonNullable<typeof file>) =>
     text === null ? download(endpointHref('export', { cluster, ...exportQuery })) : saveFile(name, text)
   return (
@@ -39,6 +40,7 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
           ))}
         </ul>
       )}
+      {patch && <PatchSteps patch={patch} />}
       {objects.map((object) => (
         <ObjectPreview key={object.title} object={object} isOpen={objects.length <= MAX_OPEN_PREVIEWS} />
       ))}

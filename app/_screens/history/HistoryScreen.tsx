@@ -11,8 +11,15 @@ import { WithSide } from '@/app/_ui/SidePanel'
 import { RecordingNotes } from '../RecordingNotes'
 import { formatChangeId } from './changeId'
 import { FilterBar } from './filters/FilterBar'
-import { type HistoryFilters, isClusterWide, isSearching, requestParams } from './filters/historyFilters'
+import {
+  type HistoryFilters,
+  isClusterWide,
+  isSearching,
+  requestParams,
+  selectsAuthors,
+} from './filters/historyFilters'
 import { useHistoryFilters } from './filters/useHistoryFilters'
+import { AuthorNote } from './log/AuthorNote'
 import { ChangesPanel } from './log/ChangesPanel'
 import { ExportMenu } from './log/ExportMenu'
 import { SearchLimitNote } from './log/SearchLimitNote'
@@ -43,6 +50,7 @@ export function HistoryScreen({ cluster }: { cluster: string }) {
         <ExportMenu cluster={cluster} params={params} />
       </FilterBar>
       <SearchLimitNote log={log.query.data} />
+      <AuthorNote cluster={cluster} filters={filters} log={log.query.data} />
       {range.state.zoom !== null && filters.noise && isClusterWide(filters) && (
         <>
           <WriteShares cluster={cluster} by="resource" actions={actions} />
@@ -86,7 +94,8 @@ const AGE_MARGIN_MS = 10_000
 function useWidenedRange(cluster: string, filters: HistoryFilters): Range | null {
   const { nowMs } = useRange()
   const clusterInfo = useCluster(cluster).data
-  const isSearch = isSearching(filters) || filters.texts.user !== '' || filters.lists.resource.length > 0
+  const isSearch =
+    isSearching(filters) || filters.texts.user !== '' || selectsAuthors(filters) || filters.lists.resource.length > 0
   const newest = useApi('changes', isSearch ? null : { cluster, ...requestParams(filters), limit: 1, order: 'desc' })
     .data?.items[0]
   if (clusterInfo === undefined || clusterInfo.firstTime === null || clusterInfo.state === 'archived') return null

@@ -20,7 +20,7 @@ export const auditRules: readonly BuiltInRule[] = [
     {
       summary:
         '{{ cluster }}: {{ labels.resource }} {{ labels.namespace }}/{{ labels.name }} changed: {{ labels.summary }}',
-      description: 'Changed by {{ labels.manager }} at revision {{ labels.revision }}.',
+      description: 'Changed by {{ labels.author }} at revision {{ labels.revision }}.',
       meaning:
         'A ConfigMap or workload in kube-system was changed. Create a similar rule to watch other resources, namespaces or fields.',
       impact: 'Changes in kube-system can affect DNS, networking and other services of the whole cluster.',
@@ -61,9 +61,21 @@ export const auditRules: readonly BuiltInRule[] = [
       ],
     },
   ),
+  rule('AuditLogStopped', { kind: 'state', state: 'audit-silent-seconds' }, '>', [['warning', 600, 0]], {
+    summary: '{{ cluster }}: no audit events have arrived for {{ value }}',
+    description: 'Writes that the audit log normally covers go on, so changes are recorded without their authors.',
+    meaning:
+      'The audit log of the API server has stopped reaching etcdscope. The alert ends after 24 hours without events.',
+    impact: 'Changes in this time have no author, and exports report the time as not covered.',
+    diagnosis: [
+      'Open History > Requests to see when the last event arrived, and whether batches were rejected.',
+      'Check the audit policy, the webhook or the log shipper, and the log of the API server.',
+    ],
+    mitigation: ['Restore the delivery. If the API server wrote a log file meanwhile, import it to add the authors.'],
+  }),
   rule('RBACWidened', { kind: 'state', state: 'rbac-widened', windowMs: 10 * minute }, '>', [['warning', 0, 0]], {
     summary: '{{ cluster }}: {{ labels.kind }} {{ labels.name }} grants more permissions',
-    description: 'Changed by {{ labels.manager }} at revision {{ labels.revision }}: {{ labels.summary }}',
+    description: 'Changed by {{ labels.author }} at revision {{ labels.revision }}: {{ labels.summary }}',
     meaning: 'A role gained permissions, or a binding gained subjects.',
     impact: 'A user, group or service account has more access than before.',
     diagnosis: ['Open the object in History to compare its rules and subjects before and after the change.'],

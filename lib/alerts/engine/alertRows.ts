@@ -54,6 +54,7 @@ export function openAlert(
   // Alerts with the same `problem` share a notification. Custom rules omit it, to keep their author's grouping.
   const problem = subject.effective.source === 'builtin' ? state.details.problem : undefined
   if (problem !== undefined) annotations.problem = problem
+  if (state.details.changeId !== undefined) annotations.change_id = state.details.changeId
   // Failures that no change explains often share an outside cause, so those of one namespace are sent together.
   const group = problem?.startsWith('object/') ? problem.split('/')[2] : problem
   return {

@@ -1,7 +1,9 @@
-import type { ChangeSelector } from '../../contract'
+import type { Change, ChangeSelector } from '../../contract'
 import { isApplicationResource } from '../../core/cluster/resourceLabel'
 import { badRequest } from '../../core/errors'
+import { authorOf } from '../../format/author'
 import type { ChangeRow } from '../../store'
+import type { AuthorJudge } from './changeAuthors'
 import { type Labels, labelsKey, type Measured } from './measured'
 
 /**
@@ -16,7 +18,9 @@ export interface TallyOptions {
   readonly matches: (change: ChangeRow) => boolean
   /** A second test that reads the change's values. It only runs for changes that `matches` accepts. */
   readonly inspect?: (change: ChangeRow) => Promise<boolean>
-  readonly groupOf: (change: ChangeRow) => Labels
+  /** If set, a change is counted only after {@link ChangeTally.settle} has looked for its author. */
+  readonly judge?: AuthorJudge
+  readonly groupOf: (change: ChangeRow, author: string) => Labels
   readonly windowMs: number
   /** If true, an empty window gives the value 0 without labels instead of no series. */
   readonly zeroIfEmpty: boolean
@@ -29,8 +33,22 @@ interface Entry {
   readonly details: Labels
 }
 
+interface Waiting {
+  readonly change: ChangeRow
+  readonly isLate: boolean
+}
+
+interface Authorship {
+  readonly by: Change['by']
+  readonly isUncertain: boolean
+}
+
+/** The `author` label of the series that counts the changes without a single known author. */
+export const unknownAuthor = 'unknown'
+
 export class ChangeTally {
   readonly #options: TallyOptions
+  #waiting: Waiting[] = []
   readonly #entries: Entry[] = []
   /** Entries before `#first` have left the window. Entries from `#next` on have not entered it yet. */
   #first = 0
@@ -46,9 +64,36 @@ export class ChangeTally {
   async add(change: ChangeRow): Promise<void> {
     if (change.origin !== 'watch' || !this.#options.matches(change)) return
     if (this.#options.inspect !== undefined && !(await this.#options.inspect(change))) return
-    const labels = this.#options.groupOf(change)
-    if (this.#entries.length - this.#first >= tallyLimit) this.#droppedMs = change.atMs
-    else this.#entries.push({ atMs: change.atMs, group: labelsKey(labels), labels, details: detailsOf(change) })
+    if (this.#entries.length - this.#first + this.#waiting.length >= tallyLimit) this.#droppedMs = change.atMs
+    else if (this.#options.judge === undefined) this.#count(change, change.atMs)
+    else this.#waiting.push({ change, isLate: false })
+  }
+
+  /** Counts the changes up to `nowMs` whose author is known, or has been awaited long enough. */
+  async settle(nowMs: number): Promise<void> {
+    const notDue = this.#waiting.findIndex(({ change }) => change.atMs > nowMs)
+    const due = notDue === -1 ? this.#waiting : this.#waiting.slice(0, notDue)
+    if (this.#options.judge === undefined || due.length === 0) return
+    const verdicts = await this.#options.judge(
+      due.map(({ change }) => change),
+      nowMs,
+    )
+    const left: Waiting[] = []
+    for (const [at, { change, isLate }] of due.entries()) {
+      const verdict = verdicts[at]
+      if (verdict?.kind === 'waiting') left.push({ change, isLate: true })
+      // The window of a late change starts now. Otherwise, it could end before the change is counted.
+      else if (verdict?.kind === 'counted') this.#count(change, isLate ? nowMs : change.atMs, verdict)
+    }
+    this.#waiting = left.concat(this.#waiting.slice(due.length))
+  }
+
+  #count(change: ChangeRow, atMs: number, { by, isUncertain }: Authorship = { by: undefined, isUncertain: false }) {
+    const details = detailsOf(change, by, isUncertain)
+    // All uncertain changes share one series, so that a stopped audit log cannot cause a message for each change.
+    const isOwnSeries = isUncertain && !this.#options.zeroIfEmpty
+    const labels = isOwnSeries ? { author: unknownAuthor } : this.#options.groupOf(change, details.author ?? '')
+    this.#entries.push({ atMs, group: labelsKey(labels), labels, details })
   }
 
   /** Returns the counts at `nowMs`, which must not decrease. Throws BAD_REQUEST if too many changes match. */
@@ -91,7 +136,7 @@ export class ChangeTally {
 }
 
 /** Describes a change for alert templates. A group uses the details of its newest change. */
-function detailsOf(change: ChangeRow): Labels {
+function detailsOf(change: ChangeRow, by: Change['by'], isUncertain: boolean): Labels {
   const { resource, namespace, name, manager, op, summary } = change
   const known = {
     resource,
@@ -101,6 +146,8 @@ function detailsOf(change: ChangeRow): Labels {
     op,
     summary,
     revision: String(change.revision),
+    author: by === undefined ? ((isUncertain ? null : manager) ?? 'an unknown author') : authorOf(by),
+    changeId: `e${change.epoch}-${change.revision}${change.ordinal === 0 ? '' : `.${change.ordinal}`}`,
   }
   const details: Record<string, string> = { key: textDecoder.decode(change.key) }
   for (const [label, value] of Object.entries(known)) if (value !== null) details[label] = value
@@ -133,10 +180,17 @@ export function compileSelector(where: ChangeSelector): (change: ChangeRow) => b
 }
 
 /** Returns a function that extracts the `by` labels of a change. Missing and empty labels are omitted. */
-export function groupingBy(by: readonly string[]): (change: ChangeRow) => Labels {
-  return (change) => {
+export function groupingBy(by: readonly string[]): TallyOptions['groupOf'] {
+  return (change, author) => {
     const { resource, namespace, name, manager } = change
-    const all: Record<string, string | null> = { resource, namespace, name, manager, key: null }
+    const all: Record<string, string | null> = {
+      resource,
+      namespace,
+      name,
+      manager,
+      author,
+      revision: String(change.revision),
+    }
     const labels: Record<string, string> = {}
     for (const label of by) {
       const value = label === 'key' ? textDecoder.decode(change.key) : all[label]

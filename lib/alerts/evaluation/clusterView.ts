@@ -2,6 +2,7 @@ import type { AlertStateName, ChangeSelector } from '../../contract'
 import { AppError } from '../../core/errors'
 import { contentsOf } from '../../query/applications/contents'
 import type { ClusterRef, StoreReader } from '../../store'
+import { authorJudge } from './changeAuthors'
 import { ChangeFeed, type FedTally } from './changeFeed'
 import { changedPath } from './changeInspection'
 import { ChangeTally, compileSelector, groupingBy } from './changeTally'
@@ -121,6 +122,7 @@ export function openClusterView(
     async at(nowMs, signal, counters) {
       await samples.readThrough(nowMs, signal)
       await changeFeed.readThrough(nowMs, aheadMs > 0, signal, counters?.changes)
+      for (const tally of tallies.values()) await tally.settle(nowMs)
       await readStates(nowMs, counters)
       if (readsTarget) await targets.refresh(nowMs)
       const view: MetricView = {
@@ -180,6 +182,7 @@ function collect(dependencies: readonly Dependencies[]): Collected {
       reads.push({ resources: where.resources ?? null })
       tallies.set(changesId(where, by, windowMs), (reader, cluster) => ({
         matches: compileSelector(where),
+        judge: authorJudge(reader, cluster, where),
         groupOf: groupingBy(by),
         windowMs,
         zeroIfEmpty: by.length === 0,

@@ -1,5 +1,7 @@
 import type { AlertMeasure, AlertRuleInput } from '../../contract'
 import { plural } from '../../format/units'
+import { unknownAuthor } from '../evaluation/changeTally'
+import type { Labels } from '../evaluation/measured'
 import type { AlertState } from '../evaluation/ruleState'
 import { windowText } from './ruleWindow'
 import { valueText } from './template'
@@ -28,6 +30,12 @@ export function defaultSummary(
     .map(([label, text]) => `${label} ${text}`)
   const where = series.length === 0 ? '' : ` for ${series.join(', ')}`
   if (value === null) return `${cluster}: ${name}: no data${where}`
+  const latest = measure.kind === 'changes' && details !== undefined ? changeSentence(details) : null
+  if (latest !== null && labels.revision !== undefined) return `${cluster}: ${name}: ${latest}`
+  if (latest !== null && labels.author === unknownAuthor) {
+    const counted = `${plural(value, 'change')} without a single known author in the last ${windowText(measure)}`
+    return `${cluster}: ${name}: ${counted}. Latest: ${latest}`
+  }
   const event = countedEvent(measure)
   // `details.changes` is preferred, because its text also says how many leader changes have an unknown type.
   const changes = event === 'unplanned leader change' ? details?.changes : undefined
@@ -38,7 +46,18 @@ export function defaultSummary(
   // The rule's name is included, because nothing else identifies the keys that were counted.
   const subject = measure.kind === 'changes' ? `${name}: ` : ''
   const limit = comparison === 'any' ? '' : ` (threshold ${valueText(threshold, unit)})`
-  return `${cluster}: ${subject}${finding}${where}${limit}`
+  return `${cluster}: ${subject}${finding}${where}${limit}${latest === null ? '' : `. Latest: ${latest}`}`
+}
+
+const verbs: Labels = { create: 'created', update: 'changed', delete: 'deleted' }
+
+/** Returns a sentence such as "ada changed deployments shop/checkout: replicas 2 → 3". */
+function changeSentence({ author, op = '', resource, namespace, name, key, summary }: Labels): string | null {
+  const verb = verbs[op]
+  if (author === undefined || verb === undefined) return null
+  const object = name === undefined ? key : `${resource} ${namespace === undefined ? '' : `${namespace}/`}${name}`
+  const rest = summary?.replace(/^(created|deleted)(, |$)/, '')
+  return `${author} ${verb} ${object}${rest ? `: ${rest}` : ''}`
 }
 
 function countedEvent(measure: AlertMeasure): string | null {

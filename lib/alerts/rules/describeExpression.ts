@@ -57,6 +57,8 @@ function describeSelector(where: ChangeSelector): string {
     where.namespaces === undefined ? undefined : `in ${where.namespaces.join(' or ')}`,
     where.managers === undefined ? undefined : `by ${where.managers.join(' or ')}`,
     where.notManagers === undefined ? undefined : `not by ${where.notManagers.join(' or ')}`,
+    where.people ? 'by people' : undefined,
+    where.authors === undefined ? undefined : `with the authors ${where.authors.join(', ')}`,
     where.prefix === undefined ? undefined : `under ${where.prefix}`,
     where.ops === undefined ? undefined : `that ${where.ops.map((op) => `${op}s`).join(' or ')}`,
     where.significances === undefined ? undefined : `of ${where.significances.join(' or ')}`,

@@ -9,7 +9,10 @@ const patterns: readonly (readonly [AlertRule['topic'], RegExp])[] = [
   ['database', /quota|db_total_size|storage_objects|alarm|backup/],
   ['recording', /recording.lag|source.reachable|gap-revisions/],
   ['certificates', /certificate/],
-  ['keys', /^(workload|problem|rollout|deletion|writers?|node|secrets?|resource|outside|rbac|requests|sessions)-/],
+  [
+    'keys',
+    /^(workload|problem|rollout|deletion|writers?|node|secrets?|resource|outside|rbac|audit|requests|sessions)-/,
+  ],
 ]
 
 /** Derives a rule's topic from its measure, so that custom rules get the same notification context as built-in ones. */

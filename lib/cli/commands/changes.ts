@@ -1,13 +1,13 @@
-import type { Change } from '../../contract'
+import { type Change, filterWaitMs } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { followChanges } from '../followChanges'
+import { followChanges, selectsAuthors } from '../followChanges'
 import { formatObject } from '../objectKey'
 import { allPages, firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
-import type { Parameters } from '../source/source'
+import type { Parameters, Source } from '../source/source'
 import { Table, type TerminalColumn } from '../terminal/table'
 import { visibleJson } from '../terminal/visibleText'
 import { parseTimeOption } from '../timeOptions'
@@ -16,6 +16,7 @@ const defaultLimit = 50
 /** The maximum number of buffered changes. Changes of several clusters are buffered to print them oldest first. */
 const maxBufferedChanges = 100_000
 const olderChangesNote = 'There are older changes. Use --limit or --from to show more.'
+const noAuditLogNote = 'This cluster has no audit log, so field managers stand in for authors.'
 const noChangesNote = 'No matching changes were recorded.'
 
 export const changeFilterOptions = {
@@ -27,6 +28,8 @@ export const changeFilterOptions = {
   },
   manager: { short: 'm', value: 'NAMES', help: 'comma-separated field managers, such as kubectl or kubelet' },
   user: { value: 'TEXT', help: 'filter by user, client or address from the audit log' },
+  author: { value: 'NAMES', help: 'comma-separated users; * matches any text, and --author=-NAME excludes one' },
+  people: { help: 'leave out service accounts, nodes, the control plane and other automation' },
   op: { value: 'OPS', help: 'comma-separated operations: create, update, delete' },
   search: { short: 's', value: 'TEXT', help: 'search keys, authors, and changed fields and lines' },
 } as const
@@ -51,6 +54,10 @@ export const changes = queryCommand(
     examples: [
       { line: 'etcdscope changes --follow -n shop', description: 'watch who changes what in a namespace' },
       {
+        line: 'etcdscope changes --people --from 1d',
+        description: 'list what people changed in the last day',
+      },
+      {
         line: 'etcdscope changes --from 1h -r deploy,cm',
         description: 'list Deployment and ConfigMap changes in the last hour',
       },
@@ -69,6 +76,8 @@ export const changes = queryCommand(
       resource,
       manager,
       user,
+      author: values.author,
+      people: values.people ? 'true' : undefined,
       op,
       q: search,
       significance: includesAllWrites ? undefined : 'spec,metadata',
@@ -98,9 +107,17 @@ export const changes = queryCommand(
       if (nextCursor !== null) terminal.note(olderChangesNote)
       return
     }
-    const cluster = await chosenCluster(source, values.cluster)
+    let cluster = await chosenCluster(source, values.cluster)
     const requestPage = (page: Partial<Parameters<'changes'>>) =>
       source.request('changes', { ...filter, ...range, ...page, cluster: cluster.name }).then(noteLimit)
+    const hasAuditLog = (follow || selectsAuthors(filter)) && (await hasAuditEvents(source, cluster.name))
+    if (!hasAuditLog && (values.people || values.author !== undefined)) terminal.note(noAuditLogNote)
+    if (follow && hasAuditLog && selectsAuthors(filter)) {
+      // The newest changes can still lack their authors, so they are followed instead of listed.
+      range.to = new Date(Date.now() - filterWaitMs).toISOString()
+      const [settled] = (await source.request('changes', { cluster: cluster.name, to: range.to, limit: 1 })).items
+      cluster = { ...cluster, epoch: settled?.epoch ?? cluster.epoch, storedRevision: settled?.revision ?? '0' }
+    }
     let newest: Change | undefined
     if (values.from !== undefined && values.limit === undefined) {
       for await (const items of allPages((page) => requestPage({ ...page, order: 'asc' }))) {
@@ -115,9 +132,18 @@ export const changes = queryCommand(
     }
     if (newest === undefined && !follow) terminal.note(noChangesNote)
     if (!follow) return
-    for await (const items of followChanges(source, filter, { cluster, newest }, abort.signal)) await print(items)
+    for await (const items of followChanges(source, filter, { cluster, newest, hasAuditLog }, abort.signal))
+      await print(items)
   },
 )
+
+async function hasAuditEvents(source: Source, cluster: string): Promise<boolean> {
+  const [newest] = (await source.request('changes', { cluster, limit: 1 })).items
+  return (
+    newest !== undefined &&
+    (await source.request('author', { cluster, revision: newest.revision, epoch: newest.epoch })).known
+  )
+}
 
 const columns: readonly TerminalColumn<Change>[] = [
   timeColumn,

@@ -44,6 +44,8 @@ export const exportChanges = sourceCommand(
       resource,
       manager,
       user,
+      author: values.author,
+      people: values.people ? 'true' : undefined,
       op,
       format,
       q: search,

@@ -2,6 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { AppError, badRequest } from '../../core/errors'
+import { patchConflictText } from '../../format/patchConflict'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { type KeyArgument, keyArgument, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
@@ -9,6 +10,9 @@ import type { Source } from '../source/source'
 import { visibleLines } from '../terminal/visibleText'
 import { parseRevisionOrTime } from '../timeOptions'
 import { colorizeDiff } from './diff'
+
+const noPatchMessage =
+  'This change has no patch. A patch undoes an edit that is still in effect, of a Kubernetes object that is not redacted.'
 
 export const rollback = queryCommand(
   {
@@ -27,12 +31,14 @@ export const rollback = queryCommand(
         help: 'the namespace of KIND/NAME, or without KEY the namespace to restore',
       },
       app: { value: 'NAME', help: 'restore only this application of the namespace' },
+      patch: { help: 'undo only that change of KEY, and keep later ones' },
       'dry-run': { help: 'do not save the manifest' },
       ...clusterOption,
     },
     examples: [
       { line: 'etcdscope rollback deploy/web -n shop', description: "roll back a Deployment's latest change" },
       { line: 'etcdscope rollback deploy/web -n shop --undo 12345', description: 'roll back revision 12345' },
+      { line: 'etcdscope rollback cm/app -n shop --undo 12345 --patch', description: 'keep the later edits' },
       { line: 'etcdscope rollback -n shop --at 1h', description: 'restore a namespace as it was an hour ago' },
     ],
   },
@@ -41,6 +47,8 @@ export const rollback = queryCommand(
     if (key === undefined && (namespace === undefined || at === undefined))
       throw badRequest('KEY', 'Specify KEY, or --namespace and --at.')
     if (key !== undefined && app !== undefined) throw badRequest('--app', 'Specify either KEY or --app, not both.')
+    if (more.patch && (key === undefined || at !== undefined))
+      throw badRequest('--patch', '--patch needs KEY, and cannot be used with --at.')
     const { name } = await chosenCluster(source, cluster)
     const keyName = key === undefined ? null : await resolveKey(source, name, key, namespace)
     const point =
@@ -50,10 +58,23 @@ export const rollback = queryCommand(
     const response = await source.request('rollback', { cluster: name, ...(keyName ?? { namespace, app }), ...point })
     if (asJson) return printJson(response)
 
-    const { file, commands, objects, warnings, truncated } = response
+    const { file, commands, objects, warnings, truncated, patch } = response
+    if (more.patch) {
+      if (patch?.file == null) throw badRequest('--patch', patch ? patchConflictText(patch) : noPatchMessage)
+      await terminal.write(visibleLines(patch.file.text))
+      for (const warning of warnings.filter((text) => /may undo|will undo/.test(text)))
+        terminal.note(visibleLines(`Warning: ${warning}`))
+      if (!more['dry-run']) {
+        await save(patch.file.name, patch.file.text)
+        terminal.note(`Saved ${patch.file.name}. Read it before you apply it.`)
+      }
+      return terminal.write(visibleLines(`\n${patch.command}\n`))
+    }
     await terminal.write(colorizeDiff(visibleLines(objects.map(({ unified }) => unified).join('')), terminal.paint))
     if (truncated) terminal.note('The diff is incomplete. Read the file for the other objects.')
     for (const warning of warnings) terminal.note(visibleLines(`Warning: ${warning}`))
+    if (patch?.file && warnings.some((text) => text.includes('also reverts')))
+      terminal.note(`To keep the later changes, use --undo ${patch.revision} --patch.`)
     if (file !== null && !more['dry-run']) {
       await save(basename(file.name), file.text ?? source.download('export', { ...file.exportQuery, cluster: name }))
       terminal.note(visibleLines(`Saved ${file.name}. Read it before you apply it.`))

@@ -13,6 +13,7 @@ export const queryEndpoints = [
   'diff',
   'compare',
   'blame',
+  'author',
   'rollback',
   'backups',
   'encryption',

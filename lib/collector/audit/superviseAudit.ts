@@ -76,7 +76,8 @@ async function attributeContinuously(
     await failureLog.run('failed to delete expired audit events', async () => {
       const nowMs = clock.nowMs()
       if (known === null || nowMs - droppedMs < dropEveryMs) return
-      await store.drop(known, nowMs - (settings.audit?.keepMs ?? clusterDefaults.auditKeepMs))
+      const { keepMs = clusterDefaults.auditKeepMs, keepAuthorsMs } = settings.audit ?? {}
+      await store.drop(known, nowMs - keepMs, keepAuthorsMs === undefined ? undefined : nowMs - keepAuthorsMs)
       droppedMs = nowMs
     })
     await (pauseMs === intervalMs ? nextTick(clock, pauseMs, signal) : clock.sleep(pauseMs, signal))

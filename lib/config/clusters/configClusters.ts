@@ -101,6 +101,7 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     kubernetes,
     retention: retentionOf(cluster.retention, (name) => where('retention', name)) ?? undefined,
     audit: cluster.audit === undefined ? undefined : auditOf(cluster.audit, where, configContext),
+    ...(cluster.automation && { automation: cluster.automation }),
     logs: logSourcesOf(cluster, (index) => where('logs', index), configContext.folder),
     keepLogsMs: keepMsOf(cluster.keepLogs, where('keepLogs')),
     demo: false,
@@ -108,13 +109,17 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
 }
 
 function auditOf(
-  { logFile, keep, addresses = 'whole' }: NonNullable<ConfigCluster['audit']>,
+  { logFile, keep, keepAuthors, addresses = 'whole' }: NonNullable<ConfigCluster['audit']>,
   where: Where,
   { folder }: ConfigContext,
 ): AuditSettings {
+  const keepMs = keepMsOf(keep, where('audit', 'keep'))
+  const keepAuthorsMs = keepMsOf(keepAuthors, where('audit', 'keepAuthors')) ?? keepMs
   return {
     logFile: logFile === undefined ? null : resolve(folder, logFile),
-    keepMs: keepMsOf(keep, where('audit', 'keep')) ?? clusterDefaults.auditKeepMs,
+    // A request names its user too, so it is not kept longer than the author.
+    keepMs: Math.min(keepMs ?? clusterDefaults.auditKeepMs, keepAuthorsMs ?? Number.POSITIVE_INFINITY),
+    ...(keepAuthorsMs !== undefined && { keepAuthorsMs }),
     addresses,
   }
 }

@@ -114,6 +114,11 @@ export type ConfigRetention = z.infer<typeof retention>
 const audit = z.strictObject({
   logFile: optionalKey(text, 'Audit log file to follow. Log rotation is supported.'),
   keep: optionalKey(quantity, 'How long to keep audit requests, from 1h to 100y.', '90d'),
+  keepAuthors: optionalKey(
+    quantity,
+    'How long to keep the author of each change, from 1h to 100y.',
+    '`audit.keep` if it is set, or else as long as the change',
+  ),
   addresses: optionalKey(
     z.enum(addressRules),
     'How much of each client IP address to store: all of it, its network (10.1.2.0/24) or nothing.',
@@ -187,6 +192,10 @@ export const configCluster = z.strictObject({
   redact: optionalKey(redact, 'Data to redact in addition to Secret values.'),
   retention: optionalKey(retention, 'Retention policy for this cluster. It replaces the top-level `retention`.'),
   audit: optionalKey(audit, 'Ingestion of the API server audit log.'),
+  automation: optionalKey(
+    z.array(z.string().min(1).max(200)).max(200),
+    'Users whose changes the filter for [people](../guides/auditing.md#changes-by-people) leaves out. `*` matches any text.',
+  ),
   logs: optionalKey(z.array(logSource).max(30), "Sources of [etcd's log](../operations/etcd-log.md)."),
   keepLogs: optionalKey(quantity, "How long to keep the lines of etcd's log, from 1h to 100y.", '30d'),
 })

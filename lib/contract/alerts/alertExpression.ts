@@ -60,6 +60,12 @@ export const changeSelector = z.object({
     .max(50)
     .optional()
     .describe('Excludes changes by these field managers.'),
+  authors: z
+    .array(z.string().min(1).max(200))
+    .max(50)
+    .optional()
+    .describe('Users to include. A leading minus excludes one, and * matches any text.'),
+  people: z.boolean().optional().describe('Leaves out the changes of automation.'),
   prefix: z.string().min(1).max(2_000).optional().describe('Key prefix.'),
   ops: z
     .array(z.enum(['create', 'update', 'delete']))

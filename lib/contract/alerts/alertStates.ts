@@ -198,6 +198,11 @@ export const alertStateCatalogue = {
     'writes to Kubernetes objects that bypassed the API server',
     { windowMs: 10 * MINUTE_MS },
   ),
+  'audit-silent-seconds': seconds(
+    'Time without audit events',
+    'seconds since the last audit event, while writes that the audit log normally covers go on',
+    { value: 600 },
+  ),
   'rbac-widened': count('RBAC changes that grant more permissions', 'RBAC changes that grant more permissions', {
     windowMs: 10 * MINUTE_MS,
   }),

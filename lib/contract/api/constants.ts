@@ -12,7 +12,7 @@ export type ConnectionStep = (typeof connectionSteps | typeof apiServerSteps | t
 export const severities = ['info', 'warning', 'critical'] as const
 export const comparisons = ['>', '>=', '<', '<=', '==', '!='] as const
 
-export const changeGroupNames = ['resource', 'namespace', 'name', 'manager', 'key'] as const
+export const changeGroupNames = ['resource', 'namespace', 'name', 'manager', 'key', 'author', 'revision'] as const
 
 /** The member ID of a cluster-wide alarm. etcd uses it if it cannot determine which member has diverged. */
 export const clusterWideMemberId = '0'

@@ -83,6 +83,8 @@ import {
 import { triageQuery, triageResponse } from '../clusters/triage'
 import { blameQuery, blameResponse } from '../history/blame'
 import {
+  authorsQuery,
+  authorsResponse,
   changesQuery,
   changesResponse,
   diffQuery,
@@ -492,6 +494,12 @@ export const endpoints = {
     'Get the audit request behind a change, and its cause',
     authorQuery,
     authorResponse,
+  ),
+  authors: clusterEndpoint(
+    routes.authors,
+    'Count the newest matching changes by author',
+    authorsQuery,
+    authorsResponse,
   ),
   explain: clusterEndpoint(
     routes.explain,

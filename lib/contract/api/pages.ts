@@ -7,7 +7,9 @@ import type { Alert } from '../alerts/alert'
  */
 type Search = Readonly<Record<string, string | null | undefined>>
 
-const filterParams = new Set('q key keyBase64 prefix resource name manager user kind health at'.split(' '))
+const filterParams = new Set(
+  'q key keyBase64 prefix resource name manager user author people kind health at'.split(' '),
+)
 
 /** A page of one cluster, such as `members` or `alerts/rules`. Null and empty parameters are omitted. */
 export function screenHref(cluster: string, screen: string, params: Search = {}, shared = ''): string {

@@ -97,6 +97,11 @@ export const changesQuery = z.object({
   name: z.string().max(300).optional(),
   manager: list(z.string()),
   user: z.string().max(200).optional().describe('Substring of the user, client or source IP address in the audit log.'),
+  author: list(z.string()).describe(
+    'Comma-separated users. A leading minus excludes one, and * matches any text. Write a comma in a name as %2C. ' +
+      'A change without a known user is matched by its field manager.',
+  ),
+  people: z.enum(['true', 'false']).optional().describe('Leaves out the changes of automation.'),
   op: list(changeOp),
   significance: list(significance),
   q: z.string().max(200).optional().describe('Text in the key, author, summary, or changed fields and lines.'),
@@ -281,6 +286,22 @@ export const verifyResponse = z.object({
   tookMs: z.number(),
 })
 export type VerifyResponse = z.infer<typeof verifyResponse>
+
+export const authorsQuery = changesQuery.omit({ order: true, limit: true, cursor: true })
+
+export const authorsResponse = z.object({
+  items: z.array(
+    z.object({
+      name: z.string(),
+      source: z.enum(['user', 'manager']).describe('A change without a known user counts for its field manager.'),
+      isPerson: z.boolean(),
+      changes: z.number().int(),
+    }),
+  ),
+  hasAuditLog: z.boolean(),
+  countedChanges: z.number().int(),
+  truncated: z.boolean().describe('Whether older changes match but were not counted.'),
+})
 
 export const exportChangesQuery = changesQuery.omit({ order: true, limit: true, cursor: true }).extend({
   format: z.enum(['csv', 'ndjson']).default('csv'),

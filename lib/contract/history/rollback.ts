@@ -37,5 +37,15 @@ export const rollbackResponse = z.object({
   unchanged: z.number().int().describe('The number of objects in the file that already have this state.'),
   truncated: z.boolean().describe('True if the file changes more objects than are listed, or may do so.'),
   warnings: z.array(z.string()).describe('What to know first, such as a GitOps tool that would undo the rollback.'),
+  patch: z
+    .object({
+      revision: int64,
+      summary: z.string(),
+      file: z.object({ name: z.string(), text: z.string() }).nullable().describe('A JSON patch. Null with conflicts.'),
+      command: z.string().nullable(),
+      conflicts: z.array(z.string()).describe('The JSON pointers of the fields that have changed again.'),
+    })
+    .nullish()
+    .describe('Undoes only the change that `undo` names, or the first edit of `key` after `at`, and keeps later ones.'),
 })
 export type RollbackResponse = z.infer<typeof rollbackResponse>

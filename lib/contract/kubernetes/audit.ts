@@ -41,7 +41,9 @@ export const authorQuery = z.object({ revision: revisionParam, epoch: z.coerce.n
 
 export const authorResponse = z.object({
   known: z.boolean().describe('Whether any audit events have been ingested for this cluster.'),
-  request: auditRequest.nullable().describe('Null if no audit event matches this change.'),
+  request: auditRequest.nullable().describe('Null if no audit event matches this change, or if it has expired.'),
+  by: change.shape.by.describe('The author. It is kept after the request has expired.'),
+  covered: z.boolean().describe('False if the audit log has no events around the time of the change.'),
   certainty: certainty.nullable(),
   alternatives: z.array(auditRequest).describe('If certainty is oneOf, the requests of the other candidates.'),
   because: z

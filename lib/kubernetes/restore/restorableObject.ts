@@ -71,7 +71,7 @@ function immutableRemarks(recorded: JsonObject, live: JsonObject | null): string
   return remark === null ? [] : [remark]
 }
 
-function userMetadata(metadata: JsonObject): JsonObject {
+export function userMetadata(metadata: JsonObject): JsonObject {
   const kept: JsonObject = {}
   for (const [name, value] of Object.entries(metadata)) {
     if (serverMetadata.has(name)) continue

@@ -1,6 +1,7 @@
 import type { AuditRequestItem, Change } from '../../contract'
 import { timeOf } from '../../core/time/instant'
-import type { AuditRequest, ChangeAuthor, ClusterRef } from '../../store'
+import type { AuditRequest, ClusterRef } from '../../store'
+import type { AuthorName, NamedAuthor } from '../../store/interfaces/audit'
 import type { ChangeRow } from '../../store/store'
 import type { Scope } from '../common/scope'
 
@@ -41,7 +42,8 @@ export async function authorsOf(
   cluster: ClusterRef,
   rows: readonly Pick<ChangeRow, 'epoch' | 'revision'>[],
 ) {
-  const found = await scope.reader.authorsOf(cluster, rows)
+  const revisions = rows.map(({ epoch, revision }) => ({ epoch, revision }))
+  const found = rows.length === 0 ? [] : await scope.reader.authorNames(cluster, revisions)
   const byRevision = new Map(found.map((author) => [`${author.epoch} ${author.revision}`, author]))
   return ({ epoch, revision }: Pick<ChangeRow, 'epoch' | 'revision'>): Change['by'] => {
     const author = byRevision.get(`${epoch} ${revision}`)
@@ -49,15 +51,15 @@ export async function authorsOf(
   }
 }
 
-function byOf({ request, certainty, alternatives }: ChangeAuthor): NonNullable<Change['by']> {
+function byOf({ certainty, candidates: [first, ...alternatives] }: NamedAuthor): NonNullable<Change['by']> {
   return {
-    ...clientOf(request),
+    ...clientOf(first),
     certainty,
     ...(alternatives.length > 0 && { alternatives: alternatives.map(clientOf) }),
   }
 }
 
-const clientOf = ({ user, actingAs, agent }: AuditRequest) => ({
+const clientOf = ({ user, actingAs, agent }: AuthorName) => ({
   user,
   actingAs: actingAs || null,
   tool: toolOf(agent),

@@ -1,11 +1,13 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { AppError } from '../../core/errors'
 import type { AuditRequest, ChangeAuthor, ClusterRef } from '../../store'
+import { maxAuditSilenceMs } from '../../store/interfaces/audit'
 import type { ChangeRow } from '../../store/store'
 import { changeItem } from '../common/changeItem'
 import { clusterOf, type Scope } from '../common/scope'
-import { auditItem } from './auditItem'
+import { auditItem, authorsOf } from './auditItem'
 import { causeOf } from './causeOf'
+import { uncoveredTimes } from './uncoveredTimes'
 
 type AuthorResponse = ResponseOf<'author'>
 
@@ -27,11 +29,17 @@ export async function author(scope: Scope, input: InputOf<'author'>): Promise<Au
   if (row === undefined) {
     throw new AppError('NOT_FOUND', `No change is recorded at revision ${revision}.`, { subject: 'revision' })
   }
-  const known = (await scope.reader.auditSpan(cluster)) !== null
+  const known = (await scope.reader.lastAuditMs(cluster)) !== null
   const [found] = known ? await scope.reader.authorsOf(cluster, [row]) : []
   const request = soleRequest(found)
+  const by = (await authorsOf(scope, cluster, [row]))(row)
+  const moment = { fromMs: row.atMs, toMs: row.atMs + 1 }
+  // The event of a recent change can still arrive.
+  const isDecided = known && by === undefined && scope.nowMs - row.atMs > maxAuditSilenceMs
   return {
     known,
+    by,
+    covered: isDecided ? (await uncoveredTimes(scope.reader, cluster, moment)).length === 0 : known,
     request: found === undefined ? null : auditItem(found.request),
     certainty: found?.certainty ?? null,
     alternatives: found?.alternatives.map(auditItem) ?? [],

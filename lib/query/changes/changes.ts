@@ -5,6 +5,7 @@ import { parseInstant } from '../../core/time/instant'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
+import { authorFilterOf } from '../audit/authorFilter'
 import { changeItem } from '../common/changeItem'
 import { kindNames } from '../common/kinds'
 import { pageFrom, positionShape, readCursor, writeCursor } from '../common/pageCursor'
@@ -37,6 +38,9 @@ type FilterParams = Omit<InputOf<'changes'>, 'cluster' | 'order' | 'limit' | 'cu
 /** Converts request parameters to a store filter, and resolves resource names for this cluster. */
 export async function changeFilter(scope: Scope, cluster: ClusterRow, input: FilterParams): Promise<ChangeFilter> {
   const filter = filterOf(input, scope.nowMs)
+  const names = input.author?.map((name) => name.trim().replaceAll('%2C', ',')).filter((name) => name !== '')
+  const by = await authorFilterOf(scope, cluster, { names, people: input.people === 'true' })
+  if (by !== null) filter.by = by
   const requested = input.resource ?? []
   if (requested.length === 0) return filter
   const known = await scope.reader.resourcesOf(cluster)

@@ -72,6 +72,7 @@ function archivedSnapshot(last: ClusterSnapshot | undefined, atMs: number): Reco
     endpoint: null,
     restrictions: [],
     lastSeen: last?.lastSeen,
+    automation: last?.automation,
   }
   return { document, atMs, fresh: true }
 }

@@ -1,5 +1,13 @@
 import { markRelisted } from '../../audit/markRelisted'
-import { type InputOf, presets } from '../../contract'
+import {
+  builtInAutomation,
+  type Change,
+  candidatesOf,
+  compileAuthorFilter,
+  type InputOf,
+  presets,
+  reservedNamesOfPeople,
+} from '../../contract'
 import { badRequest } from '../../core/errors'
 import { minBigInt } from '../../core/int64'
 import { timeOf } from '../../core/time/instant'
@@ -33,6 +41,9 @@ export async function exportChanges(scope: Scope, input: InputOf<'exportChanges'
     exportedAt: timeOf(scope.nowMs),
     etcdscopeVersion: scope.version,
     filters: { ...filters, preset: filters.preset?.join(), resource },
+    ...(filter.by?.people && {
+      automation: [...builtInAutomation, ...reservedNamesOfPeople.map((user) => `-${user}`), ...filter.by.automation],
+    }),
     from: filter.fromMs === undefined ? null : timeOf(filter.fromMs),
     to: timeOf(filter.toMs ?? scope.nowMs),
     // The hash chain's head is read after the stored revision, so that the hash covers every exported change.
@@ -50,8 +61,19 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
   yield format.header(header)
   const kinds = await kindNames(scope, cluster)
   const totals = { changes: 0, estimatedTimes: 0, withoutAuthor: 0 }
-  for await (const rows of matchingRows(scope, cluster, filter)) {
-    const byOf = await authorsOf(scope, cluster, rows)
+  // The filter by author is applied here, to count what it leaves out.
+  const { by: authorFilter, ...byAnyone } = filter
+  const keeps = authorFilter === undefined ? () => true : compileAuthorFilter(authorFilter).keeps
+  const excluded = new Map<string, number>()
+  for await (const candidates of matchingRows(scope, cluster, byAnyone)) {
+    const byOf = await authorsOf(scope, cluster, candidates)
+    const rows = candidates.filter((row) => {
+      const change = { ...row, by: byOf(row) }
+      if (keeps(change)) return true
+      const author = identityOf(change)
+      excluded.set(author, (excluded.get(author) ?? 0) + 1)
+      return false
+    })
     for (let from = 0; from < rows.length; from += concurrentValues) {
       const changes = rows.slice(from, from + concurrentValues).map(async (row) => ({
         ...changeItem(row, kinds, byOf(row)),
@@ -65,7 +87,14 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
       }
     }
   }
-  yield format.footer(totals)
+  const counts = [...excluded].map(([author, changes]) => ({ author, changes })).sort((a, b) => b.changes - a.changes)
+  yield format.footer({ ...totals, ...(authorFilter && { excluded: counts }) })
+}
+
+function identityOf({ by, manager }: Pick<Change, 'by' | 'manager'>): string {
+  if (by === undefined) return manager === null ? 'unknown' : `unknown, with the field manager ${manager}`
+  const names = candidatesOf(by).map(({ user, actingAs }) => (actingAs === null ? user : `${user} as ${actingAs}`))
+  return [...new Set(names)].sort().join(' or ')
 }
 
 async function* matchingRows(scope: Scope, cluster: ClusterRow, filter: ChangeFilter): AsyncGenerator<ChangeRow[]> {

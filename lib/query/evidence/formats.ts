@@ -11,6 +11,8 @@ export interface Header extends Awaited<ReturnType<typeof limitationsOf>> {
   readonly exportedAt: string
   readonly etcdscopeVersion: string
   readonly filters: Readonly<Record<string, unknown>>
+  /** With the filter for people, the users that count as automation. A leading minus marks an exception. */
+  readonly automation?: readonly string[]
   readonly from: string | null
   readonly to: string
   readonly chainHead: string | null
@@ -20,6 +22,8 @@ export interface Totals {
   changes: number
   estimatedTimes: number
   withoutAuthor: number
+  /** The changes that the filter by author left out. */
+  excluded?: readonly { readonly author: string; readonly changes: number }[]
 }
 
 export interface Format {
@@ -49,7 +53,7 @@ const row = (cells: Partial<Record<(typeof columns)[number], string | null | und
 
 const csv: Format = {
   mediaType: 'text/csv; charset=utf-8',
-  header: ({ cluster, exportedAt, etcdscopeVersion, filters, from, to, chainHead, gaps, warnings }) =>
+  header: ({ cluster, exportedAt, etcdscopeVersion, filters, automation, from, to, chainHead, gaps, warnings }) =>
     [
       // Excel needs the byte order mark to read UTF-8.
       `\ufeff${csvLine(columns)}\r\n`,
@@ -57,7 +61,7 @@ const csv: Format = {
         type: 'export',
         time: exportedAt,
         summary: `Changes in cluster ${cluster} from ${from ?? 'the start of the history'} to ${to}.`,
-        note: `Filters: ${JSON.stringify(filters)}. Gaps: ${gaps.length}. Chain head: ${chainHead ?? 'none'}. etcdscope ${etcdscopeVersion}.`,
+        note: `Filters: ${JSON.stringify(filters)}. ${automation ? `Automation: ${JSON.stringify(automation)}. ` : ''}Gaps: ${gaps.length}. Chain head: ${chainHead ?? 'none'}. etcdscope ${etcdscopeVersion}.`,
       }),
       ...gaps.map(({ epoch, fromRevision, toRevision, reason, keyPrefixes }) =>
         row({
@@ -96,7 +100,8 @@ const csv: Format = {
       note: change.note,
     })
   },
-  footer: ({ changes, estimatedTimes, withoutAuthor }) =>
+  footer: ({ changes, estimatedTimes, withoutAuthor, excluded = [] }) =>
+    excluded.map((one) => row({ type: 'excluded', user: one.author, summary: `Changes: ${one.changes}.` })).join('') +
     row({
       type: 'end',
       summary: `Changes: ${changes}. With an estimated time: ${estimatedTimes}. Without a single known author: ${withoutAuthor}.`,

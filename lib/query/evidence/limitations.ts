@@ -1,5 +1,8 @@
 import { timeOf } from '../../core/time/instant'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ChangeFilter, ClusterRow, GapRow } from '../../store/store'
+import { authorsOf } from '../audit/auditItem'
+import { uncoveredTimes } from '../audit/uncoveredTimes'
 import { rangeItem, stateCoverage, writesRecordedFromMs } from '../common/coverage'
 import { prunedSince } from '../common/pruned'
 import { scopeNotice } from '../common/recordedScope'
@@ -10,6 +13,8 @@ import type { Scope } from '../common/scope'
 const currentWithinMs = 10_000
 /** Audit events can arrive this late, because the API server retries a webhook batch for about 90 seconds. */
 const auditDelayMs = 120_000
+const maxCoverageWarnings = 1_000
+const firstChanges = { order: 'asc', limit: 100, after: null } as const
 
 /** Everything that can make an export of the history incomplete. */
 export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: ChangeFilter) {
@@ -27,7 +32,7 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
   const snapshot = snapshotOf(cluster, scope.nowMs)
   const firstMs = writesRecordedFromMs(cluster)
   const lastMs = stateCoverage(cluster, snapshot).at(-1)?.toMs ?? null
-  const hasAudit = (await scope.reader.auditSpan(cluster)) !== null
+  const hasAudit = (await scope.reader.lastAuditMs(cluster)) !== null
   const warnings = [
     firstMs === null ? 'Nothing has been recorded.' : null,
     firstMs !== null && firstMs > fromMs ? `The history starts at ${timeOf(firstMs)}.` : null,
@@ -44,9 +49,41 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
       ({ class: name, at }) => `Retention removed ${name} changes up to ${at}.`,
     ),
     hasAudit ? null : 'No audit events are stored, so no change has an author.',
+    hasAudit || filter.by === undefined
+      ? null
+      : 'The filter by author used field managers, which a client chooses itself.',
+    ...(hasAudit && firstMs !== null
+      ? await coverageWarnings(scope, cluster, filter, {
+          fromMs: Math.max(fromMs, firstMs),
+          toMs: Math.min(toMs, scope.nowMs - auditDelayMs),
+        })
+      : []),
     hasAudit && toMs > scope.nowMs - auditDelayMs
       ? 'Authors of changes in the last two minutes can still change, because audit events arrive late.'
       : null,
   ]
   return { gaps, warnings: warnings.filter((warning) => warning !== null) }
+}
+
+/** Names the times in which the audit log has no events, if a change without an author could belong in the export. */
+async function coverageWarnings(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, range: TimeSpan) {
+  if (range.fromMs >= range.toMs) return []
+  const { by, user, text, ...byAnyone } = filter
+  const warnings: string[] = []
+  for (const silence of await uncoveredTimes(scope.reader, cluster, range)) {
+    scope.signal?.throwIfAborted()
+    if (warnings.length === maxCoverageWarnings)
+      return [
+        ...warnings,
+        `The audit log has more pauses from ${timeOf(silence.fromMs)} on. Export a shorter range to list them.`,
+      ]
+    const rows = await scope.reader.changes(cluster, { ...byAnyone, ...silence }, firstChanges)
+    const byOf = await authorsOf(scope, cluster, rows)
+    // The changes of the requests at both ends can have times just inside the silence.
+    if (rows.length === firstChanges.limit || rows.some((row) => byOf(row) === undefined))
+      warnings.push(
+        `The audit log does not cover ${timeOf(silence.fromMs)} to ${timeOf(silence.toMs)}. Changes in this time have no author.`,
+      )
+  }
+  return warnings
 }

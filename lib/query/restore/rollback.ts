@@ -29,6 +29,7 @@ import { overwriteWarnings } from './overwriteWarnings'
 import { prefixOfInstances } from './prerequisites'
 import { recordedObject } from './recordedObject'
 import { restorePieces, waitCommandOf } from './restoreFile'
+import { discardedEdits, editsAfter, patchFor } from './singleChange'
 import { helmTargetOf, isAppliedByHelm, restartWarnings } from './undoAdvice'
 
 /** Prepares a rollback. The preview, the warnings and the commands are all derived from the documents of its file. */
@@ -44,7 +45,14 @@ const nothingToApply = { file: null, commands: [], objects: [], unchanged: 0, tr
 
 export async function rollback(scope: Scope, input: Input): Promise<RollbackResponse> {
   const cluster = await clusterOf(scope, input.cluster)
-  return input.undo === undefined ? restore(scope, cluster, input) : undo(scope, cluster, input, BigInt(input.undo))
+  if (input.undo !== undefined) return undo(scope, cluster, input, BigInt(input.undo))
+  const found = await restore(scope, cluster, input)
+  const [key, point] = [keyIfGiven(input), found.file?.exportQuery]
+  if (key === null || point?.at === undefined || found.objects.length === 0) return found
+  const [first] = await editsAfter(scope, cluster, { key, epoch: Number(point.epoch), revision: BigInt(point.at) })
+  const discarded = first && (await discardedEdits(scope, cluster, first))
+  if (first === undefined || !discarded) return found
+  return { ...found, warnings: [...found.warnings, discarded], patch: await patchFor(scope, cluster, first) }
 }
 
 async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: bigint): Promise<RollbackResponse> {
@@ -69,7 +77,12 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
     found = combined(parts, `rollback-r${revision}.yaml`)
   }
   if (found.commands.length === 0) return { ...found, file: null }
-  return { ...found, warnings: [...found.warnings, ...(await restartWarnings(history, writes))] }
+  const patch = await patchFor(scope, cluster, row)
+  return {
+    ...found,
+    warnings: [...found.warnings, ...(await restartWarnings(history, writes))],
+    ...(patch && { patch }),
+  }
 }
 
 const firstWrites = (writes: readonly ObjectChange[]) =>
@@ -127,7 +140,8 @@ async function undoWrite(
 
   const found = await restore(scope, cluster, { ...input, ...base, at: String(previous.revision) })
   if (found.objects.length === 0 || !(await isEditedAfter(scope, cluster, change))) return found
-  const warning = 'The object has changed again since then. The rollback also reverts those changes.'
+  const discarded = (await discardedEdits(scope, cluster, change)) ?? 'The rollback also reverts those changes.'
+  const warning = `The object has changed again since then. ${discarded}`
   return { ...found, warnings: [...found.warnings, warning] }
 }
 

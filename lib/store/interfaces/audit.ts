@@ -88,8 +88,11 @@ export interface AuditStore extends LogWriter, BackupCheckWriter {
   requestsWithin(cluster: ClusterRef, interval: TimeSpan): Promise<StoredRequest[]>
   /** Replaces the stored authors of these revisions. */
   saveAttributions(cluster: ClusterRef, epoch: number, attributions: readonly Attribution[]): Promise<void>
-  /** Empties the pages that end before `beforeMs`, but keeps their hash chain. Returns the number of emptied pages. */
-  drop(cluster: ClusterRef, beforeMs: number): Promise<number>
+  /**
+   * Empties the pages that end before `beforeMs`, but keeps their hash chain. Returns the number of emptied pages.
+   * Authors are kept, except for those from pages that end before `authorsBeforeMs`.
+   */
+  drop(cluster: ClusterRef, beforeMs: number, authorsBeforeMs?: number): Promise<number>
   close(): Promise<void>
 }
 
@@ -101,6 +104,16 @@ export interface ChangeAuthor {
   /** The requests of other users who may have made the change instead. */
   readonly alternatives: readonly AuditRequest[]
 }
+
+export type AuthorName = Pick<AuditRequest, 'user' | 'actingAs' | 'agent'>
+
+/** The part of a {@link ChangeAuthor} that is kept after its requests have expired. */
+export interface NamedAuthor extends Pick<ChangeAuthor, 'epoch' | 'revision' | 'certainty'> {
+  readonly candidates: readonly [AuthorName, ...AuthorName[]]
+}
+
+/** The audit log does not cover a longer time without any event. */
+export const maxAuditSilenceMs = 300_000
 
 /** The requests of one client for one verb and resource within a time range. */
 export interface ClientLoad {
@@ -122,7 +135,13 @@ export interface ClientLoad {
 export interface AuditReader {
   /** Null if no audit events are stored. Requests that retention has deleted do not count. */
   auditSpan(cluster: ClusterRef): Promise<{ requests: number; firstMs: number; lastMs: number } | null>
+  /** The time of the newest event, even if it has expired. Null if the cluster has never had one. */
+  lastAuditMs(cluster: ClusterRef): Promise<number | null>
+  /** The times around the range that have events, oldest first. Times whose authors were removed do not count. */
+  auditCoverage(cluster: ClusterRef, range: TimeSpan): Promise<TimeSpan[]>
+  /** Omits changes whose requests have expired. */
   authorsOf(cluster: ClusterRef, revisions: readonly { epoch: number; revision: bigint }[]): Promise<ChangeAuthor[]>
+  authorNames(cluster: ClusterRef, revisions: readonly { epoch: number; revision: bigint }[]): Promise<NamedAuthor[]>
   /** Newest first, starting before the given position. */
   notableRequests(
     cluster: ClusterRef,

@@ -1,4 +1,5 @@
 import type { ChangeOp, Significance } from '../../contract'
+import type { AuthorFilter } from '../../contract/history/authors'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { ChangeInput, GapInput } from './change'
 import type { ClusterRef } from './identity'
@@ -99,6 +100,7 @@ export interface ChangeFilter {
   readonly user?: string
   /** Like `user`, but also matches the field manager. */
   readonly author?: string
+  readonly by?: AuthorFilter
   readonly ops?: readonly ChangeOp[]
   readonly significances?: readonly Significance[]
   /** Case-insensitive substring of key or summary. */

@@ -201,7 +201,10 @@ export function fakeReader(record: FakeRecord): StoreReader {
     alertHistory: () => read(() => []),
     alertTransitionsAfter: () => read(() => []),
     auditSpan: () => read(() => null),
+    lastAuditMs: () => read(() => null),
+    auditCoverage: () => read(() => []),
     authorsOf: () => read(() => []),
+    authorNames: () => read(() => []),
     notableRequests: () => read(() => []),
     clientLoads: () => read(() => []),
     verifyAudit: () => read(() => ({ pages: 0, head: '', firstBad: null })),
@@ -270,6 +273,7 @@ function matches(row: ChangeRow, filter: ChangeFilter): boolean {
   return (
     inRange &&
     (!filter.key || compare(row.key, filter.key) === 0) &&
+    (!filter.resources?.length || filter.orUnnamedWriter || filter.resources.includes(row.resource)) &&
     (!filter.ops || filter.ops.includes(row.op)) &&
     (filter.fromMs === undefined || row.atMs >= filter.fromMs) &&
     (filter.toMs === undefined || row.atMs <= filter.toMs) &&

@@ -516,6 +516,11 @@ const cases: Readonly<Record<string, Case>> = {
       secret(r, start - 700 * 86_400_000, 'sh.helm.release.v1.app.v1')
     },
   },
+  AuditLogStopped: {
+    fires: (r) => writesAfterLastAuditEvent(r, 'configmaps'),
+    at: ['warning 41'],
+    silent: (r) => writesAfterLastAuditEvent(r, 'leases'),
+  },
   WriteOutsideApiserver: {
     fires: (r) =>
       r.record.rows.push(
@@ -583,6 +588,13 @@ function writeActivity(record: FakeHistory, bytes: Record<string, number>) {
     })),
     labels: 2,
   }
+}
+
+function writesAfterLastAuditEvent(r, resource: string) {
+  r.lastAuditMs = atMinute(faultMinute)
+  const write = (of: string, minute: number) =>
+    changeRow(`/registry/${of}/shop/a`, minute, { resource: of, atMs: atMinute(minute) })
+  r.record.rows.push(write('configmaps', faultMinute - 1), ...[3, 4, 5].map((at) => write(resource, faultMinute + at)))
 }
 
 function unreadable(record: FakeHistory, isFailing: (minute: number) => boolean) {

@@ -23,6 +23,8 @@ export class FakeHistory {
   readonly record: FakeRecord = { ...emptyRecord(), clusters: [clusterRow({ epochs: [epochRow({ firstMs: start })] })] }
   readonly series: StoredSeries[] = []
   readonly minutes: number
+  /** The time of the last audit event. The changes up to then have an author. */
+  lastAuditMs: number | null = null
   readonly #lanes: StatusLane[] = []
   readonly #rollouts: RolloutRow[] = []
   readonly #backupChecks: { kind: string; atMs: number; document: object }[] = []
@@ -144,6 +146,19 @@ export class FakeHistory {
             points: one.samples
               .filter(({ atMs }) => atMs >= fromMs && atMs < toMs)
               .map(({ atMs, value }) => [atMs - (atMs % stepMs), value] as const),
+          })),
+      lastAuditMs: async () => this.lastAuditMs,
+      authorNames: async (_cluster, revisions) =>
+        this.record.rows
+          .filter(
+            ({ revision, atMs }) =>
+              atMs <= (this.lastAuditMs ?? 0) && revisions.some((one) => one.revision === revision),
+          )
+          .map(({ epoch, revision }) => ({
+            epoch,
+            revision,
+            certainty: 'exact',
+            candidates: [{ user: 'ada', actingAs: '', agent: '' }],
           })),
       revisionAt: async () => 99n,
       troubledLanes: async (_cluster, _epoch, role) =>

@@ -152,6 +152,17 @@ describe('a caller limited to one namespace', () => {
     expect(await responseFor(limited, foreignRevision)).toEqual(await responseFor(limited, 999_999_999n))
   })
 
+  it('gets the counts of authors only for its namespace', async () => {
+    const countsFor = async (user: Caller, query: Record<string, string>) => {
+      caller = user
+      return (await callRoute('authors', { resource: 'pods', ...query })).json()
+    }
+    const own = await countsFor(limited, {})
+    expect(own.countedChanges).toBeGreaterThan(0)
+    expect(own).toEqual(await countsFor(all, { namespace: allowedNamespace }))
+    expect((await countsFor(all, {})).countedChanges).toBeGreaterThan(own.countedChanges)
+  })
+
   it('cannot read the Pod configuration of another namespace', async () => {
     caller = limited
     const of = async (namespace: string) => (await callRoute('podConfig', { namespace })).json()
@@ -171,6 +182,7 @@ describe('a caller limited to one namespace', () => {
       'blame',
       'workload',
       'podConfig',
+      'authors',
       'deletions',
       'fights',
       // The following endpoints are tested in workloads/health.test.ts.

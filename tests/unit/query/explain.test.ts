@@ -583,8 +583,8 @@ it('warns that the rollback of a label also reverts a later label', async () => 
     [3, namespaceWith({ zone: 'b', rack: '1' }), metadata],
   ])
   const warningsOf = async (revision) => (await history.undo('/registry/namespaces/shop', revision)).warnings.join()
-  expect(await warningsOf(2)).toContain('also reverts those changes')
-  expect(await warningsOf(3)).not.toContain('also reverts those changes')
+  expect(await warningsOf(2)).toContain('also reverts 1 later change: revision 3 by test.')
+  expect(await warningsOf(3)).not.toContain('also reverts')
 })
 
 describe('a caller who is limited to namespaces', () => {

@@ -180,6 +180,8 @@ function StateFields({ measure, change }: { measure: MeasureOf<'state'>; change:
 const groupings = [
   { value: 'none', label: 'all together' },
   { value: 'resource,namespace,name', label: 'each object' },
+  { value: 'resource,namespace,name,revision', label: 'each change' },
+  { value: 'author', label: 'each author' },
   { value: 'namespace', label: 'each namespace' },
   { value: 'resource', label: 'each resource' },
   { value: 'manager', label: 'each manager' },
@@ -201,6 +203,11 @@ function GroupSelect({ by, onChange }: { by: Grouping; onChange: (by: Grouping) 
     />
   )
 }
+
+const authorKinds = [
+  { value: 'anyone', label: 'anyone' },
+  { value: 'people', label: 'people' },
+]
 
 function ChangeFields({ measure, set }: { measure: MeasureOf<'changes'>; set: SetMeasure }) {
   const { where } = measure
@@ -235,17 +242,32 @@ function ChangeFields({ measure, set }: { measure: MeasureOf<'changes'>; set: Se
         onChange={(name) => select({ name })}
       />
       by
+      <Select
+        label="Kind of author"
+        value={where.people ? 'people' : 'anyone'}
+        options={authorKinds}
+        onChange={(kind) => select({ people: kind === 'people' || undefined })}
+      />
+      with the user name
+      <InlineText
+        label="Authors, comma-separated. A leading minus excludes one."
+        placeholder="any, or -excluded"
+        widthCh={18}
+        value={(where.authors ?? []).join(', ')}
+        onChange={(text) => select({ authors: listOf(text) })}
+      />
+      and the field manager
       <InlineText
         label="Managers, comma-separated"
-        placeholder="anyone"
+        placeholder="any"
         widthCh={14}
         value={(where.managers ?? []).join(', ')}
         onChange={(text) => select({ managers: listOf(text) })}
       />
-      but not by
+      except
       <InlineText
         label="Excluded managers, comma-separated"
-        placeholder="nobody"
+        placeholder="none"
         widthCh={14}
         value={(where.notManagers ?? []).join(', ')}
         onChange={(text) => select({ notManagers: listOf(text) })}

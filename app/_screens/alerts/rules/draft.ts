@@ -1,5 +1,12 @@
-import type { AlertRule, AlertRuleInput, Severity } from '@/lib/contract'
-import { churnStates, metricCondition, promqlCondition, stateCondition, templates } from './templates'
+import type { AlertRule, AlertRuleInput, ChangeSelector, Severity } from '@/lib/contract'
+import {
+  churnStates,
+  eachChangeCondition,
+  metricCondition,
+  promqlCondition,
+  stateCondition,
+  templates,
+} from './templates'
 
 export const newRule: AlertRuleInput = {
   name: '',
@@ -13,10 +20,12 @@ export const newRule: AlertRuleInput = {
   runbookUrl: null,
 }
 
-/** Builds a new rule from the URL parameters: a chart's query in `metric` or `expr`, or else the template in `for`. */
+/** Builds a new rule from the URL parameters: a chart's query, History's filters, or else the template in `for`. */
 export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInput {
   const expr = search.get('expr')
   if (expr) return { ...newRule, ...promqlCondition(expr), comparison: '>' }
+  const where = selectorIn(search.get('where'))
+  if (where !== null) return { ...newRule, ...eachChangeCondition(where) }
   const metric = search.get('metric')
   if (metric !== null) {
     const condition = metricCondition(metric, search.get('agg'), search.get('match'))
@@ -30,6 +39,21 @@ export function newRuleFrom(search: Pick<URLSearchParams, 'get'>): AlertRuleInpu
   if (search.get('for') === churnStates.applications.all)
     return { ...newRule, ...stateCondition(churnStates.applications.all) }
   return { ...newRule, ...templates.find(({ id }) => id === search.get('for'))?.condition }
+}
+
+/** Fields of the wrong type are ignored, because users edit links. The server checks the values. */
+function selectorIn(json: string | null): ChangeSelector | null {
+  const isValid = ([name, value]: [string, unknown]) => {
+    if (name === 'people') return value === true
+    if (name === 'name' || name === 'prefix') return typeof value === 'string'
+    const isList = ['resources', 'namespaces', 'managers', 'authors', 'ops', 'significances'].includes(name)
+    return isList && Array.isArray(value) && value.every((item) => typeof item === 'string')
+  }
+  try {
+    return json === null ? null : Object.fromEntries(Object.entries(JSON.parse(json)).filter(isValid))
+  } catch {
+    return null
+  }
 }
 
 /** Returns the editable fields of a stored rule. */

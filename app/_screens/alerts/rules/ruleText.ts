@@ -40,6 +40,8 @@ function selectorText(where: Extract<AlertMeasure, { kind: 'changes' }>['where']
     where.namespaces === undefined ? '' : ` in ${where.namespaces.join(', ')}`,
     where.prefix === undefined ? '' : ` under ${where.prefix}`,
     where.path === undefined ? '' : ` in ${where.path}`,
+    where.people ? ' by people' : '',
+    where.authors === undefined ? '' : ` by ${where.authors.map((name) => name.replace(/^-/, 'not ')).join(', ')}`,
     where.managers === undefined ? '' : ` by ${where.managers.join(', ')}`,
     where.notManagers === undefined ? '' : ` not by ${where.notManagers.join(', ')}`,
   ]

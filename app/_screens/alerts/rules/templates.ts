@@ -1,4 +1,4 @@
-import type { AlertExpression, AlertMeasure, AlertRuleInput, AlertStateName } from '@/lib/contract'
+import type { AlertExpression, AlertMeasure, AlertRuleInput, AlertStateName, ChangeSelector } from '@/lib/contract'
 import { alertStateCatalogue, leaderChurnCondition } from '@/lib/contract/plain'
 
 /** A rule's firing condition. A threshold is specific to its measure, so a template replaces both together. */
@@ -22,6 +22,14 @@ export function stateCondition(state: AlertStateName): RuleCondition {
 
 /** Fires for every series that the expression returns, as a Prometheus rule does. */
 export const promqlCondition = (expr: string): RuleCondition => condition({ kind: 'promql', expr }, 'any', 0)
+
+/** Each change is an alert of its own, so that a second edit of the same object is reported too. */
+export const eachChangeCondition = (where: ChangeSelector): RuleCondition =>
+  condition(
+    { kind: 'changes', where, windowMs: 5 * MINUTE_MS, by: ['resource', 'namespace', 'name', 'revision'] },
+    '>',
+    0,
+  )
 
 export const kindConditions: Readonly<Record<AlertMeasure['kind'], RuleCondition>> = {
   state: leaderChurnCondition,
@@ -94,6 +102,12 @@ export const templates = [
     condition: kindConditions.changes,
   },
   {
+    id: 'people',
+    title: 'Changed by a person',
+    hint: 'Someone created, edited, scaled or deleted an object.',
+    condition: eachChangeCondition({ people: true, significances: ['spec', 'metadata'] }),
+  },
+  {
     id: 'workload',
     title: 'Workload not converged',
     hint: 'Actual state differs from desired.',
@@ -118,7 +132,8 @@ export const churnOf = (measure: AlertMeasure) =>
     ({ all, unplanned }) => measure.kind === 'state' && (measure.state === all || measure.state === unplanned),
   )
 
-const kubernetesStates = /^(workload|problem|rollout|deletion|writers?|node|secrets?|outside|rbac|requests|sessions)-/
+const kubernetesStates =
+  /^(workload|problem|rollout|deletion|writers?|node|secrets?|outside|rbac|audit|requests|sessions)-/
 
 /** Whether a measure can have a value only in a Kubernetes cluster. */
 export function needsKubernetes(node: AlertMeasure | AlertExpression): boolean {
@@ -126,12 +141,13 @@ export function needsKubernetes(node: AlertMeasure | AlertExpression): boolean {
   if ('state' in node) return kubernetesStates.test(node.state)
   if ('of' in node) return needsKubernetes(node.of)
   if ('left' in node) return needsKubernetes(node.left)
+  if ('where' in node && 'people' in node.where) return node.where.people === true
   return 'where' in node && 'resources' in node.where && (node.where.resources?.includes('configmaps') ?? false)
 }
 
 function subjectOf(measure: AlertMeasure): string | undefined {
   if (measure.kind === 'state') return churnOf(measure) ? 'leader-changes' : measure.state
-  if (measure.kind === 'changes') return measure.where.resources?.join()
+  if (measure.kind === 'changes') return measure.where.people ? 'people' : measure.where.resources?.join()
   return measure.kind === 'metric' ? measure.metric : undefined
 }
 

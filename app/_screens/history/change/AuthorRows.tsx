@@ -2,7 +2,7 @@
 
 import { plural } from '@/app/_client/format'
 import type { AuditRequestItem, Change } from '@/lib/contract'
-import { certaintyText, formatUser } from '@/lib/format/author'
+import { certaintyText, formatUser, writerOf } from '@/lib/format/author'
 import { objectTitle } from '../objectNames'
 import { useAuthor } from './useAuthor'
 
@@ -14,15 +14,25 @@ export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<
   if (request === null) {
     return (
       <>
-        <dt>Request</dt>
-        <dd className="dim">No audit event received so far identifies the author</dd>
+        <dt>Author</dt>
+        {data.by === undefined ? (
+          <dd className="dim">
+            {data.covered
+              ? 'No audit event received so far identifies the author'
+              : 'The audit log does not cover the time of this change'}
+          </dd>
+        ) : (
+          <dd>
+            <b>{writerOf({ by: data.by, manager: null })}</b> <span className="dim">(the request has expired)</span>
+          </dd>
+        )}
       </>
     )
   }
   if (data.certainty === 'oneOf') {
     return (
       <>
-        <dt>Request</dt>
+        <dt>Author</dt>
         <dd>
           <span className="dim">{certaintyText.oneOf}</span>
           <ul className="because">
@@ -38,7 +48,7 @@ export function AuthorRows({ cluster, change }: { cluster: string; change: Pick<
   }
   return (
     <>
-      <dt>Request</dt>
+      <dt>Author</dt>
       <dd>
         <Requester request={request} />
       </dd>

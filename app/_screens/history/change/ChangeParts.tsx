@@ -71,7 +71,8 @@ export function Writer({ change }: { change: Change }) {
   const { by } = change
   if (by === undefined) {
     return (
-      <span className="dim">
+      <span className="dim" title="The audit log names no author. This is the field manager, if there is one.">
+        {change.manager !== null && 'unknown, '}
         <Manager change={change} />
       </span>
     )

@@ -6,6 +6,7 @@ import { useRange } from '@/app/_client/range'
 import { useApiItems } from '@/app/_client/useApi'
 import { useHasKubernetes } from '@/app/_client/useContents'
 import { FilterMenu, FilterValues } from '@/app/_ui/FilterMenu'
+import { AuthorValues } from './AuthorValues'
 import {
   enumFilterValues,
   type FilterName,
@@ -20,6 +21,7 @@ const offeredFilters: readonly FilterName[] = [
   'resource',
   'namespace',
   'name',
+  'author',
   'manager',
   'user',
   'op',
@@ -27,11 +29,12 @@ const offeredFilters: readonly FilterName[] = [
   'prefix',
   'key',
 ]
-const kubernetesFilters: readonly FilterName[] = ['namespace', 'manager', 'user']
+const kubernetesFilters: readonly FilterName[] = ['namespace', 'author', 'manager', 'user']
 const isList = (name: FilterName): name is ListFilter => listFilters.some((one) => one === name)
 /** The filters whose suggested values come from the top writers query, with a count over the whole time range. */
 type CountedFilter = 'resource' | 'namespace' | 'manager'
-const isCounted = (name: ListFilter): name is CountedFilter => name !== 'op' && name !== 'significance'
+const isCounted = (name: ListFilter): name is CountedFilter =>
+  name === 'resource' || name === 'namespace' || name === 'manager'
 
 /**
  * The menu that adds a filter to the change log. It suggests values that occur in the time range. If `cluster` is null,
@@ -41,6 +44,13 @@ export function AddFilter({ cluster, actions }: { cluster: string | null; action
   const hasKubernetes = useHasKubernetes(cluster)
   const body = (name: FilterName, done: () => void) => {
     if (!isList(name)) return <TextValue name={name} actions={actions} onDone={done} />
+    if (name === 'author') {
+      return cluster === null ? (
+        <TextValue name={name} actions={actions} onDone={done} />
+      ) : (
+        <AuthorValues cluster={cluster} actions={actions} />
+      )
+    }
     if (isCounted(name)) {
       return cluster === null ? (
         <TextValue name={name} actions={actions} onDone={done} />
@@ -88,7 +98,8 @@ function Values({ name, actions, values, loading = false }: ValuesProps) {
   )
 }
 
-const placeholders: Readonly<Record<TextFilter | CountedFilter, string>> = {
+const placeholders: Readonly<Record<TextFilter | CountedFilter | 'author', string>> = {
+  author: 'ada@example.com, -ci-*',
   resource: 'deployments, configmaps',
   namespace: 'shop, payments',
   manager: 'kubectl, argocd-controller',
@@ -104,7 +115,7 @@ function TextValue({
   actions,
   onDone,
 }: {
-  name: TextFilter | CountedFilter
+  name: keyof typeof placeholders
   actions: FilterActions
   onDone: () => void
 }) {

@@ -12,6 +12,7 @@ import { Menu, MenuCheck } from '@/app/_ui/Menu'
 import { SearchField } from '@/app/_ui/SearchField'
 import { compareHref, objectHref, presets } from '@/lib/contract/plain'
 import { AddFilter } from './AddFilter'
+import { AlertOnFilters } from './AlertOnFilters'
 import { activeFilters, filteredKey, hidesNoise, isSearching, listFilters } from './historyFilters'
 import type { FilterActions } from './useHistoryFilters'
 
@@ -55,6 +56,11 @@ export function FilterBar({
           }
         />
       ))}
+      {hasKubernetes && (
+        <ToggleChip on={filters.people} onChange={actions.setPeople}>
+          People
+        </ToggleChip>
+      )}
       {dayRanges(nowMs).map(([label, range]) => (
         <ToggleChip
           key={label}
@@ -82,6 +88,7 @@ export function FilterBar({
         </Menu>
       )}
       {children}
+      {cluster !== null && <AlertOnFilters cluster={cluster} filters={filters} />}
       {cluster !== null && (named.key !== undefined || named.keyBase64 !== undefined) && (
         <LinkButton href={objectHref(cluster, named, {}, shared)} icon="split">
           Versions of this key

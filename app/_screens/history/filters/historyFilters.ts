@@ -1,9 +1,10 @@
 import type { QueryParams } from '@/app/_client/api'
+import type { ChangeSelector } from '@/lib/contract'
 import { type KeyName, presets } from '@/lib/contract/plain'
 
 /** Converts change log filters to and from URL parameters. Invalid values are ignored, because users edit links. */
 
-export const listFilters = ['resource', 'namespace', 'manager', 'op', 'significance'] as const
+export const listFilters = ['resource', 'namespace', 'author', 'manager', 'op', 'significance'] as const
 export type ListFilter = (typeof listFilters)[number]
 export const textFilters = ['name', 'user', 'prefix', 'key', 'keyBase64'] as const
 export type TextFilter = (typeof textFilters)[number]
@@ -15,6 +16,8 @@ export interface HistoryFilters {
   readonly texts: Readonly<Record<TextFilter, string>>
   /** Whether to show heartbeats and status writes. */
   readonly noise: boolean
+  /** Whether to leave out the changes of automation. */
+  readonly people: boolean
 }
 
 /** The valid values of the enum filters. Other values in a URL are ignored. */
@@ -38,6 +41,7 @@ export function parseFilters(params: URLSearchParams): HistoryFilters {
     lists: {
       resource: list('resource'),
       namespace: list('namespace'),
+      author: list('author'),
       manager: list('manager'),
       op: list('op'),
       significance: list('significance'),
@@ -50,6 +54,7 @@ export function parseFilters(params: URLSearchParams): HistoryFilters {
       keyBase64: text('keyBase64'),
     },
     noise: params.get('noise') === '1',
+    people: params.get('people') === '1',
   }
 }
 
@@ -81,6 +86,8 @@ export function hidesNoise(filters: HistoryFilters): boolean {
   return filters.lists.significance.length === 0 && shownSignificances(filters) !== null
 }
 
+export const selectsAuthors = ({ people, lists }: HistoryFilters): boolean => people || lists.author.length > 0
+
 /** True if no filter other than significance is set. The server's cluster-wide totals then apply to the log. */
 export function isClusterWide(filters: HistoryFilters): boolean {
   const { resource, namespace, manager, op } = filters.lists
@@ -89,6 +96,7 @@ export function isClusterWide(filters: HistoryFilters): boolean {
     !isSearching(filters) &&
     filters.texts.name === '' &&
     filters.texts.user === '' &&
+    !selectsAuthors(filters) &&
     lists.every((list) => list.length === 0)
   )
 }
@@ -114,9 +122,32 @@ export function requestParams(filters: HistoryFilters): QueryParams<'changes'> {
     name: nonEmptyText(texts.name),
     manager: nonEmptyList(lists.manager),
     user: nonEmptyText(texts.user),
+    author: nonEmptyList(lists.author.map((name) => name.replaceAll(',', '%2C'))),
+    people: filters.people ? 'true' : undefined,
     op: nonEmptyList(enumFilterValues.op.filter((op) => lists.op.includes(op))),
     significance: shown === null ? undefined : enumFilterValues.significance.filter((one) => shown.includes(one)),
     q: nonEmptyText(q.trim()),
+  }
+}
+
+/** Converts the filters to those of an alert rule. Returns null if none is set, or if a rule cannot express one. */
+export function ruleSelectorOf(filters: HistoryFilters): ChangeSelector | null {
+  const { q, user, key, keyBase64, resource, namespace, name, manager, prefix, op, significance, people } =
+    requestParams(filters)
+  if ((q ?? user ?? key ?? keyBase64) !== undefined || filters.lists.resource.some((one) => one.startsWith('-')))
+    return null
+  if (isClusterWide(filters)) return null
+  const copy = <T>(list: readonly T[] | undefined) => (list?.length ? [...list] : undefined)
+  return {
+    resources: copy(resource),
+    namespaces: copy(namespace),
+    name,
+    prefix,
+    managers: copy(manager),
+    authors: copy(filters.lists.author),
+    people: people && true,
+    ops: copy(op),
+    significances: copy(significance),
   }
 }
 
@@ -133,7 +164,8 @@ export const filterLabels: Readonly<Record<FilterName, string>> = {
   op: 'operation',
   significance: 'type',
   name: 'name',
-  user: 'author',
+  author: 'author',
+  user: 'user, client or address',
   prefix: 'prefix',
   key: 'key',
   keyBase64: 'key, base64',
@@ -154,7 +186,9 @@ export function describeSearch(filters: HistoryFilters): string {
   return [
     filters.q !== '' && `Searched authors, keys, summaries, and changed fields and lines for “${filters.q}”.`,
     filters.q !== '' && skipped !== '' && `The values of ${skipped} are searched only if a filter selects them.`,
-    (filters.q !== '' || filters.texts.user !== '') && 'User names are known only from a Kubernetes audit log.',
+    filters.people && 'Changes by automation are left out.',
+    (filters.q !== '' || filters.texts.user !== '' || selectsAuthors(filters)) &&
+      'User names are known only from a Kubernetes audit log.',
     chips.length > 0 && `Filters: ${chips.join('; ')}.`,
   ]
     .filter(Boolean)
@@ -166,7 +200,10 @@ export function activeFilters({ lists, texts }: HistoryFilters): readonly Active
   const chips = [
     ...listFilters.map((filter) => ({
       filter,
-      value: (filter === 'resource' ? withPresetLabels(lists.resource) : lists[filter]).join(' or '),
+      value:
+        filter === 'author'
+          ? lists.author.map((name) => name.replace(/^-/, 'not ')).join(', ')
+          : (filter === 'resource' ? withPresetLabels(lists.resource) : lists[filter]).join(' or '),
     })),
     ...textFilters.map((filter) => ({ filter, value: texts[filter] })),
   ]
@@ -175,5 +212,5 @@ export function activeFilters({ lists, texts }: HistoryFilters): readonly Active
 
 /** The URL update that removes every filter. */
 export const allFilterParams: Readonly<Record<string, null>> = Object.fromEntries(
-  ['q', 'noise', ...listFilters, ...textFilters].map((name) => [name, null]),
+  ['q', 'noise', 'people', ...listFilters, ...textFilters].map((name) => [name, null]),
 )

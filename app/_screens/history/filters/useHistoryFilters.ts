@@ -11,6 +11,7 @@ export interface FilterActions {
   readonly setText: (name: FilterName, text: string) => void
   readonly setQuery: (text: string) => void
   readonly setNoise: (on: boolean) => void
+  readonly setPeople: (on: boolean) => void
   readonly clear: () => void
 }
 
@@ -24,6 +25,7 @@ export function useHistoryFilters(): FilterActions {
     setText: (name, value) => writeParams({ [name]: value === '' ? null : value }, 'push'),
     setQuery: (value) => writeParams({ q: value === '' ? null : value }, 'replace'),
     setNoise: (on) => writeParams({ noise: on ? '1' : null }, 'push'),
+    setPeople: (on) => writeParams({ people: on ? '1' : null }, 'push'),
     clear: () => writeParams({ ...allFilterParams }, 'push'),
   }
 }

@@ -1,4 +1,5 @@
 import { outsideWritePrefix } from '@/lib/kubernetes/describe/outsideWrite'
+import { authorJudge } from '../changeAuthors'
 import { widenedAccess } from '../changeInspection'
 import type { ChangeCountState } from './state'
 
@@ -33,6 +34,7 @@ export const rbacWidened: ChangeCountState = {
       significance === 'spec' &&
       manager !== 'kube-apiserver',
     inspect: widenedAccess(reader, cluster),
+    judge: authorJudge(reader, cluster),
     groupOf: ({ resource, namespace, name }) => ({
       kind: kinds[resource ?? ''] ?? '',
       ...(namespace === null ? {} : { namespace }),

@@ -5,6 +5,7 @@ import {
   applicationUnconvergedSeconds,
   unplannedApplicationLeaderChanges,
 } from './applicationStates'
+import { auditSilentSeconds } from './auditSilence'
 import { requestsOf } from './auditStates'
 import { backupAgeHours, backupCheckFailed, backupDataAgeHours } from './backupState'
 import { outsideWrites, rbacWidened } from './changeStates'
@@ -60,6 +61,7 @@ export const stateTable: StateTable = {
   'recording-lag-seconds': recordingLag,
   'gap-revisions': gapRevisions,
   'resource-unreadable': resourceUnreadable,
+  'audit-silent-seconds': auditSilentSeconds,
   'source-reachable': sourceReachable,
   'workload-unconverged-seconds': workloadUnconvergedSeconds,
   'rollout-failed': rolloutFailed,

@@ -1,4 +1,4 @@
-import { alertHref, type ChannelInput, type ChannelTarget, recoveryHref } from '../../../contract'
+import { alertHref, type ChannelInput, type ChannelTarget, recoveryHref, screenHref } from '../../../contract'
 import { externalHref } from '../../../core/basePath'
 import { runbookOf } from '../../builtin'
 import type { Network } from '../network/postJson'
@@ -38,6 +38,12 @@ export const alertUrl = (externalUrl: string, alert: Pick<NotifiedAlert, 'cluste
 /** The rule's own runbook URL, or else the built-in runbook on the alert page. */
 export function runbookUrlOf(externalUrl: string, alert: NotifiedAlert): string | null {
   return alert.runbookUrl ?? (runbookOf(alert.rule) === null ? null : `${alertUrl(externalUrl, alert)}#runbook`)
+}
+
+/** The diff of the newest change that the alert counts. */
+export function changeUrlOf(externalUrl: string, { cluster, annotations }: NotifiedAlert): string | null {
+  const at = annotations.change_id
+  return at === undefined ? null : externalHref(externalUrl, screenHref(cluster, 'history', { at }))
 }
 
 export const recoveryUrlOf = (externalUrl: string, alert: NotifiedAlert): string | null =>

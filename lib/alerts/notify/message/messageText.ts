@@ -2,6 +2,7 @@ import { escapeBidi } from '../../../core/text/escapeBidi'
 import { fillTemplate, valueText } from '../../rules/template'
 import {
   alertUrl,
+  changeUrlOf,
   type DecryptedChannel,
   type Delivery,
   recoveryUrlOf,
@@ -107,7 +108,9 @@ function referenceLines(alert: NotifiedAlert, externalUrl: string): string[] {
     firing || endsMs === null ? `Firing since ${isoOf(startsMs)}` : `Fired from ${isoOf(startsMs)} to ${isoOf(endsMs)}`
   const runbookUrl = runbookUrlOf(externalUrl, alert)
   const recoveryUrl = recoveryUrlOf(externalUrl, alert)
+  const changeUrl = changeUrlOf(externalUrl, alert)
   return [
+    ...(changeUrl === null ? [] : [`Diff: ${changeUrl}`]),
     ...(recoveryUrl === null ? [] : [`Recovery plan: ${recoveryUrl}`]),
     `Details: ${alertUrl(externalUrl, alert)}`,
     ...(runbookUrl === null ? [] : [`Runbook: ${runbookUrl}`]),

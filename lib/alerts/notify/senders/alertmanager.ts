@@ -1,4 +1,11 @@
-import { alertUrl, type ChannelOf, recoveryUrlOf, runbookUrlOf, type Sender } from '../channels/decryptedChannel'
+import {
+  alertUrl,
+  type ChannelOf,
+  changeUrlOf,
+  recoveryUrlOf,
+  runbookUrlOf,
+  type Sender,
+} from '../channels/decryptedChannel'
 import { postJson } from '../network/postJson'
 import { annotationsOf, isoOf, type NotifiedAlert } from '../notification'
 import { type SendOutcome, sent } from '../sendOutcome'
@@ -51,6 +58,7 @@ function alertsUrl(configured: string): string {
 function postable(alert: NotifiedAlert, externalUrl: string, nowMs: number) {
   const links = {
     runbook_url: runbookUrlOf(externalUrl, alert) ?? '',
+    change_url: changeUrlOf(externalUrl, alert) ?? '',
     recovery_url: recoveryUrlOf(externalUrl, alert) ?? '',
   }
   return {

@@ -1,6 +1,7 @@
 import {
   alertUrl,
   type ChannelOf,
+  changeUrlOf,
   type Delivery,
   recoveryUrlOf,
   runbookUrlOf,
@@ -56,6 +57,7 @@ function triggerBody(
       links: shown
         .flatMap((alert) => [
           { href: alertUrl(externalUrl, alert), text: alert.rule },
+          { href: changeUrlOf(externalUrl, alert), text: 'Diff' },
           { href: recoveryUrlOf(externalUrl, alert), text: 'Recovery plan' },
           { href: runbookUrlOf(externalUrl, alert), text: `Runbook for ${alert.rule}` },
         ])

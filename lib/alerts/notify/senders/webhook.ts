@@ -2,6 +2,7 @@ import { createHmac } from 'node:crypto'
 import {
   alertUrl,
   type ChannelOf,
+  changeUrlOf,
   type Delivery,
   recoveryUrlOf,
   runbookUrlOf,
@@ -75,6 +76,7 @@ function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
       threshold: alert.threshold,
       comparison: alert.comparison,
       unit: alert.unit,
+      ...(alert.annotations.change_id !== undefined && { changeURL: changeUrlOf(externalUrl, alert) }),
       ...(alert.needsRecovery && { recoveryURL: recoveryUrlOf(externalUrl, alert) }),
       runbookURL: runbookUrlOf(externalUrl, alert),
       acknowledgedBy: alert.acknowledged?.by ?? null,

@@ -3,7 +3,8 @@ import type { Attribution, AuditStore, StoredRequest } from '../../interfaces/au
 import { findEpochId } from '../clusters/epochReader'
 import { int, int64 } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { authorText, matchColumns, type PageReader } from './pages'
+import { authorWord } from './authorWords'
+import { matchColumns, type PageReader } from './pages'
 
 type AttributionMethods = Pick<
   AuditStore,
@@ -14,7 +15,7 @@ interface Parts {
   readonly statements: Statements
   readonly pageOf: PageReader
   write<T>(work: () => T): T
-  internString(text: string): number
+  wordIdOf(text: string): number
 }
 
 /**
@@ -24,7 +25,7 @@ interface Parts {
 const maxWriteDurationMs = 60_000
 const rowsPerTransaction = 1_000
 
-export function createAttributionWriter({ statements, pageOf, write, internString }: Parts): AttributionMethods {
+export function createAttributionWriter({ statements, pageOf, write, wordIdOf }: Parts): AttributionMethods {
   const { dialect } = statements
   async function requestsOf(pages: readonly { id: number }[]): Promise<StoredRequest[]> {
     const found: StoredRequest[] = []
@@ -37,14 +38,16 @@ export function createAttributionWriter({ statements, pageOf, write, internStrin
     return found
   }
 
-  function save(epochId: number, { revision, certainty, candidates }: Attribution): void {
+  function save(epochId: number, { revision, certainty, candidates }: Attribution, wordIds: Map<string, number>): void {
     const [first] = candidates
     if (first === undefined) {
       statements.run('DELETE FROM audit_match WHERE epoch_id = ? AND revision = ?').run(epochId, revision)
       return
     }
     // The text names all candidates, so that a search for any of these users finds the change.
-    const whoId = internString(candidates.map(({ request }) => authorText(request)).join('\t'))
+    const word = authorWord(candidates.map(({ request }) => request))
+    const whoId = wordIds.get(word) ?? wordIdOf(word)
+    wordIds.set(word, whoId)
     const certaintyCode = codeOf(certaintyCodes, certainty)
     statements
       .upsert('audit_match', 'epoch_id, revision', 'page_id, place, certainty, who_id, alternatives')
@@ -88,7 +91,9 @@ export function createAttributionWriter({ statements, pageOf, write, internStrin
         )
         // Skip unchanged results. A change is matched again whenever more audit events arrive.
         const changed = part.filter((attribution) => stored.get(attribution.revision) !== columnsOf(attribution))
-        if (changed.length > 0) write(() => changed.map((attribution) => save(epochId, attribution)))
+        // The IDs are cached for one transaction only, because retention deletes words that are unused.
+        const saveAll = (wordIds: Map<string, number>) => changed.map((one) => save(epochId, one, wordIds))
+        if (changed.length > 0) write(() => saveAll(new Map()))
         await new Promise(setImmediate)
       }
     },

@@ -1,9 +1,12 @@
 import { createHash } from 'node:crypto'
 import { certaintyCodes, fromCode } from '../../codes'
-import { type AuditReader, maxClientLoads, notableKinds } from '../../interfaces/audit'
+import { type AuditReader, type AuthorName, maxClientLoads, notableKinds } from '../../interfaces/audit'
+import type { ClusterRef } from '../../interfaces/identity'
 import { blob, int, int64, mapped, optional, text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
-import { auditGenesisHash, clientOf, createPageReader, hashOfPage, matchColumns } from './pages'
+import { namesInWord } from './authorWords'
+import { coverageOf } from './coverage'
+import { auditGenesisHash, clientOf, createPageReader, hashOfPage, matchColumns, requestsOfMatch } from './pages'
 
 /** Only this many of the busiest clients get per-minute counts. The others get totals only. */
 const maxChartedClients = 10
@@ -12,32 +15,54 @@ const pagesPerBatch = 50
 
 export function createAuditReader(statements: Statements): AuditReader {
   const pageOf = createPageReader(statements)
+
+  function matchesOf(cluster: ClusterRef, revisions: readonly { epoch: number; revision: bigint }[]) {
+    const find = statements
+      .select({ revision: int64, ...matchColumns, whoId: int, word: text('w.text') })
+      .from(`audit_match JOIN audit_word AS w ON w.id = who_id
+         WHERE epoch_id = (SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?)
+           AND revision ${statements.dialect.inIntegers}`)
+    // Uses one query per epoch, because each query is a round trip on PostgreSQL.
+    const matches = new Map(
+      [...new Set(revisions.map(({ epoch }) => epoch))].flatMap((epoch) => {
+        const wanted = revisions.filter((one) => one.epoch === epoch).map(({ revision }) => String(revision))
+        const rows = find.all(cluster.id, epoch, JSON.stringify(wanted))
+        return rows.map((row) => [`${epoch} ${row.revision}`, row] as const)
+      }),
+    )
+    return revisions.flatMap(({ epoch, revision }) => {
+      const match = matches.get(`${epoch} ${revision}`)
+      return match === undefined
+        ? []
+        : [{ epoch, revision, certainty: fromCode(certaintyCodes, match.certainty), match }]
+    })
+  }
+
   return {
     async auditSpan(cluster) {
       const span = { requests: int('sum(requests)'), firstMs: int('min(first_ms)'), lastMs: int('max(last_ms)') }
       const select = statements.select(optional(span)).from('audit_page WHERE cluster_id = ? AND packed IS NOT NULL')
       return select.get(cluster.id) ?? null
     },
+    async lastAuditMs(cluster) {
+      const select = statements
+        .select(int('last_ms'))
+        .from('audit_page WHERE cluster_id = ? ORDER BY last_ms DESC LIMIT 1')
+      return select.get(cluster.id) ?? null
+    },
+    auditCoverage: (cluster, range) => coverageOf(statements, cluster, range),
     async authorsOf(cluster, revisions) {
-      const find = statements.select({ revision: int64, ...matchColumns }).from(`audit_match
-         WHERE epoch_id = (SELECT id FROM epoch WHERE cluster_id = ? AND epoch = ?)
-           AND revision ${statements.dialect.inIntegers}`)
-      // Uses one query per epoch, because each query is a round trip on PostgreSQL.
-      const matches = new Map(
-        [...new Set(revisions.map(({ epoch }) => epoch))].flatMap((epoch) => {
-          const wanted = revisions.filter((one) => one.epoch === epoch).map(({ revision }) => String(revision))
-          const rows = find.all(cluster.id, epoch, JSON.stringify(wanted))
-          return rows.map((row) => [`${epoch} ${row.revision}`, row] as const)
-        }),
-      )
-      return revisions.flatMap(({ epoch, revision }) => {
-        const row = matches.get(`${epoch} ${revision}`)
-        const request = row === undefined ? undefined : pageOf(row.page)[row.place]
-        if (row === undefined || request === undefined) return []
-        // The cast is safe, because attributionWriter.ts wrote this JSON.
-        const positions = JSON.parse(row.alternatives ?? '[]') as [page: number, place: number][]
-        const alternatives = positions.flatMap(([page, place]) => pageOf(page)[place] ?? [])
-        return [{ epoch, revision, certainty: fromCode(certaintyCodes, row.certainty), request, alternatives }]
+      return matchesOf(cluster, revisions).flatMap(({ epoch, revision, certainty, match }) => {
+        const [request, ...alternatives] = requestsOfMatch(pageOf, match)
+        return request === undefined ? [] : [{ epoch, revision, certainty, request, alternatives }]
+      })
+    },
+    async authorNames(cluster, revisions) {
+      const names = new Map<number, AuthorName[]>()
+      return matchesOf(cluster, revisions).flatMap(({ epoch, revision, certainty, match: { whoId, word } }) => {
+        if (!names.has(whoId)) names.set(whoId, namesInWord(statements, pageOf, whoId, word))
+        const [first, ...others] = names.get(whoId) ?? []
+        return first === undefined ? [] : [{ epoch, revision, certainty, candidates: [first, ...others] as const }]
       })
     },
     async notableRequests(cluster, { kind, fromMs, toMs, limit, before }) {

@@ -1,13 +1,20 @@
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import { endOf, idOf, packRequests } from '../../audit/requestPage'
-import { type AuditRequest, type AuditStore, type NotableKind, notableKinds } from '../../interfaces/audit'
+import {
+  type AuditRequest,
+  type AuditStore,
+  maxAuditSilenceMs,
+  type NotableKind,
+  notableKinds,
+} from '../../interfaces/audit'
 import type { ClusterRef } from '../../interfaces/identity'
 import type { LogWriter } from '../../interfaces/logs'
 import type { OperatorParts } from '../access/operatorParts'
 import { blob, int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { createAttributionWriter } from './attributionWriter'
+import { deleteUnusedAuthorWords, markWords } from './authorWords'
 import { auditGenesisHash, clientText, createPageReader, hashOfPage, type PageReader } from './pages'
 
 /** Larger pages compress better but are slower to read. */
@@ -27,6 +34,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
   let pageOf = createPageReader(statements)
   let known = new KnownIds(statements, pageOf)
   const stringIds = new Map<string, number>()
+  let areWordsMarked = false
 
   /** Clears the caches after a rollback, because the database reuses the IDs of rolled-back rows. */
   function write<T>(work: () => T): T {
@@ -34,19 +42,23 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
       return parts.write(work)
     } catch (error) {
       stringIds.clear()
+      areWordsMarked = false
       pageOf = createPageReader(statements)
       known = new KnownIds(statements, pageOf)
       throw error
     }
   }
 
+  function wordIdOf(text: string): number {
+    const crc = crc32(text)
+    const stored = statements.select(int('id')).from('audit_word WHERE crc = ? AND text = ?').get(crc, text)
+    return stored ?? Number(statements.insert('audit_word', 'crc, text').run(crc, text).lastInsertRowid)
+  }
+
   function internString(text: string): number {
     const at = stringIds.get(text)
     if (at !== undefined) return at
-    const crc = crc32(text)
-    const stored = statements.select(int('id')).from('audit_word WHERE crc = ? AND text = ?').get(crc, text)
-    const insert = statements.insert('audit_word', 'crc, text')
-    const id = stored ?? Number(insert.run(crc, text).lastInsertRowid)
+    const id = wordIdOf(text)
     if (stringIds.size >= maxCachedStrings) stringIds.clear()
     stringIds.set(text, id)
     return id
@@ -101,24 +113,33 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     async append(cluster, requests) {
       const sorted = [...requests].sort((a, b) => endOf(a) - endOf(b))
       let stored = 0
-      for (let from = 0; from < sorted.length; from += requestsPerPage) {
-        const part = sorted.slice(from, from + requestsPerPage)
+      for (let from = 0; from < sorted.length; ) {
+        const part = leadingPage(sorted.slice(from, from + requestsPerPage))
+        from += part.length
         stored += write(() => {
           const fresh = known.without(cluster, part)
           if (fresh.length > 0) appendPage(cluster, fresh)
           return fresh.length
         })
-        if (from + requestsPerPage < sorted.length) await new Promise(setImmediate)
+        if (from < sorted.length) await new Promise(setImmediate)
       }
       return { stored, doubles: requests.length - stored }
     },
-    ...createAttributionWriter({ statements, write, internString, pageOf: (id) => pageOf(id) }),
-    drop: async (cluster, beforeMs) =>
+    ...createAttributionWriter({ statements, write, wordIdOf, pageOf: (id) => pageOf(id) }),
+    drop: async (cluster, beforeMs, authorsBeforeMs) =>
       write(() => {
+        if (!areWordsMarked) markWords(statements, pageOf)
+        areWordsMarked = true
+        if (authorsBeforeMs !== undefined) {
+          const removed = statements
+            .run(`DELETE FROM audit_match WHERE epoch_id IN (SELECT id FROM epoch WHERE cluster_id = ?)
+               AND (SELECT last_ms FROM audit_page AS p WHERE p.id = page_id) < ?`)
+            .run(cluster.id, authorsBeforeMs)
+          if (removed.changes > 0) deleteUnusedAuthorWords(statements)
+        }
         const old = 'audit_page WHERE cluster_id = ? AND last_ms < ? AND packed IS NOT NULL'
         const pages = statements.select(int('id')).from(old).all(cluster.id, beforeMs)
         for (const id of pages) {
-          statements.run('DELETE FROM audit_match WHERE page_id = ?').run(id)
           statements.run('UPDATE audit_page SET ids = NULL, packed = NULL, joined = true WHERE id = ?').run(id)
         }
         statements.run('DELETE FROM audit_notable WHERE cluster_id = ? AND at_ms < ?').run(cluster.id, beforeMs)
@@ -128,6 +149,12 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
         return pages.length
       }),
   }
+}
+
+/** Ends a page before a long silence. The times of the pages then show what the audit log covers. */
+function leadingPage(sorted: readonly AuditRequest[]): readonly AuditRequest[] {
+  const end = sorted.findIndex((request, at) => endOf(request) - endOf(sorted[at - 1] ?? request) > maxAuditSilenceMs)
+  return end === -1 ? sorted : sorted.slice(0, end)
 }
 
 /** Detects duplicate requests by looking them up in the stored pages that cover their time. */

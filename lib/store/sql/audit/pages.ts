@@ -33,6 +33,18 @@ export function createPageReader(statements: Statements): PageReader {
 /** A row of `audit_match`, without its revision. */
 export const matchColumns = { page: int('page_id'), place: int, certainty: int, alternatives: text.orNull }
 
+/** Returns the requests of a match's candidates. It is empty if the first one has expired. */
+export function requestsOfMatch(
+  pageOf: PageReader,
+  match: { page: number; place: number; alternatives: string | null },
+): AuditRequest[] {
+  const request = pageOf(match.page)[match.place]
+  if (request === undefined) return []
+  // The cast is safe, because attributionWriter.ts wrote this JSON.
+  const positions = JSON.parse(match.alternatives ?? '[]') as [page: number, place: number][]
+  return [request, ...positions.flatMap(([page, place]) => pageOf(page)[place] ?? [])]
+}
+
 /** The first page has no previous page, so it is chained to this hash. */
 export const auditGenesisHash: Uint8Array = new Uint8Array(32)
 
@@ -61,11 +73,6 @@ export function clientOf(text: string) {
   return { user, agent, verb, resource, everywhere: everywhere === '*' }
 }
 
-/** The text that the user filter searches. It has no newline, unlike the `clientText` strings in the same table. */
-export function authorText({ user, actingAs, agent, from }: AuditRequest): string {
-  return [actingAs, user, agent, ...from].filter((part) => part !== '').join('\t')
-}
-
-/** Selects the IDs of `authorText` strings that contain the parameter. A slash or a space matches either, or a colon. */
+/** Selects the IDs of `authorWord` strings that contain the parameter. A slash or a space matches either, or a colon. */
 export const matchingAuthorIdsSql = `SELECT id FROM audit_word WHERE instr(text, '\n') = 0
   AND instr(replace(lower(text || '\n' || replace(text, ':', ' ')), '/', ' '), replace(lower(?), '/', ' ')) > 0`

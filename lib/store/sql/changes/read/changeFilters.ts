@@ -7,6 +7,7 @@ import { int } from '../../engine/columns'
 import type { Dialect } from '../../engine/dialect'
 import type { Statements } from '../../engine/statements'
 import { nameSql } from '../keys'
+import { authorFilterSql } from './authorFilterSql'
 
 /** A filter as SQL over `change c JOIN key k`. It is `impossible` if it requires a label that was never stored. */
 export interface FilterSql {
@@ -101,6 +102,7 @@ export function filterSql(
 
   labelled(change, 'c.manager_id', filter.managers)
   if (filter.user !== undefined) change.add(isByUser, filter.user)
+  if (filter.by !== undefined) change.add(authorFilterSql(statements, filter.by))
   if (filter.author !== undefined) {
     const { author } = filter
     const managers = statements.select(int('id')).from('label WHERE instr(lower(text), lower(?)) > 0').all(author)

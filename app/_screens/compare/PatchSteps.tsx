@@ -1,0 +1,27 @@
+'use client'
+
+import { Button } from '@/app/_ui/Button'
+import { CopyButton } from '@/app/_ui/CopyButton'
+import { saveFile } from '@/app/_ui/SaveButton'
+import type { RollbackResponse } from '@/lib/contract'
+import { patchConflictText } from '@/lib/format/patchConflict'
+
+/** Offers the patch that undoes one change, as an alternative to the whole rollback. */
+export function PatchSteps({ patch }: { patch: NonNullable<RollbackResponse['patch']> }) {
+  const { revision, summary, file, command } = patch
+  if (file === null || command === null) return <p className="mid">{patchConflictText(patch)}</p>
+  return (
+    <details className="roll-back-patch">
+      <summary>
+        Undo only revision {revision} instead: <b>{summary}</b>
+      </summary>
+      <p>This patch keeps all later changes. It fails if one of its fields has changed again.</p>
+      <pre>{file.text}</pre>
+      <Button icon="download" onClick={() => saveFile(file.name, file.text)}>
+        Download the patch
+      </Button>
+      <pre>{command}</pre>
+      <CopyButton label="Copy the patch command" text={() => command} />
+    </details>
+  )
+}

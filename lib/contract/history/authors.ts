@@ -1,0 +1,97 @@
+import type { Change } from './change'
+
+/** The filter by author. History, the CLI, exports and alert rules share it. docs/guides/auditing.md describes it. */
+
+export interface AuthorFilter {
+  /** Names to include. A leading minus excludes a name, and `*` matches any text. */
+  readonly names: readonly string[]
+  /** Whether to leave out the changes of automation. */
+  readonly people: boolean
+  /** The names that the cluster's `automation` setting adds to {@link builtInAutomation}. */
+  readonly automation: readonly string[]
+  readonly hasAuditLog: boolean
+}
+
+/** How long a rule or a feed waits for the author of a change. The API server sends a batch of events after 30 s. */
+export const authorWaitMs = 35_000
+/** A filter by author waits longer, because it would misjudge the change. Matching can lag on a busy machine. */
+export const filterWaitMs = 90_000
+
+export type Identity = Pick<NonNullable<Change['by']>, 'user' | 'actingAs'>
+
+/** Service accounts, nodes and the control plane, including that of EKS and AKS. */
+export const builtInAutomation: readonly string[] = [
+  'system:*',
+  'eks:*',
+  'aksService',
+  'hcpService',
+  'kube-apiserver-kubelet-client',
+]
+/** People use these names, although they have the prefix that Kubernetes reserves. */
+export const reservedNamesOfPeople: readonly string[] = ['system:admin', 'system:anonymous', 'system:unsecured']
+
+/** The field managers of clients that people operate. They decide only if the user is unknown. */
+const interactiveManagers = /^(kubectl.*|oc|helm|k9s|Mozilla|headlamp.*|lens.*|node-fetch|dashboard)$/i
+
+/** Shortens `system:serviceaccount:shop:deployer` to `shop/deployer`. Other names are unchanged. */
+export function shortUser(user: string): string {
+  const account = /^system:serviceaccount:([^:]+):([^:]+)$/.exec(user)
+  return account === null ? user : `${account[1]}/${account[2]}`
+}
+
+/** This takes linear time, unlike a regular expression with many wildcards. */
+function matchesPattern(parts: readonly string[], name: string): boolean {
+  const [first = '', ...middle] = parts
+  const last = middle.pop()
+  if (last === undefined) return name === first
+  let at = first.length
+  for (const part of middle) {
+    const found = name.indexOf(part, at)
+    if (found === -1) return false
+    at = found + part.length
+  }
+  return name.startsWith(first) && name.endsWith(last) && at <= name.length - last.length
+}
+
+function matcherOf(patterns: readonly string[]): (name: string | null) => boolean {
+  const split = patterns.map((pattern) => pattern.toLowerCase().split('*'))
+  const matches = (name: string) => split.some((parts) => matchesPattern(parts, name.toLowerCase()))
+  return (name) => name !== null && name !== '' && (matches(name) || matches(shortUser(name)))
+}
+
+export const candidatesOf = (by: NonNullable<Change['by']>): Identity[] => [by, ...(by.alternatives ?? [])]
+
+export type AuthoredChange = Pick<Change, 'by' | 'manager' | 'op' | 'origin' | 'significance'>
+
+export function compileAuthorFilter({ names, people, automation, hasAuditLog }: AuthorFilter) {
+  const included = names.filter((name) => !name.startsWith('-'))
+  const isIncluded = matcherOf(included)
+  const isExcluded = matcherOf(names.filter((name) => name.startsWith('-')).map((name) => name.slice(1)))
+  const [isBuiltIn, isAdded] = [matcherOf(builtInAutomation), matcherOf(automation)]
+  const isAutomation = (name: string) => isAdded(name) || (isBuiltIn(name) && !reservedNamesOfPeople.includes(name))
+  const isNamed = (...own: (string | null)[]) =>
+    (included.length === 0 || own.some(isIncluded)) && !own.some(isExcluded)
+
+  /** A person who impersonates a service account is a person. So is a person for whom a proxy acts. */
+  const keepsUser = ({ user, actingAs }: Identity) =>
+    isNamed(user, actingAs) && !(people && isAutomation(user) && isAutomation(actingAs ?? user))
+  const isInteractive = (manager: string | null) => interactiveManagers.test(manager ?? '') && !isAdded(manager)
+
+  /** `authorFilterSql` states the same conditions in SQL. */
+  function keepsUnknown({ manager, op, origin, significance }: AuthoredChange): boolean {
+    if (!isNamed(manager)) return false
+    if (!people || isInteractive(manager)) return true
+    // A listing is not a write by anyone, but an object that it lacks was deleted by someone.
+    const isWrite = origin === 'watch' || op === 'delete'
+    return isWrite && (significance === 'spec' || significance === 'metadata') && (hasAuditLog || manager === null)
+  }
+
+  return {
+    keepsUser,
+    keepsManager: isNamed,
+    isInteractive,
+    /** A change with several candidates is kept if the filter keeps any of them. */
+    keeps: (change: AuthoredChange) =>
+      change.by === undefined ? keepsUnknown(change) : candidatesOf(change.by).some(keepsUser),
+  }
+}

@@ -1,0 +1,100 @@
+import { isDeepStrictEqual } from 'node:util'
+import { isJsonObject, type JsonObject } from '../decode/decodeObject'
+import { metadataOf } from '../decode/identity'
+import { userMetadata } from './restorableObject'
+
+/** Builds a JSON patch (RFC 6902) that undoes one change of an object and keeps the later ones. */
+
+export interface PatchOperation {
+  readonly op: 'test' | 'add' | 'remove' | 'replace'
+  readonly path: string
+  readonly value?: unknown
+}
+
+/** Finds the merge key of a list's elements. Null if they have none. */
+type IdentityOf = (
+  before: readonly unknown[],
+  after: readonly unknown[],
+) => { readonly name: string; of(item: unknown): string | null } | null
+
+interface Versions<T = unknown> {
+  readonly before: T
+  readonly after: T
+  readonly live: T
+}
+
+const ownField = (fields: unknown, name: string) =>
+  isJsonObject(fields) && Object.hasOwn(fields, name) ? fields[name] : undefined
+const pointer = (path: string, name: string | number) =>
+  `${path}/${String(name).replaceAll('~', '~0').replaceAll('/', '~1')}`
+
+function userFields({ status: _status, ...object }: JsonObject): JsonObject {
+  const { labels, annotations } = userMetadata(metadataOf(object))
+  return { ...object, metadata: { labels, annotations } }
+}
+
+/** `conflicts` has the paths of the fields that were changed again. The patch is incomplete if there are any. */
+export function undoPatch({ before, after, live }: Versions<JsonObject>, identityOf: IdentityOf) {
+  const tests: PatchOperation[] = []
+  const edits: PatchOperation[] = []
+  const conflicts: string[] = []
+
+  function undo(path: string, versions: Versions): void {
+    const { before, after, live } = versions
+    if (isDeepStrictEqual(before, after) || isDeepStrictEqual(before, live)) return
+    // A map that the change added as a whole is removed as a whole, unless it has gained entries since.
+    const isMap = [before, after].every((one) => one === undefined || isJsonObject(one)) && isJsonObject(live)
+    if (isMap && !(before === undefined && isDeepStrictEqual(after, live))) {
+      for (const name of new Set([before, after].flatMap((one) => Object.keys(one ?? {})))) {
+        const fields = { before: ownField(before, name), after: ownField(after, name), live: ownField(live, name) }
+        undo(pointer(path, name), fields)
+      }
+    } else if (!undoList(path, versions)) undoValue(path, versions)
+  }
+
+  function undoValue(path: string, { before, after, live }: Versions): void {
+    if (!isDeepStrictEqual(after, live)) return void conflicts.push(path)
+    // The API server accepts a test for null if the field is absent.
+    tests.push({ op: 'test', path, value: after ?? null })
+    if (before === undefined) edits.push({ op: 'remove', path })
+    else edits.push({ op: after === undefined ? 'add' : 'replace', path, value: before })
+  }
+
+  /** Matches elements by their merge key. Returns false if the list must be treated as one value. */
+  function undoList(path: string, { before = [], after = [], live }: Versions): boolean {
+    if (!Array.isArray(before) || !Array.isArray(after) || !Array.isArray(live)) return false
+    const identity = identityOf(before, after)
+    if (identity === null) return false
+    const [was, is, now] = [before.map(identity.of), after.map(identity.of), live.map(identity.of)]
+    const keptOf = (ids: typeof was) => ids.filter((id) => was.includes(id) && is.includes(id))
+    if (new Set(now).size < now.length || !isDeepStrictEqual(keptOf(was), keptOf(is))) return false
+    for (const id of keptOf(was)) {
+      const [old, edited, at] = [before[was.indexOf(id)], after[is.indexOf(id)], now.indexOf(id)]
+      if (isDeepStrictEqual(old, edited)) continue
+      if (at === -1) {
+        conflicts.push(path)
+        continue
+      }
+      // An index names another element if the list changes before the patch is applied.
+      for (const name of identity.name.split(','))
+        tests.push({ op: 'test', path: pointer(pointer(path, at), name), value: ownField(live[at], name) ?? null })
+      undo(pointer(path, at), { before: old, after: edited, live: live[at] })
+    }
+    // Elements are removed from the end, so that the other indexes stay valid.
+    const added = now.flatMap((id, at) => (is.includes(id) && !was.includes(id) ? at : [])).reverse()
+    for (const at of added)
+      undoValue(pointer(path, at), { before: undefined, after: after[is.indexOf(now[at] ?? null)], live: live[at] })
+    let length = live.length - added.length
+    for (const [at, id] of was.entries()) {
+      if (is.includes(id) || isDeepStrictEqual(before[at], live[now.indexOf(id)])) continue
+      if (now.includes(id)) conflicts.push(pointer(path, now.indexOf(id)))
+      // A patch cannot test that a list lacks an element, so it tests the whole list.
+      if (!tests.some((test) => test.path === path)) tests.push({ op: 'test', path, value: live })
+      edits.push({ op: 'add', path: pointer(path, Math.min(at, length++)), value: before[at] })
+    }
+    return true
+  }
+
+  undo('', { before: userFields(before), after: userFields(after), live })
+  return { operations: edits.length === 0 ? [] : [...tests, ...edits], conflicts }
+}

@@ -1,0 +1,34 @@
+import { candidatesOf, compileAuthorFilter, type InputOf, type ResponseOf } from '../../contract'
+import { changeFilter } from '../changes/changes'
+import { findChanges } from '../changes/findChanges'
+import { snapshotOf } from '../common/recordedSnapshot'
+import { clusterOf, type Scope } from '../common/scope'
+import { authorsOf } from './auditItem'
+
+/** Authors have no index by time, so only this many of the newest matching changes are counted. */
+const maxCountedChanges = 10_000
+
+/** Counts the matching changes by author, to suggest values for the filter. */
+export async function authors(scope: Scope, input: InputOf<'authors'>): Promise<ResponseOf<'authors'>> {
+  const cluster = await clusterOf(scope, input.cluster)
+  const page = { order: 'desc', limit: maxCountedChanges + 1, after: null } as const
+  const { rows } = await findChanges(scope, cluster, await changeFilter(scope, cluster, input), page)
+  const counted = rows.slice(0, maxCountedChanges)
+  const byOf = await authorsOf(scope, cluster, counted)
+  const hasAuditLog = (await scope.reader.lastAuditMs(cluster)) !== null
+  const automation = snapshotOf(cluster, scope.nowMs)?.document.automation ?? []
+  const { keepsUser, isInteractive } = compileAuthorFilter({ names: [], people: true, automation, hasAuditLog })
+  const items = new Map<string, ResponseOf<'authors'>['items'][number]>()
+  for (const row of counted) {
+    const by = byOf(row)
+    const users = by && candidatesOf(by).flatMap(({ user, actingAs }) => [user, actingAs ?? ''])
+    for (const name of new Set(users ?? [row.manager ?? ''])) {
+      if (name === '') continue
+      const isPerson = users === undefined ? isInteractive(name) : keepsUser({ user: name, actingAs: null })
+      const item = items.get(name) ?? { name, source: users ? 'user' : 'manager', isPerson, changes: 0 }
+      items.set(name, { ...item, changes: item.changes + 1 })
+    }
+  }
+  const sorted = [...items.values()].sort((a, b) => b.changes - a.changes || a.name.localeCompare(b.name))
+  return { items: sorted, hasAuditLog, countedChanges: counted.length, truncated: rows.length > counted.length }
+}

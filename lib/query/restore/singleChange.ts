@@ -1,0 +1,79 @@
+import type { RollbackResponse } from '../../contract'
+import { stringifyExactJson } from '../../core/json/exactJson'
+import { authorOf } from '../../format/author'
+import { shellQuote } from '../../format/shellQuote'
+import { plural } from '../../format/units'
+import { undoPatch } from '../../kubernetes/restore/undoPatch'
+import type { ChangeRow, ClusterRow } from '../../store/store'
+import { authorsOf } from '../audit/auditItem'
+import type { Scope } from '../common/scope'
+import { identityOf } from '../values/structuralDiff'
+import { latestStateOf } from './exportTarget'
+import { recordedObject } from './recordedObject'
+
+/** Separates one change of an object from the edits that followed it. */
+
+const maxListedEdits = 5
+const maxCountedEdits = 100
+
+/** The first edits of a key after a revision. Metadata that the control plane maintains does not count. */
+export async function editsAfter(
+  { reader }: Scope,
+  cluster: ClusterRow,
+  { key, epoch, revision }: Pick<ChangeRow, 'key' | 'epoch' | 'revision'>,
+): Promise<ChangeRow[]> {
+  const filter = { key, epoch, fromRevision: revision + 1n, ops: ['create', 'update'] } as const
+  const page = { order: 'asc', limit: maxCountedEdits, after: null } as const
+  const [spec, metadata] = [
+    await reader.changes(cluster, { ...filter, significances: ['spec'] }, page),
+    await reader.changes(cluster, { ...filter, significances: ['metadata'] }, page),
+  ]
+  return [...spec, ...metadata.filter(({ manager }) => manager !== 'kube-controller-manager')]
+    .sort((a, b) => Number(a.revision - b.revision))
+    .slice(0, maxCountedEdits)
+}
+
+/** Names the edits after a change, which a whole rollback discards. Returns null if there are none. */
+export async function discardedEdits(scope: Scope, cluster: ClusterRow, change: ChangeRow): Promise<string | null> {
+  const later = await editsAfter(scope, cluster, change)
+  if (later.length === 0) return null
+  const listed = later.slice(0, maxListedEdits)
+  const byOf = await authorsOf(scope, cluster, listed)
+  const edits = listed.map((row) => {
+    const by = byOf(row)
+    return `revision ${row.revision} by ${by ? authorOf(by) : (row.manager ?? 'an unknown author')}${row.summary ? ` (${row.summary})` : ''}`
+  })
+  const count = `${later.length === maxCountedEdits ? 'at least ' : ''}${plural(later.length, 'later change')}`
+  return `The rollback also reverts ${count}${later.length > listed.length ? ', starting with' : ''}: ${edits.join('; ')}.`
+}
+
+/** Returns a patch that undoes only this change. Returns null if the change is not an edit of a readable object. */
+export async function patchFor(
+  scope: Scope,
+  cluster: ClusterRow,
+  change: ChangeRow,
+): Promise<RollbackResponse['patch']> {
+  const { key, epoch, revision, name, namespace } = change
+  if (change.op !== 'update' || change.origin !== 'watch' || name === null) return null
+  const objectAt = async (at: bigint) => {
+    const row = await scope.reader.valueAt(cluster, epoch, key, at)
+    // A patch would write the fingerprints of redacted values to the cluster.
+    return row === null || row.fingerprint !== null ? null : recordedObject(row)
+  }
+  const [before, after] = [await objectAt(revision - 1n), await objectAt(revision)]
+  const { object: live } = await latestStateOf(scope, { cluster }, change)
+  if (before === null || after === null || live === null) return null
+  if (before.apiVersion !== live.apiVersion || after.apiVersion !== live.apiVersion) return null
+  const { operations, conflicts } = undoPatch({ before, after, live }, identityOf)
+  const subject = { revision: String(revision), summary: change.summary ?? '', conflicts }
+  if (conflicts.length > 0) return { ...subject, file: null, command: null }
+  if (operations.length === 0) return null
+  const [version, group] = String(live.apiVersion).split('/').reverse()
+  const type = [String(live.kind).toLowerCase(), ...(group === undefined ? [] : [version, group])].join('.')
+  const file = {
+    name: `undo-r${revision}${change.ordinal === 0 ? '' : `-${change.ordinal}`}.json`,
+    text: `[\n${operations.map((operation) => `  ${stringifyExactJson(operation)}`).join(',\n')}\n]\n`,
+  }
+  const target = `${shellQuote(`${type}/${name}`)}${namespace === null ? '' : ` -n ${shellQuote(namespace)}`}`
+  return { ...subject, file, command: `kubectl patch ${target} --type=json --patch-file ${file.name}` }
+}

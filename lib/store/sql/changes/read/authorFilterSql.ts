@@ -1,0 +1,45 @@
+import { type AuthorFilter, compileAuthorFilter } from '@/lib/contract/history/authors'
+import { codeOf, opCodes, originCodes, significanceCodes } from '../../../codes'
+import { allAuthorWords, namesInWord } from '../../audit/authorWords'
+import { createPageReader, type PageReader } from '../../audit/pages'
+import { int, text } from '../../engine/columns'
+import type { Statements } from '../../engine/statements'
+
+const pageReaders = new WeakMap<Statements, PageReader>()
+
+/** Returns a condition on `change c` that agrees with `keeps` of `compileAuthorFilter`. */
+export function authorFilterSql(statements: Statements, filter: AuthorFilter): string {
+  const { keepsUser, keepsManager, isInteractive } = compileAuthorFilter(filter)
+  const pageOf = pageReaders.get(statements) ?? createPageReader(statements)
+  pageReaders.set(statements, pageOf)
+
+  /** Lists the accepted IDs or the others, whichever are fewer. */
+  function among<T extends { id: number }>(column: string, rows: readonly T[], accepts: (row: T) => boolean): string {
+    const accepted: number[] = []
+    const others: number[] = []
+    for (const row of rows) (accepts(row) ? accepted : others).push(row.id)
+    if (accepted.length === 0) return 'false'
+    if (others.length === 0) return 'true'
+    const { inLiterals } = statements.dialect
+    return accepted.length < others.length ? `${column} ${inLiterals(accepted)}` : `NOT ${column} ${inLiterals(others)}`
+  }
+
+  const user = among('m.who_id', allAuthorWords(statements), (word) =>
+    namesInWord(statements, pageOf, word.id, word.text).some((name) =>
+      keepsUser({ user: name.user, actingAs: name.actingAs || null }),
+    ),
+  )
+  // A change without a field manager has the ID -1 here, which no label has.
+  const labels = [{ id: -1, text: null }, ...statements.select({ id: int, text }).from('label').all()]
+  const manager = (accepts: (name: string | null) => boolean) =>
+    among('coalesce(c.manager_id, -1)', labels, (label) => accepts(label.text))
+  const configuration = (['spec', 'metadata'] as const).map((name) => codeOf(significanceCodes, name))
+  const mayBePerson = [
+    `(c.origin = ${codeOf(originCodes, 'watch')} OR c.op = ${codeOf(opCodes, 'delete')})`,
+    `c.significance IN (${configuration.join(', ')})`,
+    filter.hasAuditLog ? 'true' : 'c.manager_id IS NULL',
+  ].join(' AND ')
+  const unknown = `${manager(keepsManager)} AND (${filter.people ? `${manager(isInteractive)} OR ${mayBePerson}` : 'true'})`
+  const known = `SELECT ${user} FROM audit_match AS m WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision`
+  return `coalesce((${known}), ${unknown})`
+}
