@@ -8,6 +8,8 @@ type Listener = (all: UnreadableResource[], changed: UnreadableResource | undefi
 /** The resources of one cluster that cannot be read. It outlives a watch session, so that a warning stays open. */
 export class ResourceFailures {
   readonly #failures = new Map<string, UnreadableResource>()
+  /** The resources whose last request got no response. */
+  readonly #unanswered = new Set<string>()
   readonly #onChange: Listener
 
   constructor(onChange: Listener) {
@@ -20,6 +22,11 @@ export class ResourceFailures {
 
   set(resource: string, cause: FailureCause, sinceMs: number): void {
     const known = this.#failures.get(resource)
+    // A single timeout does not replace what the API server said, because a dead connection can have caused it.
+    const isFirstTimeout = cause.reason === 'no-response' && !this.#unanswered.has(resource)
+    if (cause.reason === 'no-response') this.#unanswered.add(resource)
+    else this.#unanswered.delete(resource)
+    if (isFirstTimeout && known !== undefined) return
     const next = { resource, ...cause, since: known?.since ?? timeOf(sinceMs) }
     if (JSON.stringify(known) === JSON.stringify(next)) return
     this.#failures.set(resource, next)
@@ -27,6 +34,7 @@ export class ResourceFailures {
   }
 
   clear(resource: string): void {
+    this.#unanswered.delete(resource)
     if (this.#failures.delete(resource)) this.#changed(resource)
   }
 
