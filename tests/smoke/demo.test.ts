@@ -35,12 +35,14 @@ it('shows the change that broke a workload, with its author', async () => {
 })
 
 it('fires an alert from the template for leader churn', async () => {
+  // The template's pending period would only make the test wait.
+  const thresholds = kindConditions.state.thresholds.map((one) => ({ ...one, forMs: 0 }))
   const created = await fetch(`${product.address}/api/v1/alert-rules`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ name: 'Churn', ...kindConditions.state }),
+    body: JSON.stringify({ name: 'Churn', ...kindConditions.state, thresholds }),
   })
   expect(created.status, await created.text()).toBe(200)
   const alert = await until('the alert', async () => (await list<Alert>('alerts?rule=Churn'))[0])
-  expect(alert).toMatchObject({ state: 'firing', summary: expect.stringMatching(/^demo: \d+ leader changes/) })
+  expect(alert).toMatchObject({ state: 'firing', summary: expect.stringMatching(/^demo: \d+ unplanned leader changes/) })
 })

@@ -65,7 +65,7 @@ describe('a draft', () => {
   })
 
   it('allows one threshold per severity', () => {
-    expect(freeSeverity(newRule)).toBe('critical')
+    expect(freeSeverity({ ...newRule, thresholds: [threshold('warning')] })).toBe('critical')
     expect(
       freeSeverity({ ...newRule, thresholds: ['info', 'warning', 'critical'].map((s) => threshold(s)) }),
     ).toBeNull()
