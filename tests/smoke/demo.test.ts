@@ -44,5 +44,8 @@ it('fires an alert from the template for leader churn', async () => {
   })
   expect(created.status, await created.text()).toBe(200)
   const alert = await until('the alert', async () => (await list<Alert>('alerts?rule=Churn'))[0])
-  expect(alert).toMatchObject({ state: 'firing', summary: expect.stringMatching(/^demo: \d+ unplanned leader changes/) })
+  expect(alert).toMatchObject({
+    state: 'firing',
+    summary: expect.stringMatching(/^demo: \d+ unplanned leader changes/),
+  })
 })

@@ -36,18 +36,21 @@ async function running(channels = [fakeChannel('hook')], read = async () => [inc
     notifier.wake()
     for (let second = 0; second < seconds; second++) await fixture.clock.advance(1_000)
   }
+  async function restartAfter(step: () => Promise<unknown>) {
+    await notifier.stop()
+    await step()
+    notifier = fixture.start()
+    await wait(3)
+  }
   return {
     ...fixture,
+    // The notifier shares this thread, so it would block on the lock of an open Prisma transaction.
+    silence: (given: Parameters<typeof fixture.silence>[0]) => restartAfter(() => fixture.silence(given)),
+    restartAfter,
     wait,
     sent: () => fixture.summaries().map((line) => line.replace(/^\d+m (hook )?/, '')),
     async set(id: keyof typeof alerts, phase = 'firing', overrides = {}) {
       await fixture.alert(id, phase, { ...alerts[id], ...overrides })
-      await wait(3)
-    },
-    async restartAfter(step: () => Promise<void>) {
-      await notifier.stop()
-      await step()
-      notifier = fixture.start()
       await wait(3)
     },
   }
@@ -224,7 +227,9 @@ describe.each([
   async function withRule() {
     const fixture = await running([fakeChannel('hook', { groupIntervalMs: 5 * minuteMs })])
     const document = { ...builtInRules.find((rule) => rule.name === 'etcdUnexplainedLeaderChurn'), name }
-    await fixture.operator.saveAlertRule({ id: `${source}-${name}`, name, source, document })
+    await fixture.restartAfter(() =>
+      fixture.operator.saveAlertRule({ id: `${source}-${name}`, name, source, document }),
+    )
     return fixture
   }
 
