@@ -52,13 +52,13 @@ export const selectsAuthors = ({ user, author, people }: Filter) => (user ?? aut
 
 /** Waits until each change in the range has an author, or is too old to get one. */
 async function waitForAuthors(source: Source, range: Parameters<'changes'>, signal: AbortSignal): Promise<void> {
-  const waitMs = selectsAuthors(range) ? filterWaitMs : authorWaitMs
   // This limit applies if the server's clock is ahead.
-  const deadlineMs = systemClock.nowMs() + waitMs
+  const startedMs = systemClock.nowMs()
+  const [configurationMs, statusMs] = selectsAuthors(range) ? [filterWaitMs, authorWaitMs] : [authorWaitMs, 0]
   const isWaiting = ({ by, at, significance }: Change) =>
     by === undefined &&
-    (selectsAuthors(range) || significance === 'spec' || significance === 'metadata') &&
-    systemClock.nowMs() < Math.min(deadlineMs, Date.parse(at) + waitMs)
+    systemClock.nowMs() - Math.min(startedMs, Date.parse(at)) <
+      (significance === 'spec' || significance === 'metadata' ? configurationMs : statusMs)
   const { user, author, people, q, ...byAnyone } = range
   let next: Parameters<'changes'> = byAnyone
   for (;;) {

@@ -36,7 +36,7 @@ beforeAll(async () => {
   await plane.restartApiserver([`--audit-policy-file=${file('policy.yaml')}`, `--audit-log-path=${file('audit.log')}`])
   receiver = await startHttpReceiver(undefined, (stop) => cleanups.push(stop))
   const shared = { audit: { logFile: file('audit.log') }, automation: ['ci-*', 'administrator'] }
-  const where = { people: true, namespaces: ['shop'], significances: ['spec', 'metadata'] }
+  const where = { people: true, namespaces: ['shop'], significances: ['spec', 'metadata', 'status'] }
   const measure = { kind: 'changes', where, by: ['resource', 'namespace', 'name', 'revision'], window: '10m' }
   const config = {
     clusters: [
@@ -191,6 +191,19 @@ it.each(clusters)('undoes one edit with the printed patch and keeps a later one,
   expect(metadata.annotations).toMatchObject({ 'example.com/note': 'x', kept: 'z' })
   expect(metadata.annotations).not.toHaveProperty('added')
   expect(spec.template.spec.containers).toMatchObject([sidecar, { image: 'shop:1', env: env({ A: '1', B: '2' }) }])
+})
+
+it("lists a person's deletion of an owned object, which is a status update", async () => {
+  await as(gitops, 'create', 'deployment', 'owned', '--image=shop:1')
+  await until('the ReplicaSet', async () => (await as(ada, 'get', 'rs', '-l', 'app=owned', '-o', 'name')) !== '')
+  await as(ada, 'delete', 'rs', '-l', 'app=owned')
+  for (const cluster of clusters) {
+    const listed = async () =>
+      jsonLines((await cli('changes', '--people', '-r', 'rs', '--cluster', cluster, '-o', 'json')).out)
+    await expect
+      .poll(listed, { timeout: 120_000, interval: 1_000 })
+      .toMatchObject([{ op: 'delete', by: { user: ada } }])
+  }
 })
 
 it('runs the scheduled job from the manual, which fails if the saved head is not in the chain', async () => {

@@ -15,7 +15,10 @@ export function PatchSteps({ patch }: { patch: NonNullable<RollbackResponse['pat
       <summary>
         Undo only revision {revision} instead: <b>{summary}</b>
       </summary>
-      <p>This patch keeps all later changes. It fails if one of its fields has changed again.</p>
+      <p>
+        This patch keeps all later changes. It fails if one of its fields has changed again. Skip the steps below if you
+        use it.
+      </p>
       <pre>{file.text}</pre>
       <Button icon="download" onClick={() => saveFile(file.name, file.text)}>
         Download the patch

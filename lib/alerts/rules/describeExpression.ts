@@ -47,7 +47,7 @@ function matchers(where: readonly { name: string; op: string; value: string }[])
 function describeChanges({ where, by, windowMs }: Extract<AlertExpression, { op: 'changes' }>): string {
   const selector = describeSelector(where)
   const each = by.length === 0 ? '' : `, for each ${by.join(', ')}`
-  return `changes${selector === '' ? '' : ` of ${selector}`} within ${durationText(windowMs)}${each}`
+  return `changes${where.resources === undefined ? '' : ' of'}${selector === '' ? '' : ` ${selector}`} within ${durationText(windowMs)}${each}`
 }
 
 function describeSelector(where: ChangeSelector): string {
@@ -61,7 +61,7 @@ function describeSelector(where: ChangeSelector): string {
     where.authors === undefined ? undefined : `with the authors ${where.authors.join(', ')}`,
     where.prefix === undefined ? undefined : `under ${where.prefix}`,
     where.ops === undefined ? undefined : `that ${where.ops.map((op) => `${op}s`).join(' or ')}`,
-    where.significances === undefined ? undefined : `of ${where.significances.join(' or ')}`,
+    where.significances === undefined ? undefined : `of the type ${where.significances.join(' or ')}`,
     where.path === undefined ? undefined : `at ${where.path}`,
     where.text === undefined ? undefined : `with ${JSON.stringify(where.text)} in key or summary`,
   ]

@@ -1,4 +1,4 @@
-import { type Change, filterWaitMs } from '../../contract'
+import { type Change, filterWaitMs, significancesOfPeople } from '../../contract'
 import { badRequest } from '../../core/errors'
 import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
@@ -34,12 +34,15 @@ export const changeFilterOptions = {
   search: { short: 's', value: 'TEXT', help: 'search keys, authors, and changed fields and lines' },
 } as const
 
+export const defaultSignificances = (people: boolean | undefined) =>
+  people ? significancesOfPeople.join() : 'spec,metadata'
+
 export const changes = queryCommand(
   {
     name: 'changes',
     summary: 'list or follow recorded changes, newest last',
     about:
-      'Status updates and heartbeats are hidden unless you use --all, --search or a prefix. All clusters are ' +
+      'Status updates and heartbeats are hidden unless you use --all, --search or a prefix. --people includes those of people. All clusters are ' +
       'included by default, but --follow works on one cluster. JSON output has one change per line.',
     arguments: { prefix: { placeholder: 'PREFIX', help: 'filter by key prefix', optional: true, completes: 'key' } },
     options: {
@@ -80,7 +83,7 @@ export const changes = queryCommand(
       people: values.people ? 'true' : undefined,
       op,
       q: search,
-      significance: includesAllWrites ? undefined : 'spec,metadata',
+      significance: includesAllWrites ? undefined : defaultSignificances(values.people),
     }
     const isAllClusters =
       values.cluster === undefined && !follow && (await source.request('clusters', {})).items.length > 1

@@ -3,7 +3,7 @@ import { chosenCluster, clusterOption } from '../chosenCluster'
 import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
 import { parseTimeOption } from '../timeOptions'
-import { changeFilterOptions } from './changes'
+import { changeFilterOptions, defaultSignificances } from './changes'
 
 export const exportChanges = sourceCommand(
   {
@@ -49,7 +49,7 @@ export const exportChanges = sourceCommand(
       op,
       format,
       q: search,
-      significance: isUnfiltered && !values.all ? 'spec,metadata' : undefined,
+      significance: isUnfiltered && !values.all ? defaultSignificances(values.people) : undefined,
       from: parseTimeOption(values.from, 'from'),
       to: parseTimeOption(values.to, 'to'),
     })

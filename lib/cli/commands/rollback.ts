@@ -12,7 +12,7 @@ import { parseRevisionOrTime } from '../timeOptions'
 import { colorizeDiff } from './diff'
 
 const noPatchMessage =
-  'This change has no patch. A patch undoes an edit that is still in effect, of a Kubernetes object that is not redacted.'
+  'This change has no patch. A patch undoes an edit that is still in effect, of a Kubernetes object that is not redacted. For a creation or a deletion, omit --patch.'
 
 export const rollback = queryCommand(
   {

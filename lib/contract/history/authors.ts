@@ -17,6 +17,9 @@ export const authorWaitMs = 35_000
 /** A filter by author waits longer, because it would misjudge the change. Matching can lag on a busy machine. */
 export const filterWaitMs = 90_000
 
+/** A person's deletion of an owned Pod, or approval of a certificate, has the type `status`. */
+export const significancesOfPeople = ['spec', 'metadata', 'status'] as const
+
 export type Identity = Pick<NonNullable<Change['by']>, 'user' | 'actingAs'>
 
 /** Service accounts, nodes and the control plane, including that of EKS and AKS. */
@@ -80,10 +83,11 @@ export function compileAuthorFilter({ names, people, automation, hasAuditLog }: 
   /** `authorFilterSql` states the same conditions in SQL. */
   function keepsUnknown({ manager, op, origin, significance }: AuthoredChange): boolean {
     if (!isNamed(manager)) return false
-    if (!people || isInteractive(manager)) return true
+    if (!people) return true
+    if (significance !== 'spec' && significance !== 'metadata') return !hasAuditLog && isInteractive(manager)
     // A listing is not a write by anyone, but an object that it lacks was deleted by someone.
     const isWrite = origin === 'watch' || op === 'delete'
-    return isWrite && (significance === 'spec' || significance === 'metadata') && (hasAuditLog || manager === null)
+    return isInteractive(manager) || (isWrite && (hasAuditLog || manager === null))
   }
 
   return {

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { stringifyExactJson } from '../../core/json/exactJson'
 import { isJsonObject, type JsonObject } from '../decode/decodeObject'
 import { metadataOf } from '../decode/identity'
 import { userMetadata } from './restorableObject'
@@ -23,6 +24,11 @@ interface Versions<T = unknown> {
   readonly live: T
 }
 
+/** Others add entries to these maps at any time. */
+const openMaps = /\/(labels|annotations|data|binaryData|nodeSelector)$/
+/** Elements without a merge key, such as the rules of a Role, are matched by their whole value. */
+const byValue = { name: '', of: (item: unknown) => stringifyExactJson(item) }
+
 const ownField = (fields: unknown, name: string) =>
   isJsonObject(fields) && Object.hasOwn(fields, name) ? fields[name] : undefined
 const pointer = (path: string, name: string | number) =>
@@ -42,9 +48,10 @@ export function undoPatch({ before, after, live }: Versions<JsonObject>, identit
   function undo(path: string, versions: Versions): void {
     const { before, after, live } = versions
     if (isDeepStrictEqual(before, after) || isDeepStrictEqual(before, live)) return
-    // A map that the change added as a whole is removed as a whole, unless it has gained entries since.
+    // A structure that the change added is removed as a whole, because an empty one can be invalid.
     const isMap = [before, after].every((one) => one === undefined || isJsonObject(one)) && isJsonObject(live)
-    if (isMap && !(before === undefined && isDeepStrictEqual(after, live))) {
+    const isAddedStructure = before === undefined && isDeepStrictEqual(after, live) && !openMaps.test(path)
+    if (isMap && !isAddedStructure) {
       for (const name of new Set([before, after].flatMap((one) => Object.keys(one ?? {})))) {
         const fields = { before: ownField(before, name), after: ownField(after, name), live: ownField(live, name) }
         undo(pointer(path, name), fields)
@@ -63,11 +70,13 @@ export function undoPatch({ before, after, live }: Versions<JsonObject>, identit
   /** Matches elements by their merge key. Returns false if the list must be treated as one value. */
   function undoList(path: string, { before = [], after = [], live }: Versions): boolean {
     if (!Array.isArray(before) || !Array.isArray(after) || !Array.isArray(live)) return false
-    const identity = identityOf(before, after)
-    if (identity === null) return false
+    const identity = identityOf(before, after) ?? byValue
     const [was, is, now] = [before.map(identity.of), after.map(identity.of), live.map(identity.of)]
     const keptOf = (ids: typeof was) => ids.filter((id) => was.includes(id) && is.includes(id))
-    if (new Set(now).size < now.length || !isDeepStrictEqual(keptOf(was), keptOf(is))) return false
+    const hasDuplicates = [was, is, now].some((ids) => new Set(ids).size < ids.length)
+    if (hasDuplicates || !isDeepStrictEqual(keptOf(was), keptOf(is))) return false
+    // A value that has gone may have been edited again, and the place of a value can matter, as in `args`.
+    if (identity === byValue && !isDeepStrictEqual(now.slice(0, is.length), is)) return false
     for (const id of keptOf(was)) {
       const [old, edited, at] = [before[was.indexOf(id)], after[is.indexOf(id)], now.indexOf(id)]
       if (isDeepStrictEqual(old, edited)) continue

@@ -30,7 +30,9 @@ export async function findChanges(
   maxValues = valuesPerRequest,
 ): Promise<FoundChanges> {
   const read = async (wanted: ChangeFilter, part = page) => {
-    const lists = await mapInBatches(withNamespaceObjects(wanted), (one) => scope.reader.changes(cluster, one, part))
+    const lists = await mapInBatches(withNamespaceObjects(wanted).flatMap(byIndex), (one) =>
+      scope.reader.changes(cluster, one, part),
+    )
     return merge(lists.flat(), part)
   }
   const { text, ...others } = filter
@@ -89,6 +91,18 @@ function configurationOnly(filter: ChangeFilter): ChangeFilter {
   const generated = (filter.resources ?? filter.key) ? [] : ['pods', 'events']
   const notResources = [...(filter.notResources ?? []), ...generated]
   return { significances: ['spec', 'metadata'], ...filter, notResources }
+}
+
+/** The configuration changes of people and their other writes are found through different indexes. */
+function byIndex(filter: ChangeFilter): ChangeFilter[] {
+  if (!filter.by?.people || !filter.by.hasAuditLog) return [filter]
+  const groups = [
+    ['spec', 'metadata'],
+    ['status', 'heartbeat', 'none'],
+  ] as const
+  return groups
+    .map((group) => group.filter((one) => filter.significances?.includes(one) ?? true))
+    .flatMap((significances) => (significances.length === 0 ? [] : { ...filter, significances }))
 }
 
 function withNamespaceObjects(filter: ChangeFilter): ChangeFilter[] {

@@ -77,6 +77,7 @@ const mixed: Write[] = [
   { name: 'ada-as-argo', users: ['ada@example.com'], actingAs: argo },
   { name: 'proxy-for-ben', users: ['system:serviceaccount:access:proxy'], actingAs: 'CN=ben,O=ops' },
   { name: 'ada-or-argo', users: ['ada@example.com', argo] },
+  { name: 'ada-status', users: ['ada@example.com'], significance: 'status' },
   { name: 'unknown-kubectl' },
   { name: 'unknown-operator', manager: 'operator' },
   { name: 'unknown-deletion', op: 'delete', manager: null, value: null },
@@ -86,12 +87,21 @@ const mixed: Write[] = [
 describe('the filter by author', () => {
   const unknown = ['unknown-kubectl', 'unknown-operator', 'unknown-deletion']
   it.each([
-    [{ people: 'true' }, ['by-ada', 'by-admin', 'ada-as-argo', 'proxy-for-ben', 'ada-or-argo', ...unknown]],
-    [{ author: ['ADA@example.com', 'system:admin'] }, ['by-ada', 'by-admin', 'ada-as-argo', 'ada-or-argo']],
+    [
+      { people: 'true' },
+      ['by-ada', 'by-admin', 'ada-as-argo', 'proxy-for-ben', 'ada-or-argo', 'ada-status', ...unknown],
+    ],
+    [
+      { author: ['ADA@example.com', 'system:admin'] },
+      ['by-ada', 'by-admin', 'ada-as-argo', 'ada-or-argo', 'ada-status'],
+    ],
     [{ author: ['argocd/controller'] }, ['by-argo', 'ada-as-argo', 'ada-or-argo']],
     [{ author: ['CN=ben%2CO=ops'] }, ['proxy-for-ben']],
     [{ author: ['ada'] }, []],
-    [{ author: ['-system:*', '-kube*'] }, ['by-ada', 'ada-or-argo', 'unknown-operator', 'unknown-deletion']],
+    [
+      { author: ['-system:*', '-kube*'] },
+      ['by-ada', 'ada-or-argo', 'ada-status', 'unknown-operator', 'unknown-deletion'],
+    ],
     [
       { author: ['-*@example.com', '-operator'], people: 'true' },
       ['by-admin', 'proxy-for-ben', unknown[0], unknown[2]],
@@ -121,7 +131,7 @@ describe('the filter by author', () => {
     await audit(mixed)
     const { items, truncated } = await authors(scopeAt(startMs + dayMs), { cluster: 'prod' })
     expect(items.slice(0, 2)).toEqual([
-      { name: 'ada@example.com', source: 'user', isPerson: true, changes: 3 },
+      { name: 'ada@example.com', source: 'user', isPerson: true, changes: 4 },
       { name: argo, source: 'user', isPerson: false, changes: 3 },
     ])
     expect(items).toContainEqual({ name: 'operator', source: 'manager', isPerson: false, changes: 1 })

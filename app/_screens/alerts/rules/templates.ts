@@ -1,5 +1,5 @@
 import type { AlertExpression, AlertMeasure, AlertRuleInput, AlertStateName, ChangeSelector } from '@/lib/contract'
-import { alertStateCatalogue, leaderChurnCondition } from '@/lib/contract/plain'
+import { alertStateCatalogue, leaderChurnCondition, significancesOfPeople } from '@/lib/contract/plain'
 
 /** A rule's firing condition. A threshold is specific to its measure, so a template replaces both together. */
 export type RuleCondition = Pick<AlertRuleInput, 'measure' | 'comparison' | 'thresholds'>
@@ -105,7 +105,7 @@ export const templates = [
     id: 'people',
     title: 'Changed by a person',
     hint: 'Someone created, edited, scaled or deleted an object.',
-    condition: eachChangeCondition({ people: true, significances: ['spec', 'metadata'] }),
+    condition: eachChangeCondition({ people: true, significances: [...significancesOfPeople] }),
   },
   {
     id: 'workload',

@@ -28,7 +28,7 @@ export function AuthorValues({ cluster, actions }: { cluster: string; actions: F
     <>
       <div className="menu-label">
         <ToggleChip on={excludes} onChange={setExcludes}>
-          Exclude
+          Exclude the authors that I select
         </ToggleChip>
       </div>
       <FilterValues

@@ -1,6 +1,6 @@
 import type { QueryParams } from '@/app/_client/api'
 import type { ChangeSelector } from '@/lib/contract'
-import { type KeyName, presets } from '@/lib/contract/plain'
+import { type KeyName, presets, significancesOfPeople } from '@/lib/contract/plain'
 
 /** Converts change log filters to and from URL parameters. Invalid values are ignored, because users edit links. */
 
@@ -78,7 +78,8 @@ export function isSearching({ q, texts }: HistoryFilters): boolean {
 /** Returns the values of `significance` (such as `spec` or `status`) that the log shows, or null for all values. */
 export function shownSignificances(filters: HistoryFilters): readonly string[] | null {
   if (filters.lists.significance.length > 0) return filters.lists.significance
-  return filters.noise || isSearching(filters) ? null : defaultSignificances
+  if (filters.noise || isSearching(filters)) return null
+  return filters.people ? significancesOfPeople : defaultSignificances
 }
 
 /** Whether heartbeats and status writes are hidden by default, as opposed to by a significance filter. */

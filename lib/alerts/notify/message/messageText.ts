@@ -43,7 +43,8 @@ export const channelPlaceholders = [
 ] as const
 
 export function messageText(channel: DecryptedChannel, { notification, externalUrl }: Delivery): MessageText {
-  const { alerts, reason } = notification
+  const { reason } = notification
+  const alerts = newestChangesFirst(notification.alerts)
   const firing = alerts.filter((alert) => alert.firing).length
   const state =
     reason === 'test' ? 'TEST' : reason === 'updated' ? 'UPDATE' : firing > 0 ? `FIRING:${firing}` : 'RESOLVED'
@@ -75,6 +76,12 @@ export function messageText(channel: DecryptedChannel, { notification, externalU
     parts: shown.map((alert) => escapeBidi(body === undefined ? linesOf(alert).join('\n') : filled(body, alert))),
     omitted: alerts.length - shown.length,
   }
+}
+
+/** A later message of a rule about changes must lead with its news, because it still has the earlier changes. */
+function newestChangesFirst(alerts: readonly NotifiedAlert[]): readonly NotifiedAlert[] {
+  if (alerts.some(({ annotations }) => annotations.change_id === undefined)) return alerts
+  return alerts.toSorted((a, b) => Number(b.firing) - Number(a.firing) || b.startsMs - a.startsMs)
 }
 
 /** Cuts text to a length, but not inside a surrogate pair. Receivers reject half a character as invalid Unicode. */

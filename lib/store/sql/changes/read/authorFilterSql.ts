@@ -5,15 +5,16 @@ import { createPageReader, type PageReader } from '../../audit/pages'
 import { int, text } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 
+const maxListedIds = 1_000
 const pageReaders = new WeakMap<Statements, PageReader>()
 
-/** Returns a condition on `change c` that agrees with `keeps` of `compileAuthorFilter`. */
-export function authorFilterSql(statements: Statements, filter: AuthorFilter): string {
+/** `sql` is a condition on `change c` that agrees with `compileAuthorFilter`. `user` is its part about `audit_match m`. */
+export function authorFilterSql(statements: Statements, filter: AuthorFilter): { sql: string; user: string } {
   const { keepsUser, keepsManager, isInteractive } = compileAuthorFilter(filter)
   const pageOf = pageReaders.get(statements) ?? createPageReader(statements)
   pageReaders.set(statements, pageOf)
 
-  /** Lists the accepted IDs or the others, whichever are fewer. */
+  /** Lists the accepted IDs, which can use an index. If they are many, it lists whichever are fewer. */
   function among<T extends { id: number }>(column: string, rows: readonly T[], accepts: (row: T) => boolean): string {
     const accepted: number[] = []
     const others: number[] = []
@@ -21,7 +22,9 @@ export function authorFilterSql(statements: Statements, filter: AuthorFilter): s
     if (accepted.length === 0) return 'false'
     if (others.length === 0) return 'true'
     const { inLiterals } = statements.dialect
-    return accepted.length < others.length ? `${column} ${inLiterals(accepted)}` : `NOT ${column} ${inLiterals(others)}`
+    return accepted.length < Math.max(others.length, maxListedIds)
+      ? `${column} ${inLiterals(accepted)}`
+      : `NOT ${column} ${inLiterals(others)}`
   }
 
   const user = among('m.who_id', allAuthorWords(statements), (word) =>
@@ -34,12 +37,11 @@ export function authorFilterSql(statements: Statements, filter: AuthorFilter): s
   const manager = (accepts: (name: string | null) => boolean) =>
     among('coalesce(c.manager_id, -1)', labels, (label) => accepts(label.text))
   const configuration = (['spec', 'metadata'] as const).map((name) => codeOf(significanceCodes, name))
-  const mayBePerson = [
-    `(c.origin = ${codeOf(originCodes, 'watch')} OR c.op = ${codeOf(opCodes, 'delete')})`,
-    `c.significance IN (${configuration.join(', ')})`,
-    filter.hasAuditLog ? 'true' : 'c.manager_id IS NULL',
-  ].join(' AND ')
-  const unknown = `${manager(keepsManager)} AND (${filter.people ? `${manager(isInteractive)} OR ${mayBePerson}` : 'true'})`
+  const isWrite = `(c.origin = ${codeOf(originCodes, 'watch')} OR c.op = ${codeOf(opCodes, 'delete')})`
+  const mayBePerson = `CASE WHEN c.significance IN (${configuration.join(', ')})
+    THEN ${manager(isInteractive)} OR (${isWrite} AND ${filter.hasAuditLog ? 'true' : 'c.manager_id IS NULL'})
+    ELSE ${filter.hasAuditLog ? 'false' : manager(isInteractive)} END`
+  const unknown = `${manager(keepsManager)} AND ${filter.people ? mayBePerson : 'true'}`
   const known = `SELECT ${user} FROM audit_match AS m WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision`
-  return `coalesce((${known}), ${unknown})`
+  return { sql: `coalesce((${known}), ${unknown})`, user }
 }

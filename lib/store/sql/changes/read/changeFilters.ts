@@ -20,6 +20,8 @@ export interface FilterSql {
   readonly impossible: boolean
   /** Whether the partial index on spec and metadata changes covers the filter. */
   readonly specOrMetadataOnly: boolean
+  /** A condition on `audit_match m` that `change` implies. A scan uses it to skip the status updates of automation. */
+  readonly requiredMatch: string | null
 }
 
 export interface SqlCondition {
@@ -102,7 +104,8 @@ export function filterSql(
 
   labelled(change, 'c.manager_id', filter.managers)
   if (filter.user !== undefined) change.add(isByUser, filter.user)
-  if (filter.by !== undefined) change.add(authorFilterSql(statements, filter.by))
+  const by = filter.by && authorFilterSql(statements, filter.by)
+  if (by !== undefined) change.add(by.sql)
   if (filter.author !== undefined) {
     const { author } = filter
     const managers = statements.select(int('id')).from('label WHERE instr(lower(text), lower(?)) > 0').all(author)
@@ -122,7 +125,9 @@ export function filterSql(
   const wanted = filter.significances ?? []
   const specOrMetadataOnly = wanted.length > 0 && wanted.every((value) => indexedSignificances.includes(value))
   const text = filter.text === undefined || filter.text === '' ? null : asciiLower(filter.text)
-  return { key: key.done(), change: change.done(), text, impossible, specOrMetadataOnly }
+  const isRoutineOnly = wanted.length > 0 && !wanted.some((value) => indexedSignificances.includes(value))
+  const requiredMatch = by && filter.by?.people && filter.by.hasAuditLog && isRoutineOnly ? by.user : null
+  return { key: key.done(), change: change.done(), text, impossible, specOrMetadataOnly, requiredMatch }
 }
 
 type Terms = ReturnType<typeof conditions>

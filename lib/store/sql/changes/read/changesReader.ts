@@ -144,11 +144,16 @@ async function* scanChanges(statements: Statements, span: Span, sql: FilterSql, 
   const { dialect } = statements
   const after = afterSql(span, order)
   const direction = order === 'desc' ? 'DESC' : 'ASC'
+  const inWindow =
+    sql.requiredMatch === null
+      ? 'c.revision >= ? AND c.revision <= ?'
+      : `c.revision IN (SELECT m.revision FROM audit_match AS m
+           WHERE ${sql.requiredMatch} AND m.epoch_id = ${span.epoch.id} AND m.revision >= ? AND m.revision <= ?)`
   const select = statements
     .select(changeColumns)
     .from(`change AS c ${sql.specOrMetadataOnly ? dialect.indexedBy('change_meant') : ''}
      ${dialect.lookupJoin('key', 'k', 'k.id = c.key_id')}
-     WHERE c.epoch_id = ? AND c.revision >= ? AND c.revision <= ?
+     WHERE c.epoch_id = ? AND ${inWindow}
        ${sql.specOrMetadataOnly ? 'AND c.significance IN (0, 2)' : ''} ${after.sql} ${sql.change.sql} ${sql.key.sql}
      ORDER BY c.revision ${direction}, c.ordinal ${direction} LIMIT ?`)
   let left = limit

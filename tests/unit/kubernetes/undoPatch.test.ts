@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest'
+import { undoPatch } from '@/lib/kubernetes/restore/undoPatch'
+import { identityOf } from '@/lib/query/values/structuralDiff'
+
+/** tests/systems/changesByPeople.test.ts applies such patches to a real API server. */
+
+const patchOf = (before: object, after: object, live: object) =>
+  undoPatch({ before: { ...before }, after: { ...after }, live: { ...live } }, identityOf)
+
+it('removes a first label by its name, so that a later label does not make the patch fail', () => {
+  const labelled = { metadata: { labels: { team: 'x' } } }
+  expect(patchOf({ metadata: {} }, labelled, labelled).operations).toEqual([
+    { op: 'test', path: '/metadata/labels/team', value: 'x' },
+    { op: 'remove', path: '/metadata/labels/team' },
+  ])
+})
+
+it('removes an appended rule and keeps one that was appended later', () => {
+  const [pods, secrets, services] = ['pods', 'secrets', 'services'].map((one) => ({ resources: [one] }))
+  expect(patchOf({ rules: [pods] }, { rules: [pods, secrets] }, { rules: [pods, secrets, services] })).toEqual({
+    operations: [
+      { op: 'test', path: '/rules/1', value: secrets },
+      { op: 'remove', path: '/rules/1' },
+    ],
+    conflicts: [],
+  })
+})
+
+it('reports a conflict if an element without a name was edited again', () => {
+  expect(patchOf({ args: ['-v=1'] }, { args: ['-v=2'] }, { args: ['-v=3'] })).toEqual({
+    operations: [],
+    conflicts: ['/args'],
+  })
+})
+
+it('has nothing to do if the change was already undone', () => {
+  const before = { spec: { replicas: 1 } }
+  expect(patchOf(before, { spec: { replicas: 2 } }, before)).toEqual({ operations: [], conflicts: [] })
+})
