@@ -71,6 +71,10 @@ export class ObjectStream {
     return this.#frontier
   }
 
+  get hasObjects(): boolean {
+    return this.#known.size > 0
+  }
+
   /** The revision of the newest change that is known to be recorded. */
   get lastChange(): bigint {
     return this.#lastChange

@@ -34,7 +34,7 @@ export interface WatchClusterOptions extends Streams, ReadContext, Pick<FollowCo
 /** A change to one of these resources can add or remove other resources. */
 const definitions = new Set(['customresourcedefinitions', 'apiservices'])
 /** The resource that holds CRDs. Each CRD has the same name as the resource that it defines. */
-const definitionsName = 'customresourcedefinitions.apiextensions.k8s.io'
+export const definitionsName = 'customresourcedefinitions.apiextensions.k8s.io'
 
 /**
  * Merges all watches of one cluster into one stream in revision order. It continues when resources are added, removed
@@ -53,6 +53,9 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
   const running = new Set<Promise<void>>()
   const controlItems: SourceItem[] = []
   const fatalErrors: unknown[] = []
+  /** When each watch that is not open was last open, and since when at least one has been open. */
+  const closedSinceMs = new WeakMap<ResourceFollower, number>()
+  let anyOpenSinceMs = 0
   let connected = false
   let lastOutage = ''
   let newest = head.latest
@@ -157,6 +160,9 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
     if (isAwaited) merger.addStream(name, stream.frontier, now)
     else merger.removeStream(name)
     merger.setOpen(name, isOpen, now)
+    if (isOpen && openWatches.size === 0) anyOpenSinceMs = now
+    if (isOpen) closedSinceMs.delete(follower)
+    else if (!closedSinceMs.has(follower)) closedSinceMs.set(follower, now)
     if (isOpen) openWatches.add(follower)
     else openWatches.delete(follower)
     wake()
@@ -226,7 +232,11 @@ export async function* watchCluster(options: WatchClusterOptions): AsyncGenerato
    */
   function relistAtMs(): number {
     if (relists.queuedMs === Number.POSITIVE_INFINITY) return relists.queuedMs
-    const mayJoin = ({ isOpen, isAwaited, step }: ResourceFollower) => isAwaited && !isOpen && step !== 'queued'
+    // A watch that has long failed to open while others worked is not a part of this restart.
+    const isHanging = (follower: ResourceFollower) =>
+      openWatches.size > 0 &&
+      clock.nowMs() - Math.max(anyOpenSinceMs, closedSinceMs.get(follower) ?? 0) >= limits.holdUnopenedMs
+    const mayJoin = (one: ResourceFollower) => one.isAwaited && !one.isOpen && one.step !== 'queued' && !isHanging(one)
     return relists.queuedMs + (someFollower(mayJoin) ? limits.holdUnopenedMs : limits.holdMs)
   }
 

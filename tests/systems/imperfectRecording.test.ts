@@ -11,6 +11,7 @@ import { documentedAccount } from '../support/kubernetes/documentedAccount'
 import { type ImperfectControlPlane, startImperfectControlPlane } from '../support/kubernetes/imperfectControlPlane'
 import { applyObjects } from '../support/kubernetes/imperfections'
 import { type Product, startProduct } from '../support/product/product'
+import { runCli } from '../support/product/runCli'
 import { runDoctor } from '../support/product/runDoctor'
 import { until } from '../support/until'
 
@@ -80,6 +81,35 @@ it('names the Secret and the webhook in the status, in doctor and in an alert', 
   await expect.poll(alerts).toMatch(/cannot read secrets: the API server cannot decrypt \/registry\/secrets\//)
 })
 
+it('warns of outdated objects wherever it prints them', async () => {
+  for (const command of [
+    ['export', '/registry/serviceaccounts/'],
+    ['workloads'],
+    ['get', '/registry/namespaces/default'],
+  ]) {
+    const { code, err } = await runCli([...command, '--server', product.address])
+    expect([code, err]).toEqual([
+      0,
+      expect.stringMatching(/Warning: The API server cannot read .*secrets.* can be outdated/),
+    ])
+  }
+})
+
+it('names an API group in doctor whose aggregated server is missing', async () => {
+  const spec = { group: 'down.example.com', version: 'v1', groupPriorityMinimum: 1, versionPriority: 1 }
+  await applyObjects(plane, {
+    apiVersion: 'apiregistration.k8s.io/v1',
+    kind: 'APIService',
+    metadata: { name: 'v1.down.example.com' },
+    spec: { ...spec, insecureSkipTLSVerify: true, service: { namespace: 'default', name: 'missing' } },
+  })
+  onTestFinished(() => plane.kubectl(['delete', 'apiservice', 'v1.down.example.com']))
+  await until('doctor to name the group', async () => {
+    const { checks } = await runDoctor(['--context', plane.context, '--api-only'], { KUBECONFIG: kubeconfig })
+    return checks['readable-resources'].text.includes('*.down.example.com')
+  })
+})
+
 it('records every version of an operator that is installed while the collector is paused', async () => {
   const from = await writeMarker()
   const collector = await product.collectorPid()
@@ -109,6 +139,20 @@ it('records every version of an operator that is installed while the collector i
     return witnessed.length === 6 && inGap.length === 0
   })
   expect((await get('/clusters/prod')).gaps).toHaveLength(1)
+})
+
+it('records no deletion while a CRD serves no version', async () => {
+  const serve = (value: boolean) => {
+    const patch = JSON.stringify([{ op: 'replace', path: '/spec/versions/0/served', value }])
+    return plane.kubectl(['patch', 'crd', 'topics.queue.example.com', '--type=json', '-p', patch])
+  }
+  const isNamed = async () => (await problems()).some(({ resource }) => resource === 'topics.queue.example.com')
+  await serve(false)
+  await until('the resource to be unreadable', isNamed)
+  await serve(true)
+  await until('the resource to be readable', async () => !(await isNamed()))
+  const { items } = await get('/clusters/prod/changes?resource=topics.queue.example.com')
+  expect(items.map(({ op }) => op)).toEqual(['update', 'create'])
 })
 
 it("equals etcd's own watch through a rolling restart, apart from reported gaps", async () => {

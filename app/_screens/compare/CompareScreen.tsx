@@ -8,6 +8,7 @@ import { LoadingState } from '@/app/_ui/States'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { pointInTimeLabel, pointInTimeParam } from '../keys/pointInTime'
 import { useSelectedPoint } from '../keys/useSelectedPoint'
+import { RecordingNotes } from '../RecordingNotes'
 import { CompareControls } from './CompareControls'
 import { CompareHeadline } from './CompareHeadline'
 import { CompareScope } from './CompareScope'
@@ -47,6 +48,7 @@ export function CompareScreen({ cluster }: { cluster: string }) {
   if (clusterQuery.unknown) return <UnknownCluster name={cluster} />
   return (
     <div className="stack history">
+      {clusterQuery.data?.unreadable !== undefined && <RecordingNotes cluster={clusterQuery.data} />}
       <CompareHeadline cluster={cluster} other={other} comparison={comparison} />
       {!hasFrom ? (
         <LoadingState />

@@ -1,6 +1,6 @@
 import type { CompareItem } from '../../contract'
 import { badRequest } from '../../core/errors'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption, clusterWithWarning } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { allPages } from '../pages'
 import { queryCommand } from '../queryCommand'
@@ -43,7 +43,7 @@ export const compare = queryCommand(
     if (from === undefined && other === undefined) {
       throw badRequest('--from', 'compare requires --from or --with.')
     }
-    const { name } = await chosenCluster(source, cluster)
+    const { name } = await clusterWithWarning(source, cluster, terminal)
     const parameters = {
       cluster: name,
       with: other,

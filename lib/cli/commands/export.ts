@@ -1,5 +1,5 @@
 import { badRequest } from '../../core/errors'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption, clusterWithWarning } from '../chosenCluster'
 import { lostWritesLines } from '../lostWritesText'
 import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
@@ -63,7 +63,7 @@ export const exportKeys = sourceCommand(
   },
   async ({ prefix, key, at, epoch, format, namespace, app, owned, lost, cluster }, context) => {
     const { source, terminal, abort } = context
-    const { name } = await chosenCluster(source, cluster)
+    const { name } = await clusterWithWarning(source, cluster, context.terminal)
     const selection = { cluster: name, prefix, epoch }
     if (lost && [key, at, namespace, app].some((one) => one !== undefined))
       throw badRequest('--lost', '--lost cannot be combined with --at, --key, --namespace or --app.')

@@ -1,6 +1,6 @@
 import type { ResponseOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption, clusterWithWarning } from '../chosenCluster'
 import { managedFieldsOption, withoutManagedFields } from '../managedFields'
 import { keyArgument, namespaceOption, resolveKey } from '../objectKey'
 import { queryCommand } from '../queryCommand'
@@ -35,7 +35,7 @@ export const get = queryCommand(
       const message = '--raw output can contain terminal control characters. Redirect it to a file or a pipe.'
       throw badRequest('--raw', message)
     }
-    const { name } = await chosenCluster(source, cluster)
+    const { name } = await clusterWithWarning(source, cluster, terminal)
     const response = await source.request('value', {
       ...(await resolveKey(source, name, key, namespace)),
       cluster: name,

@@ -1,7 +1,7 @@
 import type { WorkloadHealth, WorkloadItem } from '../../contract'
 import { derivationNote, workloadsStatus } from '../../format/clusterStatus'
 import { formatSpan } from '../../format/units'
-import { chosenCluster, clusterOption } from '../chosenCluster'
+import { clusterOption, clusterWithWarning } from '../chosenCluster'
 import { formatObject } from '../objectKey'
 import { firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
@@ -38,7 +38,7 @@ export const workloads = queryCommand(
     ],
   },
   async ({ at, namespace, kind, health, status, search, limit, cluster }, { source, terminal, asJson, printJson }) => {
-    const { name } = await chosenCluster(source, cluster)
+    const { name } = await clusterWithWarning(source, cluster, terminal)
     const filter = { cluster: name, at: parseRevisionOrTime(at, 'at'), namespace, kind, health, status, q: search }
     const { items, nextCursor, first } = await firstItems(
       (page) => source.request('workloads', { ...filter, ...page }),

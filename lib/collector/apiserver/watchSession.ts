@@ -1,5 +1,6 @@
 import {
   type ApiResource,
+  definitionsName,
   HeadReader,
   namespacedPrefix,
   ObjectStream,
@@ -52,12 +53,19 @@ export async function* watchSession(
     watched: ReadonlyMap<string, ObjectStream>,
     absent: Position,
   ) {
-    const exists = (name: string) => served.has(name) || unknownGroups.has(groupOf(name))
-    const streams = [...watched].flatMap(([name, stream]) => (exists(name) ? [stream] : []))
+    const added: ObjectStream[] = []
     for (const [name, resource] of served) {
       watched.get(name)?.updateResource(resource)
-      if (!watched.has(name)) streams.push(await streamOf(resource, absent))
+      if (!watched.has(name)) added.push(await streamOf(resource, absent))
     }
+    const definitions = [...watched.values(), ...added].find(
+      ({ resource }) => resourceName(resource) === definitionsName,
+    )
+    // The objects of a CRD that serves no version are still in etcd, so they must not be recorded as deleted.
+    const isDefined = (name: string) =>
+      definitions?.modRevisionOf(name) != null && watched.get(name)?.hasObjects !== false
+    const exists = (name: string) => served.has(name) || unknownGroups.has(groupOf(name)) || isDefined(name)
+    const streams = [...[...watched].flatMap(([name, stream]) => (exists(name) ? [stream] : [])), ...added]
     const gone: ObjectStream[] = []
     for (const name of parked) if (!exists(name)) gone.push(await streamOf(resourceNamed(name), absent))
     parked = parked.filter((name) => exists(name) && !served.has(name))

@@ -73,7 +73,11 @@ export async function surveyCluster(settings: ClusterSettings, options: SurveyOp
 async function surveyResources(client: ApiClient, { settings, clock, signal }: SurveyContext) {
   const context = { client, limits: apiLimits, clock, signal }
   return takeInventory(settings, context)
-    .then((inventory) => findUnreadable(inventory, context, { opensWatches: true }))
+    .then(async (inventory) => [
+      ...(await findUnreadable(inventory, context, { opensWatches: true })),
+      // A group whose discovery fails does not name its resources.
+      ...[...inventory.unknownGroups].map((group) => ({ resource: `*.${group}`, reason: 'no-response' as const })),
+    ])
     .catch(() => undefined)
 }
 

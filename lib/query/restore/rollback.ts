@@ -10,6 +10,7 @@ import { lastDeployed, releaseIn } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
 import { shellQuote } from '../../format/shellQuote'
+import { outdatedObjectsWarning } from '../../format/unreadable'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { textAt } from '../../kubernetes/decode/fields'
 import { metadataOf } from '../../kubernetes/decode/identity'
@@ -20,6 +21,7 @@ import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { deletionRequestOf } from '../audit/deletionRequestOf'
 import { exportSourceOf, fileStem } from '../changes/export'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
+import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 import { historyFor } from '../explain/explain'
 import { unifiedDiff } from '../values/unifiedDiff'
@@ -45,6 +47,12 @@ const nothingToApply = { file: null, commands: [], objects: [], unchanged: 0, tr
 
 export async function rollback(scope: Scope, input: Input): Promise<RollbackResponse> {
   const cluster = await clusterOf(scope, input.cluster)
+  const found = await prepare(scope, cluster, input)
+  const outdated = outdatedObjectsWarning(snapshotOf(cluster, scope.nowMs)?.document.unreadable)
+  return outdated === null ? found : { ...found, warnings: [outdated, ...found.warnings] }
+}
+
+async function prepare(scope: Scope, cluster: ClusterRow, input: Input): Promise<RollbackResponse> {
   if (input.undo !== undefined) return undo(scope, cluster, input, BigInt(input.undo))
   const found = await restore(scope, cluster, input)
   const [key, point] = [keyIfGiven(input), found.file?.exportQuery]

@@ -37,7 +37,7 @@ it.each(['etcd', 'apiserver', 'files'])('neither passes nor finds anything witho
 it.each([
   ['decryption', 'failed'],
   ['flow-control', 'warning'],
-  ['forbidden', 'passed'],
+  ['forbidden', 'unknown'],
 ])('rates a resource that is unreadable because of %s as %s', (reason, status) => {
   const result = resultsOf([], { origin: 'apiserver', unreadable: [{ resource: 'secrets', reason }] })[
     'readable-resources'
