@@ -13,6 +13,7 @@ describe('responses', async () => void (await import('../unit/api/responses.test
 describe('deletions', async () => void (await import('../unit/api/deletions.test')))
 describe('export', async () => void (await import('../unit/api/export.test')))
 describe('exportChanges', async () => void (await import('../unit/api/exportChanges.test')))
+describe('authors', async () => void (await import('../unit/audit/authors.test')))
 if (isLongRun) describe('namespaces', async () => void (await import('../unit/api/namespaces.test')))
 describe('notify', async () => void (await import('../unit/api/notify.test')))
 describe('retention', async () => void (await import('../unit/api/retention.test')))
