@@ -4,7 +4,7 @@ import { allChanges, recordedCluster } from '../../../support/history/readHistor
 import type { ApiWorld } from './apiWorld'
 import { allResources, type Resource } from './objects'
 
-/** The oracle: every change is stored exactly once with the right operation, or lies in a gap of its own resource. */
+/** Checks that each change is stored exactly once with the right operation, unless its resource has a gap there. */
 
 const opOf = { ADDED: 'create', MODIFIED: 'update', DELETED: 'delete' } as const
 const keyOf = (row: ChangeRow) => Buffer.from(row.key).toString()
