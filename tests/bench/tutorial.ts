@@ -86,7 +86,7 @@ async function followTutorial(page: Page): Promise<void> {
     .filter({ hasText: 'ben@shop.example' })
     .first()
     .click()
-  await page.getByRole('term').getByText(label('Request'), { exact: true }).waitFor()
+  await page.getByRole('term').getByText(label('Author'), { exact: true }).waitFor()
   await screenshot('tutorial-change')
   await select('Open diff')
   await page.waitForURL(/history\/object/)

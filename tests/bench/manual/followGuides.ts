@@ -47,7 +47,7 @@ async function auditRole(page: Page): Promise<void> {
   await page.waitForURL(/deployer/)
   await page.waitForTimeout(settleMs)
   await main.getByRole('row', { name: 'on secrets' }).click()
-  await page.getByRole('term').getByText('Request', { exact: true }).waitFor()
+  await page.getByRole('term').getByText('Author', { exact: true }).waitFor()
   await saveScreenshot(page, 'guide-audit')
   await main.getByRole('link', { name: 'Open diff' }).click()
   await page.waitForURL(/history\/object/)
