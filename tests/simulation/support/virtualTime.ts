@@ -3,7 +3,8 @@ import { Socket } from 'node:net'
 
 /**
  * Virtual time for the whole process, including libraries. Time is frozen while there is any activity, and then jumps
- * to the next timer. The process is idle when no bytes are in flight between its sockets and no immediate is pending.
+ * to the next timer. The process is idle when no bytes are in flight between its sockets, no immediate is pending, and it
+ * does not wait for another thread.
  * Minutes therefore pass in milliseconds, and a slow machine does not affect the result.
  */
 
@@ -31,6 +32,11 @@ const idleTurns = 3
 /** If a paused reader leaves bytes unread, it takes more event loop turns to conclude that the process is idle. */
 const idleTurnsWithUnreadBytes = 40
 
+/** A file operation waits for the thread pool. Every `import()` waits for the loader's thread, through a message port. */
+const countThreadWaits = () =>
+  process.getActiveResourcesInfo().filter((name) => /^(FSReq|CloseReq|GetAddrInfo|ConnectWrap|MessagePort)/.test(name))
+    .length
+
 export function installVirtualTime(options: { readonly startMs: number; readonly random: () => number }): VirtualTime {
   const real = {
     setTimeout: globalThis.setTimeout,
@@ -51,6 +57,8 @@ export function installVirtualTime(options: { readonly startMs: number; readonly
   const timers = new Timers()
   const sockets = new Set<Socket>()
   let closedBytes = 0
+  // The test runner keeps ports of its own open.
+  let lastingWaits = countThreadWaits()
 
   const schedule = (run: () => void, ms: number, everyMs: number | null): VirtualTimer => {
     const timer = { atMs: elapsed + Math.max(everyMs === null ? 0 : 1, ms || 0), order: order++, run, everyMs }
@@ -144,7 +152,11 @@ export function installVirtualTime(options: { readonly startMs: number; readonly
       traffic += sent + received
       idleCount = traffic === last && immediates === 0 ? idleCount + 1 : 0
       last = traffic
-      if (idleCount >= (sent === received ? idleTurns : idleTurnsWithUnreadBytes)) return
+      if (idleCount < (sent === received ? idleTurns : idleTurnsWithUnreadBytes)) continue
+      const waits = countThreadWaits()
+      lastingWaits = Math.min(lastingWaits, waits)
+      if (waits === lastingWaits) return
+      idleCount = 0
     }
   }
 
