@@ -13,6 +13,8 @@ export interface Login {
   token(connection: LoginConnection): Promise<string | null>
   /** Drops the token if it is still the current one, so that concurrent rejections cause only one new login. */
   drop(token: string | null): void
+  /** Replaces a token that may be unusable. It stays if the login fails, because a login needs a quorum. */
+  renew(token: string | null, connection: LoginConnection): Promise<void>
   /** True if the token is so new that a lagging member may not know it yet. */
   isNew(token: string | null, nowMs: number): boolean
 }
@@ -29,6 +31,8 @@ const rejectionCacheMs = 5_000
 const otherLoginWaitMs = 1_000
 /** The time allowed for a token to reach the other members through the Raft log. */
 const propagationMs = 1_000
+/** A token is renewed at most this often, so that logins do not add to the load of a slow cluster. */
+const renewalMs = 10_000
 
 export function createLogin(): Login {
   let current: { readonly token: string | null; readonly atMs: number } | null = null
@@ -76,6 +80,11 @@ export function createLogin(): Login {
     },
     drop(token) {
       if (current?.token === token) current = null
+    },
+    async renew(token, { authenticate, clock }) {
+      if (token === null || current?.token !== token || Math.abs(clock.nowMs() - current.atMs) < renewalMs) return
+      const renewed = await authenticate().catch(() => undefined)
+      if (renewed !== undefined) current = { token: renewed, atMs: clock.nowMs() }
     },
     isNew(token, nowMs) {
       return token !== null && current?.token === token && nowMs - current.atMs < propagationMs

@@ -87,7 +87,9 @@ export function connectMember(
   const client = new Client(endpoint.authority, credentials, channelOptions)
   const auth = settings.auth
   const login = loginOf(settings)
+  const closed = new AbortController()
   let etcd3: Etcd3 | undefined
+  let isRenewing = false
 
   function viaEtcd3<Response>(call: Etcd3Call<Response>): Send<Response> {
     return (token, signal) => {
@@ -114,21 +116,33 @@ export function connectMember(
       })
   }
 
-  async function tokenFor(signal?: AbortSignal): Promise<string | null> {
+  async function authenticate(signal?: AbortSignal): Promise<string | null> {
     if (!auth) return null
     const call = signal ? { signal } : {}
-    const authenticate = async () => {
-      try {
-        const request = { name: auth.user, password: auth.password }
-        const send = viaEtcd3((etcd, grpc) => etcd.auth.authenticate(request, grpc))
-        return (await sendOnce(send, null, call)).token
-      } catch (error) {
-        // Credentials for a cluster without authentication are not an error. etcdctl also continues without a token.
-        if (isServiceError(error) && needsNoLogin(error)) return null
-        throw await explain('Authenticate', error, call)
-      }
+    try {
+      const request = { name: auth.user, password: auth.password }
+      const send = viaEtcd3((etcd, grpc) => etcd.auth.authenticate(request, grpc))
+      return (await sendOnce(send, null, call)).token
+    } catch (error) {
+      // Credentials for a cluster without authentication are not an error. etcdctl also continues without a token.
+      if (isServiceError(error) && needsNoLogin(error)) return null
+      throw await explain('Authenticate', error, call)
     }
-    return await login.token({ authenticate, clock, signal })
+  }
+
+  const tokenFor = async (signal?: AbortSignal) =>
+    auth ? await login.token({ authenticate: () => authenticate(signal), clock, signal }) : null
+
+  /**
+   * A simple token carries a Raft index, and etcd waits for that index before it checks the token. A restore starts the
+   * index again, so a call with an older token times out instead of being rejected.
+   */
+  function renewAfterTimeout(token: string | null): void {
+    if (isRenewing) return
+    isRenewing = true
+    void login.renew(token, { authenticate: () => authenticate(closed.signal), clock }).then(() => {
+      isRenewing = false
+    })
   }
 
   async function sendOnce<Response>(
@@ -140,7 +154,10 @@ export function connectMember(
     const attempt = new AbortController()
     const cancel = () => attempt.abort(cancelled())
     signal?.addEventListener('abort', cancel, { once: true })
-    const cancelDeadline = startTimer(clock, deadlineMs, () => attempt.abort(noResponseError(endpoint, deadlineMs)))
+    const cancelDeadline = startTimer(clock, deadlineMs, () => {
+      attempt.abort(noResponseError(endpoint, deadlineMs))
+      renewAfterTimeout(token)
+    })
     try {
       return await send(token, attempt.signal)
     } catch (error) {
@@ -224,6 +241,7 @@ export function connectMember(
       })
     },
     close() {
+      closed.abort()
       const state = client.getChannel().getConnectivityState(false)
       client.close()
       if (state === connectivityState.CONNECTING || state === connectivityState.TRANSIENT_FAILURE) destroySockets()
