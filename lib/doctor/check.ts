@@ -1,5 +1,8 @@
 import type { CheckResult, RecoveryStep } from '../contract'
-import { etcdctl, longTimeout } from '../format/etcdctl'
+import { listText } from '../core/text/listText'
+import { backUp, defragment, waitBeforeDefragmenting } from '../format/procedures'
+import { distributions } from '../format/recovery/distributions'
+import { printed, step } from '../format/recovery/step'
 import type { Facts, MemberFacts } from './facts'
 
 /** The record that defines a check, and what checks have in common. */
@@ -33,8 +36,7 @@ export const warning = finding('warning')
 export const unknown = (...details: string[]): Outcome => ({ status: 'unknown', details, fix: [] })
 export const passed = (...details: string[]): Outcome => ({ status: 'passed', details, fix: [] })
 
-export const listOf = (items: readonly string[]) => new Intl.ListFormat('en-GB').format(items)
-export const namesOf = (members: readonly MemberFacts[]) => listOf(members.map(({ name }) => name))
+export const namesOf = (members: readonly MemberFacts[]) => listText(members.map(({ name }) => name))
 export const startedOf = ({ members }: Facts) => members.filter(({ isUnstarted }) => !isUnstarted)
 
 /** Lists each value once, with the members that have it. Members without a value are left out. */
@@ -69,17 +71,33 @@ export const lackOfSettings = ({ origin, hasKubeconfig }: Facts) =>
     files: 'The files do not have the settings that each member logs at its start.',
   })[origin]
 
-/** A socket is as private as a loopback address. */
-export const isLoopback = (url: string) => /^unix|^\w+:\/\/(localhost\.?|127(\.\d+){3}|\[::1\])(:|\/|$)/i.test(url)
+const installedOf = ({ distribution = 'plain', members }: Facts) => ({
+  distribution: distributions[distribution],
+  members,
+})
 
-/** The leader comes last. */
-export const defragmentSteps = (members: readonly MemberFacts[]): RecoveryStep[] =>
-  members
-    .toSorted((a, b) => Number(a.isLeader ?? false) - Number(b.isLeader ?? false))
-    .map((member) => ({
-      text: `Defragment ${member.name}. It serves no requests until the command finishes.`,
-      command: etcdctl([member], longTimeout, 'defrag'),
-    }))
+export const backupSteps = (facts: Facts): RecoveryStep[] => {
+  const source = facts.members.find(({ isHealthy, isLearner }) => isHealthy && !isLearner) ?? facts.members[0]
+  return source === undefined ? [] : printed([backUp(source, installedOf(facts))])
+}
+
+/** Saves a backup and defragments the members, or says what to wait for. */
+export function defragmentSteps(facts: Facts, targets: readonly MemberFacts[]): RecoveryStep[] {
+  const { origin, members, problems, alarms = [], isDegraded = false } = facts
+  // Files do not show whether a member is healthy now, so the operator checks that.
+  const isPast = origin === 'files'
+  const wait = waitBeforeDefragmenting({
+    isWeakened: isDegraded || members.some((one) => !one.isLearner && (one.problem || !(one.isHealthy ?? isPast))),
+    isDiverged: problems.length > 0,
+    isFull: alarms.includes('NOSPACE'),
+  })
+  if (wait !== null) return printed([wait])
+  return [
+    ...printed(isPast ? [step('Check that every voting member is healthy.')] : []),
+    ...backupSteps(facts),
+    ...printed(defragment(targets, installedOf(facts))),
+  ]
+}
 
 /** A finding about settings says which members could not be examined completely. */
 export function hiddenSettings(facts: Facts): string[] {

@@ -1,4 +1,4 @@
-import type { Cluster, EtcdLoad, UnreadableResource } from '../contract'
+import type { Cluster, DistributionId, EtcdLoad, UnreadableResource } from '../contract'
 import type { StartSettings } from './settings'
 
 /** What the checks know about a cluster. A survey, the history and saved files each supply a part of it. */
@@ -60,6 +60,9 @@ export type Facts = {
   /** Whether `members` has every member. */
   isComplete: boolean
   isKubernetes: boolean
+  distribution: DistributionId
+  /** Whether a member responds but is slow or behind. */
+  isDegraded: boolean
   /** Whether the survey had a connection to an API server. */
   hasKubeconfig: boolean
   alarms: readonly Cluster['alarms'][number]['type'][]

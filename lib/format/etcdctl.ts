@@ -1,5 +1,6 @@
 import type { Member } from '../contract/plain'
-import { shellQuote } from './shellQuote'
+import { isLocalUrl } from '../core/system/loopback'
+import { type Argument, commaList, requiredVariable, type Shell, sh } from './shellQuote'
 
 /** Builds etcdctl commands for the operator to run. etcdscope never runs them. */
 
@@ -12,24 +13,47 @@ export const etcdctlSetup =
 export const longTimeout = '--command-timeout=10m'
 
 /** Prefers a URL that also works from other hosts. */
-export function clientUrl({ clientUrls, peerUrls, name }: Addressed): string | undefined {
-  // A member that is known only from its metrics has no URLs.
-  if (clientUrls.length === 0 && peerUrls.length === 0) return `CLIENT_URL_OF_${name}`
-  return clientUrls.find((url) => !/^unix|\/\/(localhost:|127\.|0\.0\.0\.0|\[::1?\])/.test(url)) ?? clientUrls[0]
-}
+export const clientUrl = ({ clientUrls }: Addressed): string | undefined =>
+  clientUrls.find((url) => !isLocalUrl(url)) ?? clientUrls[0]
 
-export const peerUrlsOf = ({ name, peerUrls }: Addressed): readonly string[] =>
-  peerUrls.length === 0 ? [`PEER_URL_OF_${name}`] : peerUrls
+/** A member that is known only from its metrics has no URLs, so the operator supplies them in variables. */
+export const unknownSetting = (setting: 'NAME' | 'PEER_URL' | 'CLIENT_URL', { name }: Addressed): Shell =>
+  requiredVariable(`${setting}_OF_${name}`)
+
+/** Such a member is named after the address of its metrics, unless a Pod or a log supplied its name. */
+export const isNamedByAddress = ({ name, peerUrls }: Addressed) => peerUrls.length === 0 && /:\d+$/.test(name)
+
+export const etcdNameOf = (member: Addressed): string | Shell =>
+  isNamedByAddress(member) ? unknownSetting('NAME', member) : member.name
+
+export const peerUrlsOf = (member: Addressed): readonly (string | Shell)[] =>
+  member.peerUrls.length === 0 ? [unknownSetting('PEER_URL', member)] : member.peerUrls
 
 /** The value of `--initial-cluster` for these members. */
-export const initialCluster = (members: readonly Addressed[]): string =>
-  members.flatMap((member) => peerUrlsOf(member).map((url) => `${member.name}=${url}`)).join(',')
+export const initialCluster = (members: readonly Addressed[]): Argument =>
+  commaList(
+    members.flatMap((member) =>
+      peerUrlsOf(member).map((url) =>
+        typeof url === 'string' ? `${member.name}=${url}` : sh`${etcdNameOf(member)}=${url}`,
+      ),
+    ),
+  )
 
-export function etcdctl(members: readonly Addressed[], ...args: string[]): string {
-  const endpoints = new Set(members.flatMap((member) => clientUrl(member) ?? []))
-  return ['etcdctl', `--endpoints=${[...endpoints].join(',')}`, ...args].map(shellQuote).join(' ')
+export function etcdctlCommand(members: readonly Addressed[], ...args: Argument[]): Shell {
+  const endpoints = members.flatMap(
+    (member) => clientUrl(member) ?? (member.peerUrls.length === 0 ? unknownSetting('CLIENT_URL', member) : []),
+  )
+  return sh`etcdctl --endpoints=${commaList([...new Set(endpoints)])} ${args}`
 }
 
-/** The timestamp keeps a repeated procedure from overwriting an earlier snapshot. */
-export const saveSnapshot = (member: Addressed): string =>
-  `${etcdctl([member], 'snapshot', 'save')} "etcd-$(date +%Y%m%d-%H%M%S).db"`
+export const etcdctl = (members: readonly Addressed[], ...args: Argument[]): string =>
+  etcdctlCommand(members, ...args).text
+
+/** Whether the URL leads to this member only on its own host. Every member of k0s advertises the same loopback URL. */
+export function isReachedLocally(member: Addressed, members: readonly Addressed[]): boolean {
+  return isLocalUrl(clientUrl(member) ?? '') && sharesUrl(member, members)
+}
+
+export const sharesUrl = (member: Addressed, members: readonly Addressed[]) =>
+  clientUrl(member) !== undefined &&
+  members.some((other) => other.name !== member.name && clientUrl(other) === clientUrl(member))

@@ -1,15 +1,14 @@
 import type { Incident, LogGroup } from '../contract'
+import { listText } from '../core/text/listText'
 import { exactNumber } from './units'
 
 export const logGroupsHeading = "New in etcd's log"
-
-const listOf = (names: readonly string[]) => names.join(', ').replace(/, (?!.*, )/, ' and ')
 
 /** Returns "m0 and m2 logged at least 24 times about m1". */
 export function logGroupSource({ members, peers, count, isCountExact, countBefore }: LogGroup): string {
   const times = `${isCountExact ? '' : 'at least '}${count === 1 ? 'once' : `${exactNumber(count)} times`}`
   const before = countBefore > 0 ? ` (${exactNumber(countBefore)} before)` : ''
-  return `${listOf(members)} logged ${times}${before}${peers.length > 0 ? ` about ${listOf(peers)}` : ''}`
+  return `${listText(members)} logged ${times}${before}${peers.length > 0 ? ` about ${listText(peers)}` : ''}`
 }
 
 export const logGroupText = (group: LogGroup) => `${logGroupSource(group)}: “${group.text}”.`

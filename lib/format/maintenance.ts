@@ -7,9 +7,11 @@ import {
   type RecoveryStep as Step,
 } from '../contract/plain'
 import { hasFreeSpace, isFullOfLiveKeys, wasNeverCompacted } from './clusterHealth'
-import { clientUrl, etcdctl, initialCluster, longTimeout, saveSnapshot } from './etcdctl'
-import { type Distribution, distributions } from './recovery/distributions'
+import { etcdctl, initialCluster, longTimeout } from './etcdctl'
+import { backUp, defragment, type Installed, waitBeforeDefragmenting } from './procedures'
+import { distributions } from './recovery/distributions'
 import { fillSteps } from './recovery/fillSteps'
+import { sh } from './shellQuote'
 
 /** Maintenance procedures as etcdctl commands for the operator to run. etcdscope never runs them. */
 
@@ -55,11 +57,11 @@ export function maintenanceProcedures(
     ]
     return [{ title: 'Compare the members', isUrgent: true, isRepair: true, steps }]
   }
-  const distribution = distributions[plan?.distribution.id ?? 'plain']
+  const installed = { distribution: distributions[plan?.distribution.id ?? 'plain'], members }
   return [
     ...replaceMember(cluster, members, healthyVoters, source, plan),
-    reclaimSpace(cluster, healthyVoters, source, distribution),
-    { title: 'Back up', isUrgent: false, isRepair: false, steps: [snapshot(source)] },
+    reclaimSpace(cluster, healthyVoters, source, installed),
+    { title: 'Back up', isUrgent: false, isRepair: false, steps: [backUp(source, installed)] },
   ].sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent))
 }
 
@@ -80,7 +82,8 @@ function replaceMember(
     members.find((one) => !one.healthy && isGivenUp(one)) ??
     members.find((one) => healthOf(one) === 'unhealthy') ??
     members.find((one) => one.agrees === false)
-  const { replace } = distributions[plan?.distribution.id ?? 'plain']
+  const distribution = distributions[plan?.distribution.id ?? 'plain']
+  const { replace } = distribution
   if (member === undefined || (member.peerUrls.length === 0 && replace === undefined)) return []
   const { id, name, peerUrls, agrees } = member
   const isUrgent = agrees === false || isForeign(member)
@@ -100,7 +103,7 @@ function replaceMember(
   if (name === '') return [{ title, isUrgent: false, isRepair: true, steps: [remove] }]
   const alsoDown = members.filter((one) => one !== member && !one.isLearner && healthOf(one) === 'unhealthy')
   const preparation = [
-    snapshot(source),
+    backUp(source, { distribution, members }),
     ...(alsoDown.length === 0
       ? []
       : [
@@ -122,7 +125,7 @@ function replaceMember(
   const settings =
     alsoDown.length > 0 || members.some((one) => one.name === '')
       ? 'the initial cluster that the previous command printed and --initial-cluster-state=existing'
-      : `--initial-cluster=${initialCluster(members)} --initial-cluster-state=existing`
+      : `\`${sh`--initial-cluster=${initialCluster(members)} --initial-cluster-state=existing`}\``
   const steps = [
     ...preparation,
     { text: `Stop etcd on ${name} and move its data directory to a safe place.` },
@@ -158,7 +161,7 @@ function reclaimSpace(
   cluster: Cluster,
   healthyVoters: readonly Member[],
   source: Member,
-  distribution: Distribution,
+  installed: Installed,
 ): Procedure {
   const isFull = hasAlarm(cluster, 'NOSPACE')
   const procedure = (...steps: Step[]) => {
@@ -169,21 +172,19 @@ function reclaimSpace(
       steps,
     }
   }
-  // With a NOSPACE alarm, the cluster already rejects writes, so the procedure does not wait for unhealthy members.
   const isWeakened = healthyVoters.length < cluster.quorum.voters || cluster.degraded !== undefined
-  if (cluster.diverged.length > 0 || (!isFull && isWeakened)) {
-    return procedure({ text: 'Wait until all voting members are healthy and have the same data.' })
-  }
+  const wait = waitBeforeDefragmenting({ isWeakened, isDiverged: cluster.diverged.length > 0, isFull })
+  if (wait !== null) return procedure(wait)
   if (isFull && hasFreeSpace(cluster)) return procedure(disarm(healthyVoters))
   const autoCompaction = 'This cluster has never been compacted. Set --auto-compaction-retention on every member.'
   const deleteKeys =
     'Delete unneeded keys or raise --quota-backend-bytes, because compaction does not free live keys. Then open these steps again, so that the compaction includes the deletions.'
   const stillFull = 'If a database is still near its quota, delete keys and repeat, or raise --quota-backend-bytes.'
   return procedure(
-    snapshot(source),
+    backUp(source, installed),
     ...(isFullOfLiveKeys(cluster) ? [{ text: deleteKeys }] : []),
     ...compact(cluster, source),
-    ...healthyVoters.map((member) => defragment(member, healthyVoters, distribution)),
+    ...defragment(healthyVoters, installed),
     {
       text: `Check the new sizes. ${stillFull}`,
       command: etcdctl(healthyVoters, 'endpoint', 'status', '--write-out=table'),
@@ -198,22 +199,6 @@ function compact({ storedRevision, compactRevision }: Cluster, source: Member): 
   if (storedRevision === null || BigInt(storedRevision) <= BigInt(compactRevision ?? 0)) return []
   const command = etcdctl([source], longTimeout, 'compaction', '--physical', storedRevision)
   return [{ text: "Discard etcd's history up to the last revision that etcdscope has recorded.", command }]
-}
-
-function defragment(member: Member, members: readonly Member[], { defragment: command }: Distribution): Step {
-  const isShared = members.some((other) => other !== member && clientUrl(other) === clientUrl(member))
-  const name = member.isLeader && members.length > 1 ? `the leader, ${member.name}, last` : member.name
-  const where = isShared ? " Several members share this URL: replace it with the member's own." : ''
-  return {
-    text: `Defragment ${name}. It serves no requests until the command finishes.${where}`,
-    command:
-      (command && fillSteps([{ text: '', command }], member, [])[0]?.command) ??
-      etcdctl([member], longTimeout, 'defrag'),
-  }
-}
-
-function snapshot(source: Member): Step {
-  return { text: `Save a snapshot from ${source.name}.`, command: saveSnapshot(source) }
 }
 
 function disarm(members: readonly Member[]): Step {

@@ -1,5 +1,6 @@
 import type { CauseKind } from '../contract'
-import { convincingScore, type DetectorFinding, type Difference, listText } from './finding'
+import { listText } from '../core/text/listText'
+import { convincingScore, type DetectorFinding, type Difference } from './finding'
 import { linesIn, textOf } from './timeline/logLines'
 import { changeText, isAddress, labelOf, type Reading, settingsOf } from './timeline/memberSettings'
 import { stepMs } from './timeline/sampleGrid'

@@ -1,4 +1,5 @@
 import type { CauseEvidence, CauseKind, Incident } from '../contract'
+import { listText } from '../core/text/listText'
 import { hullOf, lengthOf, type TimeSpan } from '../core/time/timeSpan'
 import { formatDuration, formatMetric } from '../format/units'
 import type { MassDeletion } from './deletions/deletionTracker'
@@ -150,10 +151,6 @@ export function logClue(weight: number, line: TimelineLogLine | undefined): Clue
 /** Quotes a line as a sentence. */
 export const quoteOf = (line: TimelineLogLine) =>
   `${line.member} logged: ${textOf(line).slice(0, 200).replace(/\.$/, '')}.`
-
-export function listText(items: readonly string[]): string {
-  return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`
-}
 
 /** Returns "for 5 s", or "3 times within 29 s, for 15 s in total". */
 export function durationsText(spans: readonly TimeSpan[]): string {

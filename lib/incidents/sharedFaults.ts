@@ -1,6 +1,7 @@
 import { groupBy } from '../core/groupBy'
+import { listText } from '../core/text/listText'
 import { chained } from '../core/time/timeSpan'
-import { type DetectorFinding, listText } from './finding'
+import type { DetectorFinding } from './finding'
 
 /** Findings that end further apart than this stay separate, so that a member that is back is no longer named. */
 const togetherMs = 15_000

@@ -1,6 +1,7 @@
+import { listText } from '../core/text/listText'
 import type { TimeSpan } from '../core/time/timeSpan'
 import { plural } from '../format/units'
-import { type Clue, durationsText, listText, type SharedFault, stateClue } from './finding'
+import { type Clue, durationsText, type SharedFault, stateClue } from './finding'
 import { campaignsDuring, lacksQuorum } from './timeline/outages'
 import type { Timeline } from './timeline/timeline'
 

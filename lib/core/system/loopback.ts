@@ -2,3 +2,11 @@
 export function isLoopback(host: string): boolean {
   return /^(127(\.\d{1,3}){3}|\[?::1\]?|localhost)$/i.test(host)
 }
+
+const hostOf = (url: string) => (URL.canParse(url) ? new URL(url).hostname.replace(/\.$/, '') : '')
+
+/** Whether a server that listens on this URL is reachable only from its own machine. A socket counts too. */
+export const isLoopbackUrl = (url: string): boolean => /^unix/i.test(url) || isLoopback(hostOf(url))
+
+/** Whether a client that connects to this URL reaches its own machine. That includes the wildcard addresses. */
+export const isLocalUrl = (url: string): boolean => isLoopbackUrl(url) || ['0.0.0.0', '[::]'].includes(hostOf(url))

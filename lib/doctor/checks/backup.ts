@@ -1,6 +1,5 @@
-import { saveSnapshot } from '../../format/etcdctl'
 import { formatSpan } from '../../format/units'
-import { type Check, etcdDocs, failed, hourMs, passed, unknown, warning } from '../check'
+import { backupSteps, type Check, etcdDocs, failed, hourMs, passed, unknown, warning } from '../check'
 
 /** This suits a daily backup, like the built-in rules about backups. */
 const maxAgeMs = 26 * hourMs
@@ -12,11 +11,10 @@ export const backup: Check = {
   why: 'Replication does not help against a mistaken deletion, or the loss of most members. Only a backup does.',
   source: `${etcdDocs}/op-guide/recovery/`,
   run(facts) {
-    const { goodBackup, badBackup, snapshots, members, nowMs } = facts
-    const source = members.find(({ isHealthy, isLearner }) => isHealthy && !isLearner) ?? members[0]
+    const { goodBackup, badBackup, snapshots, nowMs } = facts
     const fix = [
-      { text: 'Save a snapshot now, and then at least once a day.', ...(source && { command: saveSnapshot(source) }) },
-      'Check each file with `etcdscope check-backup`.',
+      ...backupSteps(facts),
+      'Do that at least once a day, and check each file with `etcdscope check-backup`.',
     ]
     const lostMs = goodBackup && nowMs - (goodBackup.outdatedSinceMs ?? nowMs)
     const isRecent = lostMs !== undefined && lostMs <= maxAgeMs

@@ -1,5 +1,6 @@
+import { listText } from '../../core/text/listText'
 import { formatSpan } from '../../format/units'
-import { type Check, dayMs, etcdDocs, failed, listOf, passed, startedOf, unknown, warning } from '../check'
+import { type Check, dayMs, etcdDocs, failed, passed, startedOf, unknown, warning } from '../check'
 
 const warningMs = 30 * dayMs
 const failureMs = 7 * dayMs
@@ -24,7 +25,7 @@ export const certificates: Check = {
         'Renew these certificates. etcd reads a new certificate and key at the next handshake, but a new CA only at its start.',
       )
     if (unreadCertificates.length > 0)
-      return unknown(...(first ? [textOf(first)] : []), `No certificate was read from ${listOf(unreadCertificates)}.`)
+      return unknown(...(first ? [textOf(first)] : []), `No certificate was read from ${listText(unreadCertificates)}.`)
     if (first !== undefined) return passed(textOf(first))
     const isPlain = startedOf(facts).every(
       ({ clientUrls, peerUrls }) =>

@@ -24,8 +24,10 @@ export const defragmentation: Check = {
           ({ member, size, free }) =>
             `A defragmentation would free ${formatBytes(free)} on ${member.name}, which is ${formatShare(free / size)} of the file.`,
         ),
-        'Check that every member responds, and save a backup.',
-        ...defragmentSteps(wasteful.map(({ member }) => member)),
+        ...defragmentSteps(
+          facts,
+          wasteful.map(({ member }) => member),
+        ),
       )
     return passedIfSeen(
       facts,

@@ -1,15 +1,6 @@
+import { listText } from '../../core/text/listText'
 import { formatBytes } from '../../format/units'
-import {
-  byValue,
-  type Check,
-  etcdDocs,
-  lackOfSettings,
-  listOf,
-  namesOf,
-  passedIfSeen,
-  startedOf,
-  warning,
-} from '../check'
+import { byValue, type Check, etcdDocs, lackOfSettings, namesOf, passedIfSeen, startedOf, warning } from '../check'
 import type { MemberFacts } from '../facts'
 import { comparedSetting } from '../settings'
 
@@ -40,7 +31,7 @@ export const equalSettings: Check = {
       facts,
       ({ settings }) => settings?.['election-timeout'] !== undefined && settings['max-request-bytes'] !== undefined,
       lackOfSettings(facts),
-      `The members agree on ${listOf(compared.map((name) => `--${name}`))}.`,
+      `The members agree on ${listText(compared.map((name) => `--${name}`))}.`,
     )
   },
 }

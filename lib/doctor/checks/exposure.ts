@@ -1,14 +1,5 @@
-import {
-  byValue,
-  type Check,
-  etcdDocs,
-  isLoopback,
-  lackOfSettings,
-  namesOf,
-  passedIfSeen,
-  startedOf,
-  warning,
-} from '../check'
+import { isLoopbackUrl } from '../../core/system/loopback'
+import { byValue, type Check, etcdDocs, lackOfSettings, namesOf, passedIfSeen, startedOf, warning } from '../check'
 import type { MemberFacts } from '../facts'
 
 const kinds = ['client', 'peer'] as const
@@ -17,7 +8,7 @@ type Kind = (typeof kinds)[number]
 /** The advertised and the listening URLs that other hosts can reach. */
 const exposedUrls = (member: MemberFacts, kind: Kind) =>
   [...member[`${kind}Urls`], ...(member.settings?.[`listen-${kind}-urls`]?.split(',') ?? [])].filter(
-    (url) => url !== '' && !isLoopback(url),
+    (url) => url !== '' && !isLoopbackUrl(url),
   )
 
 /** Undefined if it is not known. A client may also be checked by its password. */

@@ -29,7 +29,8 @@ export const health: Check = {
   },
 }
 
-function repairs({ members, alarms = [], problems, compaction }: Facts): RecoveryStep[] {
+function repairs(facts: Facts): RecoveryStep[] {
+  const { members, alarms = [], problems, compaction } = facts
   const voters = members.filter(({ isHealthy, isLearner }) => isHealthy && !isLearner)
   const removals = members
     .filter(({ isUnstarted, isLearner }) => isUnstarted && !isLearner)
@@ -55,7 +56,7 @@ function repairs({ members, alarms = [], problems, compaction }: Facts): Recover
     ...removals,
     { text: 'If live keys fill the database, delete some and run `doctor` again, or raise `--quota-backend-bytes`.' },
     ...(compaction !== undefined && compaction.revision <= compaction.compactRevision ? [] : [compact]),
-    ...defragmentSteps(voters),
+    ...defragmentSteps(facts, voters),
     { text: 'Disarm the alarm so that etcd accepts writes.', command: etcdctl(voters, 'alarm', 'disarm') },
   ]
 }

@@ -1,4 +1,5 @@
-import { type Check, etcdDocs, isLoopback, passedIfSeen, warning } from '../check'
+import { isLoopbackUrl } from '../../core/system/loopback'
+import { type Check, etcdDocs, passedIfSeen, warning } from '../check'
 
 export const loopbackUrls: Check = {
   id: 'loopback-urls',
@@ -8,11 +9,11 @@ export const loopbackUrls: Check = {
   source: `${etcdDocs}/faq/#configuration`,
   run(facts) {
     const { members } = facts
-    const hasSeparateHosts = members.length > 1 && members.some(({ peerUrls }) => !peerUrls.every(isLoopback))
+    const hasSeparateHosts = members.length > 1 && members.some(({ peerUrls }) => !peerUrls.every(isLoopbackUrl))
     const advertised = (kind: 'client' | 'peer') =>
       (hasSeparateHosts ? members : []).flatMap((member) => {
         const urls = member[`${kind}Urls`]
-        const isUseless = urls.length > 0 && urls.every((url) => isLoopback(url) || url.includes('//0.0.0.0'))
+        const isUseless = urls.length > 0 && urls.every((url) => isLoopbackUrl(url) || url.includes('//0.0.0.0'))
         return isUseless ? `${member.name} advertises only the ${kind} URL ${urls.join(', ')}.` : []
       })
     const [clients, peers] = [advertised('client'), advertised('peer')]

@@ -1,15 +1,5 @@
-import {
-  byValue,
-  type Check,
-  etcdDocs,
-  failed,
-  listOf,
-  namesOf,
-  passed,
-  passedExcept,
-  startedOf,
-  unknown,
-} from '../check'
+import { listText } from '../../core/text/listText'
+import { byValue, type Check, etcdDocs, failed, namesOf, passed, passedExcept, startedOf, unknown } from '../check'
 
 export const memberLists: Check = {
   id: 'member-lists',
@@ -26,7 +16,7 @@ export const memberLists: Check = {
       ...foreign.map((endpoint) => `${endpoint} belongs to another cluster.`),
       ...(lists.length < 2 ? [] : lists).map(({ members }) => {
         const listed = members[0]?.listed?.map(({ id, name }) => (name ? `${name} (${id})` : id)) ?? []
-        return `The list on ${namesOf(members)} has ${listOf(listed)}.`
+        return `The list on ${namesOf(members)} has ${listText(listed)}.`
       }),
     ]
     if (details.length > 0)

@@ -1,4 +1,5 @@
 import { AppError } from '../../core/errors'
+import { isLocalUrl } from '../../core/system/loopback'
 
 /** A parsed client URL of a member. */
 export interface Endpoint {
@@ -38,9 +39,5 @@ export function mayContact(advertised: string, configured: readonly string[]): b
   const { protocol } = new URL(advertised)
   const allowsPlain = configured.every((url) => url.startsWith('http:'))
   if (protocol !== 'https:' && !(protocol === 'http:' && allowsPlain)) return false
-  return !isLocal(advertised) || configured.some(isLocal)
-}
-
-function isLocal(url: string): boolean {
-  return /^(localhost\.?|127(\.\d+){3}|0\.0\.0\.0|::1?)$/.test(parseEndpoint(url).host)
+  return !isLocalUrl(advertised) || configured.some(isLocalUrl)
 }

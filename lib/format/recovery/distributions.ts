@@ -1,4 +1,7 @@
 import type { DistributionId } from '../../contract/plain'
+import type { Addressed } from '../etcdctl'
+import { requiredVariable, type Shell, sh } from '../shellQuote'
+import { addressOf, type Step, step, timestamp } from './step'
 
 /**
  * The supported procedures of each distribution, taken from its documentation. `fillSteps` replaces the placeholders.
@@ -26,7 +29,8 @@ export interface Distribution {
   readonly replace?: readonly StepTemplate[]
   readonly rebuild?: readonly StepTemplate[] | null
   readonly restore?: readonly StepTemplate[]
-  readonly defragment?: string
+  readonly backUp?: (source: Addressed) => Step
+  readonly defragment?: (member: Addressed) => Shell
 }
 
 const manifests = '/etc/kubernetes/manifests'
@@ -75,6 +79,8 @@ function rancher(program: 'k3s' | 'rke2', name: string, service: string): Distri
   }
 }
 
+const talosctl = (member: Addressed) =>
+  sh`talosctl -n ${addressOf(member) ?? requiredVariable(`ADDRESS_OF_${member.name}`)}`
 const talosReset = 'talosctl -n {host} reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL'
 const talosBootstrap = (file: string): StepTemplate[] => [
   { each: 'member', text: 'Erase the data of {name}. Wait until its etcd service is Preparing.', command: talosReset },
@@ -209,7 +215,9 @@ export const distributions: Readonly<Record<DistributionId, Distribution>> = {
       ...talosBootstrap('{folder}/db --recover-skip-hash-check'),
     ],
     restore: talosBootstrap('{backup}'),
-    defragment: 'talosctl -n {host} etcd defrag',
+    backUp: (source) =>
+      step(`Save a snapshot from ${source.name}.`, sh`${talosctl(source)} etcd snapshot "etcd-${timestamp}.db"`),
+    defragment: (member) => sh`${talosctl(member)} etcd defrag`,
   },
   openshift: {
     name: 'OpenShift',

@@ -6,7 +6,7 @@ import type { StepTemplate } from './distributions'
 export type Named = Addressed & { readonly id: string | null }
 
 /** A variable, because the path can differ between hosts. */
-export const backupWord = requiredVariable('BACKUP')
+export const backupWord = requiredVariable('BACKUP').text
 
 /** Fills in a distribution's steps for one member. `members` are those that take part, or that can take requests. */
 export function fillSteps(

@@ -2,6 +2,7 @@ import { deletionRequested } from '../../kubernetes/describe/phrases'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store/store'
 
 export interface Request {
+  readonly epoch: number
   /** The last revision at which nothing had been deleted. */
   readonly intactRevision: bigint
   /** True if the Namespace was deleted, and Kubernetes then deleted its objects. */
@@ -31,6 +32,7 @@ export async function requestOf(
     .findLast(({ summary }) => summary?.includes(deletionRequested))
   const [found] = await reader.authorsOf(cluster, [request ?? first])
   return {
+    epoch,
     intactRevision: (request ?? first).revision - 1n,
     isWholeNamespace: request !== undefined,
     author: (found?.certainty !== 'oneOf' && found?.request.user) || null,

@@ -1,4 +1,5 @@
-import { compareWithBaseline, type Detector, listText, logClue } from '../finding'
+import { listText } from '../../core/text/listText'
+import { compareWithBaseline, type Detector, logClue } from '../finding'
 import { episodesWhere, isHarmful, severityOfLoad, sustainedMs } from '../timeline/episodes'
 import { heaviest, linesIn, remoteHostOf } from '../timeline/logLines'
 

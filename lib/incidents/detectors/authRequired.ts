@@ -1,5 +1,6 @@
+import { listText } from '../../core/text/listText'
 import { chained, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
-import { type Detector, listText, logClue, metricClue } from '../finding'
+import { type Detector, logClue, metricClue } from '../finding'
 import { episodesOfLines, episodesWhere, sustainedMs } from '../timeline/episodes'
 import { linesIn, textOf } from '../timeline/logLines'
 import { sumOf, type Timeline } from '../timeline/timeline'

@@ -1,6 +1,7 @@
 import { groupBy } from '../../core/groupBy'
+import { listText } from '../../core/text/listText'
 import { overlaps } from '../../core/time/timeSpan'
-import { type Detector, listText, metricClue } from '../finding'
+import { type Detector, metricClue } from '../finding'
 import { type Certificate, certificatesOf } from '../timeline/certificates'
 import { episodesOf, joined, sustainedMs } from '../timeline/episodes'
 import { always } from '../timeline/quietLimits'

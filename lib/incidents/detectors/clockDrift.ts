@@ -1,6 +1,7 @@
+import { listText } from '../../core/text/listText'
 import { chained, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatDuration, formatMetric } from '../../format/units'
-import { compareWithBaseline, type Detector, listText, logClue, metricClue } from '../finding'
+import { compareWithBaseline, type Detector, logClue, metricClue } from '../finding'
 import { episodesOfLines, episodesWhere, sustainedMs } from '../timeline/episodes'
 import { heaviest, linesIn, type TimelineLogLine } from '../timeline/logLines'
 import { always } from '../timeline/quietLimits'

@@ -1,5 +1,6 @@
+import { listText } from '../../core/text/listText'
 import { widened } from '../../core/time/timeSpan'
-import { type Detector, listText, logClue, metricClue, type Suspicion } from '../finding'
+import { type Detector, logClue, metricClue, type Suspicion } from '../finding'
 import { episodesOf, episodesWhere, joined } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { lowest, type Timeline } from '../timeline/timeline'

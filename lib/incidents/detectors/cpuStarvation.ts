@@ -1,16 +1,9 @@
 import { goDurationMs } from '../../core/parse/goText'
+import { listText } from '../../core/text/listText'
 import { chained, contains, hullOf, lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatMetric } from '../../format/units'
 import { appliedLag } from '../explainedInputs'
-import {
-  compareWithBaseline,
-  type Detector,
-  durationsText,
-  listText,
-  metricClue,
-  type Suspicion,
-  stateClue,
-} from '../finding'
+import { compareWithBaseline, type Detector, durationsText, metricClue, type Suspicion, stateClue } from '../finding'
 import { networkOrPause, networkOutage, unloggedPause } from '../silence'
 import { type Episode, episodesOf, joined, sustainedMs } from '../timeline/episodes'
 import { receivingPeers, votersAt } from '../timeline/outages'

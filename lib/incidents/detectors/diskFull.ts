@@ -1,5 +1,6 @@
+import { listText } from '../../core/text/listText'
 import { hullOf, overlaps } from '../../core/time/timeSpan'
-import { type Detector, listText, logClue, stateClue } from '../finding'
+import { type Detector, logClue, stateClue } from '../finding'
 import { episodesOfLines } from '../timeline/episodes'
 import { systemErrorsOf } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'

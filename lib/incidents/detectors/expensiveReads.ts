@@ -1,6 +1,7 @@
+import { listText } from '../../core/text/listText'
 import { contains, widened } from '../../core/time/timeSpan'
 import { formatBytes, formatCount } from '../../format/units'
-import { compareWithBaseline, type Detector, listText, type Suspicion } from '../finding'
+import { compareWithBaseline, type Detector, type Suspicion } from '../finding'
 import { type Episode, episodesWhere, isHarmful, severityOfLoad, surgeOf } from '../timeline/episodes'
 import { heaviest, linesIn, remoteHostOf, type TimelineLogLine } from '../timeline/logLines'
 import { always, noSurgeAbove } from '../timeline/quietLimits'

@@ -1,4 +1,5 @@
 import { lengthOf, widened } from '../../core/time/timeSpan'
+import { option, sh } from '../../format/shellQuote'
 import { formatDuration } from '../../format/units'
 import { isStartError } from '../../logs/parse/startErrors'
 import { memberFailure } from '../explainedInputs'
@@ -108,7 +109,7 @@ function hangingStart(timeline: Timeline, outage: MemberOutage): Suspicion[] {
         isConfirmed: true,
         title: `${member} belongs to a different cluster`,
         summary: `${text} Its peers ignore it, because its cluster ID differs from theirs.`,
-        nextStep: `Check whether ${member} started with the wrong data directory, or with an empty one and \`--initial-cluster-state=new\`. If its data is gone, run \`etcdscope recover --damaged ${member}\`.`,
+        nextStep: `Check whether ${member} started with the wrong data directory, or with an empty one and \`--initial-cluster-state=new\`. If its data is gone, run \`${sh`etcdscope recover ${option('--damaged', member)}`}\`.`,
       }),
       ...(locked && {
         rivals: ['a slow disk', '`fuser` shows whether another process has the file open.'] as const,

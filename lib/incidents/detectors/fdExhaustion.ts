@@ -1,6 +1,7 @@
+import { listText } from '../../core/text/listText'
 import { contains, hullOf, lengthOf, overlaps, widened } from '../../core/time/timeSpan'
 import { formatCount } from '../../format/units'
-import { type Detector, listText, logClue, metricClue } from '../finding'
+import { type Detector, logClue, metricClue } from '../finding'
 import { episodesOfLines, episodesWhere, joined, sustainedMs } from '../timeline/episodes'
 import { systemErrorsOf } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'

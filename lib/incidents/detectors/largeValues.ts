@@ -1,6 +1,7 @@
+import { listText } from '../../core/text/listText'
 import { widened } from '../../core/time/timeSpan'
 import { formatBytes, formatMetric } from '../../format/units'
-import { compareWithBaseline, type Detector, listText, metricClue } from '../finding'
+import { compareWithBaseline, type Detector, metricClue } from '../finding'
 import { episodesWhere, isHarmful, severityOfLoad, surgeOf } from '../timeline/episodes'
 import { heaviest, linesIn, remoteHostOf } from '../timeline/logLines'
 import { always, noSurgeAbove } from '../timeline/quietLimits'

@@ -1,6 +1,7 @@
+import { listText } from '../../core/text/listText'
 import { formatDuration } from '../../format/units'
 import { lostLeader } from '../explainedInputs'
-import { type Detector, listText, logClue, metricClue, type Suspicion, stateClue } from '../finding'
+import { type Detector, logClue, metricClue, type Suspicion, stateClue } from '../finding'
 import { episodesOf, sustainedMs } from '../timeline/episodes'
 import { type IsQuiet, neverPauses } from '../timeline/quietLimits'
 import { raftTrafficBytes } from '../timeline/sampleGrid'

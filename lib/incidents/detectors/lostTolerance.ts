@@ -1,5 +1,6 @@
+import { listText } from '../../core/text/listText'
 import { quorumSize } from '../../members/quorum'
-import { type Finder, listText, stateClue } from '../finding'
+import { type Finder, stateClue } from '../finding'
 import { membershipOf } from '../timeline/clusterChanges'
 import { episodesOf } from '../timeline/episodes'
 import { votersAt } from '../timeline/outages'

@@ -1,5 +1,5 @@
 import { lengthOf } from '../../core/time/timeSpan'
-import { shellQuote } from '../../format/shellQuote'
+import { operands, option, sh } from '../../format/shellQuote'
 import { exactNumber, formatDuration } from '../../format/units'
 import { type MassDeletion, manyKeys } from '../deletions/deletionTracker'
 import type { Detector, Suspicion } from '../finding'
@@ -70,13 +70,14 @@ function subjectOf({ isKubernetes, resource, namespace, prefix }: MassDeletion):
 }
 
 function exportCommand(
-  { cluster, intactRevision, namespace, resource, prefix, isWholeNamespace }: MassDeletion,
+  { cluster, epoch, intactRevision, namespace, resource, prefix, isWholeNamespace }: MassDeletion,
   format = '',
 ) {
-  const options = `--cluster ${shellQuote(cluster)} --at ${intactRevision}${format && ` --format ${format}`}`
-  if (namespace !== null && (isWholeNamespace || resource === null))
-    return `etcdscope export ${options} -n ${shellQuote(namespace)}`
-  return `etcdscope export ${options}${prefix.startsWith('-') ? ' --' : ''}${prefix && ` ${shellQuote(prefix)}`}`
+  const isByNamespace = namespace !== null && (isWholeNamespace || resource === null)
+  const selection = isByNamespace ? ['-n', namespace] : prefix === '' ? [] : operands(prefix)
+  // After a restore, the revision alone would refer to the new epoch.
+  const point = ['--epoch', String(epoch), '--at', String(intactRevision)]
+  return sh`etcdscope export ${option('--cluster', cluster)} ${point} ${format ? ['--format', format] : []} ${selection}`
 }
 
 function undoKeys(deletion: MassDeletion): string {

@@ -1,16 +1,9 @@
+import { listText } from '../../core/text/listText'
 import { lengthOf, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { without } from '../../members/stateSpans'
 import { appliedLag, lostLeader, memberFailure } from '../explainedInputs'
-import {
-  compareWithBaseline,
-  type Detector,
-  listText,
-  logClue,
-  metricClue,
-  type SharedFault,
-  stateClue,
-} from '../finding'
+import { compareWithBaseline, type Detector, logClue, metricClue, type SharedFault, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
 import { linesIn, textOf } from '../timeline/logLines'
 import { leaderlessSpans, receivingPeers } from '../timeline/outages'

@@ -1,6 +1,7 @@
 import { groupBy } from '../../core/groupBy'
+import { listText } from '../../core/text/listText'
 import { overlaps, type TimeSpan } from '../../core/time/timeSpan'
-import { listText, quoteOf } from '../finding'
+import { quoteOf } from '../finding'
 import { type DataFault, dataFaultOf } from '../timeline/dataFaults'
 import { linesIn, type TimelineLogLine } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'

@@ -1,6 +1,7 @@
+import { listText } from '../../core/text/listText'
 import { chained, hullOf, lengthOf, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatDuration, formatMetric } from '../../format/units'
-import { compareWithBaseline, type Detector, listText, metricClue, type Suspicion } from '../finding'
+import { compareWithBaseline, type Detector, metricClue, type Suspicion } from '../finding'
 import { type Episode, episodesOf, episodesWhere, joined, surgeOf, sustainedMs } from '../timeline/episodes'
 import { votersAt } from '../timeline/outages'
 import { below, fasterThan } from '../timeline/quietLimits'

@@ -1,6 +1,7 @@
+import { listText } from '../../core/text/listText'
 import { formatBytes } from '../../format/units'
 import { differencesOf } from '../differences'
-import { type Detector, listText, metricClue } from '../finding'
+import { type Detector, metricClue } from '../finding'
 import { episodesWhere } from '../timeline/episodes'
 import { highest } from '../timeline/timeline'
 

@@ -1,5 +1,6 @@
+import { listText } from '../../core/text/listText'
 import { formatCount } from '../../format/units'
-import { compareWithBaseline, type Detector, listText, logClue, metricClue, quoteOf } from '../finding'
+import { compareWithBaseline, type Detector, logClue, metricClue, quoteOf } from '../finding'
 import { type Episode, episodesWhere, severityOfLoad, sustainedMs } from '../timeline/episodes'
 import { heaviest, linesIn, textOf } from '../timeline/logLines'
 import { always, noSurgeAbove } from '../timeline/quietLimits'

@@ -1,6 +1,7 @@
 import { slowScrapeSeconds } from '../../contract'
+import { listText } from '../../core/text/listText'
 import { widened } from '../../core/time/timeSpan'
-import { compareWithBaseline, type Finder, listText, logClue } from '../finding'
+import { compareWithBaseline, type Finder, logClue } from '../finding'
 import { episodesWhere, sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { below } from '../timeline/quietLimits'

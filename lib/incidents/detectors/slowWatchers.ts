@@ -1,6 +1,7 @@
+import { listText } from '../../core/text/listText'
 import { widened } from '../../core/time/timeSpan'
 import { plural } from '../../format/units'
-import { compareWithBaseline, type Detector, listText, metricClue } from '../finding'
+import { compareWithBaseline, type Detector, metricClue } from '../finding'
 import { episodesWhere, sustainedMs } from '../timeline/episodes'
 import { below } from '../timeline/quietLimits'
 import { highest } from '../timeline/timeline'

@@ -1,6 +1,7 @@
+import { listText } from '../../core/text/listText'
 import { lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration, plural } from '../../format/units'
-import { type Finder, listText, logClue, type Suspicion } from '../finding'
+import { type Finder, logClue, type Suspicion } from '../finding'
 import { episodesOfLines, sustainedMs } from '../timeline/episodes'
 import type { TimelineLogLine } from '../timeline/logLines'
 import { highest, type Timeline } from '../timeline/timeline'

@@ -1,5 +1,6 @@
+import { listText } from '../../core/text/listText'
 import type { TimeSpan } from '../../core/time/timeSpan'
-import { compareWithBaseline, type Detector, listText } from '../finding'
+import { compareWithBaseline, type Detector } from '../finding'
 import { episodesWhere, isHarmful, severityOfLoad, surgeOf } from '../timeline/episodes'
 import { always, noSurgeAbove } from '../timeline/quietLimits'
 import { highest, type Timeline } from '../timeline/timeline'

@@ -1,8 +1,9 @@
 import type { CauseKind } from '../../contract'
+import { listText } from '../../core/text/listText'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatCount, formatDuration } from '../../format/units'
 import { quorumLoss, quorumSize } from '../../members/quorum'
-import { convincingScore, listText } from '../finding'
+import { convincingScore } from '../finding'
 import { type Election, leaderOf, rollingRestartWindowMs, type Voter } from './election'
 
 /**

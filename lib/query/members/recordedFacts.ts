@@ -6,6 +6,7 @@ import { settingsOfStartLine } from '../../doctor/settings'
 import type { ClusterRef, ClusterRow, StoreReader } from '../../store/store'
 import { snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
+import { installationOf } from '../recovery/installation'
 import { clusterItem } from '../service/clusters'
 import { outdatedSinceMs } from './backupAge'
 import { backups } from './backupChecks'
@@ -52,6 +53,8 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
     notes: [],
     isComplete: items.length > 0 && !cluster.quorum.isPartial,
     isKubernetes: cluster.contents.kubernetes ?? undefined,
+    distribution: (await installationOf(scope, row, items)).distribution,
+    isDegraded: cluster.degraded !== undefined,
     foreign: cluster.foreign.map(({ endpoint }) => endpoint),
     storage:
       dbSizeBytes === null || quotaAssumed === undefined

@@ -1,7 +1,7 @@
 import type { InputOf, RecoveryPlan, RecoveryStep } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { hasFailingStorage } from '../../format/clusterHealth'
-import { saveSnapshot } from '../../format/etcdctl'
+import { saveSnapshot } from '../../format/procedures'
 import { distributions } from '../../format/recovery/distributions'
 import { fillSteps } from '../../format/recovery/fillSteps'
 import { plural } from '../../format/units'
@@ -151,7 +151,7 @@ function firstSteps(situation: Situation): RecoveryStep[] {
     ...survivors.flatMap((member) => {
       if (distribution.snapshot) return fillSteps([distribution.snapshot], member, members)
       const text = `Save a snapshot from ${member.name}, in case its host fails too. A login with a password needs a quorum, so skip this step if it fails.`
-      return { text, command: saveSnapshot(member) }
+      return { text, command: saveSnapshot(member).text }
     }),
     {
       text: 'Do not delete or empty any data directory, and do not use --force-new-cluster. Stop any automation that replaces hosts or rotates backups.',

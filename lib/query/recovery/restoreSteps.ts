@@ -1,8 +1,8 @@
 import type { RecoveryStep } from '../../contract'
+import { listText } from '../../core/text/listText'
 import { etcdctl, initialCluster, peerUrlsOf } from '../../format/etcdctl'
 import { backupWord, fileNameOf, fillSteps } from '../../format/recovery/fillSteps'
-import { requiredVariable, shellQuote } from '../../format/shellQuote'
-import { listText } from '../../incidents/finding'
+import { commaList, requiredVariable, sh, shellQuote } from '../../format/shellQuote'
 import type { Candidate, Situation } from './situation'
 
 /**
@@ -66,7 +66,7 @@ export function backupSteps(situation: Situation, revision: bigint | null): Reco
 }
 
 export function emptyClusterSteps(situation: Situation): RecoveryStep[] {
-  const flags = `--initial-cluster=${initialCluster(newMembersOf(situation))} --initial-cluster-token=${situation.token} --initial-cluster-state=new`
+  const flags = sh`--initial-cluster=${initialCluster(newMembersOf(situation))} --initial-cluster-token=${situation.token} --initial-cluster-state=new`
   return [
     ...stopEverything(situation),
     step('On every host, move the old data aside.', setAside),
@@ -111,9 +111,9 @@ function restoreEverywhere(situation: Situation, source: string, revision: bigin
   // Restoring inside the data directory also works if that is a mount point, and changes no configuration.
   const restored = `${dataDir}/${token}`
   const flagsOf = (member: Candidate) => [
-    `--name=${member.name}`,
-    `--initial-advertise-peer-urls=${peerUrlsOf(member).join(',')}`,
-    `--initial-cluster=${initialCluster(members)}`,
+    sh`--name=${member.name}`,
+    sh`--initial-advertise-peer-urls=${commaList(peerUrlsOf(member))}`,
+    sh`--initial-cluster=${initialCluster(members)}`,
     `--initial-cluster-token=${token}`,
     ...(canBump(situation) ? [`--bump-revision=${bumpOf(situation, revision)}`, '--mark-compacted'] : []),
   ]
@@ -122,7 +122,7 @@ function restoreEverywhere(situation: Situation, source: string, revision: bigin
     ...members.map((member) =>
       step(
         `On ${member.name}, restore the file. This does not touch the old data.`,
-        `${toolOf(situation)} snapshot restore ${source} --data-dir=${restored} ${flagsOf(member).map(flagWord).join(' ')}`,
+        `${toolOf(situation)} snapshot restore ${source} --data-dir=${restored} ${flagsOf(member).join(' ')}`,
       ),
     ),
     step(
@@ -168,9 +168,6 @@ function bringBack({ cluster, isKubernetes }: Situation): RecoveryStep {
     `etcdscope export --lost --cluster ${shellQuote(cluster.name)} --format ${isKubernetes ? 'yaml' : 'txn-script'} > ${file}`,
   )
 }
-
-/** Quotes only the value, so that the flag stays readable. */
-const flagWord = (flag: string) => flag.replace(/=(.*)/s, (_, value: string) => `=${shellQuote(value)}`)
 
 const toolOf = ({ version }: Situation) => (/^3\.[0-4]\./.test(version ?? '') ? 'etcdctl' : 'etcdutl')
 

@@ -209,3 +209,40 @@ it('suggests --context only if it was not given', () => {
   expect(textOf(false)).toContain('--context')
   expect(textOf(true)).toMatch(/no spec of a Pod supplied them\. Its log can show them\.$/)
 })
+
+describe('the advice to defragment', () => {
+  const wasteful = (name: string, facts = {}) =>
+    member(name, {
+      clientUrls: [`https://${name}:2379`],
+      dbSizeBytes: 2 ** 30,
+      dbSizeInUseBytes: 1,
+      isHealthy: true,
+      ...facts,
+    })
+  const adviceOf = (third: object, rest = {}) =>
+    runChecks(factsOf([wasteful('a', { isLeader: true }), wasteful('b'), wasteful('c', third)], rest))
+      .items.find(({ id }) => id === 'defragmentation')
+      .fix.map(({ text, command }) => command ?? text)
+
+  it.each([
+    ['a voter is down', { isHealthy: false, problem: 'is down' }, {}],
+    ['the health of a voter is unknown', { isHealthy: undefined }, {}],
+    ['a member is slow', {}, { isDegraded: true }],
+    ['the data differs', {}, { problems: ['The data of c differs from the others.'], alarms: ['NOSPACE'] }],
+  ])('is only to wait while %s', (_, third, rest) => {
+    expect(adviceOf(third, rest)).toEqual([expect.stringMatching(/^Wait until/)])
+  })
+
+  it('does not wait for a learner, or if the cluster is full', () => {
+    const down = { isHealthy: false, problem: 'is down', dbSizeBytes: undefined }
+    for (const advice of [adviceOf({ ...down, isLearner: true }), adviceOf(down, { alarms: ['NOSPACE'] })])
+      expect(advice.filter((one) => one.endsWith(' defrag'))).toHaveLength(2)
+  })
+
+  it('follows the distribution, and takes the leader last', () => {
+    expect(adviceOf({}, { distribution: 'talos' })).toEqual([
+      expect.stringMatching(/^talosctl -n a etcd snapshot /),
+      ...['b', 'c', 'a'].map((name) => `talosctl -n ${name} etcd defrag`),
+    ])
+  })
+})

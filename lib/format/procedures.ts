@@ -1,0 +1,61 @@
+import { type Addressed, etcdctlCommand, isReachedLocally, longTimeout, sharesUrl } from './etcdctl'
+import type { Distribution } from './recovery/distributions'
+import { change, type Step, step, timestamp } from './recovery/step'
+import { sh } from './shellQuote'
+
+/** The routine procedures. Maintenance and the checks of `doctor` both print these, so they cannot disagree. */
+
+export interface Installed {
+  readonly distribution: Distribution
+  readonly members: readonly Addressed[]
+}
+
+/** Saves a backup in the form that the distribution restores. */
+export function backUp(source: Addressed, { distribution, members }: Installed): Step {
+  if (distribution.backUp) return distribution.backUp(source)
+  const text = isReachedLocally(source, members)
+    ? `On ${source.name}, save a snapshot.`
+    : `Save a snapshot from ${source.name}.`
+  return step(text, saveSnapshot(source))
+}
+
+export const saveSnapshot = (member: Addressed) =>
+  etcdctlCommand([member], 'snapshot', 'save', sh`"etcd-${timestamp}.db"`)
+
+export interface Condition {
+  /** True if a voter is down, slow or not known to be healthy. */
+  readonly isWeakened: boolean
+  readonly isDiverged: boolean
+  /** True with a NOSPACE alarm. */
+  readonly isFull: boolean
+}
+
+/**
+ * Returns the step that takes the place of a defragmentation while that is unsafe, or else null. A member serves nothing
+ * while it defragments, which can cost the quorum. A full cluster already rejects writes, so it waits only for equal data.
+ */
+export function waitBeforeDefragmenting({ isWeakened, isDiverged, isFull }: Condition): Step | null {
+  return isDiverged || (isWeakened && !isFull)
+    ? step('Wait until all voting members are healthy and have the same data.')
+    : null
+}
+
+/** Defragments one member at a time, and the leader last. */
+export function defragment(
+  targets: readonly (Addressed & { readonly isLeader?: boolean | undefined })[],
+  { distribution, members }: Installed,
+): Step[] {
+  return targets
+    .toSorted((a, b) => Number(a.isLeader ?? false) - Number(b.isLeader ?? false))
+    .map((member) => {
+      const name = member.isLeader && targets.length > 1 ? `the leader, ${member.name}, last` : member.name
+      const text = `Defragment ${name}. It serves no requests until the command finishes.`
+      if (distribution.defragment) return step(text, distribution.defragment(member), change)
+      const where = isReachedLocally(member, members)
+        ? ' Run the command on its own host.'
+        : sharesUrl(member, members)
+          ? " Several members share this URL: replace it with the member's own."
+          : ''
+      return step(`${text}${where}`, etcdctlCommand([member], longTimeout, 'defrag'), change)
+    })
+}
