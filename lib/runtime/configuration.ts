@@ -6,6 +6,7 @@ import { readText } from '../config/environment'
 import { type FileContents, withFileContents } from '../config/file/namedFile'
 import { loadSettings } from '../config/loadSettings'
 import type { Settings } from '../config/settings'
+import { unknownVariableWarnings } from '../config/unknownVariables'
 import type { ConfigurationStatus } from '../contract'
 import type { Clock } from '../core/clock'
 import { errorMessage, isTransient } from '../core/errors'
@@ -43,7 +44,10 @@ const dnsRetryMs = 30_000
 export async function openConfiguration(context: Context, clock: Clock, log: Log): Promise<Configuration> {
   const started: SettingsInput = { ...context, files: new Map(), srvRecords: new Map() }
   let reloaded: SettingsInput | null = null
-  let settings = await load(started, started.srvRecords, log)
+  // The warnings also follow a failure, because a misspelled variable can be its cause.
+  let settings = await load(started, started.srvRecords, log).finally(() => {
+    for (const warning of unknownVariableWarnings(context.variables, started.files)) log(warning, 'warn')
+  })
   const file = readText(context.variables, 'ETCDSCOPE_CONFIG')
   let status: ConfigurationStatus = { file, loadedAt: timeOf(clock.nowMs()), error: null, needsRestart: [] }
   /** The files that the last load tried to read. A missing file is included, so that creating it causes a reload. */

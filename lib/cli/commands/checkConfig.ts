@@ -24,7 +24,8 @@ export const checkConfig = command(
   async ({ file }, { terminal, env }) => {
     const { readText } = await import('../../config/environment')
     const { loadSettings } = await import('../../config/loadSettings')
-    const { readTextFile } = await import('../../config/file/namedFile')
+    const { readTextFile, withFileContents } = await import('../../config/file/namedFile')
+    const { unknownVariableWarnings } = await import('../../config/unknownVariables')
     const { checkSettingsRules, settingsNotes } = await import('../../runtime/checkSettingsRules')
     const { readEnvironment } = await import('../../runtime/readSettings')
     const { context } = readEnvironment(env)
@@ -35,12 +36,12 @@ export const checkConfig = command(
     // Read the file first, so that an error names the argument and not ETCDSCOPE_CONFIG, which the user did not set.
     if (file !== undefined) readTextFile({ subject: 'The argument', path }, context.cwd)
     // Demo mode is turned off, because in demo mode the file's clusters are not validated.
-    const settings = loadSettings(
-      { ...context.variables, ETCDSCOPE_CONFIG: path, ETCDSCOPE_DEMO: '0' },
-      { ...context, runsElsewhere: true },
-    )
+    const variables = { ...context.variables, ETCDSCOPE_CONFIG: path, ETCDSCOPE_DEMO: '0' }
+    const files = new Map()
+    const settings = withFileContents(files, () => loadSettings(variables, { ...context, runsElsewhere: true }))
     const checked = checkSettingsRules(settings)
-    for (const note of settingsNotes(checked)) terminal.note(visibleText(note))
+    for (const note of [...settingsNotes(checked), ...unknownVariableWarnings(variables, files)])
+      terminal.note(visibleText(note))
     const { clusters, alerts } = checked
     const counts = [
       plural(clusters.length, 'cluster'),

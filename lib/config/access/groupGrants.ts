@@ -33,11 +33,14 @@ function fromFile(config: ReadConfig): GroupGrant[] {
 
 const roles: readonly Grant['role'][] = ['admin', 'editor', 'viewer']
 
+const variableOf = (role: Grant['role'], selector: Selector) => `ETCDSCOPE_${role}_${selector}s`.toUpperCase()
+export const grantVariables = roles.flatMap((role) => selectors.map((selector) => variableOf(role, selector)))
+
 /** Reads ETCDSCOPE_ADMIN_GROUPS, ETCDSCOPE_ADMIN_EMAILS, ETCDSCOPE_ADMIN_DOMAINS and the same for the other roles. */
 function fromEnvironment(env: Environment): GroupGrant[] {
   return roles.flatMap((role) =>
     selectors.flatMap((selector) => {
-      const variable = `ETCDSCOPE_${role}_${selector}s`.toUpperCase()
+      const variable = variableOf(role, selector)
       return (readText(env, variable) ?? '')
         .split(selector === 'group' ? ',' : /[\s,;]+/)
         .map((value) => value.trim())

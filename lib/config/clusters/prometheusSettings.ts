@@ -104,8 +104,10 @@ const keys = [
 ] as const
 const variableOf: Where = (key) => `ETCDSCOPE_PROMETHEUS_${key.replace(/[A-Z]/g, '_$&').toUpperCase()}`
 
+export const prometheusVariables: readonly string[] = keys.map(variableOf)
+
 export function prometheusVariable(env: Environment): string | undefined {
-  return keys.map(variableOf).find((name) => readText(env, name) !== null)
+  return prometheusVariables.find((name) => readText(env, name) !== null)
 }
 
 /** Reads the `ETCDSCOPE_PROMETHEUS_*` variables, which are named after the keys in the configuration file. */
