@@ -1,4 +1,4 @@
-import { type DemoMessage, demoClusterName, demoHistoryMs } from '../config/clusters/demoCluster'
+import { type DemoMessage, demoClusterName } from '../config/clusters/demoCluster'
 import type { Settings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { errorMessage } from '../core/errors'
@@ -7,7 +7,10 @@ import { snapshotOf } from '../query/common/recordedSnapshot'
 import type { ServerStores, StoreReader } from '../store'
 import { loadFingerprintKey } from './dataFolder'
 
-/** Builds the demo's start message. It requests generated history, unless that would overlap an earlier run's data. */
+/** After a longer pause, the demo would lead with its effects, such as a gap and missed CronJobs. */
+const maxPauseMs = 60_000
+
+/** Builds the demo's start message. It requests a new generated history, unless the demo ran a moment ago. */
 export async function demoMessageFor(
   settings: Settings,
   reader: StoreReader,
@@ -28,7 +31,7 @@ export async function demoMessageFor(
     )
   }
   const row = await reader.cluster(demoClusterName)
-  const isRecent = clock.nowMs() - (row?.snapshot?.atMs ?? 0) < demoHistoryMs
+  const isRecent = clock.nowMs() - (row?.snapshot?.atMs ?? 0) < maxPauseMs
   // Generated data must never be added to a real cluster that is also named `demo`.
   if (isRecent || row?.demo === false) return {}
   return { history: { databaseUrl: settings.databaseUrl, fingerprintKey: loadFingerprintKey(settings) } }

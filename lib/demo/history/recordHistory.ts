@@ -6,6 +6,7 @@ import { transactionsOf } from '../../collector/recording/eventBatch'
 import { type DemoMessage, demoCluster, demoHistoryMs } from '../../config/clusters/demoCluster'
 import type { DemoStep } from '../../contract'
 import { type Clock, systemClock } from '../../core/clock'
+import { AppError } from '../../core/errors'
 import { hexOfId } from '../../core/int64'
 import { ownerName } from '../../core/system/ownerName'
 import { scrapeMetrics } from '../../etcd'
@@ -16,6 +17,7 @@ import {
   type Ownership,
   openAlertStore,
   openAuditStore,
+  openOperatorWriter,
   openReader,
   openWriter,
   type StoreWriter,
@@ -29,6 +31,7 @@ import { memberLog } from './memberLog'
 import { memberStory, scriptedLeaders } from './memberStory'
 import type { HistoryContext } from './past'
 import { recordAlerts } from './recordAlerts'
+import { recordBackups } from './recordBackups'
 import { recordMetrics } from './recordMetrics'
 import { recordPolls } from './recordPolls'
 
@@ -67,10 +70,10 @@ export async function recordHistory(
   const audit = await openAuditStore({ databaseUrl, clock })
   const alerts = await openAlertStore({ databaseUrl, clock })
   try {
-    const cluster = await writer.ensureCluster(name, 'etcd', true)
-    const ownership = await writer.acquire(cluster, ownerName(), leaseMs, clock.nowMs())
+    const cluster = await emptyCluster(writer, { databaseUrl, clock })
+    const ownership = cluster && (await writer.acquire(cluster, ownerName(), leaseMs, clock.nowMs()))
     // Another instance is recording its own demo in this database.
-    if (ownership === null) return
+    if (cluster === null || ownership === null) return
     const owned = { writer, cluster, ownership }
     const storeWrites = async () => {
       await recordChanges(owned, writes, { clusterId, fromMs, fingerprintKey })
@@ -102,6 +105,7 @@ export async function recordHistory(
     }
     await recordMetrics(past)
     await recordPolls(past)
+    await recordBackups(past, reader, audit)
     for (const [index, member] of members.entries()) {
       const source = { member: member.name, type: 'import', name: 'generated history' } as const
       const log = createLogIngest({ store: audit, cluster, scope: null, kubernetesPrefixes }, source)
@@ -119,17 +123,28 @@ export async function recordHistory(
   }
 }
 
+/** Deletes the history of an earlier run, which the new one would overlap. Returns null if another instance uses it. */
+async function emptyCluster(writer: StoreWriter, options: { databaseUrl: string; clock: Clock }) {
+  const earlier = await writer.ensureCluster(name, 'etcd', true)
+  if ((await writer.cursor(earlier)).etcdClusterId === null) return earlier
+  const operator = await openOperatorWriter(options)
+  try {
+    await operator.as('etcdscope (demo)').deleteCluster(earlier)
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'BAD_REQUEST') return null
+    throw error
+  } finally {
+    await operator.close()
+  }
+  return writer.ensureCluster(name, 'etcd', true)
+}
+
 async function recordChanges(
   { writer, cluster, ownership }: { writer: StoreWriter; cluster: ClusterRef; ownership: Ownership },
   { commits, keyspace }: GeneratedWrites,
   { clusterId, fromMs, fingerprintKey }: { clusterId: string; fromMs: number; fingerprintKey: Uint8Array },
 ): Promise<void> {
-  if ((await writer.cursor(cluster)).etcdClusterId === null)
-    await writer.setEpochClusterId(cluster, ownership, clusterId)
-  else {
-    const reason = 'the demo started over with new generated history'
-    await writer.openEpoch(cluster, ownership, { etcdClusterId: clusterId, reason, atMs: fromMs })
-  }
+  await writer.setEpochClusterId(cluster, ownership, clusterId)
   const target = { cluster, ownership, epoch: (await writer.cursor(cluster)).epoch }
   const describer = createDescriber({ prefixes: kubernetesPrefixes, fingerprintKey: Buffer.from(fingerprintKey) })
   const changeWriter = createChangeWriter(writer, describer)

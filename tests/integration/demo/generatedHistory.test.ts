@@ -8,6 +8,7 @@ import { systemClock } from '@/lib/core/clock'
 import { startDemo } from '@/lib/demo/startDemo'
 import { withMember } from '@/lib/etcd'
 import { explain } from '@/lib/query/explain/explain'
+import { doctor } from '@/lib/query/members/doctor'
 import { openWriter } from '@/lib/store'
 import { createCollectorHarness } from '../../support/collector/collectorHarness'
 import { recordedCluster } from '../../support/history/readHistory'
@@ -16,7 +17,7 @@ import { temporaryFolder } from '../../unit/store/testDatabase'
 
 /** Tests a demo restart after a long pause, on simulated members. tests/e2e/demo tests a first start on real ones. */
 
-it('generates a history in a new epoch, which the collector continues', async () => {
+it('replaces the earlier history with a generated one, which the collector continues', async () => {
   const endpoints: string[] = []
   const harness = await createCollectorHarness({ endpoints })
   onTestFinished(() => harness.dispose())
@@ -41,7 +42,8 @@ it('generates a history in a new epoch, which the collector continues', async ()
   const startedMs = Date.now()
   const reader = await harness.reader()
   const generated = await recordedCluster(reader, 'demo')
-  const { epoch, storedRevision, firstMs } = generated.epochs[1]
+  const { epoch, storedRevision, firstMs } = generated.epochs[0]
+  expect(generated.id).not.toBe(earlier.id)
   expect(startedMs - firstMs).toBeGreaterThan(3_600_000)
 
   const settings = { ...demoCluster(demo.endpoints), metricsIntervalMs: 500 }
@@ -62,17 +64,21 @@ it('generates a history in a new epoch, which the collector continues', async ()
   await until('live samples of every panel', async () => (await missingIn(startedMs, Date.now())).length === 0)
   await until(
     'a live change',
-    async () => (await recordedCluster(reader, 'demo')).epochs[1].storedRevision > storedRevision,
+    async () => (await recordedCluster(reader, 'demo')).epochs[0].storedRevision > storedRevision,
   )
   await harness.stop()
 
   const cluster = await recordedCluster(reader, 'demo')
-  expect([cluster.epochs.length, cluster.gaps, (await reader.verify(cluster)).firstBad]).toEqual([2, [], null])
+  expect([cluster.epochs.length, cluster.gaps, (await reader.verify(cluster)).firstBad]).toEqual([1, [], null])
   const transitions = (await reader.leaderChanges(cluster, 0, Date.now())).map(({ transition }) => transition)
   expect(transitions.toSorted()).toEqual(['crash', 'timeout', 'timeout', 'timeout', 'transfer', 'transfer', 'transfer'])
   const key = '/registry/deployments/shop/checkout'
   const explanation = await explain({ reader, nowMs: Date.now(), version: '' }, { cluster: 'demo', key, at: 'now' })
   expect(JSON.stringify(explanation)).toContain('/registry/configmaps/shop/checkout-config')
+
+  const checks = (await doctor({ reader, nowMs: Date.now(), version: '' }, { cluster: 'demo' })).items
+  expect(checks.find(({ id }) => id === 'backup')?.status).toBe('passed')
+  expect(JSON.stringify(checks)).not.toMatch(/simulated|TLS|loopback/)
 
   // Neither the initial installation nor the switch to live recording may cause a larger write spike than a release.
   const { series } = await reader.activity(cluster, {

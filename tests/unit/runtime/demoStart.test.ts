@@ -24,3 +24,13 @@ it('does not warn about the demo itself, about imported clusters, or without a d
   ).toEqual([])
   expect(await logOf([recorded], false)).toEqual([])
 })
+
+it.each([
+  ['resumes the demo after a quick restart', 10_000, true, false],
+  ['generates a new history after a pause', 5 * 60_000, true, true],
+  ['never replaces a real cluster that is named demo', 5 * 60_000, false, false],
+])('%s', async (_name, pauseMs, demo, generates) => {
+  const reader = { clusters: async () => [], cluster: async () => ({ demo, snapshot: { atMs: Date.now() - pauseMs } }) }
+  const settings = { demo: true, databaseUrl: 'file:demo.db', fingerprintKey: Buffer.alloc(32) }
+  expect('history' in (await demoMessageFor(settings, reader, systemClock, vi.fn()))).toBe(generates)
+})
