@@ -30,8 +30,8 @@ const screens = [
 /** A screen has loaded when it has had no request for this long. */
 const quietMs = 700
 
-/** The product must not have served these screens since it started. */
-export async function reportFirstVisits(address: string, boundSeconds: number): Promise<void> {
+/** Returns the slowest request of each screen, slowest first. The product must not have served them since it started. */
+export async function timeFirstVisits(address: string) {
   const browser = await launchBrowser()
   const slowest: { name: string; seconds: number }[] = []
   try {
@@ -69,7 +69,11 @@ export async function reportFirstVisits(address: string, boundSeconds: number): 
   } finally {
     await browser.close()
   }
-  const [first, ...others] = slowest.sort((a, b) => b.seconds - a.seconds)
+  return slowest.sort((a, b) => b.seconds - a.seconds)
+}
+
+export async function reportFirstVisits(address: string, boundSeconds: number): Promise<void> {
+  const [first, ...others] = await timeFirstVisits(address)
   report('Slowest request of a first visit', first.seconds, ' s', { bound: boundSeconds, sense: 'at most' }, first.name)
   for (const { name, seconds } of others) console.log(`        ${seconds.toFixed(2)} s  ${name}`)
 }

@@ -35,6 +35,7 @@ export const kubernetesWrites = (versions: readonly Version[]): Promise<Figure[]
       {
         name: '  % of a core, over one minute in which both versions run',
         rounds: sharedCpu.map((cpu) => [(100 * cpu) / (sharedRounds * roundSeconds)]),
+        ratioAtMost: 1,
       },
     ]
   })

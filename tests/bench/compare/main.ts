@@ -5,13 +5,15 @@
  */
 import { median } from '../../../lib/core/median'
 import { catchUp } from './catchUp'
+import { demo } from './demo'
 import { idle } from './idle'
 import { kubernetesWrites } from './kubernetesWrites'
+import { large } from './large'
 import { randomText } from './randomText'
 import { readers } from './readers'
 import { buildVersions, type Figure } from './versions'
 
-const scenarios = { kubernetes: kubernetesWrites, catchup: catchUp, idle, text: randomText, readers }
+const scenarios = { kubernetes: kubernetesWrites, catchup: catchUp, idle, text: randomText, readers, large, demo }
 
 const [ref, ...names] = process.argv.slice(2)
 if (ref === undefined || names.some((name) => !Object.hasOwn(scenarios, name))) {
@@ -28,10 +30,11 @@ for (const [name, measure] of Object.entries(scenarios)) {
   for (const figure of await measure(versions)) print(figure)
 }
 
-function print({ name, rounds, atMost, atLeast }: Figure): void {
+function print({ name, rounds, atMost, atLeast, ratioAtMost }: Figure): void {
   const [before, now] = rounds.map((values) => median(values))
-  const missed = now > (atMost ?? Number.POSITIVE_INFINITY) || now < (atLeast ?? 0)
-  const target = atMost !== undefined ? `≤ ${atMost}` : atLeast !== undefined ? `≥ ${atLeast}` : ''
+  const limit = atMost ?? (ratioAtMost ?? Number.POSITIVE_INFINITY) * before
+  const missed = now > limit || now < (atLeast ?? 0)
+  const target = (atMost && `≤ ${atMost}`) ?? (atLeast && `≥ ${atLeast}`) ?? (ratioAtMost && `≤ ${ratioAtMost}×`) ?? ''
   row(name, digits(before), digits(now), `${(now / before).toFixed(2)}×`, target, missed ? 'MISS' : '')
   if (missed) process.exitCode = 1
 }

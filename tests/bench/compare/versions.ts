@@ -18,6 +18,8 @@ export interface Figure {
   readonly rounds: readonly (readonly number[])[]
   readonly atMost?: number
   readonly atLeast?: number
+  /** The target for the checkout's value divided by that of the commit. */
+  readonly ratioAtMost?: number
 }
 
 /** Returns the commit and this checkout, in that order. The commit's build is kept in `.cache/bench`. */
