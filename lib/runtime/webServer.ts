@@ -76,6 +76,10 @@ export async function startWebServer(options: WebServerOptions): Promise<WebServ
       delete request.headers[streamPositionHeader]
       if (request.headers.accept?.includes('text/html')) {
         request.headers[streamPositionHeader] = await options.streamPosition().catch(() => '')
+        // The browser now loads its scripts, before it sends any query. A handler that fails to load reports that itself.
+        response.once('finish', () =>
+          import('../api/preloadHandlers').then((one) => one.preloadHandlers()).catch(() => {}),
+        )
       }
       restorePrefix(request, basePath)
       await nextHandler(request, response)

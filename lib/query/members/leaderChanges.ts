@@ -1,7 +1,5 @@
 import type { InputOf, LeaderChange, ResponseOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
-import { Analyzer } from '../../incidents/analyzer'
-import { causesOf } from '../../incidents/elections/causesOf'
 import { leaderChangeItem } from '../../incidents/elections/leaderChangeItem'
 import { clusterOf, type Scope } from '../common/scope'
 
@@ -13,6 +11,12 @@ export async function leaderChanges(
   const cluster = await clusterOf(scope, input.cluster)
   const { fromMs, toMs } = parseRange(input, scope.nowMs)
   const rows = await scope.reader.leaderChanges(cluster, fromMs, toMs)
+  if (rows.length === 0) return { items: [], nextCursor: null }
+  // Every screen asks for the leader changes, and most ranges have none. Loading the analysis would delay the first page.
+  const [{ Analyzer }, { causesOf }] = await Promise.all([
+    import('../../incidents/analyzer'),
+    import('../../incidents/elections/causesOf'),
+  ])
   const items: LeaderChange[] = []
   const analyzer = new Analyzer(scope.reader, cluster)
   for (const row of rows) {

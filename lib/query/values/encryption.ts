@@ -58,8 +58,13 @@ async function* objectsOf(
   let prefix = ''
   let sampled = 0
   let afterKey: Uint8Array | null = null
+  // The next resource is probably unencrypted too, so only its sample and one further key are listed.
+  let hasSkipped = false
   for (;;) {
-    const page = await reader.keysAt(cluster, epoch, revision, all, { limit: 10 * sampleSize, afterKey })
+    const page = await reader.keysAt(cluster, epoch, revision, all, {
+      limit: hasSkipped ? sampleSize + 1 : 10 * sampleSize,
+      afterKey,
+    })
     if (page.length === 0) return
     // Reading thousands of values takes about a second, so let other requests run.
     await new Promise(setImmediate)
@@ -78,10 +83,10 @@ async function* objectsOf(
       sampled += batch.length
       // UTF-8 never uses 0xff, so appending it to the prefix skips the rest of the resource.
       // Keys that belong to no resource have no prefix, so they cannot be skipped this way.
-      afterKey =
-        isPlain && currentPrefix !== ''
-          ? Buffer.concat([Buffer.from(currentPrefix), Uint8Array.of(0xff)])
-          : (batch.at(-1)?.key ?? null)
+      hasSkipped = isPlain && currentPrefix !== ''
+      afterKey = hasSkipped
+        ? Buffer.concat([Buffer.from(currentPrefix), Uint8Array.of(0xff)])
+        : (batch.at(-1)?.key ?? null)
       if (isPlain && currentPrefix === '') yield* batch.map((): [string, null] => [currentPrefix, null])
       if (isPlain) continue
       for await (const row of readInBatches(batch, ({ key }) => reader.valueAt(cluster, epoch, key, revision))) {

@@ -160,11 +160,11 @@ export function createTrackedReader(
     trackedAt,
 
     async trackedPage(cluster, epoch, revision, role, query) {
-      const needsName = query.limit > 0 || query.text !== undefined || query.notNamespaces !== undefined
       const columns = {
         keyId: int('w.key_id'),
         ...kindColumns,
-        keyName: needsName ? nameColumns(labels, dialect) : constant({ namespace: null, name: null }),
+        // Counts need no names, but with the same columns they share the kept rows of the list.
+        keyName: nameColumns(labels, dialect),
         status: code(stepStatusCodes)('s.status'),
         health,
         desired: replicaColumns.desired,
