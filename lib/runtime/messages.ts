@@ -31,6 +31,7 @@ export type ConfigureMessage = z.infer<typeof configureMessage>
 export interface AlertThreadData {
   readonly owner: string
   readonly storePort: MessagePort
+  readonly problemsPort: MessagePort
 }
 
 /** Sent by a child. A failed child restarts, but a `permanent` failure of the collector or demo stops the service. */

@@ -1,5 +1,6 @@
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { MessageChannel } from 'node:worker_threads'
 import { createAccess } from '../access/access'
 import { createSignInLink, hasAdmin } from '../access/signInLink'
 import { pluginCredentials } from '../apiserver/pluginCredentials'
@@ -16,6 +17,7 @@ import { ownerName } from '../core/system/ownerName'
 import { createHostPolicy } from '../http/hostPolicy'
 import { RejectedBatches } from '../http/rejectedBatches'
 import { newestSeq } from '../live'
+import type { ProblemsOfRules } from '../query/common/scope'
 import { maskedReader } from '../query/redaction/maskedReader'
 import { provideServerContext, updateServerContext } from '../query/service/serverContext'
 import { announceCommit, openReader, openServerStores, openWriter, type ServerStores } from '../store'
@@ -29,6 +31,7 @@ import { type DemoProcess, startDemoProcess } from './demoProcess'
 import { deleteDemoHistory, demoMessageFor, untilDemoIsRecorded } from './demoStart'
 import { logRedactionWarnings } from './logRedactionWarnings'
 import type { AlertThreadData, ChildReport, ConfigureMessage } from './messages'
+import { askForProblems } from './problemsChannel'
 import { reencryptSecrets } from './reencryptSecrets'
 import { addressLine, clusterLine, dataLine, firstAdminLine, openWarning } from './startupLines'
 import { startProcess, startThread, superviseChild } from './supervisedChild'
@@ -97,7 +100,7 @@ export async function serve(options: ServeOptions): Promise<RunningServer> {
     if (settings.role === 'collector') {
       alerting?.onLinksKnown()
       log(dataLine(settings))
-    } else closers.push(...(await startWeb(options, demo, stores, () => alerting?.onLinksKnown())))
+    } else closers.push(...(await startWeb(options, demo, stores, alerting)))
     const watching = new AbortController()
     void configuration.watch(watching.signal)
     const dropDemo = (now: Settings) => void deleteDemoHistory(now, stores, clock, log, watching.signal)
@@ -129,14 +132,15 @@ function prepareAlerting(options: ServeOptions, stores: ServerStores) {
   const { configuration, clock, log } = options
   let isHistoryReady = !configuration.settings.demo
   let areLinksKnown = false
-  let stopAlerts: (() => Promise<void>) | undefined
+  let alerts: ReturnType<typeof startAlerts> | undefined
   let stopWatching: (() => Promise<void>) | undefined
   function startWhatIsReady(): void {
     if (!areLinksKnown) return
     stopWatching ??= watchStorage({ configuration, reader: stores.reader, clock, log })
-    if (isHistoryReady) stopAlerts ??= startAlerts(options, stores)
+    if (isHistoryReady) alerts ??= startAlerts(options, stores)
   }
   return {
+    problemsOfRules: async (cluster: string) => (await alerts?.problemsOfRules(cluster)) ?? null,
     onLinksKnown(): void {
       areLinksKnown = true
       startWhatIsReady()
@@ -147,23 +151,26 @@ function prepareAlerting(options: ServeOptions, stores: ServerStores) {
     },
     async stop(): Promise<void> {
       await stopWatching?.()
-      await stopAlerts?.()
+      await alerts?.stop()
     },
   }
 }
 
 /** Starts the alert engine in a thread, where it cannot delay pages and outlives the collector (ADR 0033). */
-function startAlerts(options: ServeOptions, stores: ServerStores): () => Promise<void> {
+function startAlerts(options: ServeOptions, stores: ServerStores) {
   // A restarted thread reuses this owner name, so it does not have to wait for its previous leases to expire.
   const owner = ownerName()
+  let ask: ProblemsOfRules | undefined
   const alerts = superviseChild({
     name: 'alert engine',
     start() {
-      const workerData: AlertThreadData = { owner, storePort: stores.connect() }
+      const { port1, port2 } = new MessageChannel()
+      ask = askForProblems(port1, () => options.configuration.settings.clusters, options.clock)
+      const workerData: AlertThreadData = { owner, storePort: stores.connect(), problemsPort: port2 }
       return startThread(join(options.projectDir, 'dist/alerts.js'), {
         env: options.env,
         workerData,
-        transferList: [workerData.storePort],
+        transferList: [workerData.storePort, workerData.problemsPort],
         resourceLimits: { maxYoungGenerationSizeMb: 6 },
       })
     },
@@ -174,7 +181,7 @@ function startAlerts(options: ServeOptions, stores: ServerStores): () => Promise
     log: options.log,
   })
   options.configuration.onReload(alerts.configure)
-  return alerts.stop
+  return { stop: alerts.stop, problemsOfRules: (cluster: string) => ask?.(cluster) }
 }
 
 async function startDemo(options: ServeOptions): Promise<DemoProcess> {
@@ -249,7 +256,7 @@ async function startWeb(
   options: ServeOptions,
   demo: DemoProcess | null,
   stores: ServerStores,
-  onListening: () => void,
+  alerting: ReturnType<typeof prepareAlerting> | null,
 ): Promise<(() => Promise<void>)[]> {
   const { configuration, clock, log } = options
   const { settings } = configuration
@@ -291,6 +298,7 @@ async function startWeb(
       check: async (input) => (await liveEtcd()).check(input),
     },
     connector: webConnector(configuration, options.env, reader, clock),
+    problemsOfRules: alerting?.problemsOfRules,
     version: options.version,
     startedAtMs: clock.nowMs(),
     names,
@@ -324,7 +332,7 @@ async function startWeb(
       onListening(port) {
         configuration.setListeningPort(port)
         updateServerContext(reloadable(configuration.settings))
-        onListening()
+        alerting?.onLinksKnown()
       },
       streamPosition: async () => newestSeq(await reader.changeCounters()),
     })

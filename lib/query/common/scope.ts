@@ -1,6 +1,14 @@
 import type { Access, Caller } from '../../access'
 import type { NotifySettings } from '../../config/settings'
-import type { ConnectInput, ConnectionInput, DemoStep, Grant, ResponseOf, RetentionPolicy } from '../../contract'
+import type {
+  ConnectInput,
+  ConnectionInput,
+  DemoStep,
+  Grant,
+  KubernetesProblem,
+  ResponseOf,
+  RetentionPolicy,
+} from '../../contract'
 import type { RecordingScope } from '../../core/cluster/recordingScope'
 import type { RedactionRules } from '../../core/cluster/redactionRule'
 import { AppError } from '../../core/errors'
@@ -27,6 +35,19 @@ export interface Scope {
   readonly etcd?: Pick<LiveEtcd, 'survey'> | undefined
   /** Set until the demo has generated its history and is being recorded. */
   readonly demoStep?: DemoStep | undefined
+  /** Absent if this process evaluates no alert rules, or if the caller is limited to namespaces. */
+  readonly problemsOfRules?: ProblemsOfRules | undefined
+}
+
+/** Returns the present problems that the alert rules have found in a cluster, or null if they have no recent result. */
+export type ProblemsOfRules = (cluster: string) => Promise<FoundProblems | null>
+
+export interface FoundProblems {
+  readonly items: KubernetesProblem[]
+  /** True if a source had too many candidates. */
+  readonly isTruncated: boolean
+  /** True if the search reached its limit before it had examined every new candidate. */
+  readonly isUnfinished: boolean
 }
 
 export interface AuditWebhook {

@@ -1,8 +1,8 @@
-import type { KubernetesProblem, ProblemSymptom } from '../../contract'
+import type { ProblemSymptom } from '../../contract'
 import { AppError } from '../../core/errors'
 import { listedBy } from '../../explain/objectHistory'
 import type { ClusterRow } from '../../store/store'
-import type { Scope } from '../common/scope'
+import type { FoundProblems, Scope } from '../common/scope'
 import type { CandidateSource, ProblemCandidate, Search, SymptomFinding } from './candidate'
 import { ChangeTails } from './changeTails'
 import { clientCandidates } from './clientCandidates'
@@ -39,14 +39,6 @@ const maxListedReads = 2_500
 /** A new result is rechecked after this time, because Events and audit data arrive late. The interval then doubles. */
 const firstRecheckMs = 15_000
 const maxRecheckMs = 120_000
-
-export interface FoundProblems {
-  readonly items: KubernetesProblem[]
-  /** True if a source had too many candidates. */
-  readonly isTruncated: boolean
-  /** True if the search reached its limit before it had examined every new candidate. */
-  readonly isUnfinished: boolean
-}
 
 /**
  * The maximum number of candidates that one search examines. `ifPartial` replaces `usual` if the result will be

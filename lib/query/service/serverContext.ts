@@ -10,7 +10,15 @@ import type { AuditStore } from '../../store'
 import type { OperatorWriter } from '../../store/interfaces/operator'
 import type { StoreReader } from '../../store/store'
 import type { ServerStores } from '../../store/threads/serverStores'
-import type { AuditWebhook, Connector, LiveEtcd, NotifyAccess, RedactedCluster, WriteScope } from '../common/scope'
+import type {
+  AuditWebhook,
+  Connector,
+  LiveEtcd,
+  NotifyAccess,
+  ProblemsOfRules,
+  RedactedCluster,
+  WriteScope,
+} from '../common/scope'
 import { RequestCounts } from './requestCounts'
 
 /** The dependencies of route handlers. */
@@ -26,6 +34,7 @@ export interface ServerContextInput {
   readonly access: Access
   readonly etcd?: LiveEtcd
   readonly connector?: Connector
+  readonly problemsOfRules?: ProblemsOfRules | undefined
   readonly version: string
   readonly startedAtMs: number
   readonly settings: {
@@ -148,5 +157,7 @@ export function scopeOf(context: RequestContext, signal?: AbortSignal): WriteSco
     webhook: context.webhook,
     connector: context.connector,
     demoStep: settings.demoStep?.(),
+    // The rules see all namespaces.
+    problemsOfRules: caller.namespaces === null ? context.problemsOfRules : undefined,
   }
 }

@@ -1,7 +1,7 @@
 import type { KubernetesProblem, ProblemSymptom } from '@/lib/contract'
 import { AppError } from '@/lib/core/errors'
+import { currentProblems } from '@/lib/query/problems/currentProblems'
 import { ProblemFinder } from '@/lib/query/problems/problemFinder'
-import { currentProblems } from '@/lib/query/problems/problems'
 import type { ClusterRow, StoreReader } from '@/lib/store'
 import type { Measured } from '../measured'
 import type { RecordedState, StateEvaluator, StateRange } from './state'

@@ -1,6 +1,6 @@
 import { problemText } from '../../../format/explanation'
 import { clusterOf, type Scope } from '../../../query/common/scope'
-import { currentProblems } from '../../../query/problems/problems'
+import { currentProblems } from '../../../query/problems/currentProblems'
 
 /** Gives the cause of a problem and everything that it affects. Returns null if the problem has ended. */
 export async function problemContext(scope: Scope, cluster: string, id: string): Promise<string | null> {
