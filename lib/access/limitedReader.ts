@@ -162,6 +162,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
       requireCluster(reader.trackedAt)(cluster, epoch, revision, role, restrict(filter)),
     trackedPage: (cluster, epoch, revision, role, query) =>
       requireCluster(reader.trackedPage)(cluster, epoch, revision, role, restrict(query)),
+    provisionalPage: (cluster, epoch, query) => requireCluster(reader.provisionalPage)(cluster, epoch, restrict(query)),
     workloadDeltas: (cluster, epoch, query) => requireCluster(reader.workloadDeltas)(cluster, epoch, restrict(query)),
     terminatingPods: async (cluster, epoch, revision) =>
       (await requireCluster(reader.terminatingPods)(cluster, epoch, revision)).filter(isVisible),

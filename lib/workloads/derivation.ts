@@ -35,7 +35,7 @@ import { departuresIn, emptyStep, leavesCurrent, podStepOf, sameInsights, samePo
 /** How many recent Job durations are kept, to detect a Job that runs unusually long. */
 const maxRuns = 20
 
-export type Derived = Omit<DerivedBatch, keyof DerivedRewind | 'checkpoint'>
+export type Derived = Omit<DerivedBatch, keyof DerivedRewind | 'checkpoint' | 'endsProvisional'>
 
 type TrackedIdentity = Pick<TrackedInput, 'keyId' | 'role' | 'kind' | 'group' | 'firstRevision'>
 

@@ -14,12 +14,14 @@ import type {
   ObjectFilter,
   ObjectRow,
   Ownership,
+  ProvisionalRead,
   StoreWriter,
 } from '../store'
 import { Checkpoint } from './checkpoint'
 import { Derivation } from './derivation'
 import { PartialGaps } from './gaps'
 import { flapWindowMs } from './insights'
+import { provisionalRowsOf, provisionalWorkloadOf } from './provisional'
 import { createScriptedHealth } from './scripts/scriptedHealth'
 
 /**
@@ -54,6 +56,8 @@ export interface Deriver {
    * history includes every write up to now, and reuses the batch's values instead of reading and decoding them again.
    */
   wake(appended?: AppendedBatch): void
+  /** Lists the workloads among the changes that a first read has staged, until their state is derived. */
+  listProvisionally(read: ProvisionalRead, changes: readonly ChangeInput[]): Promise<void>
   /** Processes all stored changes. Resolves when it is done or the signal aborts. */
   catchUp(): Promise<void>
   /** Catches up after each wake call, until the signal aborts. */
@@ -278,7 +282,8 @@ export function createDeriver(context: DeriverContext): Deriver {
     if (through <= position.written && isEmpty) return
     if (isEmpty && clock.nowMs() - writtenAtMs < idleWriteMs) return
     const { epoch, chainSeq } = position
-    await writer.writeDerived({ cluster, epoch, ownership: context.ownership(), through, chainSeq, rules, ...derived })
+    const cursor = { cluster, epoch, ownership: context.ownership(), through, chainSeq, rules }
+    await writer.writeDerived({ ...cursor, ...derived, endsProvisional: position.written <= 0n && through > 0n })
     position.written = through
     writtenAtMs = clock.nowMs()
   }
@@ -290,6 +295,12 @@ export function createDeriver(context: DeriverContext): Deriver {
       lastAppended = appended
       if (appended !== undefined) completeUntilMs = clock.nowMs()
       idleSleep.abort()
+    },
+    async listProvisionally(read, changes) {
+      const rows = provisionalRowsOf(changes)
+      if (rows.length === 0) return
+      const workloads = (await withScripts(rows)).map((row) => provisionalWorkloadOf(row, healthRules))
+      await writer.addProvisional({ cluster, ownership: context.ownership(), ...read, workloads })
     },
     async catchUp() {
       rewoundAtMs = Number.NEGATIVE_INFINITY

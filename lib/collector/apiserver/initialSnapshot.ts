@@ -1,5 +1,13 @@
-import { causeOf, isSpecific, namespacedPrefix, type ReadContext, resourceName } from '../../apiserver'
+import {
+  type ApiResource,
+  causeOf,
+  isSpecific,
+  namespacedPrefix,
+  type ReadContext,
+  resourceName,
+} from '../../apiserver'
 import { AppError } from '../../core/errors'
+import { provisionalResources } from '../../workloads/provisional'
 import type { ResyncPage } from '../ingest/storePage'
 import type { KeyspaceSnapshot } from '../recording/recordSource'
 import { type ApiInventory, findUnreadable } from './apiInventory'
@@ -7,6 +15,9 @@ import { apiPages } from './apiPages'
 import { ResourcePositions } from './resourcePositions'
 import { prefixOf } from './resourceScope'
 import type { SourceContext } from './sourceContext'
+
+/** The workloads come first, so that they can be listed early (ADR 0073). */
+const turnOf = (resource: ApiResource) => (provisionalResources.includes(resourceName(resource)) ? 0 : 1)
 
 /**
  * Lists all readable resources at one revision, to start an epoch. Earlier changes are not recorded. A resource that
@@ -27,7 +38,7 @@ export async function initialSnapshot(
     .filter(([name]) => !unreadable.some(({ resource }) => resource === name))
     .map(([, resource]) => ({ resource, keyPrefix: prefixOf(settings, resource) }))
     .map((range) => ({ ...range, firstKey: Buffer.from(namespacedPrefix(range.keyPrefix, range.resource)) }))
-    .sort((a, b) => Buffer.compare(a.firstKey, b.firstKey))
+    .sort((a, b) => turnOf(a.resource) - turnOf(b.resource) || Buffer.compare(a.firstKey, b.firstKey))
   const listed = new Set<string>()
 
   async function* pages(): AsyncGenerator<ResyncPage> {

@@ -22,6 +22,7 @@ import type { ClusterRef, Cursor, StoreWriter } from '../../store'
 import type { ResyncPage } from '../ingest/storePage'
 import type { KeyspaceSnapshot, RecordSource } from '../recording/recordSource'
 import { findDivergence } from './findDivergence'
+import { firstReadPages } from './firstReadPages'
 import { identifyCluster } from './identifyCluster'
 import { Membership } from './membership'
 
@@ -97,7 +98,7 @@ async function missedAfter(
     const tooLarge = await historyTooLarge(connection, options.settings, { after, compacted })
     const revision = tooLarge?.through ?? lost
     if (revision <= recorded) return null
-    return { revision, gapReason: gapReason(), pages: pagesAt(revision, options) }
+    return { revision, gapReason: gapReason(), pages: pagesAt(revision, recorded === 0n, options) }
 
     function gapReason(): string {
       if (tooLarge !== null) {
@@ -112,10 +113,11 @@ async function missedAfter(
   }
 }
 
-async function* pagesAt(revision: bigint, options: ConnectOptions): AsyncGenerator<ResyncPage> {
+async function* pagesAt(revision: bigint, isFirstRead: boolean, options: ConnectOptions): AsyncGenerator<ResyncPage> {
   const { connection } = await connectToHealthyMember(options)
   try {
-    yield* readKeyspace(connection, { revision })
+    if (isFirstRead) yield* firstReadPages(connection, revision, options.settings.kubernetesPrefixes)
+    else yield* readKeyspace(connection, { revision })
   } finally {
     connection.close()
   }

@@ -40,6 +40,7 @@ export function createChangeWriter(
   writer: StoreWriter,
   describer: Describer,
   wakeDeriver?: Deriver['wake'],
+  listProvisionally?: Deriver['listProvisionally'],
 ): ChangeWriter {
   return {
     async append(target, { events, timing, after, through, isRenewals }) {
@@ -58,7 +59,7 @@ export function createChangeWriter(
       await writer.appendResync({ ...target, changes })
       wakeDeriver?.()
     },
-    appendPage: (target, page) => storePage(page, { ...target, writer, describer }),
+    appendPage: (target, page) => storePage(page, { ...target, writer, describer, listProvisionally }),
     async finishResync({ cluster, epoch, ownership }, end) {
       await writer.finishResync(cluster, epoch, ownership, end)
       wakeDeriver?.()

@@ -37,7 +37,10 @@ export function createIngest(writer: StoreWriter, clock: Clock): Ingest {
   return {
     async follow(owned, options, log, signal) {
       const deriver = deriverOf(owned, (...entry) => void log(entry), signal)
-      followed.set(owned.cluster.id, createChangeWriter(writer, createDescriber(options), deriver.wake))
+      followed.set(
+        owned.cluster.id,
+        createChangeWriter(writer, createDescriber(options), deriver.wake, deriver.listProvisionally),
+      )
       await deriver.run().finally(() => followed.delete(owned.cluster.id))
     },
     // The logger is a no-op, because `catchUp` reports errors by rejecting.

@@ -2,6 +2,7 @@ import type { Describer } from '../../applications'
 import { byteText } from '../../core/text/byteText'
 import type { KeyEvent } from '../../etcd'
 import type { ChangeInput, ClusterRef, Ownership, StoreWriter } from '../../store'
+import type { Deriver } from '../../workloads/deriver'
 import { contradictionInSnapshot } from '../recording/contradictions'
 import { changeOf } from '../recording/describeEvents'
 import { batchLimits } from '../recording/eventBatch'
@@ -14,6 +15,8 @@ export interface ResyncPage {
   readonly fromKey?: Uint8Array
   /** The number of keys from the start of this page on, if the source reports it. */
   readonly count?: bigint
+  /** Set if the page is read out of turn. A later page has its keys again, so they do not count as progress. */
+  readonly isAhead?: boolean
   /** The first key after this page. Null on the last page. */
   readonly nextKey: Uint8Array | null
 }
@@ -34,6 +37,7 @@ interface PageContext {
   readonly cluster: ClusterRef
   readonly epoch: number
   readonly ownership: Ownership
+  readonly listProvisionally?: Deriver['listProvisionally'] | undefined
 }
 
 const EMPTY = new Uint8Array(0)
@@ -48,6 +52,9 @@ export async function storePage(page: PageToStore, context: PageContext): Promis
   if (contradiction !== null) return contradiction
   for (const changes of slicesOf(await pageChanges(page, known, context), batchLimits)) {
     await nextTurn()
+    // This comes first, because a repeated read skips the changes that are already staged.
+    if (page.recordedThrough === 0n)
+      await context.listProvisionally?.({ epoch, revision: page.pinned, atMs: page.latestMs }, changes)
     await writer.appendResync({ cluster, epoch, ownership, changes })
   }
   return null

@@ -191,7 +191,7 @@ async function* paced(pages: AsyncIterable<ResyncPage>, context: RecordingContex
   let read = 0
   for await (const page of pages) {
     const total = page.count === undefined ? null : read + Number(page.count)
-    read += page.kvs.length
+    if (!page.isAhead) read += page.kvs.length
     context.status.resyncing({ read, total })
     yield page
     context.signal.throwIfAborted()

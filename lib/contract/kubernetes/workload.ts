@@ -197,8 +197,8 @@ export const statusCounts = z.object({
 export type StatusCounts = z.infer<typeof statusCounts>
 
 const derivedThrough = int64.describe(
-  'Workload states are derived up to this revision. It is lower than `revision` only while an older ' +
-    'database is being reprocessed.',
+  'Workload states are derived up to this revision. It is 0 until the first read is derived, and it is behind ' +
+    '`revision` while the history is being reprocessed.',
 )
 
 /** The default order is by health (worst first), then by whether an item has an insight, then by namespace and name. */
@@ -217,6 +217,13 @@ export const workloadsResponse = z.object({
   withInsight: z.number().int().describe('Number of workloads with an insight, using the same filters as counts.'),
   insightCounts: z.partialRecord(insightKind, count).describe('Like withInsight, for each kind of insight.'),
   derivedThrough,
+  provisional: z
+    .literal(true)
+    .optional()
+    .describe(
+      'Set during the first read of a cluster. The list then has only the Deployments, StatefulSets and DaemonSets that ' +
+        'were read so far. Their health comes from their own status, without their Pods, and raises no alert.',
+    ),
   items: z.array(workloadItem),
   nextCursor: z.string().nullable(),
 })

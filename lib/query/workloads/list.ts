@@ -22,24 +22,23 @@ const positionShape = z.tuple([z.number().int().min(1), digits, z.number().int()
 export async function workloads(scope: Scope, input: InputOf<'workloads'>): Promise<ResponseOf<'workloads'>> {
   const cluster = await clusterOf(scope, input.cluster)
   const position = readCursor(input.cursor, 'workloads', positionShape)
-  // The cursor pins the revision, so that all pages are consistent.
-  const at = position === null ? input.at : position[1]
-  const point = await resolveTimedPoint(scope, cluster, at, { epoch: position === null ? input.epoch : position[0] })
-  const { epoch, revision, atMs } = point
-  // The derivation can commit between two batches of the scan, but it does not change the rows up to its cursor.
-  const derivedThrough = (await scope.reader.derivedThrough(cluster, epoch)) ?? 0n
-  const scanned = derivedThrough === 0n ? revision : minBigInt(revision, derivedThrough)
-  const role = input.kind?.join().toLowerCase() === 'node' ? 'node' : 'workload'
   const offset = position?.[2] ?? input.offset ?? 0
-  const filters = filtersOf(input)
-  const addedInsights = role === 'node' ? new Map() : await allPodRejections(scope.reader, cluster, point)
-  const query = { ...filters, atMs, addedInsights, offset, limit: input.limit }
-  const page = await scope.reader.trackedPage(cluster, epoch, scanned, role, query)
+  const selection: Selection = {
+    // The cursor pins the revision, so that all pages are consistent.
+    at: position === null ? input.at : position[1],
+    epoch: position === null ? input.epoch : position[0],
+    role: input.kind?.join().toLowerCase() === 'node' ? 'node' : 'workload',
+    query: { ...filtersOf(input), offset, limit: input.limit },
+  }
+  const early = await provisionalList(scope, cluster, selection, position !== null)
+  const { point, page, derivedThrough } = early ?? (await derivedList(scope, cluster, selection))
+  const { epoch, revision, atMs } = point
   const { rows, counts, healthCounts, sectionCounts, insightCounts } = page
   const total = Object.values(sectionCounts).reduce((sum, count) => sum + count)
   const fromMs = input.from === undefined ? null : parseInstant(input.from, scope.nowMs, 'from')
   const stepsFrom = fromMs === null ? null : ((await scope.reader.revisionAt(cluster, epoch, fromMs)) ?? 0n)
   const end = offset + input.limit
+  const items = await workloadItems(scope, cluster, point, rows, stepsFrom)
   return {
     revision: String(revision),
     at: timeOf(atMs),
@@ -50,9 +49,39 @@ export async function workloads(scope: Scope, input: InputOf<'workloads'>): Prom
     withInsight: insightCounts.total,
     insightCounts: insightCounts.byKind,
     derivedThrough: String(derivedThrough),
-    items: await workloadItems(scope, cluster, point, addInsights(rows, addedInsights), stepsFrom),
+    ...(early && { provisional: true }),
+    items: early ? items.map((item) => ({ ...item, healthSinceIsBound: true })) : items,
     nextCursor: end < total ? writeCursor('workloads', [epoch, String(revision), end]) : null,
   }
+}
+
+interface Selection {
+  readonly at: string
+  readonly epoch: number | undefined
+  readonly role: 'node' | 'workload'
+  readonly query: Omit<TrackedQuery, 'atMs'>
+}
+
+async function derivedList(scope: Scope, cluster: ClusterRow, { at, role, query, epoch: wanted }: Selection) {
+  const point = await resolveTimedPoint(scope, cluster, at, { epoch: wanted })
+  const { epoch, revision, atMs } = point
+  // The derivation can commit between two batches of the scan, but it does not change the rows up to its cursor.
+  const derivedThrough = (await scope.reader.derivedThrough(cluster, epoch)) ?? 0n
+  const scanned = derivedThrough === 0n ? revision : minBigInt(revision, derivedThrough)
+  const addedInsights = role === 'node' ? new Map() : await allPodRejections(scope.reader, cluster, point)
+  const page = await scope.reader.trackedPage(cluster, epoch, scanned, role, { ...query, atMs, addedInsights })
+  return { point, derivedThrough, page: { ...page, rows: addInsights(page.rows, addedInsights) } }
+}
+
+/** Lists the present workloads from their own status until the first read is derived (ADR 0073). Otherwise null. */
+async function provisionalList(scope: Scope, cluster: ClusterRow, selection: Selection, isContinued: boolean) {
+  const { at, role, query } = selection
+  const epoch = cluster.epochs.at(-1)?.epoch
+  if (epoch === undefined || role === 'node' || (selection.epoch ?? epoch) !== epoch) return null
+  if ((at !== 'now' && !isContinued) || (await scope.reader.derivedThrough(cluster, epoch))) return null
+  const page = await scope.reader.provisionalPage(cluster, epoch, { ...query, atMs: scope.nowMs })
+  if (page === null) return null
+  return { point: { epoch, revision: page.revision, atMs: page.atMs, uncovered: null }, page, derivedThrough: 0n }
 }
 
 const cachedCounts = cacheFor<Awaited<ReturnType<Scope['reader']['trackedPage']>>>(60_000)

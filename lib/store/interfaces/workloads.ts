@@ -230,6 +230,33 @@ export interface DerivedBatch {
   readonly rollouts: readonly RolloutRow[]
   readonly owned: readonly OwnedRow[]
   readonly checkpoint?: CheckpointPage
+  /** Deletes the provisional workloads, because these rows replace them. */
+  readonly endsProvisional?: boolean
+}
+
+/** The first read of an epoch's keys, and the revision and time at which they are read. */
+export interface ProvisionalRead {
+  readonly epoch: number
+  readonly revision: bigint
+  readonly atMs: number
+}
+
+/** A workload according to its own status. It is no part of the history, and only `provisionalPage` reads it. */
+export interface ProvisionalWorkload {
+  readonly key: string
+  /** Null if the object is deleted or unreadable. */
+  readonly state:
+    | (Pick<TrackedRow, 'kind' | 'group' | 'resource' | 'namespace' | 'name'> & {
+        readonly step: Omit<WorkloadStepRow, 'keyId' | 'revision' | 'atMs' | 'sinceMs' | 'healthSinceMs' | 'insights'>
+      })
+    | null
+}
+
+export interface ProvisionalBatch extends ProvisionalRead {
+  readonly cluster: ClusterRef
+  readonly ownership: Ownership
+  /** Each replaces an earlier one with the same key. */
+  readonly workloads: readonly ProvisionalWorkload[]
 }
 
 export type DerivedRewind = Pick<DerivedBatch, 'cluster' | 'epoch' | 'ownership' | 'through' | 'chainSeq' | 'rules'>
@@ -275,6 +302,7 @@ export interface WorkloadWriter {
     known?: KnownValues,
   ): Promise<{ rows: ObjectRow[]; through: bigint }>
   writeDerived(batch: DerivedBatch): Promise<void>
+  addProvisional(batch: ProvisionalBatch): Promise<void>
   /** Deletes the state derived from revisions after `to.through`, so that it is derived again with late changes. */
   rewindDerived(to: DerivedRewind): Promise<void>
 }
@@ -391,6 +419,12 @@ export interface WorkloadReader {
     role: TrackedRole,
     query: TrackedQuery,
   ): Promise<TrackedPage>
+  /** Like `trackedPage`, for the provisional workloads. Null if the epoch has none. Their key IDs refer to no key. */
+  provisionalPage(
+    cluster: ClusterRef,
+    epoch: number,
+    query: TrackedQuery,
+  ): Promise<(TrackedPage & ProvisionalRead) | null>
   /** The transition in effect at the revision. Null before the first one, after a deletion and in a gap. */
   trackedStep(cluster: ClusterRef, epoch: number, keyId: number, revision: bigint): Promise<WorkloadStepRow | null>
   /** Finds a workload by name or key, even if it was deleted. */

@@ -50,6 +50,7 @@ import { createValueReader } from './values/valueReader'
 import { createValueWriter } from './values/valueWriter'
 import { createDerivationReader } from './workloads/derivationReader'
 import { writeDerivedInTransaction } from './workloads/derivedWriter'
+import { addProvisionalInTransaction } from './workloads/provisionalWorkloads'
 import { rewindDerivedInTransaction } from './workloads/rewindDerived'
 
 export interface WriterOptions {
@@ -332,6 +333,8 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
     ...derivation,
     writeDerived: async (batch) =>
       write(() => writeDerivedInTransaction({ statements, labels, owners, counters }, batch), batch.cluster),
+    addProvisional: async (batch) =>
+      write(() => addProvisionalInTransaction({ statements, owners, counters }, batch), batch.cluster),
     rewindDerived: async (to) => write(() => rewindDerivedInTransaction({ statements, owners, counters }, to)),
     close: async () => db.close(),
   }

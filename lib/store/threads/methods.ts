@@ -66,7 +66,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'logEntries', 'logCounts', 'logSources', 'outboxCounts', 'notifiedOf', 'notifyState', 'derivedThrough',
     'notifyGroups', 'memberStates', 'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
-    'trackedPage', 'workloadDeltas', 'terminatingPods',
+    'trackedPage', 'provisionalPage', 'workloadDeltas', 'terminatingPods',
     'rollouts', 'ownedBy', 'lastVersions', 'podSteps', 'keyNames', 'apiResources', 'changeCounters', 'writeError', 'verify',
   ],
 })
@@ -88,7 +88,7 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
     'lastChanged', 'newest', 'resourceCursors', 'saveResourceCursors', 'saveApiResources', 'retain', 'oldestOfClasses',
     'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
-    'checkpointPage',
+    'checkpointPage', 'addProvisional',
   ],
   general: [
     'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'matchesFingerprintKey', 'sweepValues', 'uiPolicies',

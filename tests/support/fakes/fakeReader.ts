@@ -241,6 +241,7 @@ export function fakeReader(record: FakeRecord): StoreReader {
     findTracked: () => read(() => null),
     workloadSteps: () => read(() => []),
     isRebuilding: () => read(() => false),
+    provisionalPage: async () => null,
     trackedPage: (_cluster, _epoch, _revision, _role, query) =>
       read(() => ({ ...new PageCollector(query).counts, rows: [] })),
     troubledLanes: () => read(() => []),

@@ -27,7 +27,7 @@ import { insightsColumn, keyNameColumns, ownedColumns, rolloutColumns, stepColum
 
 /** The reads for workload derivation, which computes workload state from changes. They use the writer's connection. */
 
-type Reads = Omit<WorkloadWriter, 'writeDerived' | 'rewindDerived'>
+type Reads = Omit<WorkloadWriter, 'writeDerived' | 'addProvisional' | 'rewindDerived'>
 
 /** The keys read per batch, before yielding to the event loop. */
 const keysPerPage = 300

@@ -9,6 +9,7 @@ import type { OwnershipTable } from '../clusters/ownership'
 import { text } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { sweepState } from '../retention/sweepLease'
+import { deleteProvisional } from './provisionalWorkloads'
 import { textOfFailures, textOfInsights, textOfReplaced } from './workloadColumns'
 
 /** The primary key of the tables that have a row per object and revision. */
@@ -102,8 +103,9 @@ export function writeDerivedInTransaction(
       .run(batch.cluster.id, pageCount)
     statements.upsert('workload_checkpoint', 'cluster_id, page', 'bytes').run(batch.cluster.id, page, bytes)
   }
+  if (batch.endsProvisional) deleteProvisional(statements, batch.cluster.id)
   const rows = [batch.tracked, batch.steps, batch.insights, batch.podSteps, batch.rollouts, batch.owned]
-  if (rows.some((list) => list.length > 0))
+  if (batch.endsProvisional || rows.some((list) => list.length > 0))
     counters.bump(batch.cluster.id, 'workloads', `${batch.epoch}:${batch.through}`)
 }
 

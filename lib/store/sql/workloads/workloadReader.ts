@@ -8,6 +8,7 @@ import { findEpochId } from '../clusters/epochReader'
 import { batchCalls } from '../engine/batchCalls'
 import { blob, code, int, int64, type RowOf } from '../engine/columns'
 import type { BoundSelect } from '../engine/statements'
+import { createProvisionalReader } from './provisionalWorkloads'
 import { createRangeReader } from './rangeReader'
 import { createTrackedReader } from './trackedReader'
 import {
@@ -69,6 +70,7 @@ export function createWorkloadReader(parts: ReadParts): WorkloadReader {
   return {
     ...createTrackedReader(parts, epochIdOf),
     ...createRangeReader(parts, epochIdOf),
+    provisionalPage: createProvisionalReader(statements),
 
     async derivedThrough(cluster, epoch) {
       const select = statements.select(int64('through')).from('derivation WHERE epoch_id = ?')
