@@ -1,4 +1,3 @@
-import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { limitedReader } from '@/lib/access'
 import { workloadUnconvergedSeconds } from '@/lib/alerts/evaluation/states/workloadStates'
@@ -9,7 +8,7 @@ import { systemClock } from '@/lib/core/clock'
 import { workloads } from '@/lib/query/workloads/list'
 import { openReader, openWriter } from '@/lib/store'
 import { createDeriver } from '@/lib/workloads/deriver'
-import { temporaryFolder } from '../store/testDatabase'
+import { freshDatabase } from '../store/testDatabase'
 
 function deployment(namespace: string, name: string, available: number, modRevision: bigint) {
   const counts = { replicas: 3, updatedReplicas: 3, readyReplicas: available, availableReplicas: available }
@@ -33,7 +32,7 @@ const [web, api, old] = [
 ]
 
 async function startFirstRead() {
-  const databaseUrl = `file:${join(temporaryFolder(), 'test.db')}`
+  const databaseUrl = await freshDatabase()
   const clock = systemClock
   const writer = await openWriter({ databaseUrl, clock })
   const reader = await openReader({ databaseUrl })
