@@ -93,6 +93,7 @@ export const handlers = {
   workloads: async () => (await import('../query/workloads/list')).workloads,
   workload: async () => (await import('../query/workloads/detail')).workload,
   workloadSummary: async () => (await import('../query/workloads/summary')).workloadSummary,
+  workloadLanes: async () => (await import('../query/workloads/lanes')).workloadLanes,
   silences: async () => (await import('../alerts/handlers/silences')).silences,
   createSilence: async () => (await import('../alerts/handlers/silences')).createSilence,
   silence: async () => (await import('../alerts/handlers/silences')).silence,

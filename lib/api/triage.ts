@@ -4,6 +4,7 @@ import {
   alertHref,
   alertsHref,
   endpointDenialReason,
+  healthOf,
   incidentHref,
   objectHref,
   routes,
@@ -17,7 +18,9 @@ import { impactLabels, incidentDuration } from '../format/incident'
 import { oncePerChangeRule, severityRank, unsuppressed } from '../format/severity'
 import { plural } from '../format/units'
 import { findIncidents, openIncidents } from '../incidents/findIncidents'
+import { snapshotOf, stalenessMessage } from '../query/common/recordedSnapshot'
 import { clusterOf, type WriteScope } from '../query/common/scope'
+import { membersOf } from '../query/members/members'
 import { problems } from '../query/problems/problems'
 
 /** All open incidents are listed. If there are fewer than this, ended incidents fill the remaining rows. */
@@ -39,15 +42,23 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   ])
   const ended = recent.filter(({ to, severity }) => to !== null && severity !== 'info')
   const toItem = (incident: Incident) => incidentItem(cluster, incident, scope.nowMs)
+  const snapshot = snapshotOf(row, scope.nowMs)
+  const hasLostVoter = membersOf(snapshot, stalenessMessage(row, snapshot, scope.nowMs)).some(
+    (member) => !member.isLearner && healthOf(member) === 'unhealthy',
+  )
+  // Lost fault tolerance ranks first, even while its incident is still too young to notify.
+  const first = (hasLostVoter ? open.map(toItem) : []).map((item) =>
+    item.severity === 'info' ? { ...item, severity: 'warning' as const } : item,
+  )
   // The sort is stable. At equal severity, etcd comes first, because everything else depends on it.
   const items = [
-    ...open.map(toItem),
+    ...(hasLostVoter ? [] : open.map(toItem)),
     ...rankProblems(cluster, found.items),
     ...alertItems(cluster, firing, recent),
     ...ended.slice(0, Math.max(0, minIncidents - open.length)).map(toItem),
   ].sort(bySeverity)
   const otherProblems = found.items.filter(({ symptoms }) => symptoms[0]?.type !== 'workload').length
-  return { ...found, items, otherProblems }
+  return { ...found, items: [...first, ...items], otherProblems }
 }
 
 const bySeverity = <T extends Pick<TriageItem, 'severity'>>(a: T, b: T) =>
@@ -63,6 +74,7 @@ function incidentItem(cluster: string, incident: Incident, nowMs: number): Triag
     type: 'incident',
     severity: to === null ? severity : 'info',
     since: from,
+    ...(to !== null && { ended: to }),
     subject: { text: title, href },
     symptom: `${to === null ? 'Open' : 'Ended'} incident: ${impactLabels[impact.level]}, ${incidentDuration(incident, nowMs)}`,
     cause:

@@ -6,6 +6,7 @@ import type { Clock } from '../core/clock'
 import { AppError, errorMessage } from '../core/errors'
 import type { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
+import { timeOrNull } from '../core/time/instant'
 import { scopeFilter } from '../kubernetes'
 import type { AsyncReader, ClusterRef, Ownership, StoreWriter } from '../store'
 import { createApiSource } from './apiserver/apiSource'
@@ -28,7 +29,8 @@ import type { PrometheusSource, StartPrometheus } from './prometheusSource'
 import { RenewalTracker } from './recording/renewalTracker'
 import { scopedSource } from './recording/scopedSource'
 import { superviseRecording } from './recording/superviseRecording'
-import { recordingSamples } from './recordingSamples'
+import { seesRenewals, WriteSilence } from './recording/writeSilence'
+import { recordingSamples, silenceSamples } from './recordingSamples'
 import type { Shares } from './shares'
 
 /**
@@ -95,11 +97,14 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   let endpoint: string | null = null
   // An endpoint that delivers events is alive, even if it does not respond to polls.
   const noteActivity = (atMs: number) => endpoint !== null && members.noteActivity(endpoint, atMs)
-  const renewals = new RenewalTracker(settings.kubernetesPrefixes, () => void noteActivity(clock.nowMs()))
-
   const stored = clusterSnapshot
-    .pick({ members: true, formerMembers: true, lastSeen: true })
+    .pick({ members: true, formerMembers: true, lastSeen: true, writesStoppedAt: true })
     .safeParse(lastSnapshot).data
+  const silence = new WriteSilence(settings.kubernetesPrefixes, stored?.writesStoppedAt)
+  const renewals = new RenewalTracker(settings.kubernetesPrefixes, () => void noteActivity(clock.nowMs()), silence)
+  const writesStoppedMs = () =>
+    silence.check(clock.nowMs(), seesRenewals(status.view(members.headRevision()), members.view()))
+
   const newClient = () => createApiClient({ settings: kubernetesOf(settings), clock, limits: apiLimits })
   const evidence =
     sourceOf(settings) === 'apiserver'
@@ -117,6 +122,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   )
   const ownSnapshot = (): ClusterSnapshot => ({
     ...snapshotOf(members.view(), status, members.headRevision()),
+    writesStoppedAt: timeOrNull(writesStoppedMs()) ?? undefined,
     membership: membership.toStored(),
     labels: settings.labels ?? {},
     ...(overload.slowdown() > 1 && { overloaded: true }),
@@ -190,7 +196,7 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
       const atMs = clock.nowMs()
       if (Math.abs(atMs - sampledMs) < settings.metricsIntervalMs - writeIntervalMs / 2) return
       const recording = recordingSamples(status.view(members.headRevision()), overload.slowdown() > 1, members.view())
-      const found = [...recording, ...certificateSamples()]
+      const found = [...recording, ...silenceSamples(writesStoppedMs(), atMs, members.view()), ...certificateSamples()]
       // A notification starts an evaluation of the rules, so the milliseconds of the lag must not cause one.
       const values = found.map(({ value }) => Math.floor(value)).join()
       await writer.writeSamples(cluster, atMs, found, values !== sampled)

@@ -1,4 +1,4 @@
-import { isClusterProblem, storageFailureMetric, unreadableResourceMetric } from '../contract'
+import { isClusterProblem, storageFailureMetric, unreadableResourceMetric, writeSilenceMetric } from '../contract'
 import { unreadableCause } from '../format/unreadable'
 import type { SampleInput } from '../store'
 import type { CollectorView } from './collectorStatus'
@@ -33,3 +33,11 @@ export function recordingSamples(
       ),
   ]
 }
+
+/** An alarm explains why the writes have stopped, and has its own alert. */
+export const silenceSamples = (
+  stoppedMs: number | null,
+  nowMs: number,
+  members: Pick<MembersView, 'alarms'> | null,
+): SampleInput[] =>
+  stoppedMs === null || members?.alarms.length ? [] : [gauge(writeSilenceMetric, (nowMs - stoppedMs) / 1000)]

@@ -8,6 +8,8 @@ type IfKnown<T> = { readonly [Name in keyof T]?: T[Name] | undefined }
 
 export interface Latency {
   readonly p99Seconds: number
+  /** The worst p99 of any ten minutes. Only the history knows it. */
+  readonly peakSeconds?: number
   /** Completes a sentence, such as "since it started". */
   readonly period: string
 }

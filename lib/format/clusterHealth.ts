@@ -1,6 +1,7 @@
 import { type Cluster, hasLeader, isClusterProblem, storageFailureMessage } from '../contract/plain'
+import { limits, quotaLevel } from '../core/cluster/limits'
 import type { StatusTone } from './statusTone'
-import { formatBytes, formatRoundedDuration, formatTimestamp, plural } from './units'
+import { formatBytes, formatRoundedDuration, formatShare, formatTimestamp, plural } from './units'
 
 /** A cluster's health as text. It is the headline of the Overview and Members pages and of `etcdscope status`. */
 
@@ -23,10 +24,8 @@ export const overloadNotice = 'etcdscope is overloaded, so its data may be delay
 
 /** A collector starts in the state `reconnecting`. That state counts as a problem after this time or after an error. */
 const connectingMs = 30_000
-const quotaWarnMs = 14 * 86_400_000
-const quotaCriticalMs = 2 * 86_400_000
-/** Above this share of the quota, a disarmed NOSPACE alarm would soon be raised again. */
-const nearlyFullShare = 0.8
+const quotaWarnMs = limits.quotaHoursLeft.colour.warning * 3_600_000
+const quotaCriticalMs = limits.quotaHoursLeft.colour.critical * 3_600_000
 
 /** Returns the most severe problem, or the member count if there is no problem. */
 export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): HealthLabel {
@@ -178,7 +177,7 @@ function dataProblems(cluster: Cluster): HealthProblem[] {
 }
 
 export function hasFreeSpace({ dbSizeBytes, quotaBytes, noQuota }: Cluster): boolean {
-  return noQuota || (dbSizeBytes !== null && quotaBytes !== null && dbSizeBytes < quotaBytes * nearlyFullShare)
+  return noQuota || (dbSizeBytes !== null && quotaBytes !== null && dbSizeBytes < quotaBytes * limits.quotaShare.disarm)
 }
 
 /** Half of the quota is enough, because keys and partly filled pages also take space. */
@@ -247,11 +246,23 @@ export function formatQuotaUsage(cluster: Cluster): string | null {
   ].join(', ')
 }
 
-export function quotaProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
+/** Returns the more urgent of the database's share of its quota and its forecast. Null if neither needs attention. */
+export function quotaWarning(cluster: Cluster, nowMs: number) {
+  const { dbSizeBytes, quotaBytes, quotaGuessed } = cluster
+  const share = dbSizeBytes !== null && quotaBytes ? dbSizeBytes / quotaBytes : 0
+  const tone = quotaLevel(share, quotaGuessed)
   const forecast = timeToQuota(cluster, nowMs)
+  if (forecast !== null && (forecast.tone === 'critical' || (forecast.tone === 'warn' && tone !== 'critical')))
+    return { tone: forecast.tone, text: `full in ${forecast.left}`, predicate: `reaches its quota in ${forecast.left}` }
+  const used = `${formatShare(share)} of its quota`
+  return tone === 'neutral' ? null : { tone, text: `at ${used}`, predicate: `uses ${used}` }
+}
+
+export function quotaProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
+  const warning = quotaWarning(cluster, nowMs)
   const detail = formatQuotaUsage(cluster)
-  if (forecast === null || forecast.tone === 'neutral' || detail === null) return []
-  if (cluster.alarms.some(({ type }) => type === 'NOSPACE')) return []
-  const { tone, left } = forecast
-  return [{ tone, label: `Database full in ${left}`, detail, predicate: `reaches its quota in ${left} (${detail})` }]
+  if (warning === null || detail === null || cluster.alarms.some(({ type }) => type === 'NOSPACE')) return []
+  return [
+    { tone: warning.tone, label: `Database ${warning.text}`, detail, predicate: `${warning.predicate} (${detail})` },
+  ]
 }

@@ -1,5 +1,5 @@
 import type { Cluster, HealthCounts, WorkloadsResponse } from '../contract'
-import { hasFreeSpace, timeToQuota, wasNeverCompacted } from './clusterHealth'
+import { hasFreeSpace, quotaWarning, timeToQuota, wasNeverCompacted } from './clusterHealth'
 import type { StatusTone } from './statusTone'
 import { formatBytes, formatCount, formatLag, formatSpan, plural } from './units'
 
@@ -32,6 +32,8 @@ function quotaOutlook(cluster: Cluster, nowMs: number): QuotaStatus {
     const label = hasFreeSpace(cluster) ? 'space is available: disarm the alarm' : 'full: etcd rejects writes'
     return { tone: 'critical', label }
   }
+  const warning = quotaWarning(cluster, nowMs)
+  if (warning !== null) return { tone: warning.tone, label: warning.text }
   const forecast = timeToQuota(cluster, nowMs)
   if (forecast !== null && forecast.leftMs <= 90 * 86_400_000) {
     return { tone: forecast.tone, label: `full in ${forecast.left}` }

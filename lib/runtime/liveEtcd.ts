@@ -3,7 +3,7 @@ import { Membership } from '../collector/etcd/membership'
 import { etcdctlCluster } from '../config/clusters/etcdctlCluster'
 import { adviceFor } from '../config/clusters/settingNames'
 import type { ClusterSettings } from '../config/settings'
-import type { ConnectionInput, EtcdLeasesResponse, EtcdUsersResponse } from '../contract'
+import { type ConnectionInput, clusterSnapshot, type EtcdLeasesResponse, type EtcdUsersResponse } from '../contract'
 import type { Clock } from '../core/clock'
 import { AppError, badRequest, type ErrorCode, errorMessage } from '../core/errors'
 import { keyFieldsOf } from '../core/text/keyBytes'
@@ -31,6 +31,7 @@ const deadlineMs = 3_000
 const surveyDeadlineMs = 20_000
 /** Viewers share a survey, so that they cannot load the cluster by reloading a page. */
 const cachedSurvey = cacheFor<Facts>(30_000)
+const surveyedState = clusterSnapshot.pick({ members: true, alarms: true })
 
 /** Every member would reject the same user, so these errors are not retried on other endpoints. */
 const authErrorCodes: ReadonlySet<ErrorCode> = new Set(['PERMISSION_DENIED', 'UNAUTHENTICATED'])
@@ -102,9 +103,13 @@ export function createLiveEtcd(
     async survey(name) {
       const settings = settingsOf(name)
       if (settings === undefined || (settings.endpoints.length === 0 && !settings.kubernetes)) return null
-      return await cachedSurvey(settings, { id: name }, '', clock.nowMs(), async () => {
+      const document = (await reader?.cluster(name))?.snapshot?.document
+      // A survey is outdated as soon as a member fails or returns, or an alarm changes.
+      const { members, alarms } = surveyedState.safeParse(document).data ?? {}
+      const state = JSON.stringify([members?.map(({ id, healthy }) => [id, healthy]), alarms])
+      return await cachedSurvey(settings, { id: name }, state, clock.nowMs(), async () => {
         const { surveyCluster } = await import('../collector/survey/surveyCluster')
-        const { endpoints } = new Membership(settings.endpoints, (await reader?.cluster(name))?.snapshot?.document)
+        const { endpoints } = new Membership(settings.endpoints, document)
         const signal = AbortSignal.timeout(surveyDeadlineMs)
         return await surveyCluster({ ...settings, endpoints }, { clock, signal, measuresLoad: false })
       })

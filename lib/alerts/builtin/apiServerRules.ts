@@ -1,4 +1,5 @@
 import { storageErrorsMetric, storageLatencyMetric, storageObjectsMetric } from '../../contract'
+import { limits } from '../../core/cluster/limits'
 import {
   aggregated,
   type BuiltInRule,
@@ -71,6 +72,25 @@ export const apiServerRules: readonly BuiltInRule[] = [
       'Repair the conversion webhook, restore the encryption key, or remove the damaged object from etcd. Recording resumes automatically.',
     ],
   }),
+  rule(
+    'KubernetesWritesStopped',
+    stateMeasure('kubernetes-silent-seconds'),
+    '>=',
+    // The restart of a single API server must not notify.
+    [['warning', limits.writeSilenceSeconds.warning, minute]],
+    {
+      summary: '{{ cluster }}: no Kubernetes write has been recorded for {{ value }}',
+      description: 'Not even a Lease is renewed, so the API servers may be down.',
+      meaning:
+        'etcdscope can read the cluster, but the writes of Kubernetes have stopped. This includes the Lease renewals that it used to record.',
+      impact: 'Controllers and kubelets probably cannot act. The recorded state of the workloads may be outdated.',
+      diagnosis: [
+        'Run `kubectl get --raw /readyz` against each API server.',
+        'Read the logs of the API servers, and check that they can reach etcd.',
+      ],
+      mitigation: ['Start the API servers, or repair their connection to etcd.'],
+    },
+  ),
   rule('TooManyObjects', expression(latest(storageObjectsMetric)), '>', [['warning', 200_000, 15 * minute]], {
     summary: '{{ cluster }}: etcd stores {{ value }} {{ labels.resource }}',
     description: 'So many objects fill the database and make each list request expensive.',

@@ -1,3 +1,4 @@
+import { limits } from '../../core/cluster/limits'
 import { type BuiltInRule, minute, rule, stateMeasure } from './build'
 
 export const certificateRules: readonly BuiltInRule[] = [
@@ -6,8 +7,8 @@ export const certificateRules: readonly BuiltInRule[] = [
     stateMeasure('certificate-days-left'),
     '<',
     [
-      ['warning', 14, 10 * minute],
-      ['critical', 3, 10 * minute],
+      ['warning', limits.certificateDaysLeft.warning, 10 * minute],
+      ['critical', limits.certificateDaysLeft.critical, 10 * minute],
     ],
     {
       summary: '{{ cluster }}: TLS certificate {{ labels.expiry }} ({{ labels.endpoint }})',

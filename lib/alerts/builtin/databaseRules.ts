@@ -1,3 +1,4 @@
+import { limits } from '../../core/cluster/limits'
 import { type BuiltInRule, both, compared, divided, expression, hour, latest, minute, number, rule } from './build'
 
 const dbSize = 'etcd_mvcc_db_total_size_in_bytes'
@@ -42,7 +43,7 @@ export const databaseRules: readonly BuiltInRule[] = [
       'Then run `etcdctl alarm disarm`.',
     ],
   }),
-  rule('etcdDatabaseQuotaLowSpace', expression(quotaShare), '>', [['critical', 0.95, 10 * minute]], {
+  rule('etcdDatabaseQuotaLowSpace', expression(quotaShare), '>', [['critical', limits.quotaShare.mixin, 10 * minute]], {
     summary: '{{ cluster }}: the database on {{ labels.member }} is at {{ value }} of its quota',
     meaning: "A member's database file has almost reached its quota.",
     ...quotaTexts,
@@ -52,9 +53,9 @@ export const databaseRules: readonly BuiltInRule[] = [
     expression(quotaShare),
     '>',
     [
-      ['info', 0.65, 10 * minute],
-      ['warning', 0.75, 10 * minute],
-      ['critical', 0.85, 10 * minute],
+      ['info', limits.quotaShare.info, 10 * minute],
+      ['warning', limits.quotaShare.warning, 10 * minute],
+      ['critical', limits.quotaShare.critical, 10 * minute],
     ],
     {
       summary: '{{ cluster }}: the database on {{ labels.member }} is at {{ value }} of its quota',
@@ -85,8 +86,8 @@ export const databaseRules: readonly BuiltInRule[] = [
     { kind: 'state', state: 'quota-hours-left' },
     '<',
     [
-      ['warning', 24, 30 * minute],
-      ['critical', 4, 10 * minute],
+      ['warning', limits.quotaHoursLeft.warning, 30 * minute],
+      ['critical', limits.quotaHoursLeft.critical, 10 * minute],
     ],
     {
       summary: quotaFullSummary,
@@ -98,10 +99,10 @@ export const databaseRules: readonly BuiltInRule[] = [
   rule(
     'etcdDatabaseHighFragmentationRatio',
     expression(
-      both(divided(latest(dbInUse), latest(dbSize)), compared(latest(dbInUse), '>', number(100 * 1024 * 1024))),
+      both(divided(latest(dbInUse), latest(dbSize)), compared(latest(dbInUse), '>', number(limits.freeShare.minBytes))),
     ),
     '<',
-    [['warning', 0.5, 10 * minute]],
+    [['warning', 1 - limits.freeShare.warning, 10 * minute]],
     {
       summary: '{{ cluster }}: only {{ value }} of the database on {{ labels.member }} is in use',
       description: 'The rest of the file is free pages, which count toward the quota.',
@@ -117,7 +118,7 @@ export const databaseRules: readonly BuiltInRule[] = [
     'etcdBackupTooOld',
     { kind: 'state', state: 'backup-age-hours' },
     '>',
-    [['warning', 26, 10 * minute]],
+    [['warning', limits.backupAgeHours.warning, 10 * minute]],
     {
       summary: '{{ cluster }}: no etcd snapshot seen for {{ value }}',
       description: 'No member was seen serving a snapshot to a client in that time.',
@@ -128,25 +129,28 @@ export const databaseRules: readonly BuiltInRule[] = [
         'Check the schedule, log and credentials of the backup job.',
         'Check the age of the newest backup file.',
       ],
-      mitigation: [
-        'Run `etcdctl snapshot save`. Maintenance on Members shows the full command.',
-        'Repair the backup job.',
-      ],
+      mitigation: ['Run `etcdctl snapshot save`. Backups on Members shows the full command.', 'Repair the backup job.'],
     },
     { enabled: false },
   ),
-  rule('etcdBackupDataTooOld', { kind: 'state', state: 'backup-data-age-hours' }, '>', [['warning', 26, 10 * minute]], {
-    summary: '{{ cluster }}: the last good backup lacks the changes of {{ value }}',
-    description: 'No newer good backup has been reported. The backup job or its check may have stopped.',
-    meaning:
-      'The age counts from the first change that the last good backup lacks. The rule applies once `etcdscope check-backup` has reported a good backup. The default threshold suits a daily backup.',
-    impact: 'A restore would lose every change of that time.',
-    diagnosis: [
-      'Open Members. Backups shows the last good backup and when it was checked.',
-      'Check that the backup job and its check still run, and that the job does not read from a member that is behind.',
-    ],
-    mitigation: ['Save a snapshot, and check it with `etcdscope check-backup --server`.', 'Repair the job.'],
-  }),
+  rule(
+    'etcdBackupDataTooOld',
+    { kind: 'state', state: 'backup-data-age-hours' },
+    '>',
+    [['warning', limits.backupAgeHours.warning, 10 * minute]],
+    {
+      summary: '{{ cluster }}: the last good backup lacks the changes of {{ value }}',
+      description: 'No newer good backup has been reported. The backup job or its check may have stopped.',
+      meaning:
+        'The age counts from the first change that the last good backup lacks. The rule applies once `etcdscope check-backup` has reported a good backup. The default threshold suits a daily backup.',
+      impact: 'A restore would lose every change of that time.',
+      diagnosis: [
+        'Open Members. Backups shows the last good backup and when it was checked.',
+        'Check that the backup job and its check still run, and that the job does not read from a member that is behind.',
+      ],
+      mitigation: ['Save a snapshot, and check it with `etcdscope check-backup --server`.', 'Repair the job.'],
+    },
+  ),
   rule('etcdBackupCheckFailed', { kind: 'state', state: 'backup-check-failed' }, '>', [['warning', 0, 0]], {
     summary: '{{ cluster }}: the backup {{ labels.file }} failed its check',
     description: 'The backup is bad or could not be checked.',

@@ -1,4 +1,5 @@
 import type { AlertMeasure } from '../../contract'
+import { limits } from '../../core/cluster/limits'
 import {
   aggregated,
   type BuiltInRule,
@@ -111,7 +112,7 @@ export const performanceRules: readonly BuiltInRule[] = [
     'etcdMemberCommunicationSlow',
     quantile99('etcd_network_peer_round_trip_time_seconds'),
     '>',
-    [['warning', 0.15, 10 * minute]],
+    [['warning', limits.roundTripSeconds.warning, 10 * minute]],
     {
       summary: '{{ cluster }}: p99 round-trip time from {{ labels.member }} to {{ labels.to }} is {{ value }}',
       description: 'Slow communication between members delays writes and can trigger elections.',
@@ -143,8 +144,8 @@ export const performanceRules: readonly BuiltInRule[] = [
     quantile99('etcd_disk_wal_fsync_duration_seconds'),
     '>',
     [
-      ['warning', 0.5, 10 * minute],
-      ['critical', 1, 10 * minute],
+      ['warning', limits.fsyncSeconds.warning, 10 * minute],
+      ['critical', limits.fsyncSeconds.critical, 10 * minute],
     ],
     {
       summary: '{{ cluster }}: p99 WAL fsync latency on {{ labels.member }} is {{ value }}',
@@ -164,7 +165,7 @@ export const performanceRules: readonly BuiltInRule[] = [
     'etcdHighCommitDurations',
     quantile99('etcd_disk_backend_commit_duration_seconds'),
     '>',
-    [['warning', 0.25, 10 * minute]],
+    [['warning', limits.commitSeconds.warning, 10 * minute]],
     {
       summary: '{{ cluster }}: p99 backend commit latency on {{ labels.member }} is {{ value }}',
       description: 'Commits to the database file are slow. A healthy disk stays below 25 ms.',

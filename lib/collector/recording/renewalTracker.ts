@@ -1,6 +1,7 @@
 import { maxBigInt } from '../../core/int64'
 import type { WatchItem } from '../../etcd'
 import { RenewalRecognizer } from './renewalRecognizer'
+import type { WriteSilence } from './writeSilence'
 
 /**
  * Follows the renewals in a watch. Kubernetes and many other applications always write heartbeats, so a cluster that
@@ -13,14 +14,16 @@ export const renewalCommitMs = 5_000
 export class RenewalTracker {
   readonly #recognizer: RenewalRecognizer
   readonly #onRenewal: () => void
+  readonly #silence: Pick<WriteSilence, 'note'> | undefined
   /** The watch has delivered everything up to `through`, and only renewals since `after`. */
   #run: { readonly after: bigint; readonly through: bigint } | null = null
   /** The revision before the renewals that are waiting. Null if none is waiting. */
   #waitingAfter: bigint | null = null
 
-  constructor(prefixes: readonly string[], onRenewal = () => {}) {
+  constructor(prefixes: readonly string[], onRenewal = () => {}, silence?: Pick<WriteSilence, 'note'>) {
     this.#recognizer = new RenewalRecognizer(prefixes)
     this.#onRenewal = onRenewal
+    this.#silence = silence
   }
 
   /** The newest revision that the open watch has delivered, or null if that is unknown. */
@@ -30,6 +33,7 @@ export class RenewalTracker {
 
   /** Notes the next item of the watch. Returns true if its commit can wait. */
   note(item: WatchItem | { readonly kind: 'gap' | 'after' }): boolean {
+    if (item.kind === 'events') this.#silence?.note(item.events, item.receivedAtMs)
     const run = this.#run
     const isEmpty = item.kind === 'after' || (item.kind === 'progress' && item.through === run?.through)
     if (isEmpty) return this.#waitingAfter !== null

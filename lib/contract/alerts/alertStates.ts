@@ -128,6 +128,11 @@ export const alertStateCatalogue = {
       forMs: 2 * MINUTE_MS,
     },
   ),
+  'kubernetes-silent-seconds': seconds(
+    'Time without any write of Kubernetes',
+    'seconds since the last write of Kubernetes, once its Lease renewals have stopped too',
+    { value: 120 },
+  ),
   'source-reachable': ratio('Cluster is recorded', '1 while the cluster is being recorded', {
     comparison: '<',
     value: 1,

@@ -132,6 +132,7 @@ import {
   workloadsQuery,
   workloadsResponse,
 } from '../kubernetes/workload'
+import { workloadLanesQuery, workloadLanesResponse } from '../kubernetes/workloadLanes'
 import { clusterName, instantParam, pageOf } from './common'
 import { type Route, routes } from './routes'
 import { streamQuery } from './stream'
@@ -643,6 +644,12 @@ export const endpoints = {
     'Summarize workload status and rollout durations by namespace or kind',
     workloadSummaryQuery,
     workloadSummaryResponse,
+  ),
+  workloadLanes: clusterEndpoint(
+    routes.workloadLanes,
+    'List the workloads that differed from their desired state, and when',
+    workloadLanesQuery,
+    workloadLanesResponse,
   ),
   silences: jsonEndpoint(routes.silences, 'List silences, latest end time first', silencesQuery, pageOf(silence)),
   createSilence: bodyEndpoint(routes.createSilence, 'Create a silence', none, silenceInput, silence),

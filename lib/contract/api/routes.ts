@@ -113,6 +113,7 @@ export const routes = {
   workloads: { path: '/api/v1/clusters/{cluster}/workloads', ...viewer },
   workload: { path: '/api/v1/clusters/{cluster}/workloads/{kind}/{namespace}/{name}', ...viewer },
   workloadSummary: { path: '/api/v1/clusters/{cluster}/workload-summary', ...viewer },
+  workloadLanes: { path: '/api/v1/clusters/{cluster}/workload-lanes', ...viewer },
   silences: { path: '/api/v1/silences', ...viewer },
   createSilence: { method: 'POST', path: '/api/v1/silences', ...editor },
   silence: { path: '/api/v1/silences/{id}', ...viewer },

@@ -86,6 +86,15 @@ export const cluster = z.object({
   state: collectorState,
   error: z.string().nullable().describe('The current error, if any.'),
   since: time.describe('When the current state began.'),
+  asOf: time
+    .optional()
+    .describe(
+      'Present while the recorded keys are not confirmed to be current. They describe the cluster at this time.',
+    ),
+  writesStopped: z
+    .literal(true)
+    .optional()
+    .describe('Present if the cluster is recorded, but Kubernetes has written nothing since `asOf`, not even a Lease.'),
   leader: z.object({ memberId: hexId, name: z.string(), since: time.nullable() }).nullable(),
   raftTerm: int64.nullable(),
   quorum: z.object({

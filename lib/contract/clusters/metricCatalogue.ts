@@ -106,6 +106,12 @@ const rows: readonly Row[] = [
   ['etcdscope_foreign_endpoint', 'count', 'gauge', '1 for each endpoint that responds with a different cluster ID.'],
   ['etcdscope_failures_tolerated', 'count', 'gauge', 'Additional member failures that quorum can survive.'],
   ['etcdscope_recording_lag_seconds', 'seconds', 'gauge', 'Age of the oldest revision that is not yet recorded.'],
+  [
+    'etcdscope_kubernetes_silence_seconds',
+    'seconds',
+    'gauge',
+    'How long Kubernetes has written nothing, although it used to renew Leases. Absent otherwise.',
+  ],
   ['etcdscope_collector_overloaded', 'ratio', 'gauge', '1 while the collector is overloaded. Absent otherwise.'],
   ['etcdscope_resource_unreadable', 'ratio', 'gauge', '1 for each resource that the API server fails to serve.'],
   [

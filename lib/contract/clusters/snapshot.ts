@@ -6,6 +6,8 @@ import { member, memberUrls } from './member'
 import { prometheusCursor, prometheusStatus } from './prometheus'
 import { unreadableResource } from './unreadable'
 
+export const writeSilenceMetric = 'etcdscope_kubernetes_silence_seconds'
+
 const urls = memberUrls.readonly()
 
 /** What the collector needs to find the cluster again after a restart. */
@@ -34,6 +36,8 @@ export const clusterSnapshot = z.object({
   lagMs: z.number().nullable(),
   /** For each recent epoch, when the recording last had every write, and the newest revision then. */
   lastSeen: z.array(z.object({ epoch: z.number().int(), at: time, revision: int64 })).optional(),
+  /** The time of the last write of Kubernetes. Set only while it has stopped renewing its Leases. */
+  writesStoppedAt: time.optional(),
   backfill: backfill.optional(),
   /** Set while the collector is overloaded. Its next snapshot can then be late. */
   overloaded: z.boolean().optional(),

@@ -23,6 +23,7 @@ const triageItem = z.object({
   type: z.enum(['incident', 'problem', 'alerts']),
   severity: severity.describe('A problem is critical if a workload, Service or webhook has nothing available.'),
   since: time,
+  ended: time.optional().describe('Present if this is an incident that has ended.'),
   subject: link,
   symptom: z.string(),
   cause: link

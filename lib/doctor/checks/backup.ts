@@ -1,8 +1,8 @@
+import { limits } from '../../core/cluster/limits'
 import { formatSpan } from '../../format/units'
 import { backupSteps, type Check, etcdDocs, failed, hourMs, passed, unknown, warning } from '../check'
 
-/** This suits a daily backup, like the built-in rules about backups. */
-const maxAgeMs = 26 * hourMs
+const maxAgeMs = limits.backupAgeHours.warning * hourMs
 
 export const backup: Check = {
   id: 'backup',

@@ -1,9 +1,10 @@
 import { listText } from '../../core/text/listText'
+import { limits } from '../../core/cluster/limits'
 import { formatSpan } from '../../format/units'
 import { type Check, dayMs, etcdDocs, failed, passed, startedOf, unknown, warning } from '../check'
 
-const warningMs = 30 * dayMs
-const failureMs = 7 * dayMs
+const warningMs = limits.certificateDaysLeft.doctor.warning * dayMs
+const failureMs = limits.certificateDaysLeft.doctor.critical * dayMs
 
 export const certificates: Check = {
   id: 'certificates',

@@ -35,7 +35,7 @@ export const compaction: Check = {
       const isKnown = !isLong || idleSinceMs !== undefined
       return isKnown ? passed(kept) : unknown('The time of the last compaction is not known.')
     }
-    if (isKubernetes || isAutomatic) return passed(`The first compaction is not overdue. ${kept}`)
+    if (isKubernetes || isAutomatic) return unknown(`No compaction has run yet, and none is overdue. ${kept}`)
     const isOff = retentions.every((one) => one === '0')
     if (!isLong && !isOff) return unknown('The cluster has too few revisions to show whether it is compacted.')
     return warning([`The cluster has never been compacted${isOff ? ', and auto compaction is off' : ''}. ${kept}`], fix)

@@ -1,10 +1,7 @@
+import { quotaLevel } from '../../core/cluster/limits'
 import { formatBytes, formatShare } from '../../format/units'
 import { type Check, etcdDocs, failed, lackOfMetrics, passed, passedIfSeen, unknown, warning } from '../check'
 import type { Facts } from '../facts'
-
-/** These are the thresholds of the built-in rules about the quota. */
-const warningShare = 0.75
-const failureShare = 0.95
 
 export const databaseSize: Check = {
   id: 'database-size',
@@ -23,12 +20,12 @@ export const databaseSize: Check = {
     if (fullest === undefined) return unknown(lackOfMetrics(facts))
     const { of, dbSizeBytes, quotaBytes } = fullest
     const size = `The database${of} has ${formatBytes(dbSizeBytes)}`
-    if (quotaBytes < 0)
-      return storage ? unknown(`${size}, but its quota is not known.`) : passed(`${size} and no quota.`)
+    if (quotaBytes < 0) return unknown(storage ? `${size}, but its quota is not known.` : `${size} and no quota.`)
     const share = dbSizeBytes / quotaBytes
     const measured = `${size}, which is ${formatShare(share)} of ${quotaName(storage)} of ${formatBytes(quotaBytes)}.`
-    if (share >= warningShare)
-      return (share >= failureShare && !storage?.quotaGuessed ? failed : warning)(
+    const level = quotaLevel(share, storage?.quotaGuessed)
+    if (level !== 'neutral')
+      return (level === 'critical' ? failed : warning)(
         [measured],
         'Delete data that is not needed. Then compact the history, and defragment one member at a time.',
         'If the data is needed, raise `--quota-backend-bytes` on every member.',

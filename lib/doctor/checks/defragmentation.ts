@@ -1,9 +1,8 @@
+import { limits } from '../../core/cluster/limits'
 import { formatBytes, formatShare } from '../../format/units'
 import { type Check, defragmentSteps, etcdDocs, lackOfMetrics, passedIfSeen, warning } from '../check'
 
-/** OpenShift's etcd operator defragments at these values. */
-const minFreeShare = 0.45
-const minFileBytes = 100 * 1024 ** 2
+const { doctor: minFreeShare, minBytes: minFileBytes } = limits.freeShare
 
 export const defragmentation: Check = {
   id: 'defragmentation',

@@ -1,11 +1,11 @@
+import { limits } from '../../core/cluster/limits'
 import { formatMetric } from '../../format/units'
-import { type Check, etcdDocs, failed, lackOfMetrics, passedIfSeen, warning } from '../check'
+import { type Check, etcdDocs, failed, lackOfMetrics, passedIfSeen, unknown, warning } from '../check'
 import { minObservations } from '../facts'
 
-/** The limits are from etcd's FAQ. An fsync of half the default election timeout risks an outage. */
 const operations = [
-  { fact: 'fsync', label: 'WAL fsync', limitSeconds: 0.01, outageSeconds: 0.5 },
-  { fact: 'commit', label: 'backend commit', limitSeconds: 0.025, outageSeconds: Number.POSITIVE_INFINITY },
+  { fact: 'fsync', label: 'WAL fsync', limit: limits.fsyncSeconds.doctor },
+  { fact: 'commit', label: 'backend commit', limit: limits.commitSeconds.doctor },
 ] as const
 
 const seconds = (value: number) => formatMetric(value, 'seconds')
@@ -18,10 +18,10 @@ export const disks: Check = {
   source: `${etcdDocs}/faq/#performance`,
   run(facts) {
     const slow = facts.members.flatMap((member) =>
-      operations.flatMap(({ fact, label, limitSeconds, outageSeconds }) => {
+      operations.flatMap(({ fact, label, limit }) => {
         const { p99Seconds = 0, period } = member[fact] ?? {}
-        const detail = `The p99 of a ${label} on ${member.name} is ${seconds(p99Seconds)} ${period}. etcd expects less than ${seconds(limitSeconds)}.`
-        return p99Seconds > limitSeconds ? { detail, risksOutage: p99Seconds >= outageSeconds } : []
+        const detail = `The p99 of a ${label} on ${member.name} is ${seconds(p99Seconds)} ${period}. etcd expects less than ${seconds(limit.warning)}.`
+        return p99Seconds > limit.warning ? { detail, risksOutage: p99Seconds >= limit.critical } : []
       }),
     )
     if (slow.length > 0)
@@ -30,11 +30,15 @@ export const disks: Check = {
         "Put etcd's data directory on an SSD that nothing else uses. On a cloud volume, raise its IOPS.",
       )
     const hasMetrics = facts.members.some(({ startedMs }) => startedMs !== undefined)
+    const down = facts.members.filter(({ isHealthy, version }) => isHealthy === false && version === undefined)
+    if (down.length > 0 && down.length === facts.members.length) return unknown('No member responded.')
+    const peakSeconds = Math.max(...facts.members.map(({ fsync }) => fsync?.peakSeconds ?? 0))
+    const stall = peakSeconds > limits.fsyncSeconds.doctor.warning ? ` It briefly reached ${seconds(peakSeconds)}.` : ''
     return passedIfSeen(
       facts,
-      ({ fsync }) => fsync !== undefined,
+      (member) => member.fsync !== undefined && !down.includes(member),
       hasMetrics ? `Fewer than ${minObservations} writes were synced to the disk.` : lackOfMetrics(facts),
-      `The highest p99 of a WAL fsync is ${seconds(Math.max(...facts.members.map(({ fsync }) => fsync?.p99Seconds ?? 0)))}.`,
+      `The highest p99 of a WAL fsync is ${seconds(Math.max(...facts.members.map(({ fsync }) => fsync?.p99Seconds ?? 0)))}.${stall}`,
     )
   },
 }

@@ -58,6 +58,9 @@ export const exposure: Check = {
           member.settings?.[`listen-${kind}-urls`] !== undefined &&
           (exposedUrls(member, kind).length === 0 || isAuthenticated(member, kind)),
       )
+    const isPrivate = (member: MemberFacts) =>
+      isSeen(member) && kinds.every((kind) => exposedUrls(member, kind).length === 0)
+    if (startedOf(facts).every(isPrivate)) return null
     return passedIfSeen(facts, isSeen, lackOfSettings(facts), 'Every port beyond loopback has TLS and authentication.')
   },
 }

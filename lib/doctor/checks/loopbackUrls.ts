@@ -25,6 +25,7 @@ export const loopbackUrls: Check = {
           : []),
         ...(clients.length > 0 ? ["Set `--advertise-client-urls` to the member's own address, and restart it."] : []),
       )
+    if (!hasSeparateHosts && facts.isComplete && members.every(({ peerUrls }) => peerUrls.length > 0)) return null
     return passedIfSeen(
       facts,
       ({ clientUrls, peerUrls }) => clientUrls.length > 0 && peerUrls.length > 0,

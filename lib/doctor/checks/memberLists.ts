@@ -25,6 +25,7 @@ export const memberLists: Check = {
         'Check that every endpoint belongs to this cluster, and that the members can reach each other.',
         'If a member still disagrees with the leader, remove it and add it again with an empty data directory.',
       )
+    if (voters.length === 1 && facts.isComplete) return null
     const missing = voters.filter(({ listed }) => listed === undefined)
     if (missing.length === 0) return passed('Every voter has the same list.')
     if (missing.length < voters.length) return passedExcept(missing)

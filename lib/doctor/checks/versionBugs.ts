@@ -20,8 +20,10 @@ export const versionBugs: Check = {
       )
       const losing = bugs.filter(({ losesData }) => losesData).length
       const named = bugs.slice(0, bugs.length === maxNamed + 1 ? undefined : Math.max(maxNamed, losing))
+      const total = knownBugs(version).length
+      const fixable = total === bugs.length ? ' that a patch release fixes' : `. A patch release fixes ${bugs.length}`
       const details = [
-        `etcd ${version} on ${namesOf(members)} has ${plural(bugs.length, 'known bug')} that a patch release fixes${losing > 0 ? `, and ${losing} can lose data` : ''}.`,
+        `etcd ${version} on ${namesOf(members)} has ${plural(total, 'known bug')}${fixable}${losing > 0 ? `, and ${losing} can lose data` : ''}.`,
         ...named.map(({ title, meaning, fixedIn }) => `${title}. ${meaning} Fixed in ${fixedIn}.`),
         ...(bugs.length > named.length
           ? [`${plural(bugs.length - named.length, 'less severe bug is', 'less severe bugs are')} not listed.`]

@@ -287,5 +287,5 @@ export const recoveryAdvice = {
   restore:
     'A rebuild or restore needs the same file and a new `--initial-cluster-token` on every member, `--bump-revision` with `--mark-compacted`, and a restart of every client. Afterwards, run `etcdscope export --lost`.',
   replace:
-    'To replace a member, run `etcdscope recover` or open Maintenance on Members, which have the steps of your distribution. With plain etcd, move its data directory away, run `etcdctl member remove` and `etcdctl member add --learner`, start it with `--initial-cluster-state=existing` and promote it. Replace one member at a time.',
+    'To replace a member, run `etcdscope recover` or open the Members page, which have the steps of your distribution. With plain etcd, move its data directory away, run `etcdctl member remove` and `etcdctl member add --learner`, start it with `--initial-cluster-state=existing` and promote it. Replace one member at a time.',
 } as const

@@ -126,7 +126,8 @@ export async function withMeasurements(
     const latencyOf = (p99: typeof fsync): Latency | undefined => {
       const p99Seconds = median(valuesOf(p99))
       const count = valuesOf(syncRates).reduce((sum, perSecond) => sum + 60 * perSecond, 0)
-      return p99Seconds === null || count < minObservations ? undefined : { p99Seconds, period }
+      if (p99Seconds === null || count < minObservations) return undefined
+      return { p99Seconds, peakSeconds: Math.max(...valuesOf(p99)), period }
     }
     const usual = pointsOf(roundTrips).flatMap((points) => median(points.map(([, value]) => value)) ?? [])
     const startedMs = Math.max(0, ...pointsOf(starts).map((points) => (points.at(-1)?.[1] ?? 0) * 1000)) || undefined

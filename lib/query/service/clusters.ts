@@ -7,6 +7,7 @@ import {
   type ResponseOf,
   unscrapedMembersMessage,
 } from '../../contract'
+import { compareVersions } from '../../core/cluster/serverVersion'
 import { timeOf, timeOrNull } from '../../core/time/instant'
 import type { ClusterRow, EpochRow, GapRow } from '../../store/store'
 import { ifAllowed } from '../allClusters/selectClusters'
@@ -17,6 +18,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { backupOf } from '../members/backup'
 import { membersOf } from '../members/members'
 import { liveBytesOf, quotaForecast } from '../members/quota'
+import { freshnessOf } from './freshness'
 
 export async function listClusters(scope: Scope): Promise<ResponseOf<'clusters'>> {
   const rows = (await scope.reader.clusters()).filter(({ demo }) => !(demo && scope.demoStep))
@@ -51,6 +53,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const forecast = isReadable ? await ifAllowed(quotaForecast(scope.reader, row, sizes.quotaBytes, scope.nowMs)) : null
   const isFull = isReadable && lastSnapshot?.alarms.some(({ type }) => type === 'NOSPACE')
   const liveBytes = isFull ? await ifAllowed(liveBytesOf(scope.reader, row, scope.nowMs)) : null
+  const collector = collectorState(snapshot, staleness, epoch)
   return {
     name: row.name,
     clusterId: lastSnapshot?.clusterId ?? epoch?.etcdClusterId ?? null,
@@ -58,10 +61,11 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     source: row.source,
     demo: row.demo,
     labels: lastSnapshot?.labels ?? {},
-    version: lastSnapshot?.version ?? null,
+    version: lastSnapshot?.version ?? lastKnownVersion(members),
     ...(lastSnapshot?.readsLog && { readsLog: true }),
     ...(lastSnapshot?.lastObserved && { lastObserved: lastSnapshot.lastObserved }),
-    ...collectorState(snapshot, staleness, epoch),
+    ...collector,
+    ...freshnessOf(row, snapshot, collector.state),
     leader: staleness === null ? (lastSnapshot?.leader ?? null) : null,
     raftTerm: lastSnapshot?.raftTerm ?? null,
     quorum: quorumOf(members, lastSnapshot?.healthy ?? null, isPartial),
@@ -101,6 +105,9 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
   }
 }
+
+const lastKnownVersion = (members: readonly Member[]) =>
+  members.flatMap(({ lastKnown }) => lastKnown?.version ?? []).sort(compareVersions)[0] ?? null
 
 const gapItem = (gap: GapRow): Cluster['gaps'][number] => ({
   ...rangeItem(gap),

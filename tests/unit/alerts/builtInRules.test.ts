@@ -372,6 +372,17 @@ const cases: Readonly<Record<string, Case>> = {
     // The last sample is still within the lookback, but the collector's later status no longer has it.
     silent: (r) => unreadable(r, (m) => m >= faultMinute && m < faultMinute + 1),
   },
+  KubernetesWritesStopped: {
+    fires: (r) => r.gauge('etcdscope_kubernetes_silence_seconds', {}, (m) => (m >= faultMinute ? 45 : null)),
+    at: ['warning 31'],
+    // The API server restarts, and the collector's next status no longer has the sample.
+    silent: (r) => {
+      r.gauge('etcdscope_source_reachable', {}, always(1))
+      r.gauge('etcdscope_kubernetes_silence_seconds', {}, (m) =>
+        m >= faultMinute && m < faultMinute + 0.5 ? 45 : null,
+      )
+    },
+  },
   etcdscopeSourceUnreachable: {
     fires: (r) => r.gauge('etcdscope_source_reachable', {}, from(0, 1)),
     at: ['critical 32'],

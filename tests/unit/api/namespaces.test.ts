@@ -85,6 +85,7 @@ const lists: [EndpointName, Record<string, string>, Record<string, string>?][] =
   ['exportChanges', { format: 'csv', prefix: '/registry/deployments/' }],
   ['workloads', { limit: '1000' }],
   ['workloadSummary', { ...range, by: 'namespace' }],
+  ['workloadLanes', range],
 ]
 
 describe('a caller limited to one namespace', () => {

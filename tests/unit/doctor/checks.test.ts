@@ -246,3 +246,27 @@ describe('the advice to defragment', () => {
     ])
   })
 })
+
+describe('a check that has nothing to judge', () => {
+  const loopback = { 'listen-client-urls': 'http://127.0.0.1:2379', 'listen-peer-urls': 'http://127.0.0.1:2380' }
+  const urls = { clientUrls: ['http://127.0.0.1:2379'], peerUrls: ['http://127.0.0.1:2380'] }
+  const fsync = { p99Seconds: 0.002, peakSeconds: 0.419, period: 'in the last hour' }
+
+  it.each([
+    ['exposure', { ...urls, settings: loopback }, {}],
+    ['loopback-urls', urls, { isComplete: true }],
+    ['member-lists', { listed: [{ id: '1', name: 'a' }] }, { isComplete: true }],
+    ['compaction', {}, { isKubernetes: true, compaction: { revision: 50, compactRevision: 0 } }],
+    ['disks', { fsync, isHealthy: false }, {}],
+    ['database-size', { dbSizeBytes: 1, quotaBytes: -1 }, {}],
+  ])('does not pass: %s', (id, facts, rest) => {
+    expect(resultsOf([member('a', facts)], rest)[id]?.status ?? 'unknown').toBe('unknown')
+  })
+
+  it('passes a disk that is usually fast, and mentions its stall', () => {
+    expect(resultsOf([member('a', { fsync, isHealthy: true })]).disks).toMatchObject({
+      status: 'passed',
+      text: expect.stringContaining('419 ms'),
+    })
+  })
+})

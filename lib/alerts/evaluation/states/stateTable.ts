@@ -31,7 +31,7 @@ import {
 } from './sampledStates'
 import { secretAgeDays } from './secretState'
 import type { StateTable } from './state'
-import { resourceUnreadable } from './unreadableState'
+import { kubernetesSilentSeconds, resourceUnreadable } from './statusStates'
 import { nodeNotReady, rolloutFailed, workloadUnconvergedSeconds } from './workloadStates'
 
 export const stateTable: StateTable = {
@@ -61,6 +61,7 @@ export const stateTable: StateTable = {
   'recording-lag-seconds': recordingLag,
   'gap-revisions': gapRevisions,
   'resource-unreadable': resourceUnreadable,
+  'kubernetes-silent-seconds': kubernetesSilentSeconds,
   'audit-silent-seconds': auditSilentSeconds,
   'source-reachable': sourceReachable,
   'workload-unconverged-seconds': workloadUnconvergedSeconds,

@@ -1,0 +1,27 @@
+import { z } from 'zod'
+import { int64, time } from '../api/common'
+import { workloadHealth, workloadSummaryQuery } from './workload'
+
+export const workloadLanesQuery = workloadSummaryQuery
+  .omit({ by: true })
+  .extend({ limit: z.coerce.number().int().min(1).max(100).default(10) })
+
+const lane = z.object({
+  health: workloadHealth.nullable().describe('The worst health at the end of the range. Null after a deletion.'),
+  spans: z
+    .array(z.object({ from: time, to: time, health: z.enum(['Progressing', 'Degraded']) }))
+    .describe('Spans of the same health are joined if less than a thousandth of the range lies between them.'),
+})
+export type WorkloadLane = z.infer<typeof lane>
+
+export const workloadLanesResponse = z.object({
+  at: time,
+  derivedThrough: int64.describe(
+    '0 until the workloads of the first read are computed. The lanes are then incomplete.',
+  ),
+  items: z
+    .array(lane.extend({ kind: z.string(), namespace: z.string().nullable(), name: z.string() }))
+    .describe('The workloads that differed from their desired state. Those that still do come first.'),
+  others: lane.extend({ count: z.number().int() }).nullable().describe('The workloads beyond the limit, in one lane.'),
+})
+export type WorkloadLanesResponse = z.infer<typeof workloadLanesResponse>

@@ -1,0 +1,101 @@
+import type { InputOf, ResponseOf, WorkloadLane } from '../../contract'
+import { worstHealthFirst } from '../../core/cluster/workloadOrder'
+import { timeOf } from '../../core/time/instant'
+import type { TimeSpan } from '../../core/time/timeSpan'
+import type { StatusLane } from '../../store/interfaces/workloads'
+import { clusterOf, type Scope } from '../common/scope'
+import { spanOf } from './span'
+
+/** Says which workloads differed from their desired state, and when. A sum of replicas hides a stuck rollout. */
+
+type Health = WorkloadLane['spans'][number]['health']
+type Span = TimeSpan & { readonly health: Health }
+
+interface Lane extends Pick<StatusLane, 'kind' | 'namespace' | 'name'> {
+  readonly spans: readonly Span[]
+  readonly health: WorkloadLane['health']
+  /** Set if the workload has not converged at the end of the range. */
+  readonly last: { readonly health: Health; readonly sinceMs: number } | null
+}
+
+/** Kubernetes' default progress deadline. A StatefulSet and a DaemonSet have none, so they stay Progressing. */
+const overdueMs = 600_000
+const resolution = 1_000
+
+export async function workloadLanes(
+  scope: Scope,
+  input: InputOf<'workloadLanes'>,
+): Promise<ResponseOf<'workloadLanes'>> {
+  const cluster = await clusterOf(scope, input.cluster)
+  const range = await spanOf(scope, cluster, input)
+  const derivedThrough = String((await scope.reader.derivedThrough(cluster, range.epoch)) ?? 0n)
+  const stored = await scope.reader.troubledLanes(cluster, range.epoch, 'workload', range)
+  const ranked = stored
+    .map((one) => laneOf(one, range))
+    .filter(({ spans }) => spans.length > 0)
+    .map((lane) => ({ lane, rank: rankOf(lane, range) }))
+    .sort((a, b) => a.rank.tier - b.rank.tier || a.rank.order - b.rank.order)
+    .map(({ lane }) => lane)
+  const rest = ranked.slice(input.limit)
+  return {
+    at: timeOf(range.toMs),
+    derivedThrough,
+    items: ranked.slice(0, input.limit).map((lane) => {
+      const { kind, namespace, name } = lane
+      return { kind, namespace, name, ...merged([lane], range) }
+    }),
+    others: rest.length === 0 ? null : { count: rest.length, ...merged(rest, range) },
+  }
+}
+
+function laneOf({ kind, namespace, name, steps }: StatusLane, range: TimeSpan): Lane {
+  let last: Lane['last'] = null
+  const spans: Span[] = []
+  for (const [index, { atMs, status, health, healthSinceMs }] of steps.entries()) {
+    last = null
+    if (status === 'gone' || status === 'unrecorded' || (health !== 'Progressing' && health !== 'Degraded')) continue
+    last = { health, sinceMs: healthSinceMs }
+    const span = { fromMs: Math.max(atMs, range.fromMs), toMs: steps[index + 1]?.atMs ?? range.toMs, health }
+    if (span.toMs >= span.fromMs) spans.push(span)
+  }
+  const { status, health = null } = steps.at(-1) ?? {}
+  return {
+    kind,
+    namespace,
+    name,
+    spans,
+    last,
+    health: status === 'gone' ? null : status === 'unrecorded' ? 'Unknown' : health,
+  }
+}
+
+/**
+ * Stuck workloads come first, and the newest of them first, so that old failures cannot hide a new one. Of the rollouts
+ * that are still running, the oldest is most likely stuck. A Job follows them, because a failed one stays failed.
+ */
+function rankOf({ kind, spans, last }: Lane, { toMs }: TimeSpan): { tier: number; order: number } {
+  if (last !== null && kind !== 'Job' && kind !== 'CronJob') {
+    const isStuck = last.health === 'Degraded' || toMs - last.sinceMs > overdueMs
+    return isStuck ? { tier: 0, order: -last.sinceMs } : { tier: 1, order: last.sinceMs }
+  }
+  if (last?.health === 'Degraded') return { tier: 2, order: -last.sinceMs }
+  const lengthMs = spans.reduce((sum, span) => sum + span.toMs - span.fromMs, 0)
+  return { tier: spans.some(({ health }) => health === 'Degraded') ? 3 : 4, order: -lengthMs }
+}
+
+/** Degraded spans come last, so that they are drawn over the others. */
+function merged(lanes: readonly Lane[], range: TimeSpan): WorkloadLane {
+  const healths = ['Progressing', 'Degraded'] as const
+  const all = lanes.flatMap(({ spans }) => spans).sort((a, b) => a.fromMs - b.fromMs)
+  const spans = healths.flatMap((health) => {
+    const joined: { fromMs: number; toMs: number }[] = []
+    for (const { fromMs, toMs } of all.filter((span) => span.health === health)) {
+      const previous = joined.at(-1)
+      if (previous && fromMs - previous.toMs <= (range.toMs - range.fromMs) / resolution)
+        previous.toMs = Math.max(previous.toMs, toMs)
+      else joined.push({ fromMs, toMs })
+    }
+    return joined.map(({ fromMs, toMs }) => ({ from: timeOf(fromMs), to: timeOf(toMs), health }))
+  })
+  return { health: worstHealthFirst.find((worst) => lanes.some(({ health }) => health === worst)) ?? null, spans }
+}
