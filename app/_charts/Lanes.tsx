@@ -23,8 +23,10 @@ export interface LanesProps {
   readonly onOpenMark?: ((mark: ChartMark) => void) | undefined
   readonly onPick?: ((ms: number) => void) | undefined
   readonly selectedMarkId?: string | null | undefined
-  /** The title of the marker row, such as "Term". */
-  readonly markTitle?: string | undefined
+  /** The title of the marker row, such as "Term". Null omits the row. */
+  readonly markTitle?: string | null | undefined
+  /** By lane ID, the page of a lane that is not a member, and the text at the lane's end. */
+  readonly links?: ReadonlyMap<string, { readonly href: string; readonly end: string }> | undefined
   /** The caption next to a marker, such as "term 118". */
   readonly markCaption?: ((mark: ChartMark) => string) | undefined
 }
@@ -49,30 +51,40 @@ export function Lanes(props: LanesProps) {
 }
 
 function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
-  const { label, states, order, onOpenMark, onPick, selectedMarkId, markTitle, markCaption } = props
+  const { label, states, order, onOpenMark, onPick, selectedMarkId, markTitle, markCaption, links } = props
   const { scale, gaps } = useChartScope()
   const lanes = useMemo(() => prepareLanes(states, order, scale, gaps), [states, order, scale, gaps])
   const [ref, width] = useWidth<HTMLDivElement>()
   return (
     <div className="lanes">
-      <MarkRow
-        title={markTitle ?? ''}
-        caption={markCaption}
-        onOpen={onOpenMark}
-        selectedId={selectedMarkId}
-        width={width}
-      />
+      {markTitle !== null && (
+        <MarkRow
+          title={markTitle ?? ''}
+          caption={markCaption}
+          onOpen={onOpenMark}
+          selectedId={selectedMarkId}
+          width={width}
+        />
+      )}
       <div className="lanes-names">
         {lanes.map((lane) => (
           <div key={lane.id} className="lane-name" title={lane.name}>
-            <Swatch {...lane.appearance} />
-            <span className="mono">{lane.name}</span>
+            {links ? (
+              <a className="link" href={links.get(lane.id)?.href}>
+                <bdi>{lane.name}</bdi>
+              </a>
+            ) : (
+              <>
+                <Swatch {...lane.appearance} />
+                <span className="mono">{lane.name}</span>
+              </>
+            )}
           </div>
         ))}
       </div>
       <PlotArea
         label={label}
-        table={() => statesTable(states)}
+        table={() => statesTable(states, links ? 'name' : 'member')}
         className="lanes-area"
         onPick={onPick}
         onEnlarge={props.onEnlarge}
@@ -83,9 +95,15 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
             )
             return (
               <p key={id}>
-                <Swatch {...appearance} />
+                {!links && <Swatch {...appearance} />}
                 <span>{name}</span>
-                <b>{interval === undefined ? 'no data' : (interval.holder ?? laneStateLabel(interval.state))}</b>
+                <b>
+                  {interval === undefined
+                    ? links
+                      ? '–'
+                      : 'no data'
+                    : (interval.holder ?? laneStateLabel(interval.state))}
+                </b>
               </p>
             )
           })
@@ -117,10 +135,12 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
             key={lane.id}
             className="lane-end"
             title={lane.holder}
-            data-state={order.includes(lane.id) ? lane.now : undefined}
+            data-state={links?.get(lane.id)?.end ?? (order.includes(lane.id) ? lane.now : undefined)}
           >
             <bdi>
-              {order.length > 0 && !order.includes(lane.id) ? 'removed' : (lane.holder ?? laneStateLabel(lane.now))}
+              {order.length > 0 && !order.includes(lane.id)
+                ? 'removed'
+                : (links?.get(lane.id)?.end ?? lane.holder ?? laneStateLabel(lane.now))}
             </bdi>
           </div>
         ))}
@@ -129,8 +149,8 @@ function LaneRows(props: LanesProps & { readonly onEnlarge?: () => void }) {
   )
 }
 
-const statesTable = (states: readonly LaneState[]): ChartTable => ({
-  heads: ['member', 'state', 'term', 'from', 'to'],
+const statesTable = (states: readonly LaneState[], subject: string): ChartTable => ({
+  heads: [subject, 'state', 'term', 'from', 'to'],
   rows: states.map((row) => [row.name, row.holder ?? laneStateLabel(row.state), row.term, row.from, row.to]),
 })
 

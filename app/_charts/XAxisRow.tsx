@@ -11,7 +11,7 @@ const REVISION_TICK_PX = 110
 /** Keeps the first and last label inside the plot. */
 const edge = (position: number) => (position < 0.03 ? 'first' : position > 0.97 ? 'last' : undefined)
 
-/** The x axis under the lowest plot. It also shows the time and revision at the cursor. */
+/** The x axis of a stack of plots. It also shows the time and revision at the cursor. */
 export function XAxisRow() {
   const { scale } = useChartScope()
   const [ref, width] = useWidth<HTMLDivElement>()

@@ -6,12 +6,12 @@ import type { XScale } from './xScale'
 /** Converts member state intervals to lanes. A member has the same colour and line style on every screen. */
 
 /**
- * One interval of a lane, usually an observed member state. Three more states exist only in lanes. `leaderless-bound`
+ * One interval of a lane, usually an observed member state. More states exist only in lanes. `leaderless-bound`
  * means that the cluster lost and regained its leader at some time within the interval. `free` means that an
- * application's lock has no holder. `unobserved` means that the member's state is unknown.
+ * application's lock has no holder. `unobserved` means that the member's state is unknown. A workload's lane has its health.
  */
 export interface LaneState extends Omit<MemberState, 'state'> {
-  readonly state: MemberState['state'] | 'leaderless-bound' | 'free' | 'unobserved'
+  readonly state: MemberState['state'] | 'leaderless-bound' | 'free' | 'unobserved' | 'Progressing' | 'Degraded'
   /** Who held an application's leadership in this interval. It is absent in the lane of an etcd member. */
   readonly holder?: string
 }
@@ -22,7 +22,7 @@ export interface LaneSegment {
   readonly state: LaneState['state']
   /** The accessible name, with the state and its duration. */
   readonly label: string
-  /** The text inside the bar. Only leader bars have one. */
+  /** The text inside the bar. Only the bars of leaders and workloads have one. */
   readonly caption: string
 }
 
@@ -45,6 +45,8 @@ const stateLabels: Readonly<Record<LaneState['state'], string>> = {
   down: 'down',
   free: 'free',
   unobserved: 'unknown',
+  Progressing: 'Progressing',
+  Degraded: 'Degraded',
 }
 
 export const laneStateLabel = (state: LaneState['state'] | null) => (state === null ? 'unknown' : stateLabels[state])
@@ -92,6 +94,8 @@ function mergeAdjacent(states: readonly LaneState[]): readonly LaneState[] {
   return result
 }
 
+const captioned: readonly LaneState['state'][] = ['leader', 'Progressing', 'Degraded']
+
 function segmentOf(state: LaneState, scale: XScale): readonly LaneSegment[] {
   const fromMs = Date.parse(state.from)
   const toMs = Date.parse(state.to)
@@ -106,8 +110,9 @@ function segmentOf(state: LaneState, scale: XScale): readonly LaneSegment[] {
       width: to - from,
       state: state.state,
       label: `${state.name}: ${state.holder ?? stateLabels[state.state]} for ${length}${term}`,
-      caption:
-        state.state === 'leader' ? `${state.holder === undefined ? 'leader' : `${state.holder},`} ${length}` : '',
+      caption: captioned.includes(state.state)
+        ? `${state.holder === undefined ? state.state : `${state.holder},`} ${length}`
+        : '',
     },
   ]
 }

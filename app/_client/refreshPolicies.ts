@@ -27,7 +27,7 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   memberStates: { topic: 'members', topics: ['leader', 'metrics'] },
   leaderChanges: { topic: 'leader' },
   backups: { topic: 'members' },
-  // Each response can cause a survey of the cluster, so only the user asks for another one.
+  // Each response can cause a survey of the cluster, so only the user or a change of health asks for another one.
   doctor: once,
   restorePreview: polled(60_000),
   recovery: { topic: 'members', topics: ['state', 'leader'], everyMs: 3000, pollMs: 30_000 },
@@ -43,6 +43,8 @@ export const refreshPolicies: Partial<Record<EndpointName, RefreshPolicy>> = {
   workload: { topic: 'workloads', everyMs: 1000 },
   workloads: { topic: 'workloads', everyMs: 10_000 },
   workloadSummary: { topic: 'workloads', everyMs: 10_000 },
+  // A lane grows without a change, so it also follows the scrapes.
+  workloadLanes: { topic: 'workloads', topics: ['metrics'], everyMs: 10_000 },
   value: { everyMs: 1000 },
   ledger: { everyMs: 2000 },
   release: { everyMs: 2000 },

@@ -1,6 +1,5 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
 import { useRef } from 'react'
 import type { QueryParams } from './api'
 import { useCluster } from './queries'
@@ -19,5 +18,6 @@ export const useWorkloads = (cluster: string, params: QueryParams<'workloads'>, 
 
 /** The current number of workloads in each state, and the worst workload. */
 export const workloadCountsQuery = (cluster: string) => apiQuery('workloads', { cluster, limit: 1 })
+/** It is refreshed as often as the list, so that the sidebar and the page show the same count. */
 export const useWorkloadCounts = (cluster: string) =>
-  useQuery({ ...workloadCountsQuery(cluster), enabled: (useCluster(cluster).data?.coverage.length ?? 0) > 0 })
+  useWorkloads(cluster, { limit: 1 }, (useCluster(cluster).data?.coverage.length ?? 0) > 0)

@@ -2,6 +2,7 @@
 
 import { Component, type ComponentType, type ReactNode, useEffect, useState, useSyncExternalStore } from 'react'
 import { problemMessage } from '@/app/_client/apiProblem'
+import { RecordedState } from '@/app/_client/freshness'
 import { useConnectivity } from '@/app/_client/live/connectivity'
 import { useClustersSelector } from '@/app/_client/queries'
 import { Button } from '@/app/_ui/Button'
@@ -96,9 +97,10 @@ function LazyScreen({ path, ...props }: ScreenProps & { readonly path: ScreenId 
 export function Screen({ found }: { found: FoundScreen }) {
   const { path, cluster } = useClustersSelector((clusters) => replacementOf(found, clusters)) ?? found
   const screenKey = [path, cluster, ...found.parts].join('/')
+  const screen = <LazyScreen path={path} cluster={cluster ?? ''} parts={found.parts} />
   return (
     <ErrorBoundary key={screenKey}>
-      <LazyScreen path={path} cluster={cluster ?? ''} parts={found.parts} />
+      {path.startsWith('workloads') ? <RecordedState cluster={cluster ?? ''}>{screen}</RecordedState> : screen}
     </ErrorBoundary>
   )
 }

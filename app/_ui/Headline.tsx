@@ -1,7 +1,8 @@
 'use client'
 
 import type { ReactNode } from 'react'
-import { formatClock } from '@/app/_client/format'
+import { formatTimestamp } from '@/app/_client/format'
+import { useShownAsOf } from '@/app/_client/freshness'
 import { useConnectivity } from '@/app/_client/live/connectivity'
 import { StatusMark, type StatusTone } from './StatusMark'
 
@@ -17,11 +18,13 @@ export interface HeadlineProps {
 }
 
 export function Headline({ tone, sentence, reasons, actions, reservesLine = false }: HeadlineProps) {
-  const { asOfMs } = useConnectivity()
+  const shownAsOfMs = useShownAsOf()
+  const lostAtMs = useConnectivity().asOfMs
+  const asOfMs = shownAsOfMs ?? lostAtMs
   return (
     <div className="verdict" data-wide={reservesLine || actions !== undefined}>
       {tone !== undefined && <StatusMark tone={asOfMs === null ? tone : 'unknown'} size={12} />}
-      {asOfMs !== null && asOfMs > 0 && <span className="mid">As of {formatClock(asOfMs)}:</span>}
+      {asOfMs !== null && asOfMs > 0 && <span className="mid">As of {formatTimestamp(asOfMs, Date.now())}:</span>}
       <h2>{sentence}</h2>
       {reasons !== undefined && <p>{reasons}</p>}
       {actions !== undefined && <div className="verdict-actions">{actions}</div>}

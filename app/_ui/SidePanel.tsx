@@ -2,6 +2,8 @@
 
 import { type ReactNode, useEffect, useRef } from 'react'
 import { copyText } from '@/app/_client/copyText'
+import { useRange } from '../_client/range'
+import { urlStateParams } from '../_client/urlState'
 import { IconButton } from './Button'
 
 export interface SidePanelProps {
@@ -48,8 +50,22 @@ export function SidePanel({ title, label, onClose, actions, foot, takesFocus = t
   )
 }
 
+/** The link has a fixed range, so that it still shows the same rows later. */
 function CopyLink() {
-  const copyLink = () => void copyText(window.location.href)
+  const { state, outer } = useRange()
+  const copyLink = () => {
+    const url = new URL(window.location.href)
+    // A range in the URL has whole seconds, and must not end before the newest row.
+    const fixed = {
+      kind: 'absolute',
+      fromMs: Math.floor(outer.fromMs / 1000) * 1000,
+      toMs: Math.ceil(Date.now() / 1000) * 1000,
+    } as const
+    const { range } = urlStateParams({ ...state, range: fixed })
+    if (range !== null && state.range.kind === 'relative' && state.pausedAtMs === null)
+      url.searchParams.set('range', range)
+    void copyText(url.href)
+  }
   return <IconButton icon="link" label="Copy link" onClick={copyLink} />
 }
 

@@ -21,10 +21,8 @@ export interface ClusterFacts {
     | null
     | undefined
   /** The firing alerts that are neither silenced nor inhibited. */
-  readonly alerts: readonly Pick<Alert, 'severity'>[] | null | undefined
+  readonly alerts: readonly Pick<Alert, 'severity' | 'rule'>[] | null | undefined
   readonly incidents?: readonly Pick<Incident, 'severity' | 'title'>[] | null | undefined
-  /** The number of Kubernetes problems whose first symptom is not a workload. Set only on one cluster's overview. */
-  readonly otherProblems?: number | undefined
 }
 
 interface Reason {
@@ -42,16 +40,19 @@ export function attentionReasons(cluster: Cluster, facts: ClusterFacts, nowMs: n
   const unplanned = (facts.leaderChanges ?? []).filter(
     (change) => change.classification === 'unplanned' && nowMs - Date.parse(change.at) < RECENT_MS,
   )
+  if (cluster.writesStopped && cluster.asOf !== undefined)
+    reasons.push({
+      tone: 'warn',
+      text: `has no Kubernetes writes since ${formatTimestamp(Date.parse(cluster.asOf), nowMs)}`,
+    })
   const [last] = [...unplanned].sort((a, b) => Date.parse(b.at) - Date.parse(a.at))
   if (last !== undefined)
     reasons.push({
       tone: 'warn',
-      text: `had an unplanned leader change at ${formatTimestamp(Date.parse(last.at), nowMs)}`,
+      text: `had ${unplanned.length === 1 ? 'an unplanned leader change' : `${unplanned.length} unplanned leader changes in an hour, the last`} at ${formatTimestamp(Date.parse(last.at), nowMs)}`,
     })
   const degraded = facts.workloads?.healthCounts.Degraded ?? 0
   if (degraded > 0) reasons.push({ tone: 'critical', text: `has ${plural(degraded, 'degraded workload')}` })
-  const { otherProblems = 0 } = facts
-  if (otherProblems > 0) reasons.push({ tone: 'warn', text: `has ${plural(otherProblems, 'Kubernetes problem')}` })
   const alert = alertReason(facts.alerts ?? [])
   return alert === null ? reasons : [...reasons, alert]
 }

@@ -4,7 +4,7 @@ import { useMembers } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
 import type { Alert, AlertRule } from '@/lib/contract'
 import { GrowthPanel } from '../GrowthPanel'
-import { MaintenancePanel } from '../members/MaintenancePanel'
+import { AdvicePanel } from '../members/AdvicePanel'
 import { RecoveryPanel } from '../members/RecoveryPanel'
 import { AlertLeaderChanges } from './AlertLeaderChanges'
 import { ChangedBefore } from './ChangedBefore'
@@ -34,7 +34,7 @@ function Maintenance({ cluster }: { cluster: string }) {
   return (
     <>
       <RecoveryPanel cluster={cluster} />
-      <MaintenancePanel name={cluster} members={members} />
+      <AdvicePanel cluster={cluster} members={members} />
     </>
   )
 }

@@ -2,7 +2,6 @@
 
 import { useMemo } from 'react'
 import { Chart } from '@/app/_charts/Chart'
-import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Headline } from '@/app/_ui/Headline'
@@ -26,7 +25,7 @@ export function ApplicationPanels({ cluster, isAlone }: { cluster: string; isAlo
   const items = all
     .toSorted((a, b) => isUnmet(b) - isUnmet(a) || b.checks.length - a.checks.length)
     .slice(0, MAX_APPLICATIONS)
-  const { tone, value, detail } = convergence(all, useCluster(cluster).data?.state === 'live')
+  const { tone, value, detail } = convergence(all)
   return (
     <>
       {isAlone && (

@@ -77,12 +77,7 @@ interface Convergence {
   readonly detail: string
 }
 
-export const convergence = (items: readonly Application[], isLive: boolean): Convergence =>
-  isLive
-    ? recordedConvergence(items)
-    : { ...recordedConvergence(items), tone: 'unknown', detail: 'Last recorded state' }
-
-function recordedConvergence(items: readonly Application[]): Convergence {
+export function convergence(items: readonly Application[]): Convergence {
   const checked = items.filter(({ checks }) => checks.length > 0)
   const having = (state: string) => checked.filter(({ checks }) => checks.some((check) => check.state === state))
   const [unmet, unknown, paused] = [having('unmet'), having('unknown'), having('paused')]

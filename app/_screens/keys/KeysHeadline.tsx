@@ -2,6 +2,8 @@
 
 import type { UseQueryResult } from '@tanstack/react-query'
 import { isNotCovered } from '@/app/_client/apiProblem'
+import { formatTimestamp } from '@/app/_client/format'
+import { useAsOf } from '@/app/_client/freshness'
 import { useCluster } from '@/app/_client/queries'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { LinkButton } from '@/app/_ui/Button'
@@ -39,7 +41,7 @@ export function KeysHeadline({ cluster, shown, root, prefix }: KeysHeadlineProps
       sentence={headline}
       reasons={
         <>
-          <AsOf shown={shown} />
+          <AsOf cluster={cluster} shown={shown} />
           {gap !== null && ` ${gapNote(gap)}`}
         </>
       }
@@ -64,12 +66,14 @@ function CompareWith({ cluster, shown, prefix }: { cluster: string; shown: Selec
   )
 }
 
-function AsOf({ shown }: { shown: SelectedPoint }) {
+function AsOf({ cluster, shown }: { cluster: string; shown: SelectedPoint }) {
+  const asOfMs = useAsOf(cluster)
   const { point, revision, writtenAt } = shown
   if (point.kind === 'now') {
     return (
       <>
-        at revision <Revision value={revision} />, now.
+        at revision <Revision value={revision} />,{' '}
+        {asOfMs === null ? 'now' : `as of ${formatTimestamp(asOfMs, Date.now())}`}.
       </>
     )
   }

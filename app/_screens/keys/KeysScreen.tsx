@@ -2,6 +2,7 @@
 
 import { useCluster } from '@/app/_client/queries'
 import { useUrlParam, writeParams } from '@/app/_client/useUrlState'
+import { RecordingNotes } from '@/app/_screens/RecordingNotes'
 import { UnknownCluster } from '@/app/_screens/UnknownCluster'
 import { WithSide } from '@/app/_ui/SidePanel'
 import { parseSort } from '@/app/_ui/table'
@@ -27,6 +28,7 @@ export function KeysScreen({ cluster }: { cluster: string }) {
   return (
     <div className="stack">
       <KeysHeadline cluster={cluster} shown={shown} root={tree.root} prefix={prefix ?? ''} />
+      <RecordingNotes cluster={clusterQuery.data} />
       <div className="keys-layout">
         <WithSide
           side={

@@ -1,6 +1,7 @@
 'use client'
 
 import dynamic from 'next/dynamic'
+import { RecordedState } from '@/app/_client/freshness'
 import { useSteadyCluster } from '@/app/_client/queries'
 import { useDenialReason } from '@/app/_client/session'
 import { useSharedSearch } from '@/app/_client/useUrlState'
@@ -12,7 +13,7 @@ import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
 import { objectHref } from '@/lib/contract/plain'
 import { hasFailingStorage } from '@/lib/format/clusterHealth'
-import { ChecksPanel } from '../members/ChecksPanel'
+import { AdvicePanel } from '../members/AdvicePanel'
 import { RecoveryPanel } from '../members/RecoveryPanel'
 import { nodesStatus, useNodes } from './nodes'
 
@@ -26,8 +27,10 @@ export function NodesScreen({ cluster }: { cluster: string }) {
     <div className="stack">
       {/* Without members, only the API server's own report tells an outage from a lost connection. */}
       {mayRecover && <RecoveryPanel cluster={cluster} isNeeded={hasFailingStorage} />}
-      <Nodes cluster={cluster} />
-      <ChecksPanel cluster={cluster} />
+      <RecordedState cluster={cluster}>
+        <Nodes cluster={cluster} />
+      </RecordedState>
+      <AdvicePanel cluster={cluster} members={[]} />
       <p className="mid">
         If etcd runs in Pods, connecting again adds its members. That needs get and create on pods/portforward. etcd's
         log needs get on pods/log, and a Prometheus in the cluster needs get on services/proxy.
@@ -40,7 +43,6 @@ export function NodesScreen({ cluster }: { cluster: string }) {
 function Nodes({ cluster }: { cluster: string }) {
   const { offset, limit } = usePage('nodes')
   const query = useNodes(cluster, limit, true, offset)
-  const isLive = useSteadyCluster(cluster)?.state === 'live'
   const shared = useSharedSearch()
   const { data } = query
   if (data === undefined) return queryState(query, { failed: 'The Nodes could not be loaded' })
@@ -48,11 +50,11 @@ function Nodes({ cluster }: { cluster: string }) {
     const reasons = 'The cluster has none, or they are outside the recorded scope or your permissions.'
     return <Headline tone="unknown" sentence="No Nodes are recorded" reasons={reasons} />
   }
-  const { tone, value, detail } = nodesStatus(data, isLive)
+  const { tone, value, detail } = nodesStatus(data)
   return (
     <div className="stack">
       <Headline tone={tone} sentence={`Nodes: ${value}`} reasons={detail || undefined} />
-      <Panel title="Nodes" note="now" foot={<Pager id="nodes" total={data.total} />} flush>
+      <Panel title="Nodes" foot={<Pager id="nodes" total={data.total} />} flush>
         <div className="overflow-x-auto">
           <table className="plain-table">
             <thead>

@@ -6,11 +6,10 @@ import type { WorkloadsResponse } from '@/lib/contract'
 export const useNodes = (cluster: string, limit: number, enabled = true, offset = 0) =>
   useApi('workloads', { cluster, kind: ['Node'], limit, offset }, { enabled })
 
-/** Summarizes how many Nodes are ready. If `isLive` is false, the counts are labelled as the last recorded state. */
-export function nodesStatus({ counts, items }: Pick<WorkloadsResponse, 'counts' | 'items'>, isLive: boolean) {
+/** Summarizes how many Nodes are ready. */
+export function nodesStatus({ counts, items }: Pick<WorkloadsResponse, 'counts' | 'items'>) {
   const notReady = counts.total - counts.Current - counts.Unknown
   const value = `${formatCount(counts.Current)} of ${formatCount(counts.total)} ready`
-  if (!isLive) return { tone: 'unknown', value, detail: 'Last recorded state' } as const
   if (counts.Unknown > 0) {
     const detail = `${formatCount(counts.Unknown)} unknown, ${formatCount(notReady)} not ready`
     return { tone: notReady === 0 ? 'unknown' : 'warn', value, detail } as const

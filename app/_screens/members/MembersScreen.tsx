@@ -11,12 +11,10 @@ import { WithSide } from '@/app/_ui/SidePanel'
 import { queryState, UnknownState } from '@/app/_ui/States'
 import type { LeaderChange } from '@/lib/contract'
 import { PrometheusNote } from '../PrometheusNote'
-import { BackupPanel } from './BackupPanel'
-import { ChecksPanel } from './ChecksPanel'
+import { AdvicePanel } from './AdvicePanel'
 import { LeaderPanel } from './LeaderPanel'
 import { LeaderChangesList } from './leaderChanges/LeaderChangesList'
 import { useSelectedChange } from './leaderChanges/useSelectedChange'
-import { MaintenancePanel } from './MaintenancePanel'
 import { MembersHeadline } from './MembersHeadline'
 import { MembersTable } from './MembersTable'
 import { sortMembers } from './memberNames'
@@ -41,6 +39,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
   const selected = useSelectedChange(name, term)
   const ordered = useMemo(() => sortMembers(members.data ?? []), [members.data])
   const named = useStableValue(ordered.map(({ id, name: own }) => ({ id, name: own })))
+  const silent = useStableValue(ordered.flatMap(({ id, latencyMs }) => (latencyMs === null ? id : [])))
   const fallback = queryState(members, { failed: 'The members could not be loaded' })
   if (fallback !== null || cluster === undefined) return <div className="panel">{fallback}</div>
   const hasMembers = ordered.length > 0
@@ -48,6 +47,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
     <div className="stack members">
       <MembersHeadline name={name} members={ordered} changes={changes.data} />
       <RecoveryPanel cluster={name} />
+      <AdvicePanel cluster={name} members={ordered} />
       <PrometheusNote cluster={name} always />
       {cluster.source === 'apiserver' && (
         <p className="recording-note mid">
@@ -77,20 +77,14 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
             onSelect={setTerm}
           />
           <LeaderChangesList query={changes} selectedTerm={term} onSelect={setTerm} />
-          <ChecksPanel cluster={name} />
-          <MaintenancePanel name={name} members={ordered} />
-          <BackupPanel cluster={name} />
           <Deferred>
-            <RoundTripPanel cluster={name} members={named} />
+            <RoundTripPanel cluster={name} members={named} silent={silent} />
           </Deferred>
         </WithSide>
       ) : (
-        <>
-          <div className="panel">
-            <UnknownState title="No members to show">Members appear here as soon as one of them responds.</UnknownState>
-          </div>
-          <BackupPanel cluster={name} />
-        </>
+        <div className="panel">
+          <UnknownState title="No members to show">Members appear here as soon as one of them responds.</UnknownState>
+        </div>
       )}
     </div>
   )

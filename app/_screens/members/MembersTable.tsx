@@ -10,13 +10,12 @@ import { DataTable } from '@/app/_ui/DataTable'
 import { Panel } from '@/app/_ui/Panel'
 import { StaleNote } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
-import { healthOf, type Member, screenHref } from '@/lib/contract/plain'
+import { type Member, screenHref } from '@/lib/contract/plain'
 import { factsOfSilent, lastKnownText } from '@/lib/format/recovery/lastKnown'
 import { memberColumns } from './memberColumns'
 import { memberMetrics, recentRange } from './memberMetrics'
 import { memberName } from './memberNames'
 import { prepareMembers } from './prepareMembers'
-import { alarmMessages, describeMemberProblem } from './prepareMembersSummary'
 
 const NOW_STEP_MS = 15_000
 
@@ -43,17 +42,19 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
   const chosen = rows.filter(({ member }) => only.includes(member.id))
   const columns = useMemo(() => memberColumns(nowMs), [nowMs])
   const isNotReporting = cluster.state === 'stopped' || cluster.state === 'archived'
+  const hasNotes = cluster.restrictions.length > 0 || members.some((member) => factsOfSilent(member))
   return (
     <Panel
       title="Members"
       note={isNotReporting ? <StaleNote>last known state: the collector is not reporting</StaleNote> : 'now'}
       flush
       foot={
-        <div className="member-troubles">
-          <MemberProblems cluster={cluster} members={members} nowMs={nowMs} />
-          <LastReports members={members} nowMs={nowMs} />
-          <Restrictions of={cluster} />
-        </div>
+        hasNotes ? (
+          <div className="member-troubles">
+            <LastReports members={members} nowMs={nowMs} />
+            <Restrictions of={cluster} />
+          </div>
+        ) : undefined
       }
       className="members-panel"
     >
@@ -67,46 +68,6 @@ export function MembersTable({ cluster, members, leaderSince }: MembersTableProp
         twoLines
       />
     </Panel>
-  )
-}
-
-/** Lists unhealthy, degraded and diverged members, and alarms. */
-function MemberProblems({
-  cluster,
-  members,
-  nowMs,
-}: {
-  cluster: SteadyCluster
-  members: readonly Member[]
-  nowMs: number
-}) {
-  if (cluster.state === 'archived') return null
-  if (cluster.state === 'stopped')
-    return <Status tone="unknown">{cluster.error ?? 'The collector is not reporting'}</Status>
-  const unhealthy = members.filter((member) => healthOf(member) === 'unhealthy')
-  const uncertain = members.filter((member) => healthOf(member) === 'unknown' || healthOf(member) === 'degraded')
-  const diverged = members.flatMap((member) =>
-    member.difference === null ? [] : [`${memberName(member)} differs from the others. ${member.difference}`],
-  )
-  const problems = [
-    ...unhealthy.map((member) => describeMemberProblem(member, nowMs)),
-    ...diverged,
-    ...alarmMessages(cluster, members),
-  ]
-  if (problems.length === 0 && uncertain.length === 0) return <span>No member problems</span>
-  return (
-    <ul className="member-troubles">
-      {problems.map((message) => (
-        <li key={message}>
-          <Status tone="critical">{message}</Status>
-        </li>
-      ))}
-      {uncertain.map((member) => (
-        <li key={member.id}>
-          <Status tone={member.healthy ? 'warn' : 'unknown'}>{describeMemberProblem(member, nowMs)}</Status>
-        </li>
-      ))}
-    </ul>
   )
 }
 

@@ -9,7 +9,6 @@ import './maintenance.css'
 export interface ListedProcedure {
   readonly id: string
   readonly summary: ReactNode
-  readonly isUrgent?: boolean
   readonly intro: ReactNode
   readonly steps: readonly RecoveryStep[]
 }
@@ -26,18 +25,20 @@ interface Props {
 /** Procedures of which one can be open. */
 export function ProcedureList({ procedures, open, onOpen }: Props) {
   const isListed = open === null || procedures.some(({ id }) => id === open.id)
-  const shown = isListed ? procedures.map((one) => (one.id === open?.id ? open : one)) : [open, ...procedures]
+  const shown = isListed
+    ? procedures.map((one) => (one.id === open?.id ? { ...open, summary: one.summary } : one))
+    : [open, ...procedures]
   return shown.map((procedure) => (
     <details
       key={procedure.id}
-      open={procedure === open}
+      open={procedure.id === open?.id}
       onToggle={({ currentTarget }) => {
         if (currentTarget.open) onOpen(procedure)
-        else if (procedure === open) onOpen(null)
+        else if (procedure.id === open?.id) onOpen(null)
       }}
     >
-      <summary className={procedure.isUrgent ? 'tone-critical' : undefined}>{procedure.summary}</summary>
-      {procedure === open && (
+      <summary>{procedure.summary}</summary>
+      {procedure.id === open?.id && (
         <>
           {procedure.intro}
           <Steps steps={procedure.steps} />

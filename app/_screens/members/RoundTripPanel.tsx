@@ -14,9 +14,11 @@ const STEP_MS = 60_000
 interface RoundTripPanelProps {
   readonly cluster: string
   readonly members: readonly NamedMember[]
+  /** The IDs of the members that do not respond. Their last round trips are outdated. */
+  readonly silent: readonly string[]
 }
 
-export const RoundTripPanel = memo(function RoundTripPanel({ cluster, members }: RoundTripPanelProps) {
+export const RoundTripPanel = memo(function RoundTripPanel({ cluster, members, silent }: RoundTripPanelProps) {
   const query = useSeries(cluster, { metric: memberMetrics.roundTrip, ...recentRange, stepMs: STEP_MS, agg: 'p99' })
   const rows = useMemo(() => prepareMatrix(query.data, members), [query.data, members])
   const shorts = shortNames(members.map(memberName))
@@ -46,7 +48,12 @@ export const RoundTripPanel = memo(function RoundTripPanel({ cluster, members }:
                       {memberName(member)}
                     </th>
                     {cells.map((cell) => (
-                      <Cell key={cell.toId} cell={cell} />
+                      <Cell
+                        key={cell.toId}
+                        cell={
+                          silent.includes(member.id) || silent.includes(cell.toId) ? { ...cell, seconds: null } : cell
+                        }
+                      />
                     ))}
                   </tr>
                 ))}

@@ -3,16 +3,13 @@ import type { Column } from '@/app/_ui/DataTable'
 import { Bytes, Revision, Time } from '@/app/_ui/Figures'
 import { QuotaBar } from '@/app/_ui/QuotaBar'
 import { Status } from '@/app/_ui/StatusMark'
+import { quotaLevel } from '@/lib/core/cluster/limits'
 import { missingQuotaLabel } from '@/lib/format/clusterStatus'
 import { factsOfSilent } from '@/lib/format/recovery/lastKnown'
 import { warnThresholdSeconds } from './memberMetrics'
 import { memberName } from './memberNames'
 import type { MemberRow } from './prepareMembers'
 import { VersionCell } from './VersionCell'
-
-/** Fractions of the quota. The critical level matches etcd's own alert, and the warning comes well before it. */
-const QUOTA_WARN_SHARE = 0.8
-const QUOTA_CRITICAL_SHARE = 0.95
 
 const Missing = ({ label = 'unknown' }: { label?: string }) => <span className="dim">{label}</span>
 
@@ -177,8 +174,7 @@ function Database({ member }: { member: MemberRow['member'] }) {
     return <LastKnown value={lastBytes == null ? null : formatBytes(lastBytes)} />
   }
   const share = shareOf(member)
-  const tone =
-    share === null || share < QUOTA_WARN_SHARE ? 'neutral' : share < QUOTA_CRITICAL_SHARE ? 'warn' : 'critical'
+  const tone = quotaLevel(share ?? 0)
   return (
     <span className="database-cell">
       <span>

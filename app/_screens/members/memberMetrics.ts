@@ -1,3 +1,5 @@
+import { limits } from '@/lib/core/cluster/limits'
+
 export const memberMetrics = {
   fsync: 'etcd_disk_wal_fsync_duration_seconds',
   commit: 'etcd_disk_backend_commit_duration_seconds',
@@ -18,4 +20,8 @@ export const ROUND_TRIP_EVERY_MS = 30_000
 export const ROUND_TRIP_MAX_GAP_MS = 2.5 * ROUND_TRIP_EVERY_MS
 
 /** The p99 values at which etcd's own alerts warn. */
-export const warnThresholdSeconds = { fsync: 0.5, commit: 0.25, roundTrip: 0.15 } as const
+export const warnThresholdSeconds = {
+  fsync: limits.fsyncSeconds.warning,
+  commit: limits.commitSeconds.warning,
+  roundTrip: limits.roundTripSeconds.warning,
+} as const

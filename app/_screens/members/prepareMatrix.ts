@@ -1,4 +1,5 @@
 import type { SeriesResponse } from '@/lib/contract'
+import { limits } from '@/lib/core/cluster/limits'
 import { warnThresholdSeconds } from './memberMetrics'
 import { memberName, type NamedMember } from './memberNames'
 import { maxPoints } from './prepareMemberSeries'
@@ -20,8 +21,6 @@ export interface MatrixRow {
 }
 
 const shadeThresholdSeconds = [0.001, 0.005, 0.02, 0.05]
-/** etcd's default election timeout. A heartbeat that takes this long triggers an election. */
-const ROUND_TRIP_CRITICAL_SECONDS = 1
 
 export function prepareMatrix(
   response: SeriesResponse | undefined,
@@ -40,7 +39,11 @@ function cellOf(response: SeriesResponse | undefined, from: NamedMember, to: Nam
     self,
     shade: shadeThresholdSeconds.filter((limit) => known >= limit).length,
     tone:
-      known >= ROUND_TRIP_CRITICAL_SECONDS ? 'critical' : known >= warnThresholdSeconds.roundTrip ? 'warn' : undefined,
+      known >= limits.roundTripSeconds.colour.critical
+        ? 'critical'
+        : known >= warnThresholdSeconds.roundTrip
+          ? 'warn'
+          : undefined,
   }
 }
 

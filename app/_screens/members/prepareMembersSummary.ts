@@ -84,11 +84,8 @@ function describeLeader({ cluster, changes, nowMs }: MembersSummaryInput): Membe
   return { name: name || memberId, text: `since ${clock}, ${formatSpan(Math.max(0, nowMs - sinceMs))}${term}` }
 }
 
-function notesOf({ cluster, members, changes, rangeLabel, nowMs }: MembersSummaryInput): readonly string[] {
+function notesOf({ members, changes, rangeLabel }: MembersSummaryInput): readonly string[] {
   const notes = changes === undefined ? [] : [formatLeaderChangeCounts(changes, rangeLabel)]
-  // While no member is observed, they all have the same error, which the headline already gives.
-  for (const member of members.filter((one) => !one.healthy && !cluster.lastObserved))
-    notes.push(describeMemberProblem(member, nowMs))
   const learners = members.filter((member) => member.isLearner)
   if (learners.length > 0)
     notes.push(`Non-voting ${learners.length === 1 ? 'learner' : 'learners'}: ${namesOf(learners)}`)

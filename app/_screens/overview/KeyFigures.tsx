@@ -1,27 +1,23 @@
 'use client'
 
+import { useAsOf } from '@/app/_client/freshness'
 import { useAlerts, useLeaderChanges } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { StatusMark } from '@/app/_ui/StatusMark'
-import type { Application, Cluster } from '@/lib/contract'
+import type { Cluster } from '@/lib/contract'
 import { screenHref } from '@/lib/contract/plain'
 import type { ClusterFacts } from '@/lib/format/overviewSummary'
 import { unsuppressed } from '@/lib/format/severity'
+import { useApplications } from '../applications/useApplications'
 import { useNodes } from '../managed/nodes'
 import { prepareKeyFigures } from './prepareKeyFigures'
 
-export function KeyFigures({
-  cluster,
-  facts,
-  applications,
-}: {
-  cluster: Cluster
-  facts: ClusterFacts
-  applications: readonly Application[] | undefined
-}) {
+export function KeyFigures({ cluster, facts }: { cluster: Cluster; facts: ClusterFacts }) {
+  const applications = useApplications(cluster.name).data?.items
+  const asOfMs = useAsOf(cluster.name, 'workloads')
   const { nowMs, params, isSettled } = useRange()
   const isManaged = useIsManaged(cluster.name)
   const search = useSharedSearch()
@@ -33,7 +29,7 @@ export function KeyFigures({
   const nodes = useNodes(cluster.name, 1, isManaged).data
   return (
     <section className="key-figures" aria-label="Key figures">
-      {prepareKeyFigures(cluster, { ...facts, leaderChanges }, nowMs, applications, pending, nodes)
+      {prepareKeyFigures(cluster, { ...facts, leaderChanges }, nowMs, applications, pending, nodes, asOfMs)
         .filter(({ screen }) => mayReadMembers || (screen !== 'members' && screen !== 'metrics'))
         .map(({ title, screen, tone, value, detail }) => (
           <a key={title} className="panel key-figure" href={screenHref(cluster.name, screen, {}, search)}>
@@ -42,7 +38,7 @@ export function KeyFigures({
               <StatusMark tone={tone} />
               {value}
             </b>
-            <small>{detail}</small>
+            <small title={detail}>{detail}</small>
           </a>
         ))}
     </section>

@@ -13,7 +13,6 @@ import { useActivity, useLeaderChanges, useMemberStates, useMembers, useSeries }
 import { useRange } from '@/app/_client/range'
 import { useDenialReason } from '@/app/_client/session'
 import { urlStateParams } from '@/app/_client/urlState'
-import { useApi } from '@/app/_client/useApi'
 import { useHasKubernetes, useIsManaged } from '@/app/_client/useContents'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { queryState, UnknownState } from '@/app/_ui/States'
@@ -27,16 +26,16 @@ import { sortMembers } from '../members/memberNames'
 import { bridgeShortGaps, isUnmeasured, medianPoints, ratePerSecond } from '../members/prepareMemberSeries'
 import { unobservedStates, withLeaderless } from '../members/prepareStates'
 import { useUnobservedGaps } from '../members/useUnobservedGaps'
-import { useRangeEnd } from '../workloads/useRangeEnd'
+import { WorkloadsChart } from './WorkloadsChart'
 
 interface ClusterProps {
   readonly cluster: string
 }
 
-const CHART_PX = 130
+const CHART_PX = 88
 const MAX_LEADER_LANES = 6
 
-/** Charts revisions, leaders and replicas on one time axis. A click opens the related screen at the clicked time. */
+/** Charts revisions, leaders and workloads on one time axis. A click opens the related screen at the clicked time. */
 export const OverviewCharts = memo(function OverviewCharts({
   cluster,
   hasMembers,
@@ -45,13 +44,16 @@ export const OverviewCharts = memo(function OverviewCharts({
   const isManaged = useIsManaged(cluster)
   const mayReadMembers = useDenialReason('members') === null
   const hasKubernetes = useHasKubernetes(cluster)
+  const { span } = useRange()
+  const { open } = useOpen(cluster)
+  const hasTimeline = mayReadMembers && (hasMembers || !isManaged)
+  const applications = <ApplicationLeaders cluster={cluster} isManaged={isManaged} />
   return (
     <section className="panel overview-charts" aria-label="Charts">
       <div className="panel-body">
-        <Tracks>
+        <Tracks axis="top">
           {mayReadMembers && <Revisions cluster={cluster} />}
-          {mayReadMembers && hasStorage && <StorageLatency cluster={cluster} />}
-          {mayReadMembers && (hasMembers || !isManaged) && (
+          {hasTimeline ? (
             <div className="overview-lanes">
               {hasMembers ? (
                 <Leaders cluster={cluster} />
@@ -59,9 +61,17 @@ export const OverviewCharts = memo(function OverviewCharts({
                 <UnknownState title="No leader timeline">It needs a live connection to etcd.</UnknownState>
               )}
             </div>
+          ) : (
+            applications
           )}
-          <ApplicationLeaders cluster={cluster} isManaged={isManaged} />
-          {hasKubernetes && <Replicas cluster={cluster} />}
+          {hasKubernetes && (
+            <WorkloadsChart
+              cluster={cluster}
+              onPick={(ms) => open('workloads', { fromMs: Math.min(span.fromMs, ms - 1000), toMs: ms })}
+            />
+          )}
+          {hasTimeline && applications}
+          {mayReadMembers && hasStorage && <StorageLatency cluster={cluster} />}
         </Tracks>
         <MarkLegend />
       </div>
@@ -177,52 +187,8 @@ function ApplicationLeaders({ cluster, isManaged }: ClusterProps & { isManaged: 
   )
   if (items.length === 0) return null
   return (
-    <div className="overview-applications">
+    <div className="overview-lanes">
       <HolderLanes cluster={cluster} title={isManaged ? 'Controller leaders' : 'Applications'} items={items} />
     </div>
-  )
-}
-
-function Replicas({ cluster }: ClusterProps) {
-  const { params, span } = useRange()
-  const { open } = useOpen(cluster)
-  const { endMs } = useRangeEnd()
-  const query = useApi('workloadSummary', { cluster, by: 'kind', ...params })
-  const replicas = query.data?.replicas
-  const series = useMemo(
-    (): ChartSeries[] =>
-      replicas === undefined || replicas.desired.length === 0
-        ? []
-        : [
-            {
-              id: 'desired',
-              name: 'desired',
-              color: 'var(--text)',
-              style: 'dashed',
-              holds: true,
-              points: replicas.desired,
-            },
-            { id: 'available', name: 'available', color: 'var(--chart-1)', holds: true, points: replicas.available },
-          ],
-    [replicas],
-  )
-  return (
-    <Chart
-      label="Desired versus actual replicas"
-      kind="step"
-      unit="count"
-      series={series}
-      filled="available"
-      endMs={endMs}
-      heightPx={CHART_PX}
-      track={{ title: 'Replicas: desired vs actual' }}
-      onPick={(ms) => open('workloads', { fromMs: Math.min(span.fromMs, ms - 1000), toMs: ms })}
-      state={queryState(query, {
-        plot: true,
-        failed: 'The replicas could not be loaded',
-        isEmpty: series.length === 0,
-        empty: { title: 'No Deployments, StatefulSets or DaemonSets in this range' },
-      })}
-    />
   )
 }

@@ -1,61 +1,40 @@
 'use client'
 
-import { useState } from 'react'
 import { useRange } from '@/app/_client/range'
 import { useApi } from '@/app/_client/useApi'
 import { useSharedSearch } from '@/app/_client/useUrlState'
 import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
+import { WithCode } from '@/app/_ui/WithCode'
 import type { TriageItem } from '@/lib/contract'
-import { screenHref } from '@/lib/contract/plain'
+import { recoveryHref, screenHref } from '@/lib/contract/plain'
 import { revertedText } from '@/lib/format/explanation'
 import { severityTone } from '@/lib/format/severity'
 import { formatSpan, plural } from '@/lib/format/units'
 
-/** Critical rows are always shown, up to the second limit. */
-const MAX_ROWS = 6
-const MAX_CRITICAL_ROWS = 20
 const MAX_LINKS = 4
 
-/** Polls, because a problem can begin without a change, such as when a Helm operation stays pending. */
-export function useProblems(cluster: string, hasKubernetes: boolean) {
-  const input = { cluster, ...useRange().params }
+/** Lists what is wrong now and why, in the order of impact that the server returns. The alerts have their own tile. */
+export function ProblemsPanel({ cluster, hasKubernetes }: { cluster: string; hasKubernetes: boolean }) {
+  // Polls, because a problem can begin without a change, such as when a Helm operation stays pending.
   const query = useApi(
     'triage',
-    { ...input, kubernetes: `${hasKubernetes}` },
+    { cluster, kubernetes: `${hasKubernetes}` },
     { refetchInterval: ({ state }) => (state.data?.unfinished ? 1_000 : 15_000) },
   )
-  // Examining Kubernetes objects can be slow or fail. Incidents and alerts must not wait for it.
-  const early = useApi('triage', hasKubernetes && query.data === undefined ? { ...input, kubernetes: 'false' } : null)
-  return { query, data: query.data ?? early.data }
-}
-
-/** Lists what is wrong and why, in the order of impact that the server returns. */
-export function ProblemsPanel({ cluster, query, data }: { cluster: string } & ReturnType<typeof useProblems>) {
-  const [showsAll, setShowsAll] = useState(false)
-  const { items = [], truncated = false, unfinished = false } = data ?? {}
-  if (items.length === 0 && !truncated && query.isSuccess) return null
-  const shown = items.filter(
-    ({ type, severity }, at) => type !== 'problem' || at < (severity === 'critical' ? MAX_CRITICAL_ROWS : MAX_ROWS),
-  )
+  // Incidents must be shown even if the Kubernetes objects cannot be examined.
+  const fallback = useApi('triage', hasKubernetes && query.isError ? { cluster, kubernetes: 'false' } : null)
+  const { items = [], truncated = false, unfinished = false } = query.data ?? fallback.data ?? {}
+  const open = items.filter(({ type, ended }) => type !== 'alerts' && ended === undefined)
+  const isExamining = query.isPending || unfinished
+  const summary = open.length > 0 ? `${open.length} open` : query.isError || truncated ? '' : 'None was found.'
   return (
-    <Panel
-      title="Problems"
-      flush
-      actions={
-        items.length > shown.length && (
-          <button type="button" className="link text-xs" onClick={() => setShowsAll(!showsAll)}>
-            {showsAll ? 'Show fewer' : `Show ${items.length - shown.length} more`}
-          </button>
-        )
-      }
-    >
+    <Panel title="Problems" note={isExamining ? 'Examining the cluster…' : summary} className="problems-panel" flush>
       <ul className="problems">
-        {(showsAll ? items : shown).map((item) => (
-          <Row key={item.id} {...item} />
+        {open.map((item) => (
+          <Row key={item.id} cluster={cluster} {...item} />
         ))}
-        {(query.isPending || unfinished) && <li className="problems-note">Examining the cluster…</li>}
         {truncated && !unfinished && (
           <li className="problems-note">
             Not every object was examined. There may be more problems.{' '}
@@ -70,7 +49,7 @@ export function ProblemsPanel({ cluster, query, data }: { cluster: string } & Re
   )
 }
 
-function Row({ type, severity, subject, symptom, cause, related, since }: TriageItem) {
+function Row({ type, severity, subject, symptom, cause, related, since, cluster }: TriageItem & { cluster: string }) {
   const { nowMs } = useRange()
   const shared = useSharedSearch()
   // An incident's page chooses its own range.
@@ -98,12 +77,20 @@ function Row({ type, severity, subject, symptom, cause, related, since }: Triage
         <p className="mid line-clamp-2" title={symptom}>
           {symptom}
         </p>
-        {type === 'problem' && related.length > 0 && <small>Also affected: {links}</small>}
+        {related.length > 0 && <small>Also affected: {links}</small>}
       </div>
       <p className="problems-cause">
-        {type === 'alerts' ? links : cause === null && 'No cause was found.'}
-        {cause && <Cause {...cause} href={withRange(cause.href)} />}
-        {cause?.nextStep && <small>Next step: {cause.nextStep}</small>}
+        {cause ? <Cause {...cause} href={withRange(cause.href)} /> : 'No cause was found.'}
+        {cause?.nextStep && (
+          <small>
+            Next step: <WithCode text={cause.nextStep} />{' '}
+            {cause.nextStep.includes('etcdscope recover') && (
+              <a className="link" href={recoveryHref(cluster)}>
+                Open the recovery plan
+              </a>
+            )}
+          </small>
+        )}
       </p>
       <time dateTime={since}>{formatSpan(Math.max(0, nowMs - Date.parse(since)))} ago</time>
     </li>
@@ -112,16 +99,24 @@ function Row({ type, severity, subject, symptom, cause, related, since }: Triage
 
 /** A change comes first. Its object and author have their own line, so that a long change cannot hide them. */
 function Cause({ text, href, confirmed, step }: NonNullable<TriageItem['cause']>) {
+  // The summary of an incident says itself whether it is a suspicion.
+  if (step === undefined)
+    return (
+      <span className="line-clamp-2" title={text}>
+        {confirmed && 'Root cause: '}
+        <WithCode text={text} />
+      </span>
+    )
   const label = confirmed ? 'Root cause' : 'Possibly related'
-  const object = step && (
+  const object = (
     <a className="link" href={href}>
       {step.object}
     </a>
   )
-  if (!step?.isChange) {
+  if (!step.isChange) {
     return (
       <span className="line-clamp-3" title={text}>
-        {label}: {object} {step?.summary ?? text}
+        {label}: {object} {step.summary}
       </span>
     )
   }

@@ -155,7 +155,7 @@ function ChangeList({
                 <ChangeSummary change={change} />
               </td>
               {hasAuthors && (
-                <td className="mid">
+                <td className="mid lately-author">
                   <Writer change={change} />
                 </td>
               )}
@@ -171,7 +171,7 @@ function ChangeList({
 }
 
 function ObjectName({ cluster, change, times, several }: RecentChange & { several: boolean }) {
-  const where = [change.namespace, several ? cluster : null, times > 1 ? `${formatCount(times)} times` : null]
+  const where = [change.namespace, several ? cluster : null, times > 1 ? `${formatCount(times)} changes` : null]
     .filter((part) => part !== null)
     .join(', ')
   const release = helmReleaseOf(change)

@@ -50,7 +50,7 @@ export function revisionsSummary(input: {
       ? 'No object is rewritten in a loop.'
       : `${plural(loops.length, 'hot loop')} ${loops.length === 1 ? 'rewrites an object' : 'rewrite objects'} without a meaningful change, ${formatShare(loopBytes / Math.max(1, totalBytes))} of all bytes.`
   return {
-    sentence: `${formatNumber(total / seconds)} changes/s, ${formatBytes(totalBytes / seconds)}/s`,
+    sentence: `${formatNumber(total / seconds)} changes/s, ${formatBytes(totalBytes / seconds)}/s on average`,
     reasons: `${formatShare(configuration / total)} change configuration. ${loopText}`,
   }
 }

@@ -2,6 +2,7 @@
 
 import { isNotCovered } from '@/app/_client/apiProblem'
 import { formatTimestamp } from '@/app/_client/format'
+import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { useHasApplications, useHasKubernetes } from '@/app/_client/useContents'
 import { useUrlParam } from '@/app/_client/useUrlState'
@@ -9,6 +10,7 @@ import { useWorkloads } from '@/app/_client/workloadQueries'
 import { Headline } from '@/app/_ui/Headline'
 import { usePage } from '@/app/_ui/Pager'
 import { ApplicationPanels } from '../applications/ApplicationPanels'
+import { RecordingNotes } from '../RecordingNotes'
 import { DeletionsPanel } from './DeletionsPanel'
 import { summarizeWorkloadList } from './prepareList'
 import { SummaryPanel } from './SummaryPanel'
@@ -33,6 +35,7 @@ export function WorkloadsScreen({ cluster }: { cluster: string }) {
 
 function KubernetesWorkloads({ cluster }: { cluster: string }) {
   const hasApplications = useHasApplications(cluster)
+  const recorded = useCluster(cluster).data
   const range = useRange()
   const { at, endMs, live, known } = useRangeEnd()
   const actions = useWorkloadFilters()
@@ -65,6 +68,7 @@ function KubernetesWorkloads({ cluster }: { cluster: string }) {
       ) : (
         !uncovered && <Headline reservesLine sentence="Workloads" />
       )}
+      <RecordingNotes cluster={recorded} />
       <WorkloadFilterBar cluster={cluster} actions={actions} list={query.data} />
       <div className="workloads-parts">
         <WorkloadsPanel

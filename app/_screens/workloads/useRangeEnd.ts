@@ -1,12 +1,15 @@
 'use client'
 
 import { useChartScope } from '@/app/_charts/ChartScope'
+import { useAsOf } from '@/app/_client/freshness'
 import { useCluster } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 
 export interface RangeEnd {
-  /** The time at which workloads are shown: the end of the range, capped at now or at the end of an archive. */
+  /** The time at which workloads are shown: the end of the range, capped at now or at their last confirmation. */
   readonly endMs: number
+  /** False if the range ends after the last confirmation. */
+  readonly isConfirmed: boolean
   /** True if the range ends now, so that text uses the present tense. */
   readonly live: boolean
   /** The same time as an API parameter, or `now` while the page follows the clock. */
@@ -20,8 +23,10 @@ export function useRangeEnd(): RangeEnd {
   const { span, nowMs, params } = useRange()
   const clusterInfo = useCluster(cluster ?? '').data
   const lastMs = clusterInfo?.state === 'archived' ? Date.parse(clusterInfo.since) : nowMs
+  const asOfMs = useAsOf(cluster, 'workloads') ?? Number.POSITIVE_INFINITY
   return {
-    endMs: Math.min(span.toMs, lastMs),
+    endMs: Math.min(span.toMs, lastMs, asOfMs),
+    isConfirmed: span.toMs <= asOfMs,
     known: clusterInfo !== undefined,
     live: params.to === 'now',
     at: params.to === 'now' ? 'now' : new Date(Math.min(span.toMs, lastMs)).toISOString(),

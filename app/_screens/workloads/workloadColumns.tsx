@@ -72,7 +72,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     cell: (item) => <StatusCell item={item} />,
     text: (item) => item.health,
     sort: (item) => worstHealthFirst.indexOf(item.health),
-    rest: { narrow: 'side', width: '120px' },
+    rest: { narrow: 'side', width: '116px' },
   }),
   workloadColumn({
     id: 'name',
@@ -80,7 +80,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     cell: (item) => <NameCell item={item} />,
     text: (item) => `${item.kind} ${item.name}`,
     sort: (item) => item.name,
-    rest: { narrow: 'title', width: 'minmax(150px, 1.2fr)' },
+    rest: { narrow: 'title', width: 'minmax(132px, 1.2fr)' },
   }),
   workloadColumn({
     id: 'namespace',
@@ -90,7 +90,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     ),
     text: (item) => item.namespace ?? '',
     sort: (item) => item.namespace,
-    rest: { width: 'minmax(116px, 0.8fr)' },
+    rest: { width: 'minmax(104px, 0.8fr)' },
   }),
   workloadColumn({
     id: 'actual',
@@ -106,11 +106,18 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     rest: { align: 'end', width: '86px' },
   }),
   workloadColumn({
+    id: 'updated',
+    head: 'Up to date',
+    cell: (item) => <UpdatedCell item={item} />,
+    text: (item) => digits(item.updated),
+    rest: { align: 'end', width: '84px' },
+  }),
+  workloadColumn({
     id: 'steps',
     head: 'Replicas',
     cell: (item) => <StepsCell item={item} />,
     text: () => '',
-    rest: { width: 'minmax(100px, 0.8fr)', narrow: 'off' },
+    rest: { width: 'minmax(84px, 0.8fr)', narrow: 'off' },
   }),
   workloadColumn({
     id: 'reason',
@@ -121,7 +128,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
         .filter((part) => part !== null)
         .join(': '),
     sort: (item) => item.healthReason,
-    rest: { narrow: 'line', width: 'minmax(220px, 2.6fr)' },
+    rest: { narrow: 'line', width: 'minmax(196px, 2.6fr)' },
   }),
   workloadColumn({
     id: 'insights',
@@ -137,7 +144,7 @@ export const workloadColumns: readonly Column<ListRow>[] = [
     cell: (item) => <SinceCell item={item} />,
     text: (item) => item.healthSince,
     sort: (item) => -Date.parse(item.healthSince),
-    rest: { width: '100px' },
+    rest: { width: '90px' },
   }),
   workloadColumn({
     id: 'usual',
@@ -218,6 +225,19 @@ function ActualCell({ item }: CellProps) {
       <b className={isBelowTarget(progress) ? 'tone-warn' : undefined}>{progress.have ?? '?'}</b>
       {progress.want !== null && <span className="mid"> of {formatCount(progress.want)}</span>}
       <small>{progress.word}</small>
+    </>
+  )
+}
+
+/** Old Pods stay available during a stuck rollout, so the available count alone looks healthy. */
+function UpdatedCell({ item: { updated, desired, current } }: CellProps) {
+  if (updated === null || desired === null) return null
+  const old = (current ?? 0) - updated
+  return (
+    <>
+      <b className={updated < desired || old > 0 ? 'tone-warn' : undefined}>{formatCount(updated)}</b>
+      <span className="mid"> of {formatCount(desired)}</span>
+      {old > 0 && <small>{formatCount(old)} old</small>}
     </>
   )
 }

@@ -30,6 +30,10 @@ export function CommandPalette({ open, onOpenChange, cluster }: PaletteProps) {
     onOpenChange(false)
     setText('')
     goTo(href)
+    // The dialog restores the focus when it has closed, and the element that had it may be gone.
+    setTimeout(
+      () => document.activeElement === document.body && document.getElementById('main')?.focus({ preventScroll: true }),
+    )
   }
   useEffect(() => {
     if (!goesToFirst || isSearching) return

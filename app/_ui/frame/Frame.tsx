@@ -23,6 +23,7 @@ import { LoadingState, UnknownState } from '../States'
 import { CommandPalette } from './CommandPalette'
 import { ConfigurationNote } from './ConfigurationNote'
 import { DemoStarting } from './DemoStarting'
+import { FreshnessNote } from './FreshnessNote'
 import { Header } from './Header'
 import { adaptTitle, hasRange, type NavSection, sectionOfScreen } from './navSections'
 import { OfflineBanner } from './OfflineBanner'
@@ -119,8 +120,9 @@ export function Frame() {
               <Title cluster={cluster} section={section} />
               <OfflineBanner />
               <ConfigurationNote />
+              {cluster !== null && asOfMs === null && <FreshnessNote cluster={cluster} />}
               {cluster !== null && <ProgressNote cluster={cluster} />}
-              <main id="main">
+              <main id="main" tabIndex={-1}>
                 {landing === undefined ? <LoadingState /> : <Content found={found} section={section} />}
               </main>
             </PageScope>

@@ -7,7 +7,10 @@ import { useRange } from '@/app/_client/range'
 import { useUrlState } from '@/app/_client/useUrlState'
 import { Icon } from '../Icon'
 
-/** Shows and toggles whether the page is live. The pause time is stored in the URL. */
+/**
+ * Shows and toggles whether the page is live. It is never green, because it says nothing about the cluster.
+ * The pause time is stored in the URL.
+ */
 export function LiveSwitch({ hasRange }: { hasRange: boolean }) {
   const [{ pausedAtMs }, update] = useUrlState()
   const { following, state } = useRange()
@@ -22,7 +25,7 @@ export function LiveSwitch({ hasRange }: { hasRange: boolean }) {
     if (pausedAtMs !== null) return `Paused at ${formatClock(pausedAtMs)}`
     if (asOfMs !== null) return asOfMs === 0 ? 'Not connected' : `As of ${formatClock(asOfMs)}`
     if (isStopped) return 'Fixed range'
-    return stream === 'polling' ? 'Every 10 s' : 'Live'
+    return stream === 'polling' ? 'Every 10 s' : 'Auto-refresh'
   }
   const hint = stream === 'polling' ? 'A proxy blocks live updates, so the page polls' : 'Pause live updates'
   return (

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { etcdFindings, windowBefore } from '@/app/_screens/applications/etcdFindings'
-import { convergence, formatLeaderlessTime, holderLanes } from '@/app/_screens/applications/prepareApplications'
+import { formatLeaderlessTime, holderLanes } from '@/app/_screens/applications/prepareApplications'
 import { recentConfigChanges, separateConfiguration } from '@/app/_screens/overview/recentConfigChanges'
 
 const at = '2026-01-01T00:10:00.000Z'
@@ -41,11 +41,6 @@ it('draws a missing leader as a problem, and a free lock as normal', () => {
     leadership: { kind, terms: [{ from: at, to: at, holder: null }] },
   })
   expect(holderLanes([vacant('leader'), vacant('lock')]).map(({ state }) => state)).toEqual(['no-leader', 'free'])
-})
-
-it('does not report an application as converged while recording is stopped', () => {
-  const items = [{ name: 'a', checks: [{ state: 'met' }] }]
-  expect([convergence(items, true).tone, convergence(items, false).tone]).toEqual(['ok', 'unknown'])
 })
 
 it('lists frequently changed configuration, and only counts new data keys and counters', () => {

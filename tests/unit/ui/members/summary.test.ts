@@ -252,11 +252,6 @@ describe('members summary', () => {
     })
   })
 
-  it('lists each unhealthy member with its error and when it last responded', () => {
-    const { notes } = summarize([member('a'), member('b'), unreachableMember('c')])
-    expect(notes[1]).toMatch(/^etcd-c: connection refused at 10\.0\.0\.1:2379, last responded /)
-  })
-
   it('names learners', () => {
     const { notes } = summarize([...threeMembers(), member('a', { id: 'ff', name: '', isLearner: true })])
     expect(notes).toContain('Non-voting learner: ff')

@@ -9,5 +9,5 @@ it.each([
   [{ Current: 0, Unknown: 3 }, 'unknown', '3 unknown, 0 not ready'],
   [{ Current: 1, Unknown: 1 }, 'warn', '1 unknown, 1 not ready'],
 ])('summarizes three Nodes with the counts %j as %s', (counts, tone, detail) => {
-  expect(nodesStatus({ counts: { ...counts, total: 3 }, items }, true)).toMatchObject({ tone, detail })
+  expect(nodesStatus({ counts: { ...counts, total: 3 }, items })).toMatchObject({ tone, detail })
 })

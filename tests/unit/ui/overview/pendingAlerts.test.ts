@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest'
 import { prepareKeyFigures } from '@/app/_screens/overview/prepareKeyFigures'
 import type { Alert } from '@/lib/contract'
-import { clusterOf, NOW_MS, threeMembers } from '../membersFixtures'
+import { clusterOf, NOW_MS, threeMembers, unreachableMember } from '../membersFixtures'
 
 function alertsFigure(firing: Alert['severity'][], pending: Alert['severity'][]) {
-  const [alerts, waiting] = [firing, pending].map((all) => all.map((severity) => ({ severity })))
+  const [alerts, waiting] = [firing, pending].map((all) => all.map((severity) => ({ severity, rule: 'NodeNotReady' })))
   const facts = { leaderChanges: [], workloads: null, alerts }
   const cluster = clusterOf(threeMembers(), { contents: { kubernetes: true } } as never)
   return prepareKeyFigures(cluster, facts, NOW_MS, [], waiting).find(({ title }) => title === 'Alerts')
@@ -14,7 +14,20 @@ it('does not show the alerts as fine while one is pending', () => {
   expect(alertsFigure([], [])).toMatchObject({ tone: 'ok', value: 'None firing' })
   expect(alertsFigure([], ['critical', 'warning'])).toMatchObject({ tone: 'warn', value: '2 pending' })
   expect(alertsFigure(['warning'], ['critical'])).toMatchObject({
-    value: '1 firing',
-    detail: '1 warning alert, 1 pending',
+    value: '1 firing, 1 pending',
+    detail: 'NodeNotReady',
   })
+})
+
+it('does not show applications, the database or the alerts as fine while they are not confirmed', () => {
+  const facts = { leaderChanges: [], workloads: null, alerts: [] }
+  const applications = [{ name: 'a', checks: [{ state: 'met' }] }]
+  const tonesOf = (members, state: string, asOfMs: number | null) => {
+    const cluster = clusterOf(members, { state, contents: { kubernetes: false } } as never)
+    return prepareKeyFigures(cluster, facts, NOW_MS, applications, [], undefined, asOfMs)
+      .slice(2)
+      .map(({ tone }) => tone)
+  }
+  expect(tonesOf(threeMembers(), 'live', null)).toEqual(['ok', 'ok', 'ok'])
+  expect(tonesOf([unreachableMember('a')], 'stopped', NOW_MS - 60_000)).toEqual(['unknown', 'unknown', 'unknown'])
 })

@@ -121,7 +121,7 @@ describe('revisions summary', () => {
 
   it('does not round a low rate to zero', () => {
     const summary = revisionsSummary({ changes: by(1, 3), bytes: by(50, 50), loops: [], spanMs: 10_000 })
-    expect(summary?.sentence).toBe('0.4 changes/s, 10 B/s')
+    expect(summary?.sentence).toBe('0.4 changes/s, 10 B/s on average')
   })
 
   it('reports the rate, the share of configuration changes and hot loops', () => {
@@ -131,7 +131,7 @@ describe('revisions summary', () => {
       loops: [{ key: '/x', rewrites: 60, bytes: 1024, everyMs: 1000 }],
       spanMs: 10_000,
     })
-    expect(summary?.sentence).toBe('10 changes/s, 205 B/s')
+    expect(summary?.sentence).toBe('10 changes/s, 205 B/s on average')
     expect(summary?.reasons).toBe(
       '10% change configuration. 1 hot loop rewrites an object without a meaningful change, 50% of all bytes.',
     )

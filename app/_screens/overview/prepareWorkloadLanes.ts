@@ -1,0 +1,43 @@
+import type { LaneState } from '@/app/_charts/prepareLanes'
+import { plural } from '@/app/_client/format'
+import type { WorkloadLanesResponse } from '@/lib/contract'
+import { screenHref, workloadHref } from '@/lib/contract/plain'
+import { namespacedName } from '../workloads/workloadLabels'
+
+/** Converts the unconverged workloads to the props of `Lanes`. A span that has not ended runs up to `endMs`. */
+export function prepareWorkloadLanes(
+  cluster: string,
+  { at, items, others }: WorkloadLanesResponse,
+  { endMs, isConfirmed, shared }: { endMs: number; isConfirmed: boolean; shared: string },
+) {
+  const lanes = items.map((item) => ({
+    ...item,
+    name: namespacedName(item),
+    href: workloadHref(cluster, { ...item, group: '' }, shared),
+  }))
+  const rest = others && {
+    ...others,
+    name: plural(others.count, 'other workload'),
+    href: screenHref(cluster, 'workloads', {}, shared),
+  }
+  const all = [...lanes, ...(rest ? [rest] : [])].map((lane, index) => ({ ...lane, id: String(index) }))
+  const end = new Date(endMs).toISOString()
+  return {
+    order: all.map(({ id }) => id),
+    links: new Map(
+      all.map(({ id, href, health }) => [id, { href, end: isConfirmed ? (health ?? 'deleted') : 'Unknown' }]),
+    ),
+    states: all.flatMap(({ id, name, spans }) =>
+      spans.map(
+        ({ from, to, health }): LaneState => ({
+          memberId: id,
+          name,
+          state: health,
+          term: null,
+          from,
+          to: to === at ? end : to,
+        }),
+      ),
+    ),
+  }
+}

@@ -1,0 +1,62 @@
+import { expect, it } from 'vitest'
+import { prepareAdvice } from '@/app/_screens/members/prepareAdvice'
+import { maintenanceProcedures } from '@/lib/format/maintenance'
+import { clusterOf, member, NOW_MS, threeMembers, unreachableMember } from '../membersFixtures'
+
+const check = (id: string, status: string, command?: string) => ({
+  id,
+  title: id,
+  status,
+  details: [`${id} was measured.`],
+  fix: command ? [{ text: 'Run this.', command }] : [],
+})
+const good = { verdict: 'good', file: 'a.db', at: new Date(NOW_MS).toISOString(), keys: 1, revision: '1', notes: [] }
+
+function adviceOf(members, { state = {}, ...rest } = {}) {
+  const cluster = clusterOf(members, state)
+  const procedures = maintenanceProcedures(cluster, members)
+  const backups = { last: null, lastGood: null }
+  return prepareAdvice({ cluster, members, procedures, checks: [], backups, alerts: [], nowMs: NOW_MS, ...rest })
+}
+const ranking = (...input: Parameters<typeof adviceOf>) =>
+  adviceOf(...input).map(({ tone, title }) => `${tone} ${title}`)
+
+it('ranks a failed member first, then failed checks, alerts, the missing backup and the other warnings', () => {
+  const members = [member('a'), member('b'), unreachableMember('c')]
+  const checks = [check('health', 'failed'), check('certificates', 'failed'), check('known-bugs', 'warning')]
+  const alerts = ['etcdUnexplainedLeaderChurn', 'WorkloadRolloutFailed'].map((rule) => ({ rule, severity: 'warning' }))
+  expect(ranking(members, { checks, alerts }).filter((one) => !one.includes('Replace'))).toEqual([
+    'warn Check etcd-c',
+    'critical certificates',
+    'warn 1 alert about etcd',
+    'warn Backups',
+    'warn known-bugs',
+    'null Compact and defragment',
+  ])
+  expect(adviceOf(members)[0].lines[0]).toMatch(/^etcd-c: connection refused at 10\.0\.0\.1:2379, last responded /)
+})
+
+it('does not repeat an outdated survey after the member has returned', () => {
+  expect(ranking(threeMembers(), { checks: [check('health', 'failed')] })).toEqual([
+    'warn Backups',
+    'null Compact and defragment',
+  ])
+})
+
+it('advises no defragmentation while a voter is down, even if a check asks for one', () => {
+  const checks = [check('defragmentation', 'warning', 'etcdctl defrag')]
+  const commandsOf = (members) =>
+    adviceOf(members, { checks }).flatMap(({ steps }) => steps.map(({ command }) => command))
+  expect(commandsOf([member('a'), member('b'), unreachableMember('c')]).join()).not.toContain('defrag')
+  expect(commandsOf(threeMembers()).filter((command) => command?.endsWith('defrag'))).toHaveLength(3)
+})
+
+it.each([
+  ['ok', good, 'passed'],
+  ['unknown', good, 'unknown'],
+  ['warn', { ...good, verdict: 'unknown', problems: ['It is encrypted.'] }, 'passed'],
+  ['critical', { ...good, verdict: 'bad', problems: ['It is cut off.'] }, 'failed'],
+])('has one entry for the backups, which is %s', (tone, last, status) => {
+  const advice = adviceOf(threeMembers(), { backups: { last, lastGood: good }, checks: [check('backup', status)] })
+  expect(advice.filter((one) => /back ?up/i.test(one.title))).toMatchObject([{ tone }])
+})
