@@ -198,7 +198,7 @@ describe("charts in a browser outside the server's time zone", () => {
   const lines = (area: Locator) => area.locator('.recharts-line-curve:not([stroke=none])')
 
   it('shows the key numbers and three aligned charts above the fold, and opens the history on a click', async () => {
-    const { page, plot, moveTo } = await open('/')
+    const { page, plot, moveTo } = await open('/?desired=replicas')
     await page.getByRole('link', { name: /etcd health 3 of 3 members healthy/ }).waitFor()
     await page.getByRole('link', { name: /Leader changes in range.*1 (planned|unknown)/ }).waitFor()
     await plot('Revisions per second').locator('.recharts-area-curve').waitFor()

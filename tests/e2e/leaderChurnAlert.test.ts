@@ -104,7 +104,7 @@ it('notifies a webhook and Alertmanager of leader churn, and links to the change
   const size = await until('the database alert', async () => (await list<Alert>('alerts?rule=Size'))[0])
   await page.goto(`${product.address}/c/prod/alerts/firing/${size.id}`)
   await page.getByRole('region', { name: 'Database growth' }).getByText('/reports').waitFor()
-  await page.getByRole('region', { name: 'Maintenance' }).waitFor()
+  await page.getByRole('region', { name: 'What to do' }).waitFor()
   expect(await rows.count()).toBe(0)
   expect(errors).toEqual([])
 })

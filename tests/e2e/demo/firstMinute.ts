@@ -51,9 +51,12 @@ it('labels the data as generated, and summarizes the most severe problem', async
     .getByRole('complementary', { name: 'Demo' })
     .getByText(/is generated/)
     .waitFor()
-  await page.locator('.verdict .status-mark:is([data-tone="warn"], [data-tone="critical"])').waitFor()
-  await page.getByText(/demo .*had an unplanned leader change/).waitFor()
-  await page.getByText('Slow disk on demo-1').first().waitFor()
+  await page.getByRole('link', { name: /Leader changes in range \d+ unplanned/ }).waitFor()
+  await page.locator('.problems').getByText('Deployment shop/checkout').waitFor()
+  const lanes = page.getByRole('group', { name: 'Workloads that differ from their desired state' })
+  await lanes.getByRole('img', { name: /^shop\/checkout: Degraded/ }).last().waitFor()
+  const { y, height } = await lanes.boundingBox()
+  expect(y + height).toBeLessThan(900)
   expect(errors).toEqual([])
 })
 
@@ -191,7 +194,7 @@ it('has data in every panel of every screen', async () => {
   const { page, errors } = await openPage('/c/demo/overview', { size: { width: 1440, height: 4_000 } })
   const main = page.getByRole('main')
   // The application ignores `navigate` until it has rendered its first screen.
-  await main.locator('.verdict').first().waitFor()
+  await main.locator('.key-figure').first().waitFor()
   const empty: string[] = []
   for (const [path, text] of Object.entries(screens)) {
     await navigate(page, '/between-screens')

@@ -203,7 +203,7 @@ describe('the live connection', () => {
     }
     const [first, ...others] = tabs
     if (first === undefined) throw new Error('no tab was opened')
-    const live = (page: Page) => page.getByRole('button', { name: /^Live/ }).waitFor()
+    const live = (page: Page) => page.getByRole('button', { name: /^Auto-refresh/ }).waitFor()
     await Promise.all(tabs.map(live))
     const subscribers = async () => {
       const text = await fetch(`${product.address}/metrics`).then((r) => r.text())
@@ -214,8 +214,7 @@ describe('the live connection', () => {
     await product.stop()
     await first.getByText('etcdscope is not responding.').waitFor()
     await first.getByText(/Showing data as of \d\d:\d\d:\d\d/).waitFor()
-    // A stale health summary is shown as unknown.
-    await first.locator('.verdict .status-mark[data-tone="unknown"]').waitFor()
+    expect(await first.getByRole('main').evaluate((main) => getComputedStyle(main).filter)).toBe('grayscale(1)')
     // Navigation still works, and the next page also reports the outage.
     const [members] = others
     await members?.getByRole('link', { name: /^History/ }).click()
