@@ -7,11 +7,15 @@ import { apiQuery, useApi } from './useApi'
 
 /** A list with at most this many workloads is cheap enough to refetch every second. */
 const SMALL_LIST_SIZE = 1000
+const PROVISIONAL_POLL_MS = 5000
 
 export const useWorkloads = (cluster: string, params: QueryParams<'workloads'>, enabled = true) => {
   const lastCount = useRef(0)
   const refresh = lastCount.current > SMALL_LIST_SIZE ? {} : { everyMs: 1000 }
-  const query = useApi('workloads', { cluster, ...params }, { enabled, refresh })
+  // A first read announces no workloads until it has finished.
+  const isReading = useCluster(cluster).data?.backfill?.keys != null
+  const refetchInterval = isReading && PROVISIONAL_POLL_MS
+  const query = useApi('workloads', { cluster, ...params }, { enabled, refresh, refetchInterval })
   lastCount.current = query.data?.counts.total ?? 0
   return query
 }

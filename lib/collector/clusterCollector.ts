@@ -29,8 +29,8 @@ import type { PrometheusSource, StartPrometheus } from './prometheusSource'
 import { RenewalTracker } from './recording/renewalTracker'
 import { scopedSource } from './recording/scopedSource'
 import { superviseRecording } from './recording/superviseRecording'
-import { seesRenewals, WriteSilence } from './recording/writeSilence'
-import { recordingSamples, silenceSamples } from './recordingSamples'
+import { WriteSilence } from './recording/writeSilence'
+import { recordingSamples, seesRenewals, silenceSamples } from './recordingSamples'
 import type { Shares } from './shares'
 
 /**

@@ -34,6 +34,19 @@ export function recordingSamples(
   ]
 }
 
+const maxLagMs = 10_000
+
+/** Whether a renewal would have been recorded by now. */
+export const seesRenewals = (
+  { state, lagMs }: Pick<CollectorView, 'state' | 'lagMs'>,
+  members: Pick<MembersView, 'healthy' | 'unreadable'> | null,
+): boolean =>
+  state === 'live' &&
+  lagMs !== null &&
+  lagMs < maxLagMs &&
+  members?.healthy !== false &&
+  !members?.unreadable?.some(({ resource }) => /(^|\/)leases\./.test(resource))
+
 /** An alarm explains why the writes have stopped, and has its own alert. */
 export const silenceSamples = (
   stoppedMs: number | null,

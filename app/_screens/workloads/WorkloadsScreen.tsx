@@ -70,7 +70,7 @@ function KubernetesWorkloads({ cluster }: { cluster: string }) {
       )}
       <RecordingNotes cluster={recorded} />
       <WorkloadFilterBar cluster={cluster} actions={actions} list={query.data} />
-      <div className="workloads-parts">
+      <div className="workloads-parts" data-unconfirmed={query.data?.provisional}>
         <WorkloadsPanel
           cluster={cluster}
           query={query}

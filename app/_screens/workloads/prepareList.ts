@@ -56,7 +56,17 @@ export interface ListSummaryInput {
   readonly filtered: boolean
 }
 
-export function summarizeWorkloadList({ list, endMs, when, filtered }: ListSummaryInput): HeadlineText {
+const provisionalNote =
+  'Their health comes from their own status. Other kinds and the findings about Pods are still missing.'
+
+export function summarizeWorkloadList(input: ListSummaryInput): HeadlineText {
+  if (!input.list.provisional) return summarizeComplete(input)
+  const { healthCounts: counts } = input.list
+  const sentence = `Provisional: ${formatCount(notConverged(counts))} of ${plural(counts.total, 'workload')} read so far ${notConverged(counts) === 1 ? 'is' : 'are'} not converged`
+  return { tone: 'unknown', sentence, reasons: provisionalNote }
+}
+
+function summarizeComplete({ list, endMs, when, filtered }: ListSummaryInput): HeadlineText {
   const { healthCounts: counts, withInsight } = list
   const then = when === '' ? '' : ` ${when}`
   const are = when === '' ? 'are' : 'were'

@@ -13,7 +13,7 @@ export function keyspaceProgress(
   if (backfill?.keys && (backfill.keys.total ?? backfill.keys.read) >= shownFromKeys) {
     return {
       title: `Reading the keyspace: ${backfillProgress(cluster)}.`,
-      detail: 'Current keys and workloads appear when the read has finished.',
+      detail: 'Current keys appear when the read has finished. Until then, the list of workloads is provisional.',
     }
   }
   const detail = workloads && contents.kubernetes === true ? derivationNote(workloads) : null

@@ -1,8 +1,6 @@
 import { limits } from '../../core/cluster/limits'
 import type { KeyEvent } from '../../etcd'
 import { keyPrefixes, textOfKey } from '../../kubernetes/decode/parseKey'
-import type { CollectorView } from '../collectorStatus'
-import type { MembersView } from '../members'
 
 /**
  * Notices that Kubernetes has stopped all writes. A healthy etcd and an open watch look the same whether or not the
@@ -14,23 +12,11 @@ const silenceMs = limits.writeSilenceSeconds.warning * 1000
 const graceMs = 15_000
 /** A longer pause between two checks is a stall of the collector. */
 const stallMs = 25_000
-const maxLagMs = 10_000
 /** Writes are not examined for this long after a renewal, so that a busy cluster pays almost nothing. */
 const restMs = 1_000
 const minRenewals = 3
 /** The Lease of an operator does not count, because the operator can stop while Kubernetes runs. */
 const controlPlaneLease = /^(leases\/kube-(system|node-lease)|masterleases)\//
-
-/** Whether a renewal would have been recorded by now. */
-export const seesRenewals = (
-  { state, lagMs }: Pick<CollectorView, 'state' | 'lagMs'>,
-  members: Pick<MembersView, 'healthy' | 'unreadable'> | null,
-): boolean =>
-  state === 'live' &&
-  lagMs !== null &&
-  lagMs < maxLagMs &&
-  members?.healthy !== false &&
-  !members?.unreadable?.some(({ resource }) => /(^|\/)leases\./.test(resource))
 
 export class WriteSilence {
   readonly #prefixes: readonly string[]

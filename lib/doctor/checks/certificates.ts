@@ -1,5 +1,5 @@
-import { listText } from '../../core/text/listText'
 import { limits } from '../../core/cluster/limits'
+import { listText } from '../../core/text/listText'
 import { formatSpan } from '../../format/units'
 import { type Check, dayMs, etcdDocs, failed, passed, startedOf, unknown, warning } from '../check'
 

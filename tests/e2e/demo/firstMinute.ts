@@ -54,7 +54,10 @@ it('labels the data as generated, and summarizes the most severe problem', async
   await page.getByRole('link', { name: /Leader changes in range \d+ unplanned/ }).waitFor()
   await page.locator('.problems').getByText('Deployment shop/checkout').waitFor()
   const lanes = page.getByRole('group', { name: 'Workloads that differ from their desired state' })
-  await lanes.getByRole('img', { name: /^shop\/checkout: Degraded/ }).last().waitFor()
+  await lanes
+    .getByRole('img', { name: /^shop\/checkout: Degraded/ })
+    .last()
+    .waitFor()
   const { y, height } = await lanes.boundingBox()
   expect(y + height).toBeLessThan(900)
   expect(errors).toEqual([])

@@ -13,7 +13,8 @@ const changed = { recorded: 'feature-flags', demo: 'checkout-config' }
 async function visit(path = '/', open = showPage) {
   const { page, errors } = await open(path)
   // The application handles input only after it has rendered a screen.
-  const rendered = path === '/' ? page.getByRole('link', { name: /not converged/ }) : page.locator('main :is(.verdict, .key-figure)')
+  const rendered =
+    path === '/' ? page.getByRole('link', { name: /not converged/ }) : page.locator('main :is(.verdict, .key-figure)')
   await rendered.first().waitFor()
   let clicks = 0
   const click = async (what: Locator) => {

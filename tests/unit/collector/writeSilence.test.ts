@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { seesRenewals, WriteSilence } from '@/lib/collector/recording/writeSilence'
-import { silenceSamples } from '@/lib/collector/recordingSamples'
+import { WriteSilence } from '@/lib/collector/recording/writeSilence'
+import { seesRenewals, silenceSamples } from '@/lib/collector/recordingSamples'
 
 const startMs = Date.parse('2026-03-01T12:00:00Z')
 const nodeLease = '/registry/leases/kube-node-lease/worker-1'

@@ -55,6 +55,13 @@ describe('workload list headline', () => {
   const failed = unhealthyItem('indexer', 'Degraded', { healthSince: ago(139 * MINUTE_MS) })
   const slow = unhealthyItem('checkout', 'Progressing')
   const justStarted = unhealthyItem('cart', 'Progressing', { healthSince: ago(20_000) })
+
+  it('does not call a provisional list converged', () => {
+    expect(summarize([], { list: { ...listOf([item('web')]), provisional: true } })).toMatchObject({
+      tone: 'unknown',
+      sentence: 'Provisional: 0 of 1 workload read so far are not converged',
+    })
+  })
   const withFinding = item('catalog', { insights: [insight] })
 
   it.each([
