@@ -11,6 +11,7 @@ import {
   untilAnyWorkload,
   untilDerived,
 } from '../largeProduct'
+import { cpuSeconds, processesUnder } from '../measure'
 import { alternate, type Figure, pick, type Version, withCleanup } from './versions'
 
 const rounds = Number(process.env.BENCH_ROUNDS ?? 3)
@@ -29,11 +30,12 @@ export const large = (versions: readonly Version[]): Promise<Figure[]> =>
       defer(memory.stop)
       const first = await untilAnyWorkload(product).then(seconds)
       const all = await untilDerived(product).then(seconds)
+      const cpu = cpuSeconds(processesUnder(product.serverPid()))
       const peak = memory.takePeak().total
       // This gives the deriver the time to write its checkpoint.
       await sleep(settleMs)
       await product.stop()
-      return { version, product, memory, first, all, peak }
+      return { version, product, memory, first, all, cpu, peak }
     })
     await changeLargeCluster(client, largePods)
     const visits = await alternate(reads.flat(), rounds, async ({ version, product, memory }) => {
@@ -55,6 +57,7 @@ export const large = (versions: readonly Version[]): Promise<Figure[]> =>
         ratioAtMost: 0.25,
       },
       { name: '  All workloads derived, s', rounds: pick(reads, (r) => r.all) },
+      { name: '  CPU time until then, s', rounds: pick(reads, (r) => r.cpu) },
       { name: 'Slowest request of a first visit, s', rounds: pick(visits, (r) => r.seconds), ratioAtMost: 0.33 },
       { name: 'Peak memory (PSS) during the first read, MiB', rounds: pick(reads, (r) => r.peak), ratioAtMost: 1 },
       {
