@@ -73,7 +73,9 @@ it('finds unequal and unsafe settings from one endpoint, directly and in the log
   expect(checks['election-timeout'].text).toMatch(/^A member started less than ten minutes ago/)
   expect(checks.quota.text).toBe('The quota is 9 GiB on m3.')
   expect(checks['next-upgrade'].details).toContain('3.6 has removed --enable-v2, which is set on m2.')
-  expect(idsWith(report, 'passed')).toEqual(expect.arrayContaining(['health', 'voters', 'member-lists', 'exposure']))
+  expect(idsWith(report, 'passed')).toEqual(expect.arrayContaining(['health', 'voters', 'member-lists']))
+  // Every port is on loopback, so there is nothing to judge.
+  expect(checks).not.toHaveProperty('exposure')
   expect(out).not.toContain('SECRET-TOKEN')
   expect(readdirSync(home)).toEqual([])
 
@@ -101,7 +103,7 @@ it('finds a member that is cut off with another list, a learner that never start
   expect(checks.health.status).toBe('passed')
   expect(checks.learners.text).toMatch(/at http:\/\/etcd-4.invalid:2380 was added but has not started\.$/)
   expect(checks['loopback-urls'].text).toContain(`m2 advertises only the client URL ${etcd.endpoints[1]}.`)
-  expect(checks.exposure.status).toBe('passed')
+  expect(checks).not.toHaveProperty('exposure')
 
   const statuses = JSON.parse(await etcd.etcdctl('endpoint', 'status', '-w', 'json'))
   const index = statuses.findIndex(({ Status }) => Status.leader !== Status.header.member_id)
@@ -282,9 +284,9 @@ it('adds the history of a recorded cluster, and works from it alone', async () =
   const env = { DATABASE_URL: harness.databaseUrl }
   const { checks, report } = await until('the start line and a scrape', async () => {
     const result = await runDoctor([], env).catch(() => null)
-    return result?.checks.compaction.status === 'passed' && result
+    return result?.checks.compaction.text.startsWith('No compaction has run yet') && result
   })
-  expect(checks.compaction.text).toMatch(/^The first compaction is not overdue/)
+  expect(checks.compaction.status).toBe('unknown')
   expect([checks.health.status, checks['unsafe-flags'].status]).toEqual(['passed', 'unknown'])
   expect(report.notes).toEqual([expect.stringContaining('only its history was used')])
   const connected = await runDoctor([], {
@@ -293,5 +295,5 @@ it('adds the history of a recorded cluster, and works from it alone', async () =
     ETCDSCOPE_CLUSTER: 'test',
   })
   expect(connected.report.notes).toEqual([])
-  expect([connected.checks['member-lists'].status, connected.checks.compaction.status]).toEqual(['passed', 'passed'])
+  expect(connected.checks.compaction.text).toMatch(/^No compaction has run yet, and none is overdue/)
 })
