@@ -86,18 +86,24 @@ interface OpenFile {
 
 export const archiveReaders = { tar: tarFiles, zip: zipFiles }
 
-async function* tarFiles(path: string, signal: AbortSignal, isGzipped = false): AsyncIterable<OpenFile> {
+interface Gzipped {
+  /** Receives the size of each entry before it is inflated, which happens even if it is skipped. */
+  onEntry(bytes: number): void
+}
+
+async function* tarFiles(path: string, signal: AbortSignal, gzipped?: Gzipped): AsyncIterable<OpenFile> {
   const archive = extract()
   const source = createReadStream(path, { signal, highWaterMark: 1024 * 1024 })
   const fail = (error: Error) => archive.destroy(error)
   source.once('error', fail)
-  const bytes = isGzipped ? source.pipe(createGunzip()).once('error', fail) : source
+  const bytes = gzipped ? source.pipe(createGunzip()).once('error', fail) : source
   bytes.pipe(archive)
   try {
     for await (const entry of archive) {
       // tar-stream's types do not say that an entry yields Buffers.
       const content = entry as AsyncIterable<Buffer>
-      const { name, type } = entry.header
+      const { name, type, size = 0 } = entry.header
+      gzipped?.onEntry(size)
       // tar-stream has no name for the type of GNU's sparse files. The POSIX format gives them a special directory.
       const isSparse = !type || name.includes('GNUSparseFile.')
       const refusal = isSparse ? 'is stored as a sparse file: unpack the archive first with tar x' : undefined

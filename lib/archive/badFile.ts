@@ -8,3 +8,6 @@ export class DamagedFile extends AppError {
     super('UNSUPPORTED', message, { subject: 'FILE' })
   }
 }
+
+/** The archive around a database is at fault, so the database itself may be intact where it was copied from. */
+export class DamagedArchive extends DamagedFile {}

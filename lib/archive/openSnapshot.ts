@@ -8,7 +8,7 @@ import { createUnzip } from 'node:zlib'
 import { AppError, errorMessage, systemErrorCode } from '../core/errors'
 import { findProgram } from '../core/system/findProgram'
 import { type ArchiveEntry, archiveEntries } from './archiveEntries'
-import { badFile, DamagedFile } from './badFile'
+import { badFile, DamagedArchive, DamagedFile } from './badFile'
 import { findInFolder } from './findInFolder'
 import { likelySnapshots } from './selectSnapshot'
 import { formatOf, headBytes, type SnapshotFormat, type Unpacker } from './snapshotFormats'
@@ -203,7 +203,7 @@ async function unpack(
     signal.throwIfAborted()
     const why = error instanceof AppError ? error.message : `cannot be unpacked: ${errorMessage(error)}`
     const isDamage = error instanceof DamagedFile || systemErrorCode(error).startsWith('Z_')
-    if (isDamage) throw new DamagedFile(`${inputPath} ${why}.`)
+    if (isDamage) throw new DamagedArchive(`${inputPath} ${why}.`)
     throw error instanceof AppError && error.subject === 'FILE' ? error : unsupportedFile(inputPath, why)
   }
 }
@@ -239,13 +239,26 @@ export function decoderOf(program: Unpacker, env: OpenOptions['env']): Transform
   }
 }
 
-/** Fails the stream if it exceeds the size limit, or if its first bytes match no known file format. */
+/**
+ * The most that a database with this header can plausibly have. Its first meta page counts its pages. That page can be one
+ * transaction old, and the file grows ahead of its pages.
+ */
+function plausibleBytes(head: Buffer): number {
+  if (formatOf(head)?.kind !== 'database' || head.length < 64) return Number.POSITIVE_INFINITY
+  const isLittle = head[16] === 0xed && head[17] === 0xda
+  const pageBytes = isLittle ? head.readUInt32LE(24) : head.readUInt32BE(24)
+  const pages = Number(isLittle ? head.readBigUInt64LE(56) : head.readBigUInt64BE(56))
+  return 2 * pages * pageBytes + 256 * 1024 ** 2
+}
+
+/** Fails the stream if it exceeds the size limit or what its header states, or if its first bytes match no known file format. */
 function validateUnpacked(roomBytes: number, tooMuch: () => AppError): Transform {
   let head: Buffer | null = Buffer.alloc(0)
-  let bytes = 0
+  let [bytes, statedBytes] = [0, Number.POSITIVE_INFINITY]
   const check = (enough: boolean) => {
     if (head === null || (!enough && head.length < headBytes)) return null
     const [known, isEmpty] = [formatOf(head) !== null, head.length === 0]
+    statedBytes = plausibleBytes(head)
     head = null
     // A job that pipes a failed `snapshot save` into gzip leaves an empty file.
     if (isEmpty) return new DamagedFile('is empty, so it contains no etcd snapshot')
@@ -255,6 +268,7 @@ function validateUnpacked(roomBytes: number, tooMuch: () => AppError): Transform
     transform(chunk: Buffer, _, done) {
       bytes += chunk.length
       if (head !== null) head = Buffer.concat([head, chunk.subarray(0, headBytes)])
+      if (bytes > statedBytes) return done(new DamagedFile('is far longer than its database header states'))
       done(bytes > roomBytes ? tooMuch() : check(false), chunk)
     },
     flush(done) {

@@ -28,6 +28,8 @@ export interface InputContext {
 }
 
 const [maxFiles, maxBytes, maxDepth] = [10_000, 2 * 1024 ** 3, 3]
+/** The entries of a compressed archive are inflated even if they are skipped. */
+const maxInflatedBytes = 16 * 1024 ** 3
 /** The bulk of a must-gather, and the metadata that macOS adds to archives. Hosted clusters have their own etcd. */
 const unrelated =
   /(^|\/)(\._|namespaces\/(?!openshift-etcd\/pods\/[^/]+\/etcd\/)|(cluster-scoped-resources|(audit|host_service|network)_logs)\/)/
@@ -49,7 +51,13 @@ export async function inputFiles(paths: readonly string[], outer: InputContext):
   const overLimit = new AbortController()
   const signal = AbortSignal.any([outer.signal, overLimit.signal])
   const found: InputFile[] = []
-  let [files, bytes] = [0, 0]
+  let [files, bytes, inflated] = [0, 0, 0]
+  function onEntry(size: number) {
+    inflated += size
+    if (inflated > maxInflatedBytes)
+      overLimit.abort(badFile('The archives exceed 16 GiB unpacked. Unpack them, and name the directory.'))
+    signal.throwIfAborted()
+  }
   function count(size: number) {
     bytes += size
     if (bytes > maxBytes || files > maxFiles)
@@ -100,7 +108,8 @@ export async function inputFiles(paths: readonly string[], outer: InputContext):
       const decoder = decoderOf(isGzip || format === null ? 'gzip' : format.program, process.env)
       return unpack(file.name, createReadStream(file.path), depth, decoder)
     }
-    for await (const { name, read, skip, refusal } of archiveReaders[format.form](file.path, signal, isGzip)) {
+    const entries = archiveReaders[format.form](file.path, signal, isGzip ? { onEntry } : undefined)
+    for await (const { name, read, skip, refusal } of entries) {
       if (refusal !== undefined) outer.report(`${file.name}/${name}`, `It ${refusal}.`)
       if (refusal !== undefined || unrelated.test(name)) skip?.()
       else await unpack(`${file.name}/${name}`, await read(), depth)

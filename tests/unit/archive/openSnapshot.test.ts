@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -159,4 +159,31 @@ it('rejects a missing file, a device and an unrelated directory', async () => {
   await expect(opened(join(folder, 'none.db'))).rejects.toThrow('does not exist')
   await expect(opened(folder)).rejects.toThrow('Specify a snapshot file')
   expect(existsSync(join(temporary, 'copied'))).toBe(false)
+})
+
+it('rejects a stream that is far longer than its database header states', async () => {
+  const zeros = gzipSync(Buffer.alloc(16 * 1024 ** 2))
+  const path = await writeInput(Buffer.concat([gzipSync(database), ...Array(200).fill(zeros)]))
+  await expect(opened(path, { roomBytes: 300 * 1024 ** 2 })).rejects.toThrow('far longer than its database header')
+})
+
+it('finds a backup beside a file whose name is not UTF-8, and beside one that is still being written', async () => {
+  await utimes(await writeInput(snapshot, 'etcd-1.db'), 1, new Date(Date.now() - 3_600_000))
+  await writeFile(Buffer.from(`${folder}/notes-\xe9.txt`, 'latin1'), 'notes')
+  const part = await writeInput(database, 'etcd-2.db.part')
+  expect((await opened(folder)).entry).toBe('etcd-1.db')
+  await utimes(part, 1, new Date(Date.now() - 600_000))
+  expect((await opened(folder)).entry).toBe('etcd-2.db.part')
+})
+
+it('does not pass over a backup whose name is not UTF-8', async () => {
+  await writeFile(Buffer.from(`${folder}/\xe9.db`, 'latin1'), snapshot)
+  await expect(opened(folder)).rejects.toThrow('name is not UTF-8')
+})
+
+it('reads a database at a known path, however many other files there are', async () => {
+  await mkdir(join(folder, 'member/snap'), { recursive: true })
+  await writeInput(database, 'member/snap/db')
+  for (let file = 0; file <= 10_000; file++) writeFileSync(join(folder, 'member', String(file)), '')
+  expect((await opened(folder)).entry).toBe('member/snap/db')
 })

@@ -1,9 +1,9 @@
 // @module-tag slow
 
 import { execFileSync } from 'node:child_process'
-import { readdirSync, readFileSync, truncateSync } from 'node:fs'
+import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { gunzipSync } from 'node:zlib'
+import { gunzipSync, gzipSync } from 'node:zlib'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { analyze as command } from '@/lib/cli/commands/analyze'
 import { parseCommandLine } from '@/lib/cli/parseCommandLine'
@@ -206,4 +206,12 @@ it('leaves nothing behind after a success, a failure or an interruption', async 
 it('takes several paths, and does not write the report over a log', () => {
   expect(parseCommandLine(['analyze', 'a', '--mask', 'b'], [command])).toMatchObject({ given: { paths: ['a', 'b'] } })
   expect(() => parseCommandLine(['analyze', '-o', 'a.log', 'b.log'], [command])).toThrow('must end with .html')
+})
+
+it('rejects an archive by the size that it declares for an entry which would be skipped', async () => {
+  const folder = temporaryFolder()
+  const script = 'mkdir audit_logs && truncate -s 200G audit_logs/a && tar -cf - audit_logs/a | head -c 10240'
+  const archive = path.join(folder, 'must-gather.tar.gz')
+  writeFileSync(archive, gzipSync(execFileSync('sh', ['-c', script], { cwd: folder })))
+  await expect(analyze(archive)).rejects.toThrow('exceed 16 GiB')
 })
