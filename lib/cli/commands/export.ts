@@ -1,4 +1,4 @@
-import { badRequest } from '../../core/errors'
+import { AppError, badRequest } from '../../core/errors'
 import { clusterOption, clusterWithWarning } from '../chosenCluster'
 import { lostWritesLines } from '../lostWritesText'
 import { sourceCommand } from '../queryCommand'
@@ -63,26 +63,44 @@ export const exportKeys = sourceCommand(
   },
   async ({ prefix, key, at, epoch, format, namespace, app, owned, lost, cluster }, context) => {
     const { source, terminal, abort } = context
-    const { name } = await clusterWithWarning(source, cluster, context.terminal)
+    const { name, contents } = await clusterWithWarning(source, cluster, context.terminal)
     const selection = { cluster: name, prefix, epoch }
     if (lost && [key, at, namespace, app].some((one) => one !== undefined))
       throw badRequest('--lost', '--lost cannot be combined with --at, --key, --namespace or --app.')
-    const summary = lost ? await source.request('lostWrites', selection) : null
-    for (const line of summary === null ? [] : lostWritesLines(summary)) terminal.note(line)
-    if (summary?.restore === null) return
-    const chosen = format ?? summary?.formats[0]
-    const other = summary?.formats.find((one) => (one === 'yaml') !== (chosen === 'yaml'))
-    if (other !== undefined) terminal.note(`Some keys are not in this file. Export them with --format ${other}.`)
     const flags = { owned: owned ? 'true' : undefined, lost: lost ? 'true' : undefined }
-    const parameters = {
-      ...selection,
-      ...flags,
-      key,
-      namespace,
-      app,
-      format: chosen,
-      at: parseRevisionOrTime(at, 'at'),
-    }
-    await writeDownload(source.download('export', parameters), terminal, abort.signal)
+    const download = (chosen: typeof format) =>
+      source.download('export', {
+        ...selection,
+        ...flags,
+        key,
+        namespace,
+        app,
+        format: chosen,
+        at: parseRevisionOrTime(at, 'at'),
+      })
+    if (!lost) return writeDownload(download(format), terminal, abort.signal)
+
+    // The summary reads every value, but the export refuses too many keys before it reads any.
+    const known = format ?? (contents.kubernetes === false ? 'txn-script' : undefined)
+    const transactions = known?.startsWith('txn') ? await unlessAbsent(download(known)) : null
+    const summary = await source.request('lostWrites', selection)
+    for (const line of lostWritesLines(summary)) terminal.note(line)
+    if (summary.restore === null) return
+    const chosen = known ?? summary.formats[0]
+    const other = summary.formats.find((one) => (one === 'yaml') !== (chosen === 'yaml'))
+    if (other !== undefined) terminal.note(`Some keys are not in this file. Export them with --format ${other}.`)
+    await writeDownload(transactions ?? download(chosen), terminal, abort.signal)
   },
 )
+
+/** Reads a whole export. Returns null if no restore is recorded, which the summary explains. */
+async function unlessAbsent(download: AsyncIterable<string | Uint8Array>) {
+  const chunks: (string | Uint8Array)[] = []
+  try {
+    for await (const chunk of download) chunks.push(chunk)
+    return chunks
+  } catch (error) {
+    if (error instanceof AppError && error.code === 'NOT_FOUND') return null
+    throw error
+  }
+}

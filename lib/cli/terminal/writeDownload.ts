@@ -6,7 +6,7 @@ const progressEveryMs = 250
 
 /** Writes an export to stdout. If stdout is a terminal, control characters are escaped. If not, progress is shown. */
 export async function writeDownload(
-  chunks: AsyncIterable<string | Uint8Array>,
+  chunks: AsyncIterable<string | Uint8Array> | Iterable<string | Uint8Array>,
   terminal: Terminal,
   signal: AbortSignal,
 ): Promise<void> {

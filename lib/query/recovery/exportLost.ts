@@ -6,13 +6,13 @@ import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { comment, restorePart } from '../changes/exportLines'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
-import { deleteCommandOf } from '../restore/deleteCommand'
+import { deletionOf } from '../restore/deleteCommand'
 import { latestStateOf } from '../restore/exportTarget'
 import { type RollbackPlan, type RollbackWrite, requireWithinLimits } from '../restore/plainRollback'
 import { prefixOfInstances } from '../restore/prerequisites'
 import { waitCommandOf } from '../restore/restoreFile'
 import { txnFile, txnScript } from '../restore/txnFile'
-import { lostChanges, requireCaughtUp } from './lostChanges'
+import { type LostChange, lostChanges, lostPlainKeys, requireCaughtUp } from './lostChanges'
 import { isExported, limitsOf, nameOf, remarksOf } from './lostWrites'
 import { type RestorePoint, restorePointOf } from './restorePoint'
 
@@ -39,8 +39,9 @@ export async function exportLost(scope: Scope, cluster: ClusterRow, input: Input
     const pieces = manifest(scope, point, range, heading)
     return { fileName: `${stem}.yaml`, mediaType: 'application/yaml; charset=utf-8', pieces }
   }
-  const plan = await transactionPlan(scope, point, range)
-  const text = format === 'txn' ? txnFile(plan, heading) : txnScript(plan, heading, 'Applied the lost writes to')
+  const { plan, automatic } = await transactionPlan(scope, point, range)
+  const notes = [...heading, ...automatic]
+  const text = format === 'txn' ? txnFile(plan, notes) : txnScript(plan, notes, 'Applied the lost writes to')
   return {
     fileName: `${stem}.${format === 'txn' ? 'txn' : 'sh'}`,
     mediaType: 'text/plain; charset=utf-8',
@@ -50,14 +51,21 @@ export async function exportLost(scope: Scope, cluster: ClusterRow, input: Input
   }
 }
 
-async function transactionPlan(scope: Scope, point: RestorePoint, range: KeyBounds): Promise<RollbackPlan> {
+const automaticLine = ({ change, reason }: LostChange) => `left to its owner: ${nameOf(change)}: ${reason}`
+
+async function transactionPlan(scope: Scope, point: RestorePoint, range: KeyBounds) {
+  let keys = 0
+  for await (const _ of lostPlainKeys(scope, point, range)) requireWithinLimits(++keys, 0)
   const writes: RollbackWrite[] = []
   const leftOut: RollbackPlan['leftOut'][number][] = []
+  const automatic: string[] = []
   let bytes = 0
-  for await (const { change, outcome, reason, isKubernetes, earlier, now } of lostChanges(scope, point, range)) {
+  for await (const lost of lostChanges(scope, point, range)) {
+    const { change, outcome, reason, isKubernetes, earlier, now } = lost
     const { key } = change
-    if (outcome === 'automatic') continue
-    if (!isExported(outcome)) leftOut.push({ key, reason: `${outcome === 'conflict' ? 'conflict: ' : ''}${reason}` })
+    if (outcome === 'automatic') automatic.push(automaticLine(lost))
+    else if (!isExported(outcome))
+      leftOut.push({ key, reason: `${outcome === 'conflict' ? 'conflict: ' : ''}${reason}` })
     else if (isKubernetes) leftOut.push({ key, reason: 'a Kubernetes object, use the YAML format' })
     else {
       writes.push({ key, value: earlier?.value ?? null, modRevision: now?.revision ?? 0n })
@@ -65,7 +73,7 @@ async function transactionPlan(scope: Scope, point: RestorePoint, range: KeyBoun
     }
     requireWithinLimits(writes.length + leftOut.length, bytes)
   }
-  return { from: point.now, to: point.before, writes, leftOut }
+  return { plan: { from: point.now, to: point.before, writes, leftOut }, automatic }
 }
 
 /** Values are read again as they are written, so that a lost cluster is never in memory as a whole. */
@@ -74,15 +82,15 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
   const prefixes = kubernetesPrefixesOf(scope, cluster)
   const written: ChangeRow[] = []
   const definitions: ValueRow[] = []
-  const [deletions, exceptions]: [string[], string[]] = [[], []]
-  let automatic = 0
-  for await (const { change, outcome, reason, isKubernetes, earlier, now } of lostChanges(scope, point, range)) {
+  const [deletions, exceptions, automatic]: [string[], string[], string[]] = [[], [], []]
+  for await (const lost of lostChanges(scope, point, range)) {
+    const { change, outcome, reason, isKubernetes, earlier } = lost
     const name = nameOf(change)
-    if (outcome === 'automatic') automatic += 1
+    if (outcome === 'automatic') automatic.push(automaticLine(lost))
     else if (outcome === 'conflict') exceptions.push(`conflict, left alone: ${name}: ${reason}`)
     else if (outcome === 'unavailable') exceptions.push(`cannot come back: ${name}: ${reason}`)
     else if (!isKubernetes) exceptions.push(`left out: ${name}: not a Kubernetes object, use the format txn-script`)
-    else if (outcome === 'delete') deletions.push(`  ${now && deleteCommandOf(now, prefixes)?.text}`)
+    else if (outcome === 'delete') deletions.push(`  ${deletionOf(change.key, prefixes)?.text}`)
     // The part of a withheld object is a commented-out template, which the user can complete.
     if (isKubernetes && earlier !== null && (isExported(outcome) || outcome === 'unavailable')) written.push(change)
     if (outcome === 'create' && earlier !== null && prefixOfInstances(change.key) !== null) definitions.push(earlier)
@@ -105,7 +113,10 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
     (a, b) => restoreRank(a.key, prefixes) - restoreRank(b.key, prefixes),
   )) {
     const row = await scope.reader.valueAt(cluster, epoch, key, revision)
-    if (row === null) continue
+    if (row === null) {
+      yield comment(`cannot come back: ${Buffer.from(key)}: removed by retention`)
+      continue
+    }
     const live = await latestStateOf(scope, { cluster }, row)
     const part = restorePart(row, live, false)
     objects += Number(part.kind === 'object')
@@ -114,5 +125,6 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
     if (part.kind !== 'object' && live.isExisting)
       yield comment('the restore brought back its old content, which stays until you repeat the change yourself')
   }
-  yield `# end: objects ${objects}, to delete ${deletions.length}, exceptions ${exceptions.length}, left to their owners ${automatic}\n`
+  for (const line of automatic) yield comment(line)
+  yield `# end: objects ${objects}, to delete ${deletions.length}, exceptions ${exceptions.length}, left to their owners ${automatic.length}\n`
 }

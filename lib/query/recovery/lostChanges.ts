@@ -1,9 +1,9 @@
-import type { LostOutcome } from '../../contract'
 import { minRevisionBump } from '../../core/cluster/epochReason'
-import { isKubernetesObject } from '../../core/cluster/resourceLabel'
+import { isApplicationResource, isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { AppError } from '../../core/errors'
 import type { KeyBounds } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
+import { objectsIn, textIn } from '../../kubernetes/dependencies/paths'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import { isShortLivedResource } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, DifferenceRow, ValueRow } from '../../store/store'
@@ -13,16 +13,15 @@ import { mapInBatches } from '../common/mapInBatches'
 import { recordedIn } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
-import { deleteCommandOf } from '../restore/deleteCommand'
+import { deletionOf } from '../restore/deleteCommand'
 import { applicationStateReason, skipReason, versionOf } from '../restore/plainRollback'
 import { recordedObject } from '../restore/recordedObject'
+import { decideByKey, decideByValue, type KeyFacts, nothingLost, type Verdict } from './lostOutcome'
 import { isSameVersion, type RestorePoint, versionOrUnknown } from './restorePoint'
 
 /** A key whose last write before a restore is not in the cluster any more. */
-export interface LostChange {
+export interface LostChange extends Verdict {
   readonly change: ChangeRow
-  readonly outcome: LostOutcome
-  readonly reason: string | null
   readonly isKubernetes: boolean
   /** The versions before the restore and now. Null if the key is absent, or if its value was not needed. */
   readonly earlier: ValueRow | null
@@ -39,14 +38,28 @@ export function requireCaughtUp({ cluster, now }: RestorePoint, nowMs: number): 
 
 /** Lists what a restore lost in a range of keys, in key order. Keys that changed only afterwards are left out. */
 export async function* lostChanges(scope: Scope, point: RestorePoint, range: KeyBounds): AsyncGenerator<LostChange> {
-  const { cluster, before, now } = point
-  const isRecorded = recordedIn(scope, cluster, [before.epoch, now.epoch])
+  const factsOf = keyFactsReader(scope, point)
+  for await (const rows of differences(scope, point, range))
+    for (const found of await mapInBatches(rows, (row) => classify(scope, point, row, factsOf(row))))
+      if (found) yield found
+}
+
+/** Yields one row for each lost key of no Kubernetes object and no known application. It reads no value, so it is quick. */
+export async function* lostPlainKeys(scope: Scope, point: RestorePoint, range: KeyBounds): AsyncGenerator<ChangeRow> {
+  const factsOf = keyFactsReader(scope, point)
+  for await (const rows of differences(scope, point, range))
+    yield* rows
+      .filter((row) => decideByKey(factsOf(row)) === null)
+      .map(changeOf)
+      .filter((change) => !isKubernetesObject(change) && !isApplicationResource(change.resource))
+}
+
+async function* differences(scope: Scope, { cluster, before, now }: RestorePoint, range: KeyBounds) {
   let fromKey: Uint8Array | null = null
   do {
     scope.signal?.throwIfAborted()
     const page = await scope.reader.differences(cluster, { from: before, to: now }, range, { limit: 200, fromKey })
-    const rows = page.rows.filter((row) => isRecorded(changeOf(row).key))
-    for (const found of await mapInBatches(rows, (row) => classify(scope, point, row))) if (found) yield found
+    yield page.rows
     fromKey = page.nextKey
   } while (fromKey !== null)
 }
@@ -59,22 +72,45 @@ function changeOf({ before, after }: DifferenceRow): ChangeRow {
 
 const existing = <Row extends ChangeRow>(row: Row | null | undefined) => (row && row.op !== 'delete' ? row : null)
 
-async function classify(scope: Scope, point: RestorePoint, row: DifferenceRow): Promise<LostChange | null> {
-  const { cluster, kept } = point
-  const change = changeOf(row)
-  const isRestored = row.after !== null && row.after.revision <= restoredThrough(point)
+/** Whether the key's present version came with the restore. */
+const isRestored = (point: RestorePoint, { after }: DifferenceRow) =>
+  after !== null && after.revision <= restoredThrough(point)
+
+function keyFactsReader(scope: Scope, point: RestorePoint): (row: DifferenceRow) => KeyFacts {
+  const { cluster, before, now, kept } = point
+  const prefixes = kubernetesPrefixesOf(scope, cluster)
+  const [wasRecorded, isRecorded] = [
+    recordedIn(scope, cluster, [before.epoch]),
+    recordedIn(scope, cluster, [now.epoch]),
+  ]
   // A key that the old epoch never had counts as deleted only if the backup predates the recording. A later epoch can
   // lack a key because of an earlier restore or wipe, and that must not be repeated.
-  const isOlderBackup =
-    point.before.epoch === cluster.epochs[0]?.epoch && kept <= firstReadOf(cluster, point.before.epoch)
-  if (row.before === null ? !(isRestored && isOlderBackup) : row.before.revision <= kept) return null
+  const isOlderBackup = before.epoch === cluster.epochs[0]?.epoch && kept <= firstReadOf(cluster, before.epoch)
+  return (row) => {
+    const change = changeOf(row)
+    const { key } = change
+    return {
+      changedAfterBackup:
+        row.before === null ? isOlderBackup && isRestored(point, row) && wasRecorded(key) : row.before.revision > kept,
+      isInScope: wasRecorded(key) && isRecorded(key),
+      isPruned: row.unknown === true,
+      isControlPlaneState:
+        isShortLivedResource(key, prefixes) || (!isKubernetesObject(change) && isControlPlaneState(key, prefixes)),
+    }
+  }
+}
 
-  const prefixes = kubernetesPrefixesOf(scope, cluster)
+async function classify(
+  scope: Scope,
+  point: RestorePoint,
+  row: DifferenceRow,
+  facts: KeyFacts,
+): Promise<LostChange | null> {
+  const { cluster, kept } = point
+  const change = changeOf(row)
   const isKubernetes = isKubernetesObject(change)
-  const unread = { change, isKubernetes, earlier: null, now: null }
-  if (row.unknown) return { ...unread, outcome: 'unavailable', reason: 'removed by retention' }
-  if (isShortLivedResource(change.key, prefixes) || (!isKubernetes && isControlPlaneState(change.key, prefixes)))
-    return { ...unread, outcome: 'automatic', reason: 'the control plane maintains it' }
+  const byKey = decideByKey(facts)
+  if (byKey !== null) return byKey === nothingLost ? null : { change, isKubernetes, earlier: null, now: null, ...byKey }
 
   const [earlier, now, atRestore] = await Promise.all([
     versionOf(scope, cluster, row.before),
@@ -82,23 +118,21 @@ async function classify(scope: Scope, point: RestorePoint, row: DifferenceRow): 
     versionOrUnknown(scope, cluster, { epoch: point.before.epoch, revision: kept }, change.key),
   ])
   const restored = existing(atRestore)
-  if (hasSameContent(earlier, now)) return null
-  // The lost writes cancel out, or changed only an object's status.
-  if (!isRestored && atRestore !== undefined && hasSameContent(earlier, restored) && row.before !== null) return null
-
-  const versions = { change, isKubernetes, earlier, now }
-  const obstacle = isKubernetes ? objectObstacle(earlier, now, prefixes) : plainObstacle(point, earlier, now)
-  if (obstacle?.outcome === 'automatic') return { ...versions, ...obstacle }
+  const cameWithRestore = isRestored(point, row)
   // A controller updates an object's status right after a restore, which is no conflict.
-  const isUntouched =
-    isRestored ||
-    (now === null ? row.after === null && restored === null : isKubernetes && hasSameContent(now, restored))
-  if (!isUntouched) {
-    const reason = `${now === null ? 'deleted' : 'written again'} after the restore`
-    return { ...versions, outcome: 'conflict', reason }
-  }
-  const outcome = earlier === null ? 'delete' : now === null ? 'create' : 'revert'
-  return { ...versions, outcome, reason: null, ...obstacle }
+  const isAsRestored =
+    now === null ? row.after === null && restored === null : isKubernetes && hasSameContent(now, restored)
+  const byValue = decideByValue({
+    existedBefore: earlier !== null,
+    existsNow: now !== null,
+    isAsBefore: hasSameContent(earlier, now),
+    cancelsOut: !cameWithRestore && row.before !== null && atRestore !== undefined && hasSameContent(earlier, restored),
+    isUntouched: cameWithRestore || isAsRestored,
+    obstacle: isKubernetes
+      ? objectObstacle(earlier, now, kubernetesPrefixesOf(scope, cluster))
+      : plainObstacle(point, earlier, now),
+  })
+  return byValue === nothingLost ? null : { change, isKubernetes, earlier, now, ...byValue }
 }
 
 /** After a bump, no new write reuses an old revision. Otherwise, only the shared changes are known to be old. */
@@ -130,16 +164,29 @@ function hasSameContent(a: ValueRow | null, b: ValueRow | null): boolean {
   return first !== null && second !== null && printYaml(first.object) === printYaml(second.object)
 }
 
-type Obstacle = Pick<LostChange, 'outcome' | 'reason'> | null
+type Obstacle = Verdict | null
+
+/** The control plane deletes these together with their Service or Namespace, if it created them. */
+const derivedResources = new Set(['endpoints', 'ipaddresses', 'configmaps', 'serviceaccounts'])
+
+/** A deletion is left to others only if it is known who maintains the object. Otherwise, revoked access could return. */
+function deletionObstacle(now: ValueRow, prefixes: readonly string[]): Obstacle {
+  const object = recordedObject(now)
+  const leftOut = object && restorableObject(object, null)?.leftOut
+  const owner = objectsIn(object, 'metadata.ownerReferences').find(({ controller }) => controller === true)
+  if (leftOut && owner)
+    return { outcome: 'automatic', reason: `${textIn(owner, 'kind')} ${textIn(owner, 'name')} manages it` }
+  if (leftOut && derivedResources.has(now.resource ?? ''))
+    return { outcome: 'automatic', reason: 'the control plane maintains it' }
+  if (leftOut) return { outcome: 'unavailable', reason: 'nothing is known to delete it again, so review it yourself' }
+  const deletion = deletionOf(now.key, prefixes)
+  if (deletion === null) return { outcome: 'unavailable', reason: 'its key names no object, so delete it yourself' }
+  if (deletion.isCommand) return null
+  return { outcome: 'unavailable', reason: 'it was deleted with its contents, so review it and delete it yourself' }
+}
 
 function objectObstacle(earlier: ValueRow | null, now: ValueRow | null, prefixes: readonly string[]): Obstacle {
-  if (earlier === null) {
-    const command = now && deleteCommandOf(now, prefixes)
-    if (!command) return { outcome: 'automatic', reason: 'its owner deletes it' }
-    return command.isCommand
-      ? null
-      : { outcome: 'unavailable', reason: 'it was deleted with its contents, so review it and delete it yourself' }
-  }
+  if (earlier === null) return now && deletionObstacle(now, prefixes)
   const part = restorePart(earlier, { isExisting: now !== null, object: now && recordedObject(now) }, false)
   if (part.kind === 'object') return null
   if (part.kind === 'leftOut') {
@@ -148,7 +195,8 @@ function objectObstacle(earlier: ValueRow | null, now: ValueRow | null, prefixes
   }
   return {
     outcome: 'unavailable',
-    reason: earlier.value === null ? 'its data is not recorded' : (part.remarks?.[0] ?? null),
+    reason:
+      earlier.value === null ? 'its data is not recorded' : (part.remarks?.[0] ?? 'a part of its data is redacted'),
   }
 }
 

@@ -1,3 +1,4 @@
+import { operands, sh } from '../../format/shellQuote'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import { restorableObject } from '../../kubernetes/restore/restorableObject'
 import type { ValueRow } from '../../store/store'
@@ -5,12 +6,18 @@ import { recordedObject } from './recordedObject'
 
 /** Returns the command that deletes an object, or a note if that needs a review. Null if a controller manages it. */
 export function deleteCommandOf(row: ValueRow, prefixes: readonly string[]) {
-  const parsed = parseKey(row.key, prefixes)
-  if (parsed === null || ![parsed.resource, parsed.name, parsed.namespace ?? ''].every(isShellSafe)) return null
   const object = recordedObject(row)
-  if (object !== null && restorableObject(object, null)?.leftOut !== null) return null
-  const named = `${parsed.resource} ${parsed.name}${parsed.namespace === null ? '' : ` -n ${parsed.namespace}`}`
-  return containerResources.has(parsed.resource)
+  return object !== null && restorableObject(object, null)?.leftOut ? null : deletionOf(row.key, prefixes)
+}
+
+/** The same for any object, whoever manages it. Null if the key is not that of an object. */
+export function deletionOf(key: Uint8Array, prefixes: readonly string[]) {
+  const parsed = parseKey(key, prefixes)
+  if (parsed === null) return null
+  const { resource, name, namespace } = parsed
+  const [words, within] = [operands(resource, name), namespace === null ? [] : ['-n', namespace]]
+  const named = words[0] === '--' ? sh`${within} ${words}`.text.trim() : sh`${words} ${within}`.text
+  return containerResources.has(resource)
     ? { text: `${named}: review manually, deleting it also deletes everything it contains`, isCommand: false }
     : { text: `kubectl delete ${named}`, isCommand: true }
 }

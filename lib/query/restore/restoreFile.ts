@@ -1,5 +1,6 @@
 import { textOfBytes } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
+import { sh } from '../../format/shellQuote'
 import { parseKey } from '../../kubernetes/decode/parseKey'
 import { isShortLivedResource, restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { KeyAtRow, ValueRow } from '../../store/store'
@@ -9,7 +10,7 @@ import { prunedAt } from '../common/pruned'
 import { recordedIn, scopeNotice } from '../common/recordedScope'
 import type { Scope } from '../common/scope'
 import { type AppMembers, appMembersOf, isMember, isSelected } from './appMembers'
-import { deleteCommandOf, isShellSafe } from './deleteCommand'
+import { deleteCommandOf } from './deleteCommand'
 import { type ExportSelection, type ExportTarget, latestStateOf, listKeysIn, readRow } from './exportTarget'
 import { definitionsOfApp, deletedVersionOf, prefixOfInstances, prerequisiteKeysOf } from './prerequisites'
 import { isOfApp } from './recordedObject'
@@ -118,8 +119,8 @@ async function prerequisitesOf(scope: Scope, target: ExportTarget, listed: reado
 
 /** Returns the command that waits until the API server serves these definitions, or null if there are none. */
 export function waitCommandOf(definitions: readonly ValueRow[]): string | null {
-  const names = definitions.flatMap(({ name }) => (name !== null && isShellSafe(name) ? `crd/${name}` : []))
-  return names.length === 0 ? null : `kubectl wait --for=condition=Established ${names.join(' ')}`
+  const names = definitions.flatMap(({ name }) => (name !== null ? `crd/${name}` : []))
+  return names.length === 0 ? null : sh`kubectl wait --for=condition=Established ${names}`.text
 }
 
 /** Lists the objects created after the target revision, which must be deleted to complete the rollback. */

@@ -49,7 +49,9 @@ export async function restorePreview(
   const isReread = (change: ChangeRow) => change.epoch > epoch && change.origin === 'resync'
   function authorOf(change: ChangeRow): string | null {
     const by = byOf(change)
-    return isReread(change) ? null : by !== undefined && by.certainty !== 'oneOf' ? by.user : change.manager
+    // Kubernetes records a client without a user agent as "unknown".
+    const manager = change.manager === 'unknown' ? null : change.manager
+    return isReread(change) ? null : by !== undefined && by.certainty !== 'oneOf' ? by.user : manager
   }
   for (const change of changes) lastAuthors.set(byteText(change.key), authorOf(change))
 

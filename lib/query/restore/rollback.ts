@@ -9,7 +9,7 @@ import { workloadResources } from '../../explain/ownership'
 import { lastDeployed, releaseIn } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
-import { shellQuote } from '../../format/shellQuote'
+import { sh } from '../../format/shellQuote'
 import { outdatedObjectsWarning } from '../../format/unreadable'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { textAt } from '../../kubernetes/decode/fields'
@@ -265,15 +265,15 @@ async function restore(
   const name = `${text === null ? fileStem(cluster.name, source) : shortStemOf(source)}.yaml`
   const needs = (isExisting: boolean) =>
     text === null || [...changed, ...toFillIn].some((one) => one.isExisting === isExisting)
-  const create = `kubectl create -f ${shellQuote(name)}`
+  const create = sh`kubectl create -f ${name}`.text
   const wait = waitCommandOf(definitions)
   const hasOwners = changed.some(({ recorded }) => isAppliedByHelm(recorded))
   const commands = [
-    ...(needs(true) ? [`kubectl replace -f ${shellQuote(name)}`] : []),
+    ...(needs(true) ? [sh`kubectl replace -f ${name}`.text] : []),
     ...(needs(false) ? [create] : []),
     ...(wait === null ? [] : [wait, create]),
     // kubectl becomes the owner of the fields that it changes. A write that changes none keeps the owners in the file.
-    ...(hasOwners && text !== null ? [`kubectl replace -f ${shellQuote(name)}`] : []),
+    ...(hasOwners && text !== null ? [sh`kubectl replace -f ${name}`.text] : []),
   ]
   const isMixed = needs(false) && (needs(true) || unchanged > 0)
   const {

@@ -1,7 +1,7 @@
 import type { RollbackResponse } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
 import { authorOf } from '../../format/author'
-import { shellQuote } from '../../format/shellQuote'
+import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
 import { undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ChangeRow, ClusterRow } from '../../store/store'
@@ -74,6 +74,6 @@ export async function patchFor(
     name: `undo-r${revision}${change.ordinal === 0 ? '' : `-${change.ordinal}`}.json`,
     text: `[\n${operations.map((operation) => `  ${stringifyExactJson(operation)}`).join(',\n')}\n]\n`,
   }
-  const target = `${shellQuote(`${type}/${name}`)}${namespace === null ? '' : ` -n ${shellQuote(namespace)}`}`
-  return { ...subject, file, command: `kubectl patch ${target} --type=json --patch-file ${file.name}` }
+  const target = [`${type}/${name}`, namespace === null ? [] : ['-n', namespace]]
+  return { ...subject, file, command: sh`kubectl patch ${target} --type=json --patch-file ${file.name}`.text }
 }

@@ -3,6 +3,7 @@ import { workloadResources } from '../../explain/ownership'
 import { lastDeployed, releaseIn, releaseOf } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
+import { sh } from '../../format/shellQuote'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { isSame, labelsOf, objectsIn } from '../../kubernetes/dependencies/paths'
 import { entriesOf, podSpecOf, referencesOf, templateOf } from '../../kubernetes/dependencies/podSpec'
@@ -67,12 +68,11 @@ export async function restartWarnings(history: ObjectHistory, writes: readonly O
     const lists = await Promise.all(workloadResources.map((one) => history.all(one, namespace, history.now.revision)))
     for (const one of lists.flat()) {
       const reads = referencesOf(podSpecOf(one.object)).some((used) => used.resource === resource && used.name === name)
-      if (!reads || rolledOut.some(({ key }) => key === one.key) || ![one.name, namespace ?? ''].every(isShellSafe))
-        continue
+      if (!reads || rolledOut.some(({ key }) => key === one.key)) continue
       const command =
         one.resource === 'statefulsets'
           ? `delete those Pods of StatefulSet ${one.name}.`
-          : `run: kubectl rollout restart ${one.resource}/${one.name} -n ${namespace}`
+          : `run: ${sh`kubectl rollout restart ${`${one.resource}/${one.name}`} -n ${namespace ?? 'default'}`}`
       warnings.push(`Pods that read the changed values keep them until they restart. Afterwards, ${command}`)
     }
   }

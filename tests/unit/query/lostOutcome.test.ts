@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest'
+import { decideByKey, decideByValue, nothingLost } from '@/lib/query/recovery/lostOutcome'
+import { deletionOf } from '@/lib/query/restore/deleteCommand'
+
+const combinations = (...names: string[]) =>
+  Array.from({ length: 2 ** names.length }, (_, bits) =>
+    Object.fromEntries(names.map((name, at) => [name, (bits >> at) % 2 === 1])),
+  )
+
+it('leaves out no key that changed after the backup, and gives a reason for each that it decides', () => {
+  for (const facts of combinations('changedAfterBackup', 'isInScope', 'isPruned', 'isControlPlaneState')) {
+    const decision = decideByKey(facts)
+    expect(decision === nothingLost).toBe(!facts.changedAfterBackup)
+    if (decision !== null && decision !== nothingLost) expect(decision.reason).toMatch(/\w/)
+  }
+})
+
+it('exports only a key that is untouched and has no obstacle, and gives a reason for every other', () => {
+  const obstacles = [null, ...['automatic', 'unavailable'].map((outcome) => ({ outcome, reason: 'why' }))]
+  for (const facts of combinations('existedBefore', 'existsNow', 'isUntouched'))
+    for (const obstacle of obstacles) {
+      const { outcome, reason } = decideByValue({ ...facts, obstacle, isAsBefore: false, cancelsOut: false })
+      const isExported = facts.isUntouched && obstacle === null
+      expect(['create', 'revert', 'delete'].includes(outcome)).toBe(isExported)
+      expect(reason === null).toBe(isExported)
+      expect(outcome === 'delete').toBe(isExported && !facts.existedBefore)
+    }
+})
+
+it.each([
+  ['clusterrolebindings/ada@example.com', 'kubectl delete clusterrolebindings ada@example.com'],
+  ['roles/shop/read only', "kubectl delete roles 'read only' -n shop"],
+  ['roles/shop/--all', 'kubectl delete -n shop -- roles --all'],
+  ['clusterroles/--all', 'kubectl delete -- clusterroles --all'],
+])('deletes only the object %s', (key, text) => {
+  expect(deletionOf(Buffer.from(`/registry/${key}`), [])).toEqual({ text, isCommand: true })
+})
