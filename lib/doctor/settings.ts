@@ -58,8 +58,7 @@ interface Start {
 /** A setting has its default only if the environment is visible too. With a configuration file, nothing is known. */
 export function settingsOfStart({ args, env, version }: Start): Partial<StartSettings> {
   const flags = flagsOf(args)
-  const variables = Object.entries(env ?? {}).filter(([name]) => name.startsWith('ETCD_'))
-  const given = new Map([...variables.map(([name, value]) => [flagOfVariable(name), value] as const), ...flags])
+  const given = givenSettings(args, env)
   if (given.has('config-file')) return {}
   const values: Record<string, string> = {}
   for (const [name, usual] of Object.entries(defaultsOf(version))) {
@@ -73,8 +72,15 @@ export function settingsOfStart({ args, env, version }: Start): Partial<StartSet
   return {
     settings: normalized(values),
     flags: [...flags.keys()],
-    ...(env && { variables: variables.map(([name]) => name) }),
+    ...(env && { variables: variablesOf(env).map(([name]) => name) }),
   }
+}
+
+const variablesOf = (env: Start['env']) => Object.entries(env ?? {}).filter(([name]) => name.startsWith('ETCD_'))
+
+/** Every setting that a flag or a variable gives, by flag name. The values can be secrets. */
+export function givenSettings(args: Start['args'], env: Start['env']): Map<string, string | undefined> {
+  return new Map([...variablesOf(env).map(([name, value]) => [flagOfVariable(name), value] as const), ...flagsOf(args)])
 }
 
 function flagsOf(args: readonly string[]): Map<string, string | undefined> {

@@ -8,9 +8,8 @@ import {
 } from '../contract/plain'
 import { hasFreeSpace, isFullOfLiveKeys, wasNeverCompacted } from './clusterHealth'
 import { etcdctl, initialCluster, longTimeout } from './etcdctl'
-import { backUp, defragment, type Installed, waitBeforeDefragmenting } from './procedures'
+import { backUp, defragment, type Installed, waitBeforeDefragmenting, withEtcdctl } from './procedures'
 import { distributions } from './recovery/distributions'
-import { fillSteps } from './recovery/fillSteps'
 import { sh } from './shellQuote'
 
 /** Maintenance procedures as etcdctl commands for the operator to run. etcdscope never runs them. */
@@ -62,7 +61,9 @@ export function maintenanceProcedures(
     ...replaceMember(cluster, members, healthyVoters, source, plan),
     reclaimSpace(cluster, healthyVoters, source, installed),
     { title: 'Back up', isUrgent: false, isRepair: false, steps: [backUp(source, installed)] },
-  ].sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent))
+  ]
+    .map((one) => ({ ...one, steps: withEtcdctl(installed.distribution, one.steps) }))
+    .sort((a, b) => Number(b.isUrgent) - Number(a.isUrgent))
 }
 
 /** Replaces at most one member, because membership must change one member at a time. */
@@ -118,7 +119,7 @@ function replaceMember(
       : []
   if (replace !== undefined) {
     const note = { text: plan?.distribution.note ?? '' }
-    const steps = [note, ...preparation, ...fillSteps(replace, member, healthyVoters), ...disarming]
+    const steps = [note, ...preparation, ...replace(member, healthyVoters), ...disarming]
     return [{ title, isUrgent, isRepair: true, steps }]
   }
   // etcd checks the list against the cluster, so it must not have members that were removed in the meantime.
@@ -139,7 +140,8 @@ function replaceMember(
     },
     {
       text: 'When it has caught up, promote it. Replace NEW_ID with the ID that member add printed.',
-      command: etcdctl(healthyVoters, 'member', 'promote', 'NEW_ID'),
+      // With authentication, a follower of etcd 3.4 fails to forward this request. The leader is the last one.
+      command: etcdctl(healthyVoters.slice(-1), 'member', 'promote', 'NEW_ID'),
     },
     ...disarming,
   ]

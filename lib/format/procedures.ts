@@ -1,5 +1,5 @@
 import { type Addressed, etcdctlCommand, isReachedLocally, longTimeout, sharesUrl } from './etcdctl'
-import type { Distribution } from './recovery/distributions'
+import type { Distribution } from './recovery/distribution'
 import { change, type Step, step, timestamp } from './recovery/step'
 import { sh } from './shellQuote'
 
@@ -21,6 +21,14 @@ export function backUp(source: Addressed, { distribution, members }: Installed):
 
 export const saveSnapshot = (member: Addressed) =>
   etcdctlCommand([member], 'snapshot', 'save', sh`"etcd-${timestamp}.db"`)
+
+/** Puts the distribution's setup of etcdctl before steps that use it. */
+export function withEtcdctl<One extends { readonly command?: string | undefined }>(
+  { etcdctlSetup = [] }: Distribution,
+  steps: readonly One[],
+): (One | Step)[] {
+  return [...(steps.some(({ command }) => command?.startsWith('etcdctl ')) ? etcdctlSetup : []), ...steps]
+}
 
 export interface Condition {
   /** True if a voter is down, slow or not known to be healthy. */

@@ -66,7 +66,9 @@ it('leads from the notification of an outage to a recovered cluster with its los
     await plan.getByRole('combobox', { name: `What you know of ${name}` }).click()
     await page.getByRole('option', { name: 'Data is lost' }).click()
   }
-  await expect.poll(async () => (await options())[0]).toBe('Rebuild from m3. At most 3 revisions are lost.')
+  await expect
+    .poll(async () => (await options())[0])
+    .toBe('Rebuild from m3. 3 known revisions are lost, judging by the last reports.')
   await plan.locator('summary').first().click()
   await plan.locator('details[open] li').first().waitFor()
   expect(await seriousFindings(page)).toEqual([])

@@ -16,6 +16,8 @@ import { until } from '../support/until'
 /** Restores a real control plane that is recorded twice, with the printed commands, and brings the lost writes back. */
 
 const patienceMs = 60_000
+/** RBAC allows names that a shell must quote. */
+const binding = "ada@example.com's access"
 let plane: ControlPlane
 const sources = {} as Record<'direct' | 'apiserver', CollectorHarness>
 const kubectl = (line: string) => plane.kubectl(line.split(' '))
@@ -80,6 +82,7 @@ it.each([
     await kubectl(`create namespace ${ns}`)
     for (const name of ['flags', 'legacy', 'contested'])
       await kubectl(`-n ${ns} create configmap ${name} --from-literal=a=old`)
+    await plane.kubectl(['-n', ns, 'create', 'rolebinding', binding, '--clusterrole=admin', '--user=ada'])
     await kubectl(`-n ${ns} create deployment web --image=web:1`)
     await until('its Pod', async () => (await kubectl(`-n ${ns} get pods -o name`)) !== '')
     await settle(epoch - 1)
@@ -92,6 +95,7 @@ it.each([
     await setTo('flags', 'new')
     await setTo('contested', 'new')
     await kubectl(`-n ${ns} delete configmap legacy`)
+    await plane.kubectl(['-n', ns, 'delete', 'rolebinding', binding])
     await kubectl(`-n ${ns} set image deployment/web web=web:2`)
     await kubectl(`-n ${ns} create secret generic password --from-literal=password=hunter2`)
     await kubectl(`create namespace ${ns}-later`)
@@ -130,30 +134,33 @@ it.each([
       expect((await cli(source, 'get', `configmap/legacy`, '-n', ns)).code, name).toBe(0)
       const { out, err } = await cli(source, 'export', '--lost')
       expect(err.split('\nLeft to their owners')[0].split('\n'), name).toEqual([
-        'The cluster lacks the last write to 7 keys. The export brings back 5 of them.',
+        'The cluster lacks the last write to 8 keys. The export brings back 6 of them.',
         'The export creates: 2',
         `  configmaps ${ns}-later/fresh`,
         `  namespaces ${ns}-later`,
         'The export updates: 2',
         `  configmaps ${ns}/flags`,
         `  deployments ${ns}/web`,
-        'The export deletes: 1',
+        'The export deletes: 2',
         `  configmaps ${ns}/legacy`,
+        `  rolebindings ${ns}/${binding}`,
         'Conflicts, left alone: 1',
         `  configmaps ${ns}/contested (written again after the restore)`,
         'Cannot come back: 1',
         `  secrets ${ns}/password (its data is not recorded)`,
       ])
+      expect(out, name).toMatch(/^# left to its owner: replicasets .*: Deployment web re-creates it$/m)
       expect(out).not.toMatch(/hunter2|aHVudGVyMg/)
     }
 
     await operator.shell('etcdscope export --lost > lost.yaml')
     const commands = (await operator.read('lost.yaml')).match(/(?<=^# {3})kubectl .*/gm)
-    expect(commands).toHaveLength(2)
+    expect(commands).toHaveLength(3)
     // As the file says, replace and create each report errors for the objects of the other.
     for (const command of commands) await operator.shell(`${command.replaceAll('FILE', 'lost.yaml')} || true`)
     const { [`Secret ${ns}/password`]: _, ...recoverable } = before
     expect(await declared(ns)).toEqual({ ...recoverable, [`ConfigMap ${ns}/contested`]: { a: 'after' } })
+    expect(await kubectl(`-n ${ns} get rolebindings -o name`)).toBe('')
     await settle(epoch)
     for (const source of Object.values(sources))
       expect((await cli(source, 'export', '--lost')).err).toContain('to 2 keys. The export brings back none of them.')

@@ -32,6 +32,10 @@ export interface CheckResult extends BackupReport {
 export interface CheckOptions extends SnapshotOptions {
   readonly maxAgeMs?: number | undefined
   readonly acceptsFewerKeys?: boolean
+  /** Receives the snapshot while it is open. */
+  readonly inspect?: (snapshot: Snapshot) => void
+  /** Receives the error that ended the check. */
+  readonly onFailure?: (error: unknown) => void
 }
 
 /** Checks a backup, and compares it with the history if there is one. A failure becomes the verdict. */
@@ -54,6 +58,7 @@ export async function checkFile(file: string, history: History | null, options: 
     const unleasedKeys = keyspace.size - contents.leased.size
     facts = { ...facts, revision: String(revision), keys: keyspace.size, unleasedKeys }
     facts = { ...facts, snapshot: { version, fileBytes, hasChecksum, alarms, entry } }
+    options.inspect?.(snapshot)
     findings.push(...fileFindings(snapshot, contents, history))
     if (keyspace.size === 0) {
       // The file is intact, but a restore would delete everything.
@@ -78,6 +83,7 @@ export async function checkFile(file: string, history: History | null, options: 
     await withSnapshot(file, { ...options, onRecord: contents.onRecord }, judge)
   } catch (error) {
     options.signal.throwIfAborted()
+    options.onFailure?.(error)
     findings.push({ verdict: error instanceof DamagedFile ? 'bad' : 'unknown', text: errorMessage(error) })
   }
   const having = (verdict: Finding['verdict']) => findings.filter((one) => one.verdict === verdict)

@@ -1,7 +1,7 @@
 import type { Snapshot } from '../../archive/snapshot/readSnapshot'
 import type { Cluster } from '../../contract'
 import { maxBigInt } from '../../core/int64'
-import { shellQuote } from '../../format/shellQuote'
+import { sh } from '../../format/shellQuote'
 
 export function restoreCommand(snapshot: Snapshot, isKubernetes: boolean, cluster: Cluster | undefined) {
   const { version, source, hasChecksum, revision } = snapshot
@@ -10,11 +10,11 @@ export function restoreCommand(snapshot: Snapshot, isKubernetes: boolean, cluste
   const { revision: head, storedRevision } = cluster ?? {}
   const bump = 1_000_000_000n + maxBigInt(0n, BigInt(head ?? storedRevision ?? 0) - revision)
   const path = source === null ? 'snapshot.db' : source.replace(/^-/, './-')
-  const words = [
-    `${needsEtcdctl ? 'ETCDCTL_API=3 etcdctl' : 'etcdutl'} snapshot restore ${shellQuote(path)} --data-dir=restored.etcd`,
-    ...(hasChecksum ? [] : ['--skip-hash-check']),
-    ...(isKubernetes ? [`--bump-revision=${bump} --mark-compacted`] : []),
+  const flags = [
+    hasChecksum ? [] : ['--skip-hash-check'],
+    isKubernetes ? [`--bump-revision=${bump}`, '--mark-compacted'] : [],
   ]
+  const program = needsEtcdctl ? sh`ETCDCTL_API=3 etcdctl` : 'etcdutl'
   const notes = [
     ...(source === null ? ['Unpack the backup to snapshot.db first.'] : []),
     "Run it for each member, with that member's --name, --initial-advertise-peer-urls and --initial-cluster, and a new --initial-cluster-token.",
@@ -24,5 +24,5 @@ export function restoreCommand(snapshot: Snapshot, isKubernetes: boolean, cluste
       ? ['If the program rejects --bump-revision, use its latest patch release.']
       : []),
   ]
-  return { command: words.join(' '), notes }
+  return { command: sh`${program} snapshot restore ${path} --data-dir=restored.etcd ${flags}`.text, notes }
 }

@@ -1,13 +1,10 @@
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { readText } from '../../config/environment'
 import { type Cluster, maxBackupFindings, maxBackupTextLength, type RestorePreview } from '../../contract'
 import { externalHref } from '../../core/basePath'
 import { AppError, errorMessage } from '../../core/errors'
 import { restoreCompareHref } from '../../format/restorePreview'
-import { shellQuote } from '../../format/shellQuote'
+import { option, sh } from '../../format/shellQuote'
 import { dashboardUrl } from '../../runtime/connect/runningInstance'
-import { existingFingerprintKey } from '../../runtime/dataFolder'
 import { readSettings } from '../../runtime/readSettings'
 import { chosenCluster } from '../chosenCluster'
 import type { CommandContext } from '../command'
@@ -15,6 +12,7 @@ import { openSource } from '../source/openSource'
 import type { Source } from '../source/source'
 import { visibleJson, visibleText } from '../terminal/visibleText'
 import { type CheckOptions, type CheckResult, checkFile } from './checkFile'
+import { fingerprintKeyOf } from './fingerprintKey'
 import { resultText, type UndoLinks } from './resultText'
 
 type Flags = Record<'cluster' | 'server' | 'token', string | undefined> &
@@ -56,10 +54,7 @@ export async function runCheck(file: string, flags: Flags, context: CommandConte
   try {
     const { server } = source
     const { settings } = readSettings(env)
-    // The key file on this machine belongs to the local database, and not to a server.
-    const hasKey =
-      settings.fingerprintKey !== null || (!server && existsSync(join(settings.dataDir, 'fingerprint.key')))
-    const fingerprintKey = hasKey ? existingFingerprintKey(settings, { isRequired: true }) : null
+    const fingerprintKey = fingerprintKeyOf(source, env)
     const result = await checkFile(file, { source, cluster, fingerprintKey, progress }, options)
     let isReported = false
     if (server && flags.isReported) {
@@ -84,14 +79,14 @@ export async function runCheck(file: string, flags: Flags, context: CommandConte
     const baseUrl = server?.url ?? (await dashboardUrl(settings))
     const linksOf = (undo: RestorePreview): UndoLinks => {
       const from = undo.isCurrentEpoch
-        ? ['--from-revision', String(BigInt(undo.revision) + 1n)]
+        ? ['--epoch', String(undo.epoch), '--from-revision', String(BigInt(undo.revision) + 1n)]
         : undo.at
           ? ['--from', undo.at]
           : []
-      const words = ['--cluster', cluster.name, ...from, ...(server ? ['--server', server.url] : [])]
+      const words = [option('--cluster', cluster.name), ...from, ...(server ? ['--server', server.url] : [])]
       return {
         compareUrl: externalHref(baseUrl, restoreCompareHref(cluster.name, undo)),
-        exportCommand: `etcdscope export-changes ${words.map(shellQuote).join(' ')} > undone.csv`,
+        exportCommand: sh`etcdscope export-changes ${words} > undone.csv`.text,
       }
     }
     const code = await print(result, result.undo && linksOf(result.undo), isReported)

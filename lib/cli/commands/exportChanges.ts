@@ -2,7 +2,7 @@ import { presetNames } from '../../contract/history/presets'
 import { chosenCluster, clusterOption } from '../chosenCluster'
 import { sourceCommand } from '../queryCommand'
 import { writeDownload } from '../terminal/writeDownload'
-import { parseTimeOption } from '../timeOptions'
+import { epochOption, parseTimeOption } from '../timeOptions'
 import { changeFilterOptions, defaultSignificances } from './changes'
 
 export const exportChanges = sourceCommand(
@@ -18,7 +18,8 @@ export const exportChanges = sourceCommand(
       preset: { value: 'NAMES', help: `comma-separated presets: ${presetNames.join(', ')}` },
       all: { short: 'a', help: 'include status updates and heartbeats' },
       from: { value: 'TIME', help: 'start time, such as 7d, yesterday or 2026-01-31 14:00' },
-      'from-revision': { value: 'REV', help: 'first revision, in the current epoch' },
+      'from-revision': { value: 'REV', help: 'first revision' },
+      ...epochOption,
       to: { value: 'TIME', help: 'end time' },
       ...changeFilterOptions,
       ...clusterOption,
@@ -37,7 +38,7 @@ export const exportChanges = sourceCommand(
     const fromRevision = values['from-revision']
     const chunks = source.download('exportChanges', {
       cluster: name,
-      ...(fromRevision !== undefined && { fromRevision, epoch }),
+      ...(fromRevision !== undefined && { fromRevision, epoch: values.epoch ?? epoch }),
       prefix,
       preset,
       namespace,

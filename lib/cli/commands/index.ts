@@ -10,6 +10,7 @@ import { checkBackup } from './checkBackup'
 import { checkConfig } from './checkConfig'
 import { collector } from './collector'
 import { compare } from './compare'
+import { compareCopies } from './compareCopies'
 import { completeLine, completion } from './completion'
 import { connect, disconnect } from './connect'
 import { diff } from './diff'
@@ -47,6 +48,7 @@ export const commands: readonly Command[] = [
   status,
   incidents,
   recover,
+  compareCopies,
   report,
   analyze,
   alerts,

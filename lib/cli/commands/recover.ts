@@ -27,9 +27,13 @@ export const recover = queryCommand(
       'Lists the options by what they lose, and prints the steps of the first. It reads only what was recorded, ' +
       'and changes nothing. If the cluster has a quorum, it prints how to replace a failed member.',
     options: {
-      option: { value: 'ID', help: 'print the steps of this option, such as rebuild:m2 or backup' },
+      option: { value: 'ID', help: 'print the steps of this option, such as rebuild, rebuild:m2 or backup' },
       gone: { value: 'NAMES', help: 'comma-separated members whose hosts are gone' },
       damaged: { value: 'NAMES', help: 'comma-separated members whose data is lost or damaged' },
+      'new-address': {
+        value: 'LIST',
+        help: 'comma-separated NAME=HOST or NAME=HOST:CLIENT_PORT:PEER_PORT of members that get another address',
+      },
       backup: { value: 'FILE', help: 'check this backup, and use it instead of the last good one' },
       distribution: { value: 'NAME', choices: distributionIds, help: `use the steps of ${distributionIds.join(', ')}` },
       ...clusterOption,
@@ -38,6 +42,10 @@ export const recover = queryCommand(
       { line: 'etcdscope recover', description: 'list the options, and print the steps that lose the least' },
       { line: 'etcdscope recover --gone m1,m3', description: 'plan without two hosts that will not return' },
       { line: 'etcdscope recover --backup etcd.db --option backup', description: 'print how to restore a backup' },
+      {
+        line: 'etcdscope recover --gone m1 --new-address m1=10.0.1.5',
+        description: 'plan with a new host for m1',
+      },
     ],
   },
   async ({ option, gone, damaged, backup, distribution, ...flags }, context) => {
@@ -49,13 +57,17 @@ export const recover = queryCommand(
       cluster: cluster.name,
       gone,
       damaged,
+      newAddresses: flags['new-address'],
       distribution,
       all,
       ...checked,
     })
     const isRestoring = option === undefined && backup !== undefined && plan.quorum === 'available'
     const wanted = isRestoring ? 'backup' : option
-    const chosen = plan.options.find(({ id }) => wanted === undefined || id === wanted)
+    // A single survivor has only the option with its name.
+    const chosen = plan.options.find(
+      ({ id }) => wanted === undefined || id === wanted || (wanted === 'rebuild' && id.startsWith('rebuild:')),
+    )
     if (wanted !== undefined && chosen === undefined) {
       const ids = plan.options.map(({ id }) => id).join(', ')
       throw badRequest('--option', `The plan has no option ${JSON.stringify(wanted)}. It has: ${ids || 'none'}.`)

@@ -10,6 +10,9 @@ const memberList = z.string().max(2000).optional()
 export const recoveryQuery = z.object({
   gone: memberList.describe('Comma-separated members whose hosts are gone. They are left out of a rebuilt cluster.'),
   damaged: memberList.describe('Comma-separated members whose data is unusable, besides those that are known.'),
+  newAddresses: memberList.describe(
+    'Comma-separated entries NAME=HOST or NAME=HOST:CLIENT_PORT:PEER_PORT for members that get another address. A member that is also in `gone` joins the new cluster on a new host.',
+  ),
   distribution: z.enum(distributionIds).optional().describe('Replaces the recognized distribution.'),
   backupRevision: revisionParam.optional().describe('The revision of a backup to use instead of the last good one.'),
   backupEpoch: z.coerce.number().int().min(1).optional().describe('Its epoch. Defaults to the newest.'),
@@ -23,9 +26,11 @@ export const recoveryStep = z.object({
 export type RecoveryStep = z.infer<typeof recoveryStep>
 
 const option = z.object({
-  id: z.string().describe('start, rebuild:MEMBER, backup or history.'),
+  id: z.string().describe('start, rebuild, rebuild:MEMBER, backup or history.'),
   title: z.string(),
-  lostRevisions: int64.nullable().describe('The most that is lost of the known revisions. Null if unknown.'),
+  lostRevisions: int64
+    .nullable()
+    .describe("How many known revisions are lost, judging by the members' last reports. Null if unknown."),
   loss: z.string().describe('The loss in one sentence.'),
   details: z.array(z.string()).describe('The objects that are lost, and the conditions of this option.'),
   preview: restorePreview.nullable(),

@@ -1,8 +1,11 @@
 import type { RecoveryStep } from '../../contract/plain'
+import { listText } from '../../core/text/listText'
 import type { Addressed } from '../etcdctl'
-import { type Shell, sh } from '../shellQuote'
+import { requiredVariable, type Shell, sh } from '../shellQuote'
 
 /** A step of a procedure, with what it does to the data. A test checks the order of these effects (ADR 0072). */
+
+export type Named = Addressed & { readonly id?: string | null | undefined }
 
 /** A file or a directory. A null host is the machine on which the operator runs etcdscope. */
 export interface Place {
@@ -35,12 +38,22 @@ export const step = (text: string, command?: Shell, ...effects: Effect[]): Step 
 export const printed = (steps: readonly Step[]): RecoveryStep[] => steps.map(({ effects: _, ...rest }) => rest)
 
 export const change: Effect = { kind: 'change' }
+export const requires = (what: Extract<Effect, { kind: 'require' }>['what']): Effect => ({ kind: 'require', what })
+export const copies = (from: Place, to: Place): Effect => ({ kind: 'copy', from, to })
+export const moves = (from: Place, to: Place): Effect => ({ kind: 'move', from, to })
+export const verifies = (place: Place): Effect => ({ kind: 'verify', place })
+export const erases = (place: Place): Effect => ({ kind: 'erase', place })
+
+export const onHost = ({ name }: Named, path: string): Place => ({ host: name, path })
+export const withOperator = (path: string): Place => ({ host: null, path })
+
+export const namesOf = (members: readonly Named[]) => listText(members.map(({ name, id }) => name || String(id)))
 
 /** It keeps a repeated procedure from overwriting what an earlier one saved. */
 export const timestamp = sh`$(date +%Y%m%d-%H%M%S)`
 
-/** The host in a member's URLs. Undefined if the member has none. */
-export function addressOf({ peerUrls, clientUrls }: Addressed): string | undefined {
+/** The host in a member's URLs. The operator supplies that of a member which has none. */
+export function addressOf({ name, peerUrls, clientUrls }: Addressed): string | Shell {
   const [url = ''] = [...peerUrls, ...clientUrls]
-  return URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : undefined
+  return URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : requiredVariable(`ADDRESS_OF_${name}`)
 }

@@ -1,8 +1,10 @@
 import type { DistributionId, Member } from '../../contract'
+import { isLoopbackUrl } from '../../core/system/loopback'
 import { prefixRange } from '../../core/text/keyBytes'
+import { givenSettings } from '../../doctor/settings'
 import { storagePrefix } from '../../kubernetes'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { objectIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
+import { objectIn, objectsIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
 import type { ClusterRow } from '../../store/store'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
@@ -13,6 +15,7 @@ import { recordedObject } from '../restore/recordedObject'
 
 export interface Installation {
   readonly isKubernetes: boolean
+  readonly kubernetesVersion: string | null
   readonly distribution: DistributionId
   /** What the distribution was recognized by. */
   readonly sign: string | null
@@ -23,7 +26,8 @@ export interface Installation {
 interface Evidence {
   readonly node: JsonObject
   readonly pods: readonly JsonObject[]
-  readonly members: readonly Pick<Member, 'name' | 'peerUrls'>[]
+  readonly hasKubeadmConfig: boolean
+  readonly members: readonly Pick<Member, 'name' | 'peerUrls' | 'clientUrls'>[]
 }
 
 const kubelet = ({ node }: Evidence) => textIn(node, 'status.nodeInfo.kubeletVersion')
@@ -37,7 +41,7 @@ const signs: readonly (readonly [DistributionId, string, (evidence: Evidence) =>
   ['bitnami', 'its peer URLs', (all) => allMembers(all, ({ name, peerUrls }) => isHeadless(name, peerUrls))],
   ['rke2', "a Node's version", (all) => kubelet(all).includes('+rke2') && isRancherManaged(all)],
   ['k3s', "a Node's version", (all) => kubelet(all).includes('+k3s') && isRancherManaged(all)],
-  ['k0s', "a Node's version", (all) => kubelet(all).includes('+k0s')],
+  ['k0s', "a Node's version", (all) => kubelet(all).includes('+k0s') && isK0sManaged(all)],
   ['talos', "a Node's operating system", ({ node }) => textIn(node, 'status.nodeInfo.osImage').startsWith('Talos')],
   ['openshift', "a Node's labels", ({ node }) => hasKey(node, 'metadata.labels', 'node.openshift.io/')],
   [
@@ -47,9 +51,10 @@ const signs: readonly (readonly [DistributionId, string, (evidence: Evidence) =>
   ],
   [
     'kubespray',
-    "a Node's annotations and the names of the members",
+    "kubeadm's configuration and the names of the members",
+    // kubeadm no longer annotates Nodes since Kubernetes 1.34.
     (all) =>
-      hasKey(all.node, 'metadata.annotations', 'kubeadm.alpha.kubernetes.io/') &&
+      (all.hasKubeadmConfig || hasKey(all.node, 'metadata.annotations', 'kubeadm.alpha.kubernetes.io/')) &&
       allMembers(all, ({ name }) => /^etcd\d+$/.test(name)),
   ],
 ]
@@ -61,6 +66,9 @@ const isHeadless = (name: string, peerUrls: readonly string[]) =>
 const isRancherManaged = ({ members }: Evidence) =>
   members.every(({ name, peerUrls }) => peerUrls.length === 0 || /-[0-9a-f]{8}$/.test(name))
 
+/** Every member that k0s runs advertises the same loopback URL. */
+const isK0sManaged = ({ members }: Evidence) => members.every(({ clientUrls }) => clientUrls.every(isLoopbackUrl))
+
 const maxPods = 20
 
 export async function installationOf(
@@ -68,15 +76,18 @@ export async function installationOf(
   cluster: ClusterRow,
   members: Evidence['members'],
 ): Promise<Installation> {
-  const [[namespace], [node = {}], staticPods] = await Promise.all([
+  const [[namespace], [node = {}], staticPods, kubeadmConfig] = await Promise.all([
     objectsOf(scope, cluster, 'namespaces', '', 1),
     objectsOf(scope, cluster, 'nodes', '', 1),
     objectsOf(scope, cluster, 'pods', 'kube-system/etcd-', maxPods),
+    objectsOf(scope, cluster, 'configmaps', 'kube-system/kubeadm-config', 1),
   ])
   const pods = staticPods.filter((pod) => textIn(pod, 'metadata.labels.component') === 'etcd')
-  const [distribution = 'plain', sign = null] = signs.find(([, , matches]) => matches({ node, pods, members })) ?? []
+  const evidence = { node, pods, members, hasKubeadmConfig: kubeadmConfig.length > 0 }
+  const [distribution = 'plain', sign = null] = signs.find(([, , matches]) => matches(evidence)) ?? []
   return {
     isKubernetes: cluster.source === 'apiserver' || namespace !== undefined,
+    kubernetesVersion: kubelet(evidence) || null,
     distribution,
     sign,
     pods: pods.map((pod) => ({ node: textIn(pod, 'spec.nodeName'), flags: flagsOf(pod) })),
@@ -84,9 +95,11 @@ export async function installationOf(
 }
 
 function flagsOf(pod: JsonObject): Record<string, string> {
-  const words = ['command', 'args'].flatMap((field) => textsIn(pod, `spec.containers.${field}`))
-  const flags = words.map((word) => /^--([^=]+)=(.*)$/s.exec(word)).filter((match) => match !== null)
-  return Object.fromEntries(flags.map(([, name = '', value = '']) => [name, value]))
+  const args = ['command', 'args'].flatMap((field) => textsIn(pod, `spec.containers.${field}`))
+  const variables = objectsIn(pod, 'spec.containers.env').map((one) => [textIn(one, 'name'), textIn(one, 'value')])
+  const given = [...givenSettings(args, Object.fromEntries(variables))]
+  // The kubelet replaces references to variables only when it starts the container.
+  return Object.fromEntries(given.flatMap(([name, value]) => (value && !value.includes('$(') ? [[name, value]] : [])))
 }
 
 /** Reads from the epoch before the newest too, because the newest is empty after a wipe. */

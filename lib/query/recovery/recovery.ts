@@ -1,9 +1,9 @@
-import type { InputOf, RecoveryPlan, RecoveryStep } from '../../contract'
+import type { InputOf, RecoveryPlan } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { hasFailingStorage } from '../../format/clusterHealth'
-import { saveSnapshot } from '../../format/procedures'
 import { distributions } from '../../format/recovery/distributions'
-import { fillSteps } from '../../format/recovery/fillSteps'
+import { canBump } from '../../format/recovery/plain'
+import { namesOf, printed } from '../../format/recovery/step'
 import { plural } from '../../format/units'
 import type { ClusterRow } from '../../store/store'
 import { lastSeenMs } from '../common/coverage'
@@ -12,8 +12,9 @@ import { clusterOf, type Scope } from '../common/scope'
 import { membersOf } from '../members/members'
 import { clusterItem } from '../service/clusters'
 import { type Installation, installationOf } from './installation'
-import { ago, canVote, hasData, majorityOf, recoveryOptions } from './recoveryOptions'
-import { addMemberPointer, canBump, healthCheck, namesOf, newMembersOf } from './restoreSteps'
+import { addMemberPointer, bumps, firstSteps } from './optionSteps'
+import { ago, recoveryOptions } from './recoveryOptions'
+import { canRebuild, canVote, majorityOf, newMembersOf } from './roles'
 import { type Situation, situationOf } from './situation'
 
 /** Plans the recovery of a cluster from what was recorded. It needs no connection to the cluster (ADR 0063). */
@@ -40,7 +41,7 @@ export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promis
       return { id, name, isLearner, state, reason, lastKnown }
     }),
     notes: isPlanned ? notesOf(scope, row, situation, canRestore) : [],
-    first: isPlanned ? firstSteps(situation) : [],
+    first: isPlanned ? printed(firstSteps(situation)) : [],
     options: isPlanned && canRestore ? await recoveryOptions(scope, planned, input) : [],
   }
 }
@@ -74,9 +75,14 @@ function summaryOf(situation: Situation): string {
     return `The quorum is unknown, because etcd's members are not observed.${cluster.state === 'live' ? ' The watches of the API server are open.' : failure}`
   const responding = voters.filter(({ state }) => state === 'responding').length
   const counts = `${responding} of ${plural(voters.length, 'voting member')} ${responding === 1 ? 'responds' : 'respond'}, and a quorum needs ${majorityOf(situation)}.`
-  if (responding === 0)
+  const learners = members.filter(({ isLearner, state }) => isLearner && state === 'responding')
+  const learning =
+    learners.length === 0
+      ? ''
+      : ` ${learners.length === 1 ? `The learner ${namesOf(learners)} responds, and has` : `The learners ${namesOf(learners)} respond, and have`} data but no vote.`
+  if (responding === 0 && learners.length === 0)
     return `No member responds.${failure || ' Either the quorum is lost, or etcdscope cannot reach the cluster.'}`
-  return `${cluster.quorum.state === 'lost' ? 'The quorum is lost.' : 'The quorum is not confirmed.'} ${counts}`
+  return `${cluster.quorum.state === 'lost' ? 'The quorum is lost.' : 'The quorum is not confirmed.'} ${counts}${learning}`
 }
 
 function distributionOf(
@@ -90,7 +96,7 @@ function distributionOf(
   return {
     id,
     name,
-    note: `${recognized}The steps for ${name} have not been run by this project. Compare them with ${source}.`,
+    note: `${recognized}${source.wasRun ?? `The steps for ${name} have not been run by this project.`} Compare the steps with ${source.title}.`,
   }
 }
 
@@ -114,48 +120,23 @@ function notesOf(scope: Scope, row: ClusterRow, situation: Situation, canRestore
     ...(cluster.quorum.isPartial ? ['The list of members can be incomplete. Compare it with your configuration.'] : []),
     ...(hasPlaceholders
       ? [
-          "etcdscope does not know the members' URLs, so the commands have placeholders in capitals. A direct connection or etcd's log would supply them.",
+          "etcdscope does not know the members' URLs, so the commands have variables that you must set. A direct connection or etcd's log would supply them.",
         ]
       : []),
-    ...(canBump(situation)
+    ...(bumps(situation)
       ? []
-      : [`etcd ${version} cannot bump the revision in a restore. That needs 3.4.27 or 3.5.10.`]),
-    ...(distribution.rebuild === null ? [`${distribution.name} has no supported way to rebuild from a survivor.`] : []),
+      : [
+          canBump(situation)
+            ? `The restore of ${distribution.name} does not bump the revision, so every client must be restarted.`
+            : `etcd ${version} cannot bump the revision in a restore. That needs 3.4.27 or 3.5.10.`,
+        ]),
+    ...(canRebuild(situation)
+      ? []
+      : [`This version of ${distribution.name} has no supported way to rebuild from a survivor.`]),
     ...(canRestore
       ? []
       : [
-          'Every host is marked as gone. Set up new hosts with the same names and URLs, and mark the members as damaged instead.',
+          'Every host is marked as gone. Give the addresses of the new hosts with `etcdscope recover --new-address NAME=HOST`. If they have the old addresses, mark the members as damaged instead.',
         ]),
-  ]
-}
-
-function firstSteps(situation: Situation): RecoveryStep[] {
-  const { cluster, members, distribution } = situation
-  const survivors = members.filter(({ state }) => state === 'responding')
-  const damaged = members.filter(({ state }) => state === 'damaged')
-  const reachable = members.filter((one) => hasData(one) && !one.isLearner)
-  const isDoubtful =
-    cluster.quorum.state !== 'available' && (survivors.length === 0 || cluster.quorum.state === 'unknown')
-  const confirm =
-    'From a host of the cluster, check that it is really down. If a member is healthy, stop here and repair the connection of etcdscope.'
-  return [
-    ...(distribution.first ?? []),
-    ...(isDoubtful && reachable.length > 0 ? [healthCheck(reachable, confirm)] : []),
-    ...(cluster.quorum.state === 'available'
-      ? []
-      : [
-          {
-            text: `Do not restart ${survivors.length === 0 ? 'a member that still runs' : namesOf(survivors)}. Without a quorum, a restarted member serves no status and no snapshot.`,
-          },
-        ]),
-    ...survivors.flatMap((member) => {
-      if (distribution.snapshot) return fillSteps([distribution.snapshot], member, members)
-      const text = `Save a snapshot from ${member.name}, in case its host fails too. A login with a password needs a quorum, so skip this step if it fails.`
-      return { text, command: saveSnapshot(member).text }
-    }),
-    {
-      text: 'Do not delete or empty any data directory, and do not use --force-new-cluster. Stop any automation that replaces hosts or rotates backups.',
-    },
-    ...(damaged.length === 0 ? [] : [{ text: `Keep ${namesOf(damaged)} stopped until a step says otherwise.` }]),
   ]
 }

@@ -2,25 +2,19 @@ import type { InputOf, RecoveryOption, RestorePreview } from '../../contract'
 import { AppError } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
 import { compareValues } from '../../core/text/compareValues'
+import { namesOf, printed } from '../../format/recovery/step'
 import { restorePreviewLines } from '../../format/restorePreview'
 import { formatSpan, plural } from '../../format/units'
 import type { Scope } from '../common/scope'
 import { backups } from '../members/backupChecks'
 import { restorePreview } from '../restore/restorePreview'
-import { backupSteps, emptyClusterSteps, healthCheck, namesOf, rebuildSteps, startCommand } from './restoreSteps'
+import { canStart, historySteps, newClusterSteps, startSteps } from './optionSteps'
+import { canRebuild, canVote, majorityOf, survivorsOf } from './roles'
 import type { Candidate, Situation } from './situation'
-
-export const hasData = ({ state, name }: Candidate) => state !== 'damaged' && state !== 'gone' && name !== ''
-
-/** A member that was added and never started has no data, but starting it restores the quorum too. */
-export const canVote = ({ state, isLearner }: Candidate) => state !== 'damaged' && state !== 'gone' && !isLearner
-
-export const majorityOf = ({ members }: Situation) =>
-  Math.floor(members.filter(({ isLearner }) => !isLearner).length / 2) + 1
 
 /** Lists the ways to get the cluster back. The least loss comes first, and an unknown loss last. */
 export async function recoveryOptions(scope: Scope, situation: Situation, input: InputOf<'recovery'>) {
-  const { cluster, members, distribution } = situation
+  const { cluster, distribution } = situation
   const previews = new Map<string, Promise<RestorePreview | null>>()
   /** Most members have the same revision. */
   function previewAt(revision: string, epoch = cluster.epoch) {
@@ -30,14 +24,12 @@ export async function recoveryOptions(scope: Scope, situation: Situation, input:
   }
   // After a wipe, the members have only the empty cluster.
   const isEmptied = situation.wasWiped && cluster.quorum.state === 'available'
-  const survivors = (distribution.rebuild === null || isEmptied ? [] : members.filter(hasData)).sort(
-    (a, b) =>
-      compareValues(BigInt(a.lastKnown?.raftIndex ?? 0), BigInt(b.lastKnown?.raftIndex ?? 0), true) ||
-      Number(b.state === 'responding') - Number(a.state === 'responding'),
-  )
+  const survivors = canRebuild(situation) && !isEmptied ? survivorsOf(situation) : []
+  const rebuilds = await Promise.all(survivors.map((one) => rebuildOption(scope, situation, one, previewAt)))
   const options = [
-    ...(cluster.quorum.state === 'available' ? [] : startOption(situation)),
-    ...(await Promise.all(survivors.map((one) => rebuildOption(scope, situation, one, previewAt)))),
+    ...(cluster.quorum.state !== 'available' && canStart(situation) ? [startOption(situation)] : []),
+    ...(survivors.length > 1 ? [await newestOption(situation, survivors, previewAt)] : []),
+    ...rebuilds,
     await backupOption(scope, situation, input, previewAt),
     ...(cluster.source === 'etcd' && distribution.source === undefined && !isEmptied ? [historyOption(situation)] : []),
   ]
@@ -47,25 +39,18 @@ export async function recoveryOptions(scope: Scope, situation: Situation, input:
 
 type PreviewAt = (revision: string, epoch?: number) => Promise<RestorePreview | null>
 
-function startOption(situation: Situation): RecoveryOption[] {
+function startOption(situation: Situation): RecoveryOption {
   const voters = situation.members.filter(canVote)
   const needed = majorityOf(situation)
-  if (voters.length < needed) return []
   const stopped = voters.filter(({ state }) => state !== 'responding')
   const missing = needed - (voters.length - stopped.length)
-  const base = { id: 'start', lostRevisions: '0', loss: 'Nothing is lost.', preview: null }
+  const steps = printed(startSteps(situation))
+  const base = { id: 'start', lostRevisions: '0', loss: 'Nothing is lost.', preview: null, steps }
   if (missing <= 0) {
-    const steps = [
-      {
-        text: `Check that the members can connect to each other at ${voters.flatMap(({ peerUrls }) => peerUrls).join(', ') || 'their peer URLs'}.`,
-      },
-      { text: 'Look for rejected peer certificates and for disks that hang. The open incident can name the cause.' },
-      healthCheck(voters),
-    ]
     const details = [
       'A majority runs, so the members do not need new data. They elect a leader as soon as they reach each other.',
     ]
-    return [{ ...base, title: `Reconnect ${namesOf(voters)}`, details, steps }]
+    return { ...base, title: `Reconnect ${namesOf(voters)}`, details }
   }
   const names = stopped.map(({ name, id }) => name || id)
   const which =
@@ -74,31 +59,27 @@ function startOption(situation: Situation): RecoveryOption[] {
       : missing === 1
         ? names.join(' or ')
         : `${missing} of ${namesOf(stopped)}`
-  const steps = [
-    {
-      text: 'On each stopped member, check that the data directory still has member/wal and member/snap/db. Do not start a member that has lost them, because it can found another cluster.',
-    },
-    ...stopped.map((member) => {
-      if (member.name === '')
-        return {
-          text: `Start the added member ${member.id} at ${member.peerUrls.join(', ')}, with an empty data directory and --initial-cluster-state=existing. If it was added by mistake, choose a rebuild instead.`,
-        }
-      const command = startCommand(situation, member)
-      return { text: `Start etcd on ${member.name} with its data, if you can.`, ...(command && { command }) }
-    }),
-    healthCheck(
-      voters,
-      `Check that at least ${needed} ${needed === 1 ? 'is' : 'are'} healthy. A started member answers only when a majority runs.`,
-    ),
-    { text: 'Replace each member that did not start. The plan has those steps when the quorum is back.' },
-  ]
   const details = [`This needs ${plural(needed, 'voting member')} with intact data, of any age.`]
-  return [{ ...base, title: `Start ${which}`, details, steps }]
+  return { ...base, title: `Start ${which}`, details }
+}
+
+/** The last reports can be older than the disks, so only the copies show which survivor has the most. */
+async function newestOption(situation: Situation, survivors: readonly Candidate[], previewAt: PreviewAt) {
+  const steps = printed(newClusterSteps(situation, { kind: 'rebuild', expected: null }))
+  const base = { id: 'rebuild', title: 'Rebuild from the survivor with the newest data', steps }
+  const compared = `The steps copy the data of ${namesOf(survivors)}, compare the copies, and use the newest intact one.`
+  const reported = survivors.filter(({ lastKnown }) => lastKnown?.revision != null)
+  if (reported.length === 0) return { ...base, ...unknownLoss('No survivor has reported its revision.', [compared]) }
+  const revision = reported.map(({ lastKnown }) => BigInt(lastKnown?.revision ?? 0)).reduce(maxBigInt)
+  const isCertain = survivors.every(({ state }) => state === 'responding')
+  const loss = await lossAt(situation, String(revision), isCertain, previewAt)
+  return { ...base, ...loss, details: [compared, ...loss.details] }
 }
 
 async function rebuildOption(scope: Scope, situation: Situation, survivor: Candidate, previewAt: PreviewAt) {
   const { name, state, lastKnown } = survivor
-  const base = { id: `rebuild:${name}`, title: `Rebuild from ${name}`, steps: rebuildSteps(situation, survivor) }
+  const steps = printed(newClusterSteps(situation, { kind: 'rebuild', expected: survivor }))
+  const base = { id: `rebuild:${name}`, title: `Rebuild from ${name}`, steps }
   const condition = state === 'responding' ? [] : [`This needs the data directory of ${name}, whose state is unknown.`]
   if (lastKnown?.revision == null)
     return { ...base, ...unknownLoss(`${name} has not reported its revision.`, condition) }
@@ -106,8 +87,8 @@ async function rebuildOption(scope: Scope, situation: Situation, survivor: Candi
   const reported =
     state === 'responding'
       ? `${name} has revision ${revision}.`
-      : `The last report of ${name}, ${ago(scope, at)}, had revision ${revision}. It can have received more since.`
-  const loss = await lossAt(situation, revision, state === 'responding' ? '' : 'At most ', previewAt)
+      : `The last report of ${name}, ${ago(scope, at)}, had revision ${revision}. Its disk can have more or less.`
+  const loss = await lossAt(situation, revision, state === 'responding', previewAt)
   return { ...base, ...loss, details: [reported, ...condition, ...loss.details] }
 }
 
@@ -116,7 +97,7 @@ async function backupOption(scope: Scope, situation: Situation, input: InputOf<'
   const { last, lastGood } = await backups(scope, { cluster: cluster.name })
   const given = input.backupRevision && { revision: input.backupRevision, epoch: input.backupEpoch ?? cluster.epoch }
   const { revision = null, epoch = null } = given || lastGood || {}
-  const base = { id: 'backup', steps: backupSteps(situation, revision === null ? null : BigInt(revision)) }
+  const base = { id: 'backup', steps: printed(newClusterSteps(situation, { kind: 'backup', revision })) }
   if (revision === null || epoch === null) {
     const served = cluster.backup?.lastSnapshotAt
     const details = [
@@ -136,7 +117,7 @@ async function backupOption(scope: Scope, situation: Situation, input: InputOf<'
   const title = `Restore ${given || lastGood === null ? 'the given backup' : `the backup ${lastGood.file}`}`
   const described = [`The backup has revision ${revision}.`, ...checks]
   if (epoch === cluster.epoch) {
-    const loss = await lossAt(situation, revision, '', previewAt)
+    const loss = await lossAt(situation, revision, true, previewAt)
     return { ...base, title, ...loss, details: [...described, ...loss.details] }
   }
   const preview = await previewAt(revision, epoch)
@@ -157,7 +138,7 @@ function historyOption(situation: Situation): RecoveryOption {
     loss: "Redacted values such as Secrets, leased keys, and etcd's users and roles are lost.",
     details: ['Use it only if no member and no backup has the data. The revision starts again at 1.'],
     preview: null,
-    steps: emptyClusterSteps(situation),
+    steps: printed(historySteps(situation)),
   }
 }
 
@@ -168,13 +149,16 @@ const unknownLoss = (why: string, details: string[]) => ({
   preview: null,
 })
 
-async function lossAt({ newestRevision }: Situation, revision: string, bound: string, previewAt: PreviewAt) {
+/** `isCertain` is false if the revision is that of a last report. Writes that etcdscope did not see are never counted. */
+async function lossAt({ newestRevision }: Situation, revision: string, isCertain: boolean, previewAt: PreviewAt) {
   const lost = maxBigInt(0n, newestRevision - BigInt(revision))
-  if (lost === 0n) return { lostRevisions: '0', loss: 'No known revision is lost.', details: [], preview: null }
+  const sentence = (text: string) => (isCertain ? `${text}.` : `${text}, judging by the last reports.`)
+  if (lost === 0n)
+    return { lostRevisions: '0', loss: sentence('No known revision is lost'), details: [], preview: null }
   const preview = await previewAt(revision)
   return {
     lostRevisions: String(lost),
-    loss: `${bound}${plural(Number(lost), 'revision')} ${lost === 1n ? 'is' : 'are'} lost.`,
+    loss: sentence(`${plural(Number(lost), 'known revision')} ${lost === 1n ? 'is' : 'are'} lost`),
     details: preview ? restorePreviewLines(preview) : ['The history does not show which objects are lost.'],
     preview,
   }

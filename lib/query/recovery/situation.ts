@@ -1,13 +1,15 @@
 import { type Cluster, healthOf, type Incident, type InputOf, type Member, type RecoveryMember } from '../../contract'
 import { isRestoreReason } from '../../core/cluster/epochReason'
-import { badRequest } from '../../core/errors'
+import { compareVersions } from '../../core/cluster/serverVersion'
 import { maxBigInt } from '../../core/int64'
-import { type Distribution, distributions } from '../../format/recovery/distributions'
+import type { Distribution } from '../../format/recovery/distribution'
+import { distributions } from '../../format/recovery/distributions'
 import { findIncidents } from '../../incidents/findIncidents'
 import type { ClusterRow } from '../../store/store'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import type { Installation } from './installation'
+import { named, newAddressesOf } from './memberInput'
 import { restorePointOf } from './restorePoint'
 
 /** What is known about a cluster that may need recovery. */
@@ -16,6 +18,7 @@ export interface Situation {
   readonly members: readonly Candidate[]
   readonly distribution: Distribution
   readonly isKubernetes: boolean
+  readonly kubernetesVersion: string | null
   /** True for a day after a reset that kept none of the recorded data. */
   readonly wasWiped: boolean
   /** The lowest version among the members, which the operator's tools probably have. */
@@ -30,6 +33,8 @@ export interface Situation {
 
 export interface Candidate extends RecoveryMember, Pick<Member, 'clientUrls' | 'peerUrls'> {
   readonly dataDirectory: string | null
+  /** True if the URLs are those that the operator gave for the new cluster. */
+  readonly isMoved?: boolean
 }
 
 type StartFlags = Installation['pods'][number]['flags']
@@ -57,10 +62,12 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
   // A page that was open during the recovery still names the members that were left out.
   const gone = named(listed, input.gone, 'gone', isPlanned)
   const damaged = named(listed, input.damaged, 'damaged', isPlanned)
+  const moved = newAddressesOf(listed, input.newAddresses, isPlanned)
   const members = listed
-    .map((one): Candidate => {
-      if (gone.has(one)) return { ...one, state: 'gone' }
-      return damaged.has(one) ? { ...one, state: 'damaged', reason: one.reason ?? 'You marked it as damaged.' } : one
+    .map((old): Candidate => {
+      const one = { ...old, ...moved.get(old) }
+      if (gone.has(old)) return { ...one, state: 'gone' }
+      return damaged.has(old) ? { ...one, state: 'damaged', reason: one.reason ?? 'You marked it as damaged.' } : one
     })
     .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
   const versions = members.flatMap(({ lastKnown }) => lastKnown?.version ?? [])
@@ -73,8 +80,9 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
     members,
     distribution: distributions[input.distribution ?? installation.distribution],
     isKubernetes: installation.isKubernetes,
+    kubernetesVersion: installation.kubernetesVersion,
     wasWiped: await wasWiped(scope, row),
-    version: versions.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))[0] ?? null,
+    version: versions.sort(compareVersions)[0] ?? null,
     newestRevision,
     highestRevision: row.epochs.map(({ storedRevision }) => storedRevision).reduce(maxBigInt, newestRevision),
     token: `recovery-${cluster.epoch}-${(cluster.clusterId ?? 'etcd').slice(0, 8)}`,
@@ -101,7 +109,8 @@ function candidateOf(known: Known, member: Member, flags: StartFlags, open: read
   const urls = candidateOfPod({ node: name, flags })
   return {
     id,
-    name,
+    // A member that is known only from its metrics is not named by etcd.
+    name: member.peerUrls.length === 0 ? (flags.name ?? name) : name,
     isLearner,
     state: reason !== null ? 'damaged' : member.latencyMs === null ? silence : 'responding',
     reason,
@@ -141,22 +150,4 @@ function damageOf({ foreign }: Cluster, member: Member, open: readonly Incident[
     return 'Another cluster responds at its address, so it has probably lost its data.'
   const cause = open.flatMap(({ causes }) => causes).find((one) => one.damagedMemberIds?.includes(member.id))
   return cause === undefined ? null : `${cause.title}.`
-}
-
-/** Resolves a comma-separated list of names or IDs. */
-function named(
-  members: readonly Candidate[],
-  list: string | undefined,
-  parameter: string,
-  isStrict: boolean,
-): Set<Candidate> {
-  const words = (list ?? '').split(/[,\s]+/).filter((word) => word !== '')
-  return new Set(
-    words.flatMap((word) => {
-      const found = members.find(({ name, id }) => name === word || id === word)
-      if (found !== undefined || !isStrict) return found ?? []
-      const names = members.map(({ name, id }) => name || id).join(', ')
-      throw badRequest(parameter, `There is no member ${JSON.stringify(word)}. The members are: ${names || 'unknown'}.`)
-    }),
-  )
 }

@@ -5,108 +5,27 @@ import { readFile, rm, truncate } from 'node:fs/promises'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import type { RecoveryPlan } from '@/lib/contract'
-import { createCollectorHarness, testClusterName } from '../../support/collector/collectorHarness'
+import { testClusterName } from '../../support/collector/collectorHarness'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
-import type { EtcdMember } from '../../support/etcd/etcdMember'
-import { type StartEtcdOptions, startEtcd } from '../../support/etcd/etcdServer'
+import { serverTlsArgs } from '../../support/etcd/etcdServer'
 import { freePorts } from '../../support/network/freePorts'
-import { createOperator } from '../../support/product/operator'
-import { runCli } from '../../support/product/runCli'
 import { until } from '../../support/until'
+import {
+  isDown,
+  kill,
+  losses,
+  namesOf,
+  oldKeys,
+  optionOf,
+  patienceMs,
+  startRecorded,
+  withoutLeased,
+} from './recordedCluster'
 
 /** Breaks real clusters, runs the commands of `etcdscope recover`, and compares the keys with those from before. */
 
-const patienceMs = 45_000
-
-async function startRecorded(options: Partial<StartEtcdOptions> = {}, withLogs = false) {
-  const etcd = await startEtcd({ version: '3.5', members: 3, ...options })
-  const collector = await createCollectorHarness(etcd)
-  onTestFinished(async () => {
-    await collector.dispose()
-    await etcd.stop()
-  })
-  await collector.start(
-    withLogs ? { logs: etcd.members.map(({ name, logFile }) => ({ member: name, file: logFile })) } : {},
-  )
-  const env = { DATABASE_URL: collector.databaseUrl }
-  const cli = (...args: string[]) => runCli(args, { env })
-  const json = async (...args: string[]) => JSON.parse((await cli(...args, '--json')).out || 'null')
-  const running = () => etcd.members.filter(({ pid }) => pid !== null)
-  const etcdctl = (...args: string[]) =>
-    etcd.etcdctl(`--endpoints=${running().map(({ endpoint }) => endpoint)}`, ...args)
-  const revision = async () => JSON.parse(await etcdctl('get', 'none', '-w', 'json')).header.revision as number
-  const planWhen = (what: string, test: (plan: RecoveryPlan) => boolean, ...flags: string[]) =>
-    until(
-      what,
-      async () => {
-        const plan: RecoveryPlan | null = await json('recover', ...flags)
-        return plan !== null && test(plan) && plan
-      },
-      patienceMs,
-    )
-  /** Waits until the history has every write, and every running member has reported the newest revision. */
-  async function settle() {
-    const head = await until('a leader', () => revision().catch(() => null), patienceMs)
-    await collector.recorded(BigInt(head))
-    await planWhen('the members to report', ({ members }) =>
-      running().every(({ name }) =>
-        members.some((one) => one.name === name && one.lastKnown?.revision === String(head)),
-      ),
-    )
-    return head
-  }
-  const recorded = (epoch = 2) =>
-    until(
-      'the new epoch to be live',
-      async () => {
-        const [{ cluster }] = await json('status')
-        return cluster.epoch >= epoch && cluster.state === 'live'
-      },
-      patienceMs,
-    )
-  const operator = await createOperator({ etcd, binaries: await etcdBinary(options.version ?? '3.5'), env, recorded })
-  for (const name of ['kept', 'changed', 'deleted', 'contested']) await etcdctl('put', `/app/${name}`, 'old')
-  await settle()
-  return {
-    etcd,
-    operator,
-    cli,
-    etcdctl,
-    settle,
-    planWhen,
-    recorded,
-    restartEtcdscope: () => collector.stop().then(() => collector.start()),
-    lost: async (): Promise<string> => (await cli('export', '--lost')).err,
-    /** Makes five revisions. */
-    async write() {
-      await until('a leader', () => revision().catch(() => null), patienceMs)
-      await etcdctl('put', '/app/changed', 'new "value"\nwith $(two) lines')
-      await etcdctl('del', '/app/deleted')
-      await etcdctl('put', '/app/created', 'new')
-      await etcdctl('put', '/app/contested', 'new')
-      const lease = /lease (\w+) granted/.exec(await etcdctl('lease', 'grant', '600'))?.[1]
-      await etcdctl('put', '/app/leased', 'new', `--lease=${lease}`)
-      return settle()
-    },
-    async keys(): Promise<Record<string, string>> {
-      const { kvs = [] } = JSON.parse(await etcdctl('get', '', '--prefix', '-w', 'json'))
-      return Object.fromEntries(kvs.map(({ key, value }) => [atob(key), atob(value)]))
-    },
-    applyLost: () => operator.shell(`sh lost.sh --endpoints=${running()[0].endpoint}`),
-  }
-}
-
-const kill = (...members: EtcdMember[]) => Promise.all(members.map((member) => member.kill('SIGKILL')))
-const isDown = ({ quorum, members }: RecoveryPlan) =>
-  quorum === 'lost' && members.every(({ state }) => state !== 'responding' && state !== 'unknown')
-const losses = ({ options }: RecoveryPlan) =>
-  Object.fromEntries(options.map(({ id, lostRevisions }) => [id, lostRevisions]))
-const optionOf = ({ options }: RecoveryPlan, id: string) => options.find((one) => one.id === id)
-const withoutLeased = ({ '/app/leased': _, ...keys }: Record<string, string>) => keys
-const oldKeys = { '/app/kept': 'old', '/app/changed': 'old', '/app/deleted': 'old', '/app/contested': 'old' }
-
 it('starts a majority again, and knows each member after a restart of etcdscope', async () => {
-  const { etcd, operator, cli, write, keys, planWhen, restartEtcdscope } = await startRecorded()
+  const { etcd, operator, cli, write, keys, planWhen, stopEtcdscope, startEtcdscope } = await startRecorded()
   const [m1, m2, m3] = etcd.members
   await kill(m3)
   const head = await write()
@@ -114,23 +33,25 @@ it('starts a majority again, and knows each member after a restart of etcdscope'
   await kill(m1, m2)
   m3.spawn()
   await planWhen('the outage', isDown)
-  await restartEtcdscope()
+  await stopEtcdscope()
+  await startEtcdscope()
   const plan = await planWhen('the outage after the restart', isDown)
 
   expect(plan.members.map(({ lastKnown }) => lastKnown.revision)).toEqual([head, head, head - 5].map(String))
   expect(losses(plan)).toEqual({
     start: '0',
-    'rebuild:m1': '0',
-    'rebuild:m2': '0',
-    'rebuild:m3': '5',
+    rebuild: '0',
+    [`rebuild:${m1.name}`]: '0',
+    [`rebuild:${m2.name}`]: '0',
+    [`rebuild:${m3.name}`]: '5',
     backup: null,
     history: null,
   })
-  expect(plan.options[0].title).toBe('Start 2 of m1, m2 and m3')
+  expect(plan.options[0].title).toBe(`Start 2 of ${m1.name}, ${m2.name} and ${m3.name}`)
   expect((await cli('status')).out).toMatch(
-    new RegExp(`m3 last reported: (follower|leader) at .*, revision ${head - 5}, Raft index \\d+, etcd 3\\.`),
+    new RegExp(`${m3.name} last reported: (follower|leader) at .*, revision ${head - 5}, Raft index \\d+, etcd 3\\.`),
   )
-  await operator.follow([...plan.first, ...plan.options[0].steps], { gone: ['m2'] })
+  await operator.follow([...plan.first, ...plan.options[0].steps], { gone: [m2.name] })
   expect(await keys()).toEqual(before)
   await until('the live status', async () => (await cli('export', '--lost')).code === 0, patienceMs)
   expect(await cli('export', '--lost')).toMatchObject({
@@ -140,7 +61,7 @@ it('starts a majority again, and knows each member after a restart of etcdscope'
   })
 })
 
-it('rebuilds from a stale survivor, and brings back all but the listed exceptions', async () => {
+it('rebuilds from a stale survivor, follows the new cluster with its password, and brings back all but the listed exceptions', async () => {
   const { etcd, operator, cli, etcdctl, write, settle, keys, planWhen, lost, applyLost } = await startRecorded()
   const [m1, m2, m3] = etcd.members
   await kill(m3)
@@ -150,9 +71,9 @@ it('rebuilds from a stale survivor, and brings back all but the listed exception
   await planWhen('a later poll', ({ members }) => Date.parse(members[0].lastKnown.at) > lastWriteMs + 4500)
   await kill(m1, m2)
   for (const { dataDir } of [m1, m2]) await rm(dataDir, { recursive: true })
-  const plan = await planWhen('the outage', isDown, '--damaged', 'm1,m2')
+  const plan = await planWhen('the outage', isDown, '--damaged', namesOf(m1, m2))
 
-  expect(plan.options[0]).toMatchObject({ id: 'rebuild:m3', lostRevisions: '5' })
+  expect(plan.options[0]).toMatchObject({ id: `rebuild:${m3.name}`, lostRevisions: '5' })
   expect(plan.options[0].details.join('\n')).toMatch(
     /vanish: \/app\/created, \/app\/leased\.\n.*return: \/app\/deleted\.\n.*revert: \/app\/changed, \/app\/contested\.$/,
   )
@@ -180,7 +101,7 @@ it('rebuilds from a stale survivor, and brings back all but the listed exception
 
 it('names two damaged members of three, and rebuilds from the one that still runs', async () => {
   const { etcd, operator, write, keys, planWhen, lost } = await startRecorded({}, true)
-  const [, m2, m3] = etcd.members
+  const [m1, m2, m3] = etcd.members
   await write()
   const before = await keys()
   await kill(m2, m3)
@@ -194,10 +115,9 @@ it('names two damaged members of three, and rebuilds from the one that still run
     (one) => states(one) === 'responding,damaged,damaged' && one.quorum === 'lost',
   )
 
-  expect(losses(plan)).toEqual({ 'rebuild:m1': '0', backup: null, history: null })
+  expect(losses(plan)).toEqual({ [`rebuild:${m1.name}`]: '0', backup: null, history: null })
   expect(plan.first[0].text).toMatch(/^Do not restart m1/)
   await operator.follow([...plan.first, ...plan.options[0].steps])
-  expect((await operator.shell('ls etcd-*.db')).stdout).toMatch(/^etcd-\d+-\d+\.db\n$/)
   expect(await keys()).toEqual(before)
   expect(await lost()).toContain('No recorded write is missing.')
 })
@@ -207,12 +127,13 @@ it('leaves out three lost hosts of five that all crashed', async () => {
   await write()
   const before = await keys()
   await kill(...etcd.members)
-  const gone = ['m1', 'm3', 'm5']
+  const [m1, m2, m3, m4, m5] = etcd.members.map(({ name }) => name)
+  const gone = [m1, m3, m5]
   const plan = await planWhen('the outage', isDown, '--gone', gone.join())
 
-  expect(Object.keys(losses(plan)).sort()).toEqual(['backup', 'history', 'rebuild:m2', 'rebuild:m4'])
+  expect(Object.keys(losses(plan)).sort()).toEqual(['backup', 'history', 'rebuild', `rebuild:${m2}`, `rebuild:${m4}`])
   await operator.follow([...plan.first, ...plan.options[0].steps], { gone })
-  expect(await etcdctl('member', 'list')).toMatch(/^(.*, m[24], .*\n){2}$/)
+  expect(await etcdctl('member', 'list')).toMatch(/^(.*, m[24].*\n){2}$/)
   // A member that crashes can lose the writes of its last 100 ms.
   await applyLost()
   expect(withoutLeased(await keys())).toEqual(withoutLeased(before))
@@ -229,7 +150,9 @@ it.each(['3.4', '3.5'] as const)('adds a third voter with the commands of the ma
   const [, heading, file] = /under "(.*)" in the manual \((.*)\)/.exec(summary)
   const [section] = (await readFile(file, 'utf8')).split(`\n## ${heading}\n`)[1].split('\n## ')
   const [add, promote] = section.match(/(?<=^ +)etcdctl .*/gm)
-  const [clientUrl, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
+  const [clientUrl, peerUrl] = (await freePorts(2)).map(
+    (port, at) => `${at === 0 ? 'https' : 'http'}://127.0.0.1:${port}`,
+  )
   const values: Record<string, string> = { VOTERS: etcd.endpoints.join(), NAME: 'm3', PEER_URL: peerUrl }
   /** Repeats a command while it fails with the error that the manual tells the operator to wait out. */
   const run = (command: string, temporary: string) =>
@@ -245,12 +168,15 @@ it.each(['3.4', '3.5'] as const)('adds a third voter with the commands of the ma
 
   const { stdout } = await run(add, 'unhealthy cluster')
   values.ID = /^Member +(\w+) added/.exec(stdout)[1]
-  const env = Object.fromEntries([...stdout.matchAll(/^(ETCD_\w+)="(.*)"$/gm)].map(([, name, value]) => [name, value]))
+  const env = Object.fromEntries(
+    [...stdout.matchAll(/^(ETCD_\w+)=(".*")$/gm)].map(([, name, value]) => [name, JSON.parse(value)]),
+  )
   const flags = [
     `--data-dir=${path.join(etcd.folder, 'm3.etcd')}`,
     `--listen-peer-urls=${peerUrl}`,
     `--listen-client-urls=${clientUrl}`,
     `--advertise-client-urls=${clientUrl}`,
+    ...serverTlsArgs(etcd.certificates, true),
   ]
   const added = spawn((await etcdBinary(version)).etcd, flags, { env, stdio: 'ignore' })
   const exited = once(added, 'exit')
@@ -258,10 +184,12 @@ it.each(['3.4', '3.5'] as const)('adds a third voter with the commands of the ma
     added.kill('SIGKILL')
     await exited
   })
+  const statuses = JSON.parse(await etcdctl('endpoint', 'status', '-w', 'json'))
+  values.LEADER = statuses.find(({ Status }) => Status.leader === Status.header.member_id).Endpoint
   await run(promote, 'in sync with leader')
 
   await until('the new member to publish its name', async () =>
-    /^(.*, started, m[123], .*, false\n){3}$/.test(await etcdctl('member', 'list')),
+    /^(.*, started, m[123].*, false\n){3}$/.test(await etcdctl('member', 'list')),
   )
   const plan = await planWhen(
     'the three voters',
@@ -272,13 +200,13 @@ it.each(['3.4', '3.5'] as const)('adds a third voter with the commands of the ma
 
 it.each(['3.4', '3.5'] as const)('restores a backup as the only option on etcd %s', async (version) => {
   const { etcd, operator, cli, write, keys, planWhen, applyLost } = await startRecorded({ version })
-  const backup = path.join(etcd.folder, 'nightly backup.db')
+  const backup = path.join(etcd.folder, "nightly 'backup'.db")
   await etcd.etcdctl(`--endpoints=${etcd.endpoints[0]}`, 'snapshot', 'save', backup)
   await write()
   const before = await keys()
   await kill(...etcd.members)
   for (const { dataDir } of etcd.members) await rm(dataDir, { recursive: true })
-  const flags = ['--damaged', 'm1, m2, m3', '--backup', backup]
+  const flags = ['--damaged', etcd.members.map(({ name }) => name).join(', '), '--backup', backup]
   const plan = await planWhen('the outage', isDown, ...flags)
 
   expect(losses(plan)).toEqual({ backup: '5', history: null })
@@ -296,7 +224,7 @@ it('writes the history back after a full wipe', async () => {
   const before = await keys()
   await kill(...etcd.members)
   for (const { dataDir } of etcd.members) await rm(dataDir, { recursive: true })
-  const plan = await planWhen('the outage', isDown, '--damaged', 'm1,m2,m3')
+  const plan = await planWhen('the outage', isDown, '--damaged', namesOf(...etcd.members))
 
   await operator.follow(optionOf(plan, 'history').steps)
   expect(await keys()).toEqual({})

@@ -18,6 +18,8 @@ const cheapPasswordHashes = ['--bcrypt-cost', '4']
 export interface StartEtcdOptions {
   readonly version: EtcdVersion
   readonly members?: 1 | 3 | 5
+  /** The names of the members. They default to m1, m2 and so on. */
+  readonly names?: readonly string[]
   /** Creates user `root` with this password and enables auth. */
   readonly auth?: { readonly password: string }
   /** `server` enables HTTPS. `mutual` also requires a client certificate. */
@@ -66,7 +68,7 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
   const peerPorts = ports.filter((_, i) => i % 2 === 1)
   const links = options.peerLinks ? await startPeerLinks(peerPorts) : null
   const addresses = peerPorts.map((peerPort, i) => ({
-    name: `m${i + 1}`,
+    name: options.names?.[i] ?? `m${i + 1}`,
     endpoint: `${scheme}://127.0.0.1:${ports[i * 2]}`,
     peerUrl: `http://127.0.0.1:${peerPort}`,
     peerUrlForOthers: links?.urls[i] ?? `http://127.0.0.1:${peerPort}`,
@@ -161,7 +163,7 @@ function ctlEnv(): NodeJS.ProcessEnv {
   return env
 }
 
-function serverTlsArgs(certificates: Certificates, mutual: boolean): string[] {
+export function serverTlsArgs(certificates: Certificates, mutual: boolean): string[] {
   const args = ['--cert-file', certificates.serverCertFile, '--key-file', certificates.serverKeyFile]
   return mutual ? [...args, '--client-cert-auth', '--trusted-ca-file', certificates.caFile] : args
 }

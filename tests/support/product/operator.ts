@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process'
+import { mkdirSync } from 'node:fs'
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
@@ -17,77 +18,105 @@ interface Options {
   readonly env: Readonly<Record<string, string>>
   /** Does the steps that concern etcd's clients. */
   readonly clients?: { stop(): Promise<void>; start(): Promise<void> }
+  /** Points etcdscope at other endpoints. */
+  readonly moveTo?: (endpoints: string[]) => Promise<void>
   /** Waits until the recovered cluster is recorded. */
   readonly recorded: () => Promise<unknown>
 }
 
+type Variables = Readonly<Record<string, string>>
+
+interface Given {
+  readonly gone?: readonly string[]
+  readonly backup?: string
+  readonly variables?: Variables
+  /** What the plan calls each member, if it does not know the name. */
+  readonly aliases?: Variables
+}
+
 /** Steps that ask for care, and for no action on a test machine. */
 const cautions =
-  /^(Do not |Keep |On each stopped member, check|Replace each member|The new cluster does not have|On every host, work as|Create etcd's users)/
+  /^(Do not |Keep |On each stopped member, check|Replace each member|The new cluster does not have|open a shell|Configure etcd for|Create etcd's users)/
 
 /**
  * Follows a recovery plan as an operator would. Each member has a working directory of its own, which stands for its
  * host. Commands run unchanged in a shell. A step that it does not understand fails the test.
  */
-export async function createOperator({ etcd, binaries, env, clients, recorded }: Options) {
+export async function createOperator({ etcd, binaries, env, clients, moveTo, recorded }: Options) {
   const bin = path.join(etcd.folder, 'bin')
-  const hostOf = (member?: EtcdMember) => path.join(etcd.folder, `host-${member?.name ?? 'operator'}`)
-  for (const folder of [bin, hostOf(), ...etcd.members.map(hostOf)]) await mkdir(folder, { recursive: true })
+  function hostOf(member?: EtcdMember): string {
+    const folder = member === undefined ? path.join(etcd.folder, 'operator') : `${member.dataDir}.home`
+    mkdirSync(folder, { recursive: true })
+    return folder
+  }
+  await mkdir(bin, { recursive: true })
   await writeFile(path.join(bin, 'etcdscope'), `#!/bin/sh\nexec '${process.execPath}' '${entry}' "$@"\n`, {
     mode: 0o755,
   })
   const PATH = [bin, path.dirname(binaries.etcdctl), process.env.PATH].join(':')
-  const shell = (command: string, member?: EtcdMember, more: Readonly<Record<string, string>> = {}) =>
+  const shell = (command: string, member?: EtcdMember, more: Variables = {}) =>
     promisify(execFile)('sh', ['-c', command], {
       cwd: hostOf(member),
       env: { ...env, ...more, PATH, HOME: hostOf(member), ...(member && { DATA_DIR: member.dataDir }) },
     })
 
-  async function follow(steps: readonly RecoveryStep[], given: { gone?: readonly string[]; backup?: string } = {}) {
-    const hosts = etcd.members.filter(({ name }) => !given.gone?.includes(name))
-    const named = (text: string) => hosts.filter(({ name }) => new RegExp(`\\b${name}\\b`).test(text))
-    const more = given.backup === undefined ? {} : { BACKUP: given.backup }
+  const outputOf = (command: string, more: Variables) =>
+    shell(command, undefined, more).then(
+      ({ stdout, stderr }) => ({ isOk: true, text: `${stdout}${stderr}` }),
+      ({ stdout, stderr }) => ({ isOk: false, text: `${stdout}${stderr}` }),
+    )
+
+  /** Returns what the commands printed. `variables` are those that the steps tell the operator to set. */
+  async function follow(steps: readonly RecoveryStep[], { gone = [], backup, variables, aliases }: Given = {}) {
+    const more = { ...variables, ...(backup !== undefined && { BACKUP: backup }) }
+    const nameOf = ({ name }: EtcdMember) => aliases?.[name] ?? name
+    const named = (text: string) => etcd.members.filter((member) => text.includes(nameOf(member)))
+    const printed: string[] = []
     for (const { text, command } of steps) {
+      const [, where = '', action = text] =
+        /^On (?!each|every)(.+?), ((?:start|stop|wait|open|check|copy|restore|put|move|set) .*)/s.exec(text) ?? []
+      const hosts = named(where)
+      if (hosts.some(({ name }) => gone.includes(name)))
+        throw new Error(`This step is for a host that is gone: ${text}`)
+      if (where !== '' && hosts.length === 0) throw new Error(`This step is for an unknown host: ${text}`)
       if (/^Start etcd on/.test(text)) {
-        const [who = '', settings = ''] = text.split(' in place of the usual ones: ')
-        const members = named(who)
-        for (const member of members) if (member.pid === null) member.spawn(settings.split(' ').filter(Boolean))
-        if (/wait ten seconds/.test(text)) await Promise.all(members.map(hasReplayedItsLog))
-      } else if (/^Stop etcd on every host/.test(text)) await Promise.all(hosts.map((member) => member.stop()))
-      else if (/^Stop (every API server|the applications)/.test(text)) await clients?.stop()
-      else if (/^Start or restart every/.test(text)) await clients?.start()
-      else if (/^Copy the backup to every host/.test(text)) continue
-      else if (/^Copy \S+ to the working directory/.test(text)) {
+        for (const member of named(text)) if (member.pid === null && !gone.includes(member.name)) member.spawn()
+      } else if (/^start etcd/.test(action)) {
+        const settings = /usual ones: `(.*)`/.exec(action)?.[1]
+        const flags =
+          settings && (await shell(`printf '%s\\0' ${settings}`, undefined, more)).stdout.split('\0').slice(0, -1)
+        for (const member of hosts) if (member.pid === null) member.spawn(flags || [])
+        if (/wait a minute/.test(action)) await Promise.all(hosts.map(hasReplayedItsLog))
+      } else if (/^stop etcd/.test(action)) await Promise.all(hosts.map((member) => member.stop()))
+      else if (/stop the (API server|applications)/i.test(text)) await clients?.stop()
+      else if (/start or restart (every client|the API server)/i.test(text)) await clients?.start()
+      else if (/^Give the clients and etcdscope/.test(text))
+        await moveTo?.(/endpoints (\S+) /.exec(text)?.[1]?.split(',') ?? [])
+      else if (/^Fetch /.test(text)) {
+        for (const [, file = '', from = ''] of text.matchAll(/(\S+\.tar\.gz) from (.+?)(?=, | and |\.$)/g))
+          await copyFile(path.join(hostOf(named(from)[0]), file), path.join(hostOf(), file))
+      } else if (/^Copy \S+ to the working directory/.test(text)) {
         const file = text.split(' ')[1] ?? ''
-        const [from] = named(file.split('-')[0] ?? '')
-        for (const to of hosts)
-          if (to !== from) await copyFile(path.join(hostOf(from), file), path.join(hostOf(to), file))
+        for (const to of named(text)) await copyFile(path.join(hostOf(), file), path.join(hostOf(to), file))
       } else if (command === undefined) {
-        if (!cautions.test(text)) throw new Error(`The operator does not understand this step: ${text}`)
+        if (!cautions.test(action)) throw new Error(`The operator does not understand this step: ${text}`)
       } else if (/really down/.test(text)) {
-        const isHealthy = await shell(command).then(
-          () => true,
-          () => false,
-        )
-        if (isHealthy) throw new Error('The cluster is not down.')
-      } else if (/^Check that/.test(text)) {
-        const needed = Number(/at least (\d+)/.exec(text)?.[1] ?? command.split(',').length)
-        await until(
-          text,
-          async () => {
-            const { stdout, stderr } = await shell(command).catch((failure) => failure)
-            return `${stdout}${stderr}`.split(' is healthy').length > needed
-          },
-          60_000,
-        )
+        if ((await outputOf(command, more)).isOk) throw new Error('The cluster is not down.')
+      } else if (/^Check that (at least|the members)/.test(text)) {
+        const needed = /at least (\d+)/.exec(text)?.[1]
+        const isDone = async () => {
+          const { isOk, text } = await outputOf(command, more)
+          printed.push(text)
+          return needed === undefined ? isOk : text.split(' is healthy').length > Number(needed)
+        }
+        await until(text, isDone, 60_000)
       } else {
         if (/^When etcdscope records/.test(text)) await recorded()
-        const [, where] = /^On (every host|\S+),/.exec(text) ?? []
-        const members = where === undefined ? [undefined] : where === 'every host' ? hosts : named(where)
-        if (members.length === 0) throw new Error(`This step is for a host that is gone: ${text}`)
-        for (const member of members) await shell(command, member, more)
+        for (const member of where === '' ? [undefined] : hosts)
+          printed.push((await shell(command, member, more)).stdout)
       }
     }
+    return printed.join('')
   }
   return { shell, follow, read: (file: string) => readFile(path.join(hostOf(), file), 'utf8') }
 }

@@ -34,6 +34,7 @@ const guides: Readonly<Record<string, string>> = {
   analyze: '[Importing data](../guides/importing.md#analyze-files-without-a-server)',
   rollback: '[Rolling back](../guides/rollback.md)',
   export: '[Rolling back](../guides/rollback.md)',
+  'compare-copies': '[Recover a broken cluster](../guides/recovery.md#choose-among-the-survivors)',
   'export-changes': '[Export changes](../guides/auditing.md#export-changes)',
   verify: '[Verify the history](../operations/backup-and-upgrade.md#verify-the-history)',
   purge: '[Purge stored values](../operations/redaction.md#purge-stored-values)',

@@ -1,0 +1,63 @@
+import { compareValues } from '../../core/text/compareValues'
+
+/** Chooses among the copies of a cluster's members (ADR 0072). */
+
+export interface Copy {
+  readonly file: string
+  /** `unread` means that the file says nothing about the member's data, as after a failed transfer. */
+  readonly state: 'intact' | 'damaged' | 'unread'
+  readonly revision: bigint
+  /** Whether the recorded history has the same content. */
+  readonly isConfirmed: boolean
+  /** The revision and a digest of the value of each key. */
+  readonly keys: ReadonlyMap<string, readonly [revision: bigint, digest: string]>
+}
+
+/** Whether a key of `copy` contradicts `other`, which must have that write or a later one if it has reached its revision. */
+function contradicts(copy: Copy, other: Copy): boolean {
+  for (const [key, [revision, digest]] of copy.keys) {
+    if (revision > other.revision) continue
+    const [otherRevision, otherDigest] = other.keys.get(key) ?? []
+    const changedLater = otherRevision === undefined ? other.revision > copy.revision : otherRevision > copy.revision
+    if (!changedLater && (otherRevision !== revision || otherDigest !== digest)) return true
+  }
+  return false
+}
+
+export interface Choice {
+  readonly best: Copy | null
+  /** The copies that were outvoted. */
+  readonly diverged: readonly Copy[]
+  /** Why there is no best copy. */
+  readonly problem: string | null
+}
+
+export function chooseCopy(copies: readonly Copy[], preferred?: string): Choice {
+  const intact = copies.filter(({ state }) => state === 'intact')
+  const rivals = new Map(
+    intact.map((one) => [
+      one,
+      intact.filter((other) => other !== one && (contradicts(one, other) || contradicts(other, one))),
+    ]),
+  )
+  const rivalsOf = (one: Copy) => rivals.get(one) ?? []
+  // The history counts for more than any number of copies.
+  const supportOf = (one: Copy) => (one.isConfirmed ? intact.length : 0) - rivalsOf(one).length
+  const diverged = intact.filter((one) => rivalsOf(one).some((other) => supportOf(other) > supportOf(one)))
+  const left = intact
+    .filter((one) => !diverged.includes(one))
+    .sort(
+      (a, b) =>
+        compareValues(a.revision, b.revision, true) || Number(b.file === preferred) - Number(a.file === preferred),
+    )
+  const [best] = left
+  const none = (problem: string) => ({ best: null, diverged, problem })
+  const unread = copies.find(({ state }) => state === 'unread')
+  if (unread) return none(`${unread.file} could not be read, and it may be the newest. Copy it again, or leave it out.`)
+  if (best === undefined) return none('No copy can be restored.')
+  const rival = rivalsOf(best).find((one) => left.includes(one))
+  if (rival === undefined) return { best, diverged, problem: null }
+  return none(
+    `${best.file} and ${rival.file} have different data at the same revision, and nothing shows which is right. Leave out the one that you do not trust.`,
+  )
+}

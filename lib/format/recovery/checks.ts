@@ -1,0 +1,98 @@
+import { type Addressed, etcdctlCommand, isReachedLocally } from '../etcdctl'
+import { type Argument, type Shell, sh } from '../shellQuote'
+import { formatBytes } from '../units'
+import { dataDirOf } from './copies'
+import type { Distribution, Host, Recovery, Source } from './distribution'
+import { namesOf, requires, type Step, step } from './step'
+
+/** The steps that change nothing. Those that can prevent a recovery come before its first change. */
+
+/** Every member has two log files of 64 MB. */
+const logBytes = 256 * 1024 ** 2
+
+/** Fails unless the directories have room for that many databases. With an unknown size, the operator must judge. */
+function roomFor(databases: number, { dbSizeBytes }: Recovery, directories: Argument): [string, Shell] {
+  if (dbSizeBytes === null) return [`room for ${databases} times the database`, sh`df -h ${directories}`]
+  const bytes = databases * dbSizeBytes + logBytes
+  const test = sh`awk -v kib=${String(Math.ceil(bytes / 1024))} '{ print } NR > 1 && $4 < kib { short = 1 } END { exit short || NR < 2 }'`
+  return [`${formatBytes(bytes)} free`, sh`df -Pk ${directories} | ${test}`]
+}
+
+const installed = (programs: readonly string[]) =>
+  programs.map((name) => sh`command -v ${name}`).reduce((all, one) => sh`${all} && ${one}`)
+
+/** The machine on which the copies are compared. */
+export function checkWorkstation(recovery: Recovery, source: Source, ...programs: string[]): Step {
+  const all = ['etcdscope', ...programs]
+  const [room, test] = roomFor(recovery.survivors.length + (source.kind === 'backup' ? 4 : 3), recovery, '.')
+  return step(
+    `Choose a machine with ${all.join(' and ')}, and a directory on it with ${room}. Run each command there, unless its step names a host. The copies will have all keys, including secrets.`,
+    sh`${installed(all)} && ${test}`,
+    requires('programs'),
+    requires('space'),
+  )
+}
+
+/** The steps run in one shell on each host, because they share its variables and its working directory. */
+export function checkHosts(recovery: Recovery, programs: readonly string[], more?: Shell): Step[] {
+  const { hosts, distribution, dataDirectory } = recovery
+  const [where, dataDir] = [`On ${namesOf(hosts)},`, dataDirOf(recovery)]
+  const hint = distribution.dataDirectoryHint ?? (dataDirectory ? `etcd was started with ${dataDirectory}.` : null)
+  const setup =
+    distribution.dataDirectory === undefined
+      ? [
+          `${where} open a shell as root or as the user that owns etcd's data, in a directory outside that data. Set DATA_DIR to etcd's data directory.`,
+          ...(hint === null ? [] : [hint]),
+          'If etcd has a separate --wal-dir, move that aside together with the old data, and add --wal-dir to the restore command.',
+        ]
+      : [
+          `${where} open a shell as root in its home directory. The commands assume that etcd's data is in ${distribution.dataDirectory}.`,
+        ]
+  const all = installed(['tar', 'flock', ...programs])
+  const [room, test] = roomFor(3, recovery, ['.', distribution.dataDirectory === undefined ? dataDir : '/var/lib'])
+  return [
+    step(setup.join(' ')),
+    step(
+      `${where} check that the programs are installed, and install what is missing.`,
+      more ? sh`${all} && ${more}` : all,
+      requires('programs'),
+    ),
+    step(
+      `${where} check that there is ${room}.`,
+      distribution.dataDirectory === undefined ? sh`mkdir -p -m 700 ${dataDir} && ${test}` : test,
+      requires('space'),
+    ),
+  ]
+}
+
+/** A member that starts without its data can found another cluster. */
+export function checkData(recovery: Recovery, survivors: readonly Host[] = recovery.survivors): Step[] {
+  if (survivors.length === 0) return []
+  const dataDir = dataDirOf(recovery)
+  const text = `On ${namesOf(survivors)}, check that the data exists. If it does not, mark that member as damaged and print the plan again.`
+  return [step(text, sh`ls ${dataDir}/member/wal/*.wal ${dataDir}/member/snap/db`, requires('data'))]
+}
+
+/** Runs etcdctl against the members. If each is reached only from its own host, the step names those hosts. */
+export function askMembers(
+  members: readonly Addressed[],
+  { status }: Distribution,
+  text: string,
+  command: (etcdctl: (...args: Argument[]) => Shell) => Shell,
+): Step {
+  if (status) return step(text, status(members))
+  const isLocal = members.some((one) => isReachedLocally(one, members))
+  return step(
+    `${text}${isLocal ? ` The command reaches only the local member, so run it on ${namesOf(members)}.` : ''}`,
+    command((...args) => etcdctlCommand(members, ...args)),
+  )
+}
+
+/** `endpoint health` would fail with an alarm, which a restore brings back. Listing the alarms needs a quorum too. */
+export const checkNewCluster = ({ members, distribution }: Recovery): Step =>
+  askMembers(
+    members,
+    distribution,
+    'Check that the members respond, and repeat the command until they do. If it shows an alarm such as NOSPACE, `etcdscope recover` prints how to clear it.',
+    (etcdctl) => sh`${etcdctl('endpoint', 'status', '--write-out=table')} && ${etcdctl('alarm', 'list')}`,
+  )

@@ -1,0 +1,133 @@
+import { listText } from '../../core/text/listText'
+import { option, requiredVariable, type Shell, sh } from '../shellQuote'
+import type { Host, Recovery, Source } from './distribution'
+import { change, copies, namesOf, onHost, requires, type Step, step, verifies, withOperator } from './step'
+
+/** The steps that secure the data before anything replaces it, and that choose the newest copy (ADR 0072). */
+
+export const backupPath = requiredVariable('BACKUP')
+
+export const dataDirOf = ({ distribution }: Recovery): string | Shell =>
+  distribution.dataDirectory ?? requiredVariable('DATA_DIR')
+
+export const dataOf = ({ distribution }: Pick<Recovery, 'distribution'>, host: Host) =>
+  onHost(host, `${distribution.dataDirectory ?? 'DATA_DIR'}/member`)
+
+/** Two names can differ only in characters that a file name leaves out, so such a name gets a number. */
+export function copyNameOf({ hosts, token }: Recovery, host: Host): string {
+  const stem = host.name.replace(/[^\w.]+/g, '-').replace(/^[-.]+/, '')
+  return `${stem === host.name ? stem : `${stem || 'member'}_${hosts.indexOf(host) + 1}`}-${token}`
+}
+
+export const archiveOf = (recovery: Recovery, host: Host) => `${copyNameOf(recovery, host)}.tar.gz`
+
+/** The snapshot from which the new cluster is restored. */
+export const snapshotOf = ({ token }: Recovery, { kind }: Source) => `${kind}-${token}.db`
+
+/** A second attempt must not overwrite the copy with what the first one left. */
+export const saveOnce = (command: Shell, file: string) => sh`(set -C; umask 077; ${command} > ${file})`
+
+/** The database lacks the writes that are only in the log, until the member has started once. */
+export function replayLogs({ survivors, distribution }: Recovery): Step[] {
+  return survivors
+    .filter(({ state }) => state !== 'responding')
+    .map((member) =>
+      step(
+        `On ${member.name}, start etcd if it is stopped, and wait a minute. It then applies the committed writes in its log, although it answers no requests. Continue even if it fails to start.`,
+        distribution.start?.(member),
+        change,
+      ),
+    )
+}
+
+/** etcd locks its database for as long as it runs. */
+export function stopEtcd(recovery: Recovery, command = recovery.distribution.stop): Step[] {
+  const [where, database] = [`On ${namesOf(recovery.hosts)},`, sh`${dataDirOf(recovery)}/member/snap/db`]
+  return [
+    step(
+      `${where} stop etcd. Make sure that a host which you cannot reach does not return with its old data.`,
+      command,
+      change,
+    ),
+    step(
+      `${where} wait until etcd has exited.`,
+      sh`[ ! -e ${database} ] || flock -w 120 ${database} true || { echo 'etcd still runs.'; false; }`,
+    ),
+  ]
+}
+
+/** Copies the whole data directory of every stopped survivor to the operator's machine. */
+export function copySurvivors(recovery: Recovery): Step[] {
+  const { survivors } = recovery
+  if (survivors.length === 0) return []
+  const fileOf = (host: Host) => archiveOf(recovery, host)
+  return [
+    ...survivors.map((host) =>
+      step(
+        `On ${host.name}, copy the data directory. The command does not overwrite an earlier copy.`,
+        saveOnce(sh`tar -C ${dataDirOf(recovery)} -czf - member`, fileOf(host)),
+        copies(dataOf(recovery, host), onHost(host, fileOf(host))),
+      ),
+    ),
+    step(
+      `Fetch ${listText(survivors.map((host) => `${fileOf(host)} from ${host.name}`))}.`,
+      undefined,
+      ...survivors.map((host) => copies(onHost(host, fileOf(host)), withOperator(fileOf(host)))),
+    ),
+  ]
+}
+
+export const compareCommand = ({ cluster }: Recovery, ...args: (string | Shell)[]) =>
+  sh`etcdscope compare-copies ${option('--cluster', cluster)} ${args}`
+
+/** Checks the copies. For a rebuild, it also names the newest, and saves it as a snapshot unless `isSaved` is false. */
+export function compareCopies(recovery: Recovery, source: Source, { fileOf = archiveOf, isSaved = true } = {}): Step[] {
+  const files = recovery.survivors.map((host) => fileOf(recovery, host))
+  if (files.length === 0) return []
+  const checked = files.map((file) => verifies(withOperator(file)))
+  if (source.kind === 'backup') {
+    const text = 'Check the copies. If one is newer than the backup, a rebuild loses less.'
+    return [step(text, compareCommand(recovery, ...files), ...checked)]
+  }
+  const expected = files.length > 1 ? source.expected : null
+  const text = [
+    files.length > 1 ? 'Compare the copies. The command names the newest intact one' : 'Check the copy',
+    isSaved ? `, and ${files.length > 1 ? 'saves' : 'save'} it as a snapshot.` : '.',
+    expected ? ` It fails if another copy is better than that of ${expected.name}, and names that copy.` : '',
+    expected ? ' Then run it again without --expect, or with only the copy that you want.' : '',
+  ].join('')
+  const flags = [
+    ...(expected ? ['--expect', fileOf(recovery, expected)] : []),
+    ...(isSaved ? ['--save', snapshotOf(recovery, source)] : []),
+  ]
+  return [step(text, compareCommand(recovery, ...flags, ...files), ...checked)]
+}
+
+/** Checks the backup. Unless `isSaved` is false, it becomes a plain snapshot with a checksum, whatever its form. */
+export function checkBackup(recovery: Recovery, source: Source, { isSaved = true } = {}): Step[] {
+  if (source.kind !== 'backup') return []
+  const [backup, file] = [withOperator('BACKUP'), snapshotOf(recovery, source)]
+  const revision = source.revision === null ? '' : ` It should have revision ${source.revision}.`
+  return [
+    step(
+      `Set BACKUP to the path of the backup. Then check it${isSaved ? ', and save it as a plain snapshot' : ''}.${revision}`,
+      compareCommand(recovery, ...(isSaved ? ['--save', file] : []), '--', backupPath),
+      requires('backup'),
+      verifies(backup),
+      ...(isSaved ? [copies(backup, withOperator(file))] : []),
+    ),
+  ]
+}
+
+export function sendSnapshot(recovery: Recovery, source: Source, hosts: readonly Host[]): Step {
+  const file = snapshotOf(recovery, source)
+  return step(
+    `Copy ${file} to the working directory on ${namesOf(hosts)}.`,
+    undefined,
+    ...hosts.map((host) => copies(withOperator(file), onHost(host, file))),
+  )
+}
+
+/** The member that restores for the others. A survivor already has the cluster's certificates and tokens. */
+export const restorerOf = ({ members, survivors }: Recovery): Host =>
+  members.find((one) => survivors.includes(one)) ?? members.find(({ state }) => state !== 'gone') ?? members[0]

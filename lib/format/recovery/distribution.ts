@@ -1,0 +1,69 @@
+import type { RecoveryMember } from '../../contract/plain'
+import type { Addressed } from '../etcdctl'
+import type { Shell } from '../shellQuote'
+import type { Named, Step } from './step'
+
+/** What a distribution does differently from plain etcd, and what its steps are built from. */
+
+export type Host = Addressed & Pick<RecoveryMember, 'id' | 'state'>
+
+/** The facts that the steps of a recovery depend on. */
+export interface Recovery {
+  readonly cluster: string
+  readonly distribution: Distribution
+  /** The members of the new cluster. */
+  readonly members: readonly [Host, ...Host[]]
+  /** These members, and the others whose hosts still exist. */
+  readonly hosts: readonly Host[]
+  /** The hosts that may have usable data. */
+  readonly survivors: readonly Host[]
+  /** The lowest version among the members, which the operator's tools probably have. */
+  readonly version: string | null
+  readonly kubernetesVersion: string | null
+  readonly isKubernetes: boolean
+  /** The `--data-dir` that the members were started with, if that is known. */
+  readonly dataDirectory: string | null
+  readonly dbSizeBytes: number | null
+  /** The new cluster token. It stays the same during an outage, because every member must be given the same one. */
+  readonly token: string
+  /** It exceeds every revision that a client can have seen. */
+  readonly bump: bigint
+}
+
+/** Where the new cluster's data comes from. A rebuild takes the newest copy, which can be expected on one survivor. */
+export type Source =
+  | { readonly kind: 'rebuild'; readonly expected: Host | null }
+  | { readonly kind: 'backup'; readonly revision: string | null }
+
+export interface Distribution {
+  readonly name: string
+  /** Its own instructions, and which of our steps have been run. Absent for plain etcd, whose steps the tests run. */
+  readonly source?: { readonly title: string; readonly wasRun?: string }
+  /** etcd's data directory. Without it, the operator sets DATA_DIR. */
+  readonly dataDirectory?: string
+  /** A sentence that says where to find that directory. */
+  readonly dataDirectoryHint?: string
+  /** What must be done before anything else while the quorum is lost. */
+  readonly first?: readonly Step[]
+  /** Makes etcdctl usable on a host. */
+  readonly etcdctlSetup?: readonly Step[]
+  /** The program that restores a snapshot of this version, if it is not the usual one. */
+  readonly restoreProgram?: (version: string) => 'etcdctl' | undefined
+  /** It must return at once, because a member becomes ready only with a quorum. */
+  readonly start?: (member: Addressed) => Shell
+  readonly stop?: Shell
+  readonly stopClients?: Shell
+  readonly startClients?: Shell
+  /** These replace the commands of etcdctl. */
+  readonly status?: (members: readonly Addressed[]) => Shell
+  readonly snapshot?: (member: Addressed) => Shell
+  readonly defragment?: (member: Addressed) => Shell
+  /** Saves a backup in the form that its restore needs. */
+  readonly backUp?: (source: Addressed) => Step
+  readonly replace?: (member: Named, healthy: readonly Addressed[]) => Step[]
+  /** Forms the new cluster. */
+  readonly recover?: (recovery: Recovery, source: Source) => Step[]
+  readonly canRebuild?: (recovery: Pick<Recovery, 'kubernetesVersion'>) => boolean
+  /** Whether `recover` bumps the revision. Without `recover`, that depends only on etcd's version. */
+  readonly bumps?: (recovery: Pick<Recovery, 'version' | 'kubernetesVersion'>) => boolean
+}

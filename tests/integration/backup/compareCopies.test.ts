@@ -1,0 +1,84 @@
+// @module-tag etcd
+import { execFileSync } from 'node:child_process'
+import { cpSync, existsSync, truncateSync } from 'node:fs'
+import path from 'node:path'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { etcdBinary } from '../../support/etcd/etcdBinaries'
+import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
+import { runCli } from '../../support/product/runCli'
+
+/** `old` is the start of the histories `new` and `forked`. The fork has the highest revision. */
+
+let etcd: EtcdCluster
+const at = (name: string) => path.join(etcd.folder, name)
+
+beforeAll(async () => {
+  etcd = await startEtcd({ version: '3.5' })
+  const [member] = etcd.members
+  const save = (name: string) => etcd.etcdctl('snapshot', 'save', at(name))
+  for (const key of ['kept', 'changed', 'deleted']) await etcd.etcdctl('put', key, 'old')
+  await save('old')
+  await etcd.etcdctl('put', 'changed', 'new')
+  await etcd.etcdctl('del', 'deleted')
+  await etcd.etcdctl('compaction', '--physical', '6')
+  await save('new')
+  await member.stop()
+  execFileSync('tar', ['-C', member.dataDir, '-czf', at('new.tar.gz'), 'member'])
+  cpSync(at('new.tar.gz'), at('cut.tar.gz'))
+  truncateSync(at('cut.tar.gz'), 20_000)
+  cpSync(path.join(member.dataDir, 'member/snap'), at('damaged/snap'), { recursive: true })
+  truncateSync(at('damaged/snap/db'), 6000)
+  await etcd.restoreSnapshot(at('old'))
+  for (const key of ['changed', 'a', 'b']) await etcd.etcdctl('put', key, 'forked')
+  await save('forked')
+})
+afterAll(() => etcd.stop())
+
+async function compare(...words: string[]) {
+  const { code, out } = await runCli([
+    'compare-copies',
+    '--json',
+    ...words.map((one) => (one.startsWith('--') ? one : at(one))),
+  ])
+  const { best, items, problem } = JSON.parse(out)
+  return { code, best: best && path.basename(best), states: items.map(({ state }) => state), problem }
+}
+
+it('saves the newest intact copy as a snapshot that etcd restores with its checksum', async () => {
+  expect(await compare('--save', 'best.db', 'old', 'damaged', 'new.tar.gz')).toMatchObject({
+    code: 0,
+    best: 'new.tar.gz',
+    states: ['intact', 'damaged', 'intact'],
+  })
+  const { etcdutl } = await etcdBinary('3.5')
+  const run = (...args: string[]) => execFileSync(etcdutl, ['snapshot', ...args], { encoding: 'utf8', stdio: 'pipe' })
+  run('restore', at('best.db'), `--data-dir=${at('restored')}`)
+  expect(JSON.parse(run('status', at('best.db'), '-w', 'json')).revision).toBe(6)
+  expect(await runCli(['compare-copies', '--save', at('best.db'), at('old')])).toMatchObject({ code: 2 })
+})
+
+it('excludes a diverged copy that the others outvote, although it has the highest revision', async () => {
+  expect(await compare('forked', 'new', 'new.tar.gz')).toMatchObject({
+    code: 0,
+    best: 'new',
+    states: ['diverged', 'intact', 'intact'],
+  })
+})
+
+it.each([
+  ['two copies disagree', ['old', 'forked', 'new'], 'different data'],
+  ['an archive was cut off', ['old', 'cut.tar.gz'], 'may be the newest'],
+  ['a copy is missing', ['old', 'absent'], 'may be the newest'],
+  ['no copy is intact', ['damaged'], 'No copy'],
+  ['another copy is better than the expected one', ['--expect', 'old', 'old', 'new'], 'not the expected'],
+])('fails and saves nothing if %s', async (_, words, problem) => {
+  expect(await compare('--save', 'none.db', ...words)).toMatchObject({
+    code: 1,
+    problem: expect.stringContaining(problem),
+  })
+  expect(existsSync(at('none.db'))).toBe(false)
+})
+
+it('accepts the expected copy if it ties with another', async () => {
+  expect(await compare('--expect', 'new.tar.gz', 'new', 'new.tar.gz')).toMatchObject({ code: 0, best: 'new.tar.gz' })
+})

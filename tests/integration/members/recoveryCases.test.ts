@@ -1,0 +1,140 @@
+// @module-tag etcd
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import { expect, it } from 'vitest'
+import { until } from '../../support/until'
+import { isDown, kill, losses, namesOf, optionOf, patienceMs, startRecorded, withoutLeased } from './recordedCluster'
+
+/** Follows the plan in situations that are rarer than those of recovery.test.ts. */
+
+const steps = (plan, id = plan.options[0].id) => [...plan.first, ...optionOf(plan, id).steps]
+
+/** etcd refuses to add a member until all voters have been connected for five seconds. */
+const add = (etcdctl, { name, peerUrl }, ...flags: string[]) =>
+  until(
+    'the member to be added',
+    () => etcdctl('member', 'add', name, `--peer-urls=${peerUrl}`, ...flags).catch(() => null),
+    patienceMs,
+  )
+
+it('brings back binary keys, empty values and large values, and clears the alarm that the survivor had', async () => {
+  const { etcd, operator, cli, etcdctl, settle, keys, planWhen, applyLost } = await startRecorded({
+    args: [`--quota-backend-bytes=${8 * 1024 ** 2}`],
+  })
+  const [m1, m2, m3] = etcd.members
+  const put = (key: string, bytes: number) =>
+    operator.shell(`yes | head -c ${bytes} | etcdctl --endpoints=${m1.endpoint} put "$(printf '${key}')"`)
+  await until('the quota to be exceeded', () =>
+    put('/filler', 1_000_000).then(
+      () => false,
+      ({ stderr }) => stderr.includes('database space exceeded'),
+    ),
+  )
+  await settle()
+  await m3.stop()
+  await etcdctl('del', '/filler')
+  await etcdctl('compaction', '--physical', String(await settle()))
+  await etcdctl('defrag')
+  await etcdctl('alarm', 'disarm')
+  await etcdctl('put', '/app/empty', '')
+  await put('/app/\\377\\001"\\n.', 10)
+  for (const at of [1, 2, 3]) await put(`/app/large/${at}`, 1_000_000)
+  await settle()
+  const before = await keys()
+  await kill(m1, m2)
+  const plan = await planWhen('the outage', isDown, '--damaged', namesOf(m1, m2))
+
+  expect(await operator.follow(steps(plan))).toContain('alarm:NOSPACE')
+  await settle()
+  const repair = await until('the repair', async () => (await cli('recover')).out.split('Clear the NOSPACE alarm')[1])
+  for (const command of repair.match(/(?<=^ +)etcdctl .*/gm)) await operator.shell(command)
+  await applyLost()
+  expect(await keys()).toEqual(before)
+})
+
+it('rebuilds on a learner when every voter is gone', async () => {
+  const { etcd, operator, etcdctl, write, keys, planWhen, newHost } = await startRecorded()
+  const voters = [...etcd.members]
+  const learner = await newHost('m4 & *')
+  await write()
+  const before = await keys()
+  await add(etcdctl, learner, '--learner')
+  const peers = etcd.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`)
+  learner.spawn([`--initial-cluster=${peers}`, '--initial-cluster-state=existing'])
+  await planWhen(
+    'the learner to catch up',
+    ({ members }) =>
+      members.every(({ name, lastKnown }) => name !== '' && lastKnown?.revision === members[0].lastKnown.revision) &&
+      members.length === 4,
+  )
+  await kill(...voters)
+  const plan = await planWhen('the outage', ({ quorum }) => quorum === 'lost', '--gone', namesOf(...voters))
+
+  expect(plan.summary).toContain(`The learner ${learner.name} responds`)
+  expect(losses(plan)).toEqual({ [`rebuild:${learner.name}`]: '0', backup: null, history: null })
+  await operator.follow(steps(plan), { gone: voters.map(({ name }) => name) })
+  expect(await keys()).toEqual(before)
+})
+
+it('takes the survivor with the newest disk, although both last reported the same revision', async () => {
+  const { etcd, operator, etcdctl, keys, planWhen, stopEtcdscope, startEtcdscope } = await startRecorded({ members: 5 })
+  const [m1, m2, ...lost] = etcd.members
+  await stopEtcdscope()
+  await m1.stop()
+  for (let key = 0; key < 30; key++)
+    await until('a write', () => etcdctl('put', `/app/late/${key}`, 'new').catch(() => null))
+  const before = await keys()
+  await etcd.etcdctl(`--endpoints=${m2.endpoint}`, 'get', 'none')
+  await m2.stop()
+  await kill(...lost)
+  await startEtcdscope()
+  const plan = await planWhen('the outage', isDown, '--gone', namesOf(...lost))
+
+  expect(plan.options[0]).toMatchObject({ id: 'rebuild', loss: expect.stringContaining('judging by the last reports') })
+  const printed = await operator.follow(steps(plan), { gone: lost.map(({ name }) => name) })
+  expect(printed).toMatch(/The best copy is m2-/)
+  expect(await keys()).toEqual(before)
+
+  // The option for the stale survivor stops at the comparison.
+  const { command } = optionOf(plan, `rebuild:${m1.name}`).steps.find(({ text }) => text.startsWith('Compare'))
+  await expect(operator.shell(`rm rebuild-*.db; ${command}`)).rejects.toMatchObject({
+    code: 1,
+    stdout: expect.stringMatching(/The best copy is m2-.*not the expected copy/s),
+  })
+})
+
+it('rebuilds a member whose second voter was added and never started', async () => {
+  const { etcd, operator, etcdctl, write, keys, planWhen } = await startRecorded({ members: 1 })
+  await write()
+  const before = await keys()
+  await add(etcdctl, { name: 'mistake', peerUrl: 'http://127.0.0.1:1' })
+  const plan = await planWhen('the outage', ({ quorum, members }) => quorum === 'lost' && members.length === 2)
+
+  expect(plan.options[0].steps.map(({ text }) => text).join()).toContain('choose a rebuild instead')
+  await operator.follow(steps(plan, `rebuild:${etcd.members[0].name}`))
+  expect(await keys()).toEqual(before)
+})
+
+it('restores a compressed backup on new hosts with new addresses', async () => {
+  const { etcd, operator, write, keys, planWhen, newHost, applyLost } = await startRecorded()
+  const old = [...etcd.members]
+  const backup = path.join(etcd.folder, 'backup.db.gz')
+  await operator.shell(`etcdctl --endpoints=${old[0].endpoint} snapshot save b.db && gzip < b.db > ${backup}`)
+  await write()
+  const before = await keys()
+  await kill(...old)
+  for (const { dataDir } of old) await rm(dataDir, { recursive: true })
+  const flags = ['--gone', namesOf(...old), '--backup', backup]
+  expect((await planWhen('the outage', isDown, ...flags)).notes.join()).toContain('--new-address')
+
+  const addresses = []
+  for (const { name } of old) {
+    const { endpoint, peerUrl } = await newHost(name)
+    addresses.push(`${name}=127.0.0.1:${new URL(endpoint).port}:${new URL(peerUrl).port}`)
+  }
+  await operator.follow(steps(await planWhen('the outage', isDown, ...flags, '--new-address', addresses.join())), {
+    backup,
+  })
+  await applyLost()
+  expect(await keys()).toEqual(withoutLeased(before))
+})
