@@ -36,7 +36,7 @@ function copyData(recovery: Recovery, host: Host): Step[] {
   return [
     step(`Copy the data of ${host.name}.`, host.state === 'responding' ? sh`${copy} && ${save}` : copy, copied),
     step(
-      'Check that copy. If the check fails, rename the folder and copy the data again, because etcd may have written to it. If it keeps failing, mark the member as damaged and print the plan again.',
+      `Check the copy of ${host.name}. If the check fails, rename the folder and copy the data again, because etcd may have written to it. If it keeps failing, mark the member as damaged and print the plan again.`,
       compareCommand(recovery, folder),
       verifies(withOperator(folder)),
     ),

@@ -1,15 +1,15 @@
 import { badRequest } from '../../core/errors'
 import { isNamedByAddress } from '../../format/etcdctl'
-import type { Candidate } from './situation'
+import type { Named } from '../../format/recovery/step'
 
 /** Reads what the operator says about the members. Unless `isStrict` is set, an unknown member is ignored. */
 
-function find(members: readonly Candidate[], word: string): Candidate | undefined {
+function find<One extends Named>(members: readonly One[], word: string): One | undefined {
   const onHost = members.filter((one) => isNamedByAddress(one) && one.name.replace(/:\d+$/, '') === word)
   return members.find(({ name, id }) => name === word || id === word) ?? (onHost.length === 1 ? onHost[0] : undefined)
 }
 
-function unknownMember(members: readonly Candidate[], word: string, parameter: string) {
+function unknownMember(members: readonly Named[], word: string, parameter: string) {
   const names = members.map(({ name, id }) => name || id).join(', ')
   const why = members.some(isNamedByAddress)
     ? " etcd's metrics do not have the names of the members, so use these addresses."
@@ -23,7 +23,12 @@ function unknownMember(members: readonly Candidate[], word: string, parameter: s
 const entriesOf = (list = '') => list.split(',').flatMap((entry) => entry.trim() || [])
 
 /** Resolves a list of names or IDs. A space separates them too, unless it is part of a name. */
-export function named(members: readonly Candidate[], list: string | undefined, parameter: string, isStrict: boolean) {
+export function named<One extends Named>(
+  members: readonly One[],
+  list: string | undefined,
+  parameter: string,
+  isStrict: boolean,
+) {
   const words = entriesOf(list).flatMap((entry) => (find(members, entry) ? entry : entry.split(/\s+/)))
   return new Set(
     words.flatMap((word) => {
@@ -37,8 +42,12 @@ export function named(members: readonly Candidate[], list: string | undefined, p
 const addressForm = /^(.+)=([\w.-]+|\[[\da-f:]+\])(?::(\d+):(\d+))?$/is
 
 /** Returns the URLs of each member that moves. They keep their scheme, and their ports unless others are given. */
-export function newAddressesOf(members: readonly Candidate[], list: string | undefined, isStrict: boolean) {
-  const moved = new Map<Candidate, Pick<Candidate, 'clientUrls' | 'peerUrls' | 'isMoved'>>()
+export function newAddressesOf<One extends Named>(
+  members: readonly One[],
+  list: string | undefined,
+  isStrict: boolean,
+) {
+  const moved = new Map<One, { clientUrls: string[]; peerUrls: string[]; isMoved: true }>()
   for (const entry of entriesOf(list)) {
     const [, name, host, clientPort, peerPort] = addressForm.exec(entry) ?? []
     const isValid = [clientPort, peerPort].every(
