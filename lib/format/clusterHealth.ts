@@ -1,7 +1,7 @@
 import { type Cluster, hasLeader, isClusterProblem, storageFailureMessage } from '../contract/plain'
-import { limits, quotaLevel } from '../core/cluster/limits'
+import { limits } from '../core/cluster/limits'
 import type { StatusTone } from './statusTone'
-import { formatBytes, formatRoundedDuration, formatShare, formatTimestamp, plural } from './units'
+import { formatBytes, formatRoundedDuration, formatTimestamp, plural } from './units'
 
 /** A cluster's health as text. It is the headline of the Overview and Members pages and of `etcdscope status`. */
 
@@ -246,23 +246,11 @@ export function formatQuotaUsage(cluster: Cluster): string | null {
   ].join(', ')
 }
 
-/** Returns the more urgent of the database's share of its quota and its forecast. Null if neither needs attention. */
-export function quotaWarning(cluster: Cluster, nowMs: number) {
-  const { dbSizeBytes, quotaBytes, quotaGuessed } = cluster
-  const share = dbSizeBytes !== null && quotaBytes ? dbSizeBytes / quotaBytes : 0
-  const tone = quotaLevel(share, quotaGuessed)
-  const forecast = timeToQuota(cluster, nowMs)
-  if (forecast !== null && (forecast.tone === 'critical' || (forecast.tone === 'warn' && tone !== 'critical')))
-    return { tone: forecast.tone, text: `full in ${forecast.left}`, predicate: `reaches its quota in ${forecast.left}` }
-  const used = `${formatShare(share)} of its quota`
-  return tone === 'neutral' ? null : { tone, text: `at ${used}`, predicate: `uses ${used}` }
-}
-
 export function quotaProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
-  const warning = quotaWarning(cluster, nowMs)
+  const forecast = timeToQuota(cluster, nowMs)
   const detail = formatQuotaUsage(cluster)
-  if (warning === null || detail === null || cluster.alarms.some(({ type }) => type === 'NOSPACE')) return []
-  return [
-    { tone: warning.tone, label: `Database ${warning.text}`, detail, predicate: `${warning.predicate} (${detail})` },
-  ]
+  if (forecast === null || forecast.tone === 'neutral' || detail === null) return []
+  if (cluster.alarms.some(({ type }) => type === 'NOSPACE')) return []
+  const { tone, left } = forecast
+  return [{ tone, label: `Database full in ${left}`, detail, predicate: `reaches its quota in ${left} (${detail})` }]
 }

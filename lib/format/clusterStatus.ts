@@ -1,7 +1,8 @@
 import type { Cluster, HealthCounts, WorkloadsResponse } from '../contract'
-import { hasFreeSpace, quotaWarning, timeToQuota, wasNeverCompacted } from './clusterHealth'
+import { quotaLevel } from '../core/cluster/limits'
+import { hasFreeSpace, timeToQuota, wasNeverCompacted } from './clusterHealth'
 import type { StatusTone } from './statusTone'
-import { formatBytes, formatCount, formatLag, formatSpan, plural } from './units'
+import { formatBytes, formatCount, formatLag, formatShare, formatSpan, plural } from './units'
 
 /** When the current epoch's recording began. Null if nothing is recorded. */
 export function recordedSince(cluster: Pick<Cluster, 'firstTime' | 'source' | 'epoch' | 'epochs'>): string | null {
@@ -32,9 +33,11 @@ function quotaOutlook(cluster: Cluster, nowMs: number): QuotaStatus {
     const label = hasFreeSpace(cluster) ? 'space is available: disarm the alarm' : 'full: etcd rejects writes'
     return { tone: 'critical', label }
   }
-  const warning = quotaWarning(cluster, nowMs)
-  if (warning !== null) return { tone: warning.tone, label: warning.text }
   const forecast = timeToQuota(cluster, nowMs)
+  const share = dbSizeBytes !== null && quotaBytes ? dbSizeBytes / quotaBytes : 0
+  const tone = quotaLevel(share, cluster.quotaGuessed)
+  if (tone !== 'neutral' && forecast?.tone !== 'critical' && forecast?.tone !== tone)
+    return { tone, label: `at ${formatShare(share)} of its quota` }
   if (forecast !== null && forecast.leftMs <= 90 * 86_400_000) {
     return { tone: forecast.tone, label: `full in ${forecast.left}` }
   }

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { runChecks } from '@/lib/doctor/runChecks'
-import { clusterHealth } from '@/lib/format/clusterHealth'
 import { quotaStatus } from '@/lib/format/clusterStatus'
 import { checksOf } from '../../support/product/runDoctor'
 import { clusterOf, NOW_MS, threeMembers } from '../ui/membersFixtures'
@@ -34,8 +33,7 @@ it.each([
     alertRank('etcdDatabaseQuotaLowSpaceOpenShift', dbSizeBytes / 100),
     doctorRank('database-size', { dbSizeBytes, quotaBytes: 100 }),
     rankOf(quotaStatus(cluster, NOW_MS).tone),
-    rankOf(clusterHealth(cluster, NOW_MS).tone),
-  ]).toEqual(Array(4).fill(expected))
+  ]).toEqual(Array(3).fill(expected))
 })
 
 it('never shows a guessed quota as critical', () => {
