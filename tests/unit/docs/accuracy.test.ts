@@ -62,3 +62,18 @@ it.each([
 it('the README has the same figures', () => {
   expect(publishedIn(read('README.md'))).toEqual([currentFigureOf('Incidents'), currentFigureOf('Explanations')])
 })
+
+it('the README gives the figure for unfamiliar faults beside the one for common faults', () => {
+  const figures = [
+    ...read('README.md')
+      .replace(/\s+/g, ' ')
+      .matchAll(/(\d+ of \d+) (common|unfamiliar)/g),
+  ]
+  expect(figures.map(([, , kind]) => kind)).toEqual(['common', 'unfamiliar'])
+  for (const [, figure, kind] of figures) {
+    const ofKind = trials.filter(({ text }) => text.includes(`- Faults: ${kind}\n`))
+    const newest = ofKind.map(({ version }) => version).sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
+    const grades = ofKind.filter(({ version }) => version === newest).map((one) => one.grades)
+    expect(figure).toBe(`${sum(grades.map(([right = 0]) => right))} of ${sum(grades.flat())}`)
+  }
+})
