@@ -13,8 +13,10 @@ export interface Login {
   token(connection: LoginConnection): Promise<string | null>
   /** Drops the token if it is still the current one, so that concurrent rejections cause only one new login. */
   drop(token: string | null): void
-  /** Replaces a token that may be unusable. It stays if the login fails, because a login needs a quorum. */
-  renew(token: string | null, connection: LoginConnection): Promise<void>
+  /** Notes that a call with this token timed out at the endpoint. */
+  doubt(token: string | null, endpoint: string): void
+  /** Replaces a token that is doubted at the endpoint. It stays if the login fails, because a login needs a quorum. */
+  renew(endpoint: string, connection: LoginConnection): Promise<void>
   /** True if the token is so new that a lagging member may not know it yet. */
   isNew(token: string | null, nowMs: number): boolean
 }
@@ -38,6 +40,7 @@ export function createLogin(): Login {
   let current: { readonly token: string | null; readonly atMs: number } | null = null
   let running: Promise<string | null> | null = null
   let rejection: { readonly error: unknown; readonly atMs: number } | null = null
+  const doubted = new Map<string, string>()
 
   async function authenticate({ authenticate, clock }: LoginConnection): Promise<string | null> {
     const attempt = authenticate()
@@ -81,8 +84,13 @@ export function createLogin(): Login {
     drop(token) {
       if (current?.token === token) current = null
     },
-    async renew(token, { authenticate, clock }) {
-      if (token === null || current?.token !== token || Math.abs(clock.nowMs() - current.atMs) < renewalMs) return
+    doubt(token, endpoint) {
+      if (token !== null) doubted.set(endpoint, token)
+    },
+    async renew(endpoint, { authenticate, clock }) {
+      if (current === null || doubted.get(endpoint) !== current.token) return
+      if (Math.abs(clock.nowMs() - current.atMs) < renewalMs) return
+      doubted.delete(endpoint)
       const renewed = await authenticate().catch(() => undefined)
       if (renewed !== undefined) current = { token: renewed, atMs: clock.nowMs() }
     },

@@ -89,7 +89,6 @@ export function connectMember(
   const login = loginOf(settings)
   const closed = new AbortController()
   let etcd3: Etcd3 | undefined
-  let isRenewing = false
 
   function viaEtcd3<Response>(call: Etcd3Call<Response>): Send<Response> {
     return (token, signal) => {
@@ -133,18 +132,6 @@ export function connectMember(
   const tokenFor = async (signal?: AbortSignal) =>
     auth ? await login.token({ authenticate: () => authenticate(signal), clock, signal }) : null
 
-  /**
-   * A simple token carries a Raft index, and etcd waits for that index before it checks the token. A restore starts the
-   * index again, so a call with an older token times out instead of being rejected.
-   */
-  function renewAfterTimeout(token: string | null): void {
-    if (isRenewing) return
-    isRenewing = true
-    void login.renew(token, { authenticate: () => authenticate(closed.signal), clock }).then(() => {
-      isRenewing = false
-    })
-  }
-
   async function sendOnce<Response>(
     send: Send<Response>,
     token: string | null,
@@ -156,7 +143,9 @@ export function connectMember(
     signal?.addEventListener('abort', cancel, { once: true })
     const cancelDeadline = startTimer(clock, deadlineMs, () => {
       attempt.abort(noResponseError(endpoint, deadlineMs))
-      renewAfterTimeout(token)
+      // A simple token carries a Raft index, and etcd waits for that index before it checks the token. A restore starts
+      // the index again, so a call with an older token times out instead of being rejected.
+      login.doubt(token, endpointUrl)
     })
     try {
       return await send(token, attempt.signal)
@@ -169,6 +158,8 @@ export function connectMember(
   }
 
   async function unary<Response>(method: string, send: Send<Response>, options: CallOptions = {}): Promise<Response> {
+    // The login runs beside this call, because the caller of the one that timed out may have closed its connection.
+    void login.renew(endpointUrl, { authenticate: () => authenticate(closed.signal), clock })
     let waited = false
     for (let attempt = 1; ; attempt++) {
       const token = attempt === 1 && openMethods.has(method) ? login.cachedToken : await tokenFor(options.signal)

@@ -94,6 +94,7 @@ export async function startRecorded(options: Partial<StartEtcdOptions> = {}, wit
     settle,
     planWhen,
     recorded,
+    reader: collector.reader,
     stopEtcdscope: () => collector.stop(),
     startEtcdscope: () => collector.start(settings),
     /** Sets up a host for a member, and does not start it. It replaces the host of the same name. */

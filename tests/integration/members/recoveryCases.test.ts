@@ -1,7 +1,11 @@
 // @module-tag etcd
-import { rm } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { distributions } from '@/lib/format/recovery/distributions'
+import { exportLost } from '@/lib/query/recovery/exportLost'
+import { newClusterSteps } from '@/lib/query/recovery/optionSteps'
+import { testClusterName } from '../../support/collector/collectorHarness'
 import { until } from '../../support/until'
 import { isDown, kill, losses, namesOf, optionOf, patienceMs, startRecorded, withoutLeased } from './recordedCluster'
 
@@ -137,4 +141,67 @@ it('restores a compressed backup on new hosts with new addresses', async () => {
   })
   await applyLost()
   expect(await keys()).toEqual(withoutLeased(before))
+})
+
+it('takes the names and URLs of members that only their metrics describe from variables', async () => {
+  const { etcd, operator, etcdctl, write, keys } = await startRecorded({ members: 1 })
+  await write()
+  const before = await keys()
+  const [{ name, peerUrl, endpoint }] = etcd.members
+  const situation = {
+    cluster: { name: testClusterName, source: 'apiserver', dbSizeBytes: null },
+    members: [{ id: 'a1', name: '10.0.0.1:2381', state: 'responding', clientUrls: [], peerUrls: [] }],
+    distribution: distributions.plain,
+    version: etcd.version,
+    highestRevision: 10n,
+    token: 'recovery-1-c1',
+  }
+  const plan = newClusterSteps(situation, { kind: 'rebuild', expected: null })
+  const aliases = { [name]: '10.0.0.1:2381' }
+  await expect(operator.follow(plan, { aliases })).rejects.toThrow('NAME_OF_10_0_0_1_2381')
+  expect(etcd.members[0].pid).not.toBeNull()
+
+  const variables = {
+    NAME_OF_10_0_0_1_2381: name,
+    PEER_URL_OF_10_0_0_1_2381: peerUrl,
+    CLIENT_URL_OF_10_0_0_1_2381: endpoint,
+  }
+  await operator.follow(plan, { aliases, variables })
+  expect(await etcdctl('member', 'list')).toContain(`${name}, ${peerUrl}`)
+  expect(await keys()).toEqual(before)
+})
+
+it("follows a restore to below its token's Raft index, and refuses too many lost keys without reading their values", async () => {
+  const { etcd, operator, cli, etcdctl, settle, recorded, reader, stopEtcdscope, startEtcdscope } = await startRecorded(
+    {
+      members: 1,
+      args: ['--max-txn-ops=30000'],
+    },
+  )
+  const [backup, txn] = ['backup.db', 'txn'].map((name) => path.join(etcd.folder, name))
+  await etcdctl('snapshot', 'save', backup)
+  await writeFile(txn, `\n${Array.from({ length: 20_100 }, (_, key) => `put /many/${key} v\n`).join('')}\n\n`)
+  await operator.shell(`etcdctl --endpoints=${etcd.endpoints} --command-timeout=2m txn < ${txn}`)
+  // Each call logs in, which takes an entry of the Raft log.
+  for (let login = 0; login < 30; login++) await etcdctl('get', 'none')
+  await stopEtcdscope()
+  await startEtcdscope()
+  await etcdctl('put', '/app/last', 'new')
+  await settle()
+  await etcd.restoreSnapshot(backup, { token: 'restored' })
+  await recorded()
+
+  const stored = await reader()
+  const valueAt = vi.fn(stored.valueAt.bind(stored))
+  const scope = {
+    reader: new Proxy(stored, { get: (_, name) => (name === 'valueAt' ? valueAt : stored[name]) }),
+    nowMs: Date.now(),
+  }
+  const exported = exportLost(scope, await stored.cluster(testClusterName), { format: 'txn-script', at: 'now' })
+  await expect(exported).rejects.toThrow('more than 20,000 keys')
+  expect(valueAt.mock.calls.length).toBeLessThan(100)
+  expect(await cli('export', '--lost')).toMatchObject({
+    out: '',
+    err: expect.stringMatching(/^etcdscope: .*20,000 keys/),
+  })
 })
