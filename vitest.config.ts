@@ -10,7 +10,7 @@ const isLongRun = process.env.ETCDSCOPE_TEST_LONG === '1'
 /** `.ci/install` provides neither Citus nor QEMU, so their tests run only on request. */
 const optionalFiles = ['citus', 'lab']
   .filter((name) => process.env[`ETCDSCOPE_TEST_${name.toUpperCase()}`] !== '1')
-  .map((name) => `**/${name}.long.test.ts`)
+  .map((name) => `**/${name}*.long.test.ts`)
 
 const suite = (name: string, options: TestUserConfig) => ({
   extends: true as const,

@@ -1,6 +1,6 @@
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import type { ControlPlane } from '../../support/kubernetes/controlPlane'
@@ -29,25 +29,21 @@ interface GuestOptions {
   readonly kubeletPort?: number
 }
 
-/** The control plane needs the user `system:node:NAME`. */
-export async function startGuest(plane: ControlPlane, { images = [], kubeletPort: port }: GuestOptions = {}) {
-  const node = port === undefined ? guestNode : 'localhost'
+/** Builds the guest's disk on first use, and returns the folder for the files that it unpacks over that disk. */
+export async function prepareGuest(folder: string): Promise<string> {
   if (!existsSync(`${lab}/base.img`))
     await run('bash', [`${import.meta.dirname}/buildGuest.sh`, lab, program('kubelet')], { maxBuffer: 1 << 24 })
-  const folder = path.join(plane.etcd.folder, 'guest')
   for (const name of ['etc', 'images']) mkdirSync(`${folder}/files/${name}`, { recursive: true })
-  for (const image of images) cpSync(image, `${folder}/files/images/${path.basename(image)}`)
-  writeFileSync(`${folder}/files/etc/kubeconfig`, JSON.stringify(kubeconfigOf(plane, node)))
-  writeFileSync(`${folder}/files/etc/kubelet.json`, JSON.stringify({ ...kubeletSettings, port }))
-  await run('tar', ['-cf', `${folder}/files.tar`, '-C', `${folder}/files`, 'etc', 'images'])
+  return `${folder}/files`
+}
 
-  const network = [
-    'user,id=net,net=10.96.0.0/24,ipv6=off,restrict=on',
-    `guestfwd=tcp:10.96.0.1:443-cmd:${lab}/root/usr/bin/busybox nc 127.0.0.1 ${new URL(plane.address).port}`,
-    ...(port === undefined ? [] : [`hostfwd=tcp:127.0.0.1:${port}-:${port}`]),
-  ]
+/** `forwards` are the only connections between the guest and this machine. `more` are options for QEMU. */
+export async function bootGuest(folder: string, node: string, forwards: readonly string[], more = ['-m', '2048']) {
+  await run('tar', ['-cf', `${folder}/files.tar`, '-C', `${folder}/files`, ...readdirSync(`${folder}/files`)])
+  const network = ['user,id=net,net=10.96.0.0/24,ipv6=off,restrict=on', ...forwards]
   const options = [
-    ['-accel', 'tcg,tb-size=512', '-cpu', 'Westmere,+pclmulqdq', '-m', '2048', '-nodefaults', '-display', 'none'],
+    ['-accel', 'tcg,tb-size=512', '-cpu', 'Westmere,+pclmulqdq', ...more],
+    ['-nodefaults', '-display', 'none'],
     ['-serial', `file:${lab}/console.log`, '-kernel', `${lab}/root/vmlinuz`, '-initrd', `${lab}/initrd.cpio`],
     ['-append', `quiet console=ttyS0 mitigations=off tsc=reliable apparmor=0 cryptomgr.notests hostname=${node}`],
     ['-drive', `file=${lab}/base.img,format=raw,if=virtio,snapshot=on`],
@@ -63,6 +59,21 @@ export async function startGuest(plane: ControlPlane, { images = [], kubeletPort
     await exited
     process.off('exit', kill)
   }
+  return { child, powerOff }
+}
+
+/** The control plane needs the user `system:node:NAME`. */
+export async function startGuest(plane: ControlPlane, { images = [], kubeletPort: port }: GuestOptions = {}) {
+  const node = port === undefined ? guestNode : 'localhost'
+  const folder = path.join(plane.etcd.folder, 'guest')
+  const files = await prepareGuest(folder)
+  for (const image of images) cpSync(image, `${files}/images/${path.basename(image)}`)
+  writeFileSync(`${files}/etc/kubeconfig`, JSON.stringify(kubeconfigOf(plane, node)))
+  writeFileSync(`${files}/etc/kubelet.json`, JSON.stringify({ ...kubeletSettings, port }))
+  const { child, powerOff } = await bootGuest(folder, node, [
+    `guestfwd=tcp:10.96.0.1:443-cmd:${lab}/root/usr/bin/busybox nc 127.0.0.1 ${new URL(plane.address).port}`,
+    ...(port === undefined ? [] : [`hostfwd=tcp:127.0.0.1:${port}-:${port}`]),
+  ])
   const isReady = async () => {
     if (child.exitCode !== null) throw new Error('QEMU exited.')
     const { code } = await plane.tryKubectl(['wait', `node/${node}`, '--for=create', '--timeout=20s'])
@@ -90,7 +101,7 @@ const kubeconfigOf = ({ etcd }: ControlPlane, node: string) => ({
 })
 
 /** There is no cluster DNS, so every Pod has a harmless warning Event. */
-const kubeletSettings = {
+export const kubeletSettings = {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',
   kind: 'KubeletConfiguration',
   authentication: { anonymous: { enabled: true }, webhook: { enabled: false } },
