@@ -25,6 +25,7 @@ export const kubeadm: Distribution = {
   name: 'kubeadm',
   source: {
     title: 'Operating etcd clusters for Kubernetes',
+    wasRun: 'Its rebuild and restore were run on one node, but not its replacement of a node.',
   },
   dataDirectoryHint: `It is the hostPath of the volume etcd-data in etcd.yaml, usually ${dataDirectory}.`,
   etcdctlSetup: [
