@@ -1,5 +1,7 @@
 import type { CauseKind } from '../contract'
+import { compareVersions, minorVersion } from '../core/cluster/serverVersion'
 import { listText } from '../core/text/listText'
+import { comparedSetting } from '../doctor/settings'
 import { convincingScore, type DetectorFinding, type Difference } from './finding'
 import { linesIn, textOf } from './timeline/logLines'
 import { changeText, isAddress, labelOf, type Reading, settingsOf } from './timeline/memberSettings'
@@ -18,6 +20,7 @@ const produces: readonly (readonly [RegExp, readonly CauseKind[]])[] = [
   [/^(heartbeat|election|pre-vote)/, [...peerFaults, 'leader-placement']],
   [/^snapshot/, ['snapshot-transfer', 'memory-growth']],
   [/^max-(request|concurrent)/, ['rejected-requests', 'large-values', 'corruption']],
+  [/-dir$/, ['failed-start', 'data-loss', 'corruption']],
   [/^peerAddress$/, [...peerFaults, 'failed-start']],
   [/^clientAddress$/, ['member-down', 'member-stopped', 'client-tls', 'traffic-drop']],
 ]
@@ -30,6 +33,10 @@ function adviceOn(timeline: Timeline, name: string, member: string, now: Reading
   if (name === 'peerAddress')
     return `Compare the peer URL of ${member} with \`etcdctl member list\`. If they differ, run \`etcdctl member update ${id} --peer-urls=NEW_URL\`, or restore the previous address.`
   if (name === 'clientAddress') return `Check that clients and etcdscope use the new client address of ${member}.`
+  if (isAddress(name)) return null
+  if (name === 'version' && compareVersions(minorVersion(now.text), minorVersion(usual.text)) < 0)
+    return `This is a downgrade. Unless \`etcdctl downgrade enable\` prepared it, start etcd ${usual.text} on ${member} again.`
+  if (name.endsWith('-dir')) return `Undo the change of \`--${name}\` on ${member}, or move its files to the new place.`
   if (name === 'version') return `Check ${member} against the upgrade notes for etcd ${usual.text} and ${now.text}.`
   if (now.value === undefined) return `Check why ${member} has ${name} ${now.text} instead of ${usual.text}.`
   const flag = name === 'quota' ? '--quota-backend-bytes' : 'LimitNOFILE'
@@ -58,11 +65,13 @@ export function differencesOf(timeline: Timeline, finding: Subject): Difference[
       const advice = isAddress(name) && !canProduce(name) ? null : adviceOn(timeline, name, member, now, before)
       return [{ name, member, text: changeText(name, member, before, now), advice }]
     }
+    // Other settings, such as directories, normally differ between members.
+    if (!comparedSetting.test(name) && !/^(quota|maxFiles|version)$/.test(name)) return []
     const currentOf = (other: string) => readings(other, name).at(-1)
     const others = timeline.othersThan(member).flatMap((other) => currentOf(other) ?? [])
     const usual =
       others.find(isHigher) ?? (others.every(({ text }) => text === others[0]?.text) ? others[0] : undefined)
-    if (isAddress(name) || usual === undefined || usual.text === now.text) return []
+    if (usual === undefined || usual.text === now.text) return []
     const names = listText(timeline.members.filter((other) => currentOf(other)?.text === usual.text))
     const text = `${labelOf(name)} on ${member} is ${now.text}, against ${usual.text} on ${names}.`
     return [{ name, member, text, advice: canProduce(name) ? adviceOn(timeline, name, member, now, usual) : null }]

@@ -115,6 +115,8 @@ function loggedDelays(timeline: Timeline): Symptom[] {
 function absences(timeline: Timeline): Symptom[] {
   // Without metrics, no failed read opens an incident for a member that has no leader.
   const isUnprobed = (span: TimeSpan) => lengthOf(span) >= sustainedMs && !timeline.hasMetrics(span)
+  const beganUnobserved = ([first]: readonly TimeSpan[], members: readonly string[]) =>
+    first !== undefined && members.every((member) => timeline.stateAt(member, first.fromMs - 2_000) === undefined)
   const symptom = (
     kind: Symptom['kind'],
     spans: readonly TimeSpan[],
@@ -130,7 +132,7 @@ function absences(timeline: Timeline): Symptom[] {
       kind,
       members,
       opens: kind === 'quorum' ? 'critical' : kind === 'leaderless' && chain.some(isUnprobed) ? 'warning' : null,
-      text: `${what} ${durationsText(chain)}.`,
+      text: `${what} ${durationsText(chain).replace('for ', beganUnobserved(chain, members) ? 'for at least ' : 'for ')}.`,
     }))
   const outages = outagesOf(timeline)
   return [

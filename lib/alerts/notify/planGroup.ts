@@ -88,8 +88,8 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
     if (one.alert.firing) return true
     if (one.told) return rules.sendResolved
     // This alert ended before the channel was notified of it. Send it anyway, unless it is silenced or inhibited. Quiet
-    // hours only delay it.
-    return mute === null || mute.by === 'quiet hours'
+    // hours and the wait for an incident only delay it.
+    return mute === null || mute.by === 'quiet hours' || mute.by === 'incident'
   })
   const unmuted = members.filter((one) => !muted.has(one))
   // A muted incident is not repeated, so it cannot stand in for the alerts that have joined it.
@@ -227,9 +227,18 @@ function planMessage(
       stillFiring: stillFiring.length > 0,
       firingSeverities: [...new Set(stillFiring.map(({ alert }) => alert.severity))],
       // Firing alerts come first, then an incident, then higher severities.
-      alerts: included.map((one) => one.alert).toSorted((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs),
+      alerts: included
+        .map((one) => asSent(one, rules))
+        .toSorted((a, b) => rank(a) - rank(b) || a.startsMs - b.startsMs),
     },
   }
+}
+
+/** Without this note, a receiver would get the resolution of an alert that it has never heard of. */
+function asSent({ alert, told }: GroupMember, { keepAlive }: GroupRules): GroupMember['alert'] {
+  if (alert.firing || told || keepAlive) return alert
+  const summary = `${alert.summary} (already over)`
+  return { ...alert, summary, annotations: { ...alert.annotations, summary } }
 }
 
 function rank({ firing, rule, severity }: GroupMember['alert']): number {

@@ -209,8 +209,7 @@ export class Planner {
         })
         continue
       }
-      const incident =
-        mayJoin && alert.firing && !told && supersededBy === null ? await incidents.toJoin(alert, route) : null
+      const incident = mayJoin && !told && supersededBy === null ? await incidents.toJoin(alert, route) : null
       if (incident === 'wait') group.incidentMutes.set(alert.id, { by: 'incident', untilMs: nowMs + incidentCheckMs })
       if (incident === 'wait' || incident === null) continue
       const target = await this.#groupOf(touched, route, incident)

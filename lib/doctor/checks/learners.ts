@@ -14,8 +14,11 @@ export const learners: Check = {
   run({ members, isComplete, nowMs }) {
     const all = members.filter(({ isLearner }) => isLearner)
     const voters = members.filter(({ isLearner, isUnstarted, problem }) => !isLearner && !isUnstarted && !problem)
+    // With a password, a promotion through a follower can time out.
+    const leaders = voters.filter(({ isLeader }) => isLeader)
+    const targets = leaders.length > 0 ? leaders : voters
     const findings = all.flatMap(({ id = 'ID', name, isUnstarted, peerUrls, startedMs = nowMs }) => {
-      const step = (text: string, verb: string) => ({ text, command: etcdctl(voters, 'member', verb, id) })
+      const step = (text: string, verb: string) => ({ text, command: etcdctl(targets, 'member', verb, id) })
       if (isUnstarted) {
         const fix = step(`Start ${name}, or else remove it.`, 'remove')
         return { detail: `The learner ${name} at ${peerUrls.join(', ')} was added but has not started.`, fix }

@@ -25,6 +25,8 @@ const rowsPerRead = 2_000
 const maxRows = 100_000
 /** Keys that were created within this time before their deletion were temporary, like those of a queue or a CI job. */
 const lastingMs = 3_600_000
+/** In a history that is younger than `lastingMs`, all keys are that recent, so only these count as temporary. */
+const youngMs = 10 * 60_000
 /** The first backfill gives old deletions the time at which it read them. It is over within this time. */
 const firstBackfillMs = 3_600_000
 
@@ -94,9 +96,13 @@ export class DeletionTracker {
     const isPartial = this.#rows.length >= maxRows && last === this.#rows.at(-1)
     const inTests = rows.filter((row) => isTestNamespace(namespaceOf(row) ?? '')).length
     const left = isPartial ? await totalAt(last.revision) : totalBefore - (count - created - inTests)
-    // If the history is younger, nothing shows that the keys were temporary.
     const earlier = await reader.revisionAt(cluster, epoch, first.atMs - lastingMs)
-    const lasting = Math.min(totalBefore, (earlier !== null && (await totalAt(earlier))) || totalBefore)
+    const youngCount = () =>
+      this.#once(`young ${epoch} ${first.revision} ${last.revision}`, () => this.#young(rows, burst.prefix))
+    const lasting = Math.min(
+      totalBefore,
+      (earlier !== null && (await totalAt(earlier))) || totalBefore - (await youngCount()),
+    )
     return {
       ...burst,
       ...(await requestOf(reader, cluster, first, burst.namespace)),
@@ -112,6 +118,18 @@ export class DeletionTracker {
       totalBefore,
       lostShare: Math.min(1, Math.max(0, (lasting - left) / Math.max(1, lasting))),
     }
+  }
+
+  /** Counts the deleted keys whose creation was seen live shortly before. A first read or a backfill shows no age. */
+  async #young(rows: readonly ChangeRow[], prefix: string): Promise<number> {
+    const [first] = rows
+    if (first === undefined) return 0
+    const recently = { epoch: first.epoch, fromMs: first.atMs - youngMs, toRevision: first.revision - 1n }
+    const keyRange = prefixRange(Buffer.from(prefix))
+    const created = await this.#changes({ ...recently, keyRange, ops: ['create'] }, maxRows)
+    const nameOf = ({ key }: ChangeRow) => Buffer.from(key).toString('latin1')
+    const seen = new Set(created.filter((row) => row.origin === 'watch' && row.atSource !== 'bound').map(nameOf))
+    return rows.filter((row) => seen.delete(nameOf(row))).length
   }
 
   #once(name: string, count: () => Promise<number>): Promise<number> {

@@ -36,7 +36,7 @@ function divergences(timeline: Timeline): Suspicion[] {
       isConfirmed: true,
       damagedMemberIds: timeline.idsAt(minority, episode.fromMs),
       title: members.length > 0 ? `Data of ${names} differs` : 'Data corruption',
-      summary: `The members do not have the same data${members.length > 0 ? `: ${names} differs` : ''}. ${hasAlarm ? 'etcd rejects requests until the CORRUPT alarm is disarmed.' : 'Clients get different results from different members.'}`,
+      summary: `The members do not have the same data${members.length > 0 ? `: ${names} differs${differs ? '' : ' from the leader, but either can have the wrong data'}` : ''}. ${hasAlarm ? 'etcd rejects requests until the CORRUPT alarm is disarmed.' : 'Clients get different results from different members.'}`,
       nextStep: `${differs ? '' : 'Check which member differs from the majority with `etcdctl endpoint hashkv --cluster`. '}Keep clients away from ${names}, and keep a copy of the data directory. Then run \`etcdscope recover\`, which prints the steps to replace a member.${hasAlarm ? ' Finally, run `etcdctl alarm disarm`.' : ''}`,
       clues: [
         hasAlarm && metricClue(0.97, 'corruptAlarm', 'etcd raised the CORRUPT alarm.'),

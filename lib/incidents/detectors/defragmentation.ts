@@ -4,7 +4,23 @@ import { type Detector, metricClue } from '../finding'
 import { episodesOf } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { stepMs } from '../timeline/sampleGrid'
+import type { Signal } from '../timeline/signals'
 import type { Timeline } from '../timeline/timeline'
+
+const maxUnendedMs = 60_000
+const slowReadS = 0.2
+
+/** Without a logged end, a defragmentation lasts only as long as the metrics show that the member does not serve. */
+function blockedUntil(timeline: Timeline, member: string, startMs: number): number {
+  const span = { fromMs: startMs, toMs: Math.min(timeline.span.toMs, startMs + maxUnendedMs) }
+  if (!timeline.hasMetrics(span, [member])) return startMs
+  for (let step = timeline.stepAt(startMs + timeline.scrapeMs) + 1; timeline.timeOf(step) < span.toMs; step++) {
+    const at = (signal: Signal) => timeline.at(signal, member, step)
+    if (at('defragmenting') === 0 || (at('readLatency') < slowReadS && !(at('readFailures') > 0)))
+      return Math.max(startMs, timeline.timeOf(step) - 2 * timeline.scrapeMs)
+  }
+  return span.toMs
+}
 
 /** Returns the defragmentations of each member. `tookMs` is NaN until etcd reports it. */
 export function defragmentationsOf(timeline: Timeline) {
@@ -19,13 +35,14 @@ export function defragmentationsOf(timeline: Timeline) {
       0,
     ).map((one) => widened(one, Math.max(0, timeline.peak('defragmentationTime', member, one) * 1000 - stepMs / 2), 0))
     const logged = linesIn(timeline, { ...timeline.span, members }, 'defrag-started').map(({ atMs }) => {
-      const [end] = linesIn(
-        timeline,
-        { fromMs: atMs, toMs: timeline.span.toMs, members },
-        'defrag-finished',
-        'starting',
-      )
-      return { fromMs: atMs, toMs: end?.atMs ?? Math.min(timeline.span.toMs, atMs + 60_000) }
+      const after = { fromMs: atMs, toMs: timeline.span.toMs, members }
+      const [end] = linesIn(timeline, after, 'defrag-finished', 'starting', 'disk-full')
+      const blockedMs = blockedUntil(timeline, member, atMs)
+      // etcd logs no end if a defragmentation fails, so the next end can be that of a later one.
+      const isOwnEnd =
+        end?.kind === 'defrag-finished' &&
+        linesIn(timeline, { ...after, fromMs: atMs + 1_000, toMs: end.atMs }, 'defrag-started').length === 0
+      return { fromMs: atMs, toMs: isOwnEnd ? end.atMs : Math.min(end?.atMs ?? blockedMs, blockedMs) }
     })
     return chained([...running, ...finished, ...logged], 0)
       .map(hullOf)
@@ -58,7 +75,7 @@ export const defragmentation: Detector = {
         opens: blockedMs >= 2_000 ? 'info' : null,
         isConfirmed: blockedMs >= 1_000,
         title: `Defragmentation of ${member}`,
-        summary: `${member} was defragmented for ${duration}. A member serves no requests during that time.`,
+        summary: `${member} ${Number.isNaN(tookMs) ? `ran a defragmentation for ${duration}, and no end of it was seen` : `was defragmented for ${duration}`}. A member serves no requests during that time.`,
         nextStep:
           'Defragment one member at a time and outside peak hours. Move leadership and clients away from it first.',
         clues: [

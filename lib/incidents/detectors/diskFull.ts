@@ -1,6 +1,6 @@
 import { listText } from '../../core/text/listText'
 import { hullOf, overlaps } from '../../core/time/timeSpan'
-import { type Detector, logClue, stateClue } from '../finding'
+import { type Detector, logClue, quoteOf, stateClue } from '../finding'
 import { episodesOfLines } from '../timeline/episodes'
 import { systemErrorsOf } from '../timeline/logLines'
 import { outagesOf } from '../timeline/outages'
@@ -25,8 +25,9 @@ export const diskFull: Detector = {
           opens: 'warning',
           isConfirmed: true,
           title: `Disk full on ${names}`,
-          summary: `The file system of ${names} has no space left, so etcd cannot write its data.`,
-          nextStep: `Free space on ${names} or enlarge the volume, and then start etcd. Do not delete WAL files.`,
+          summary:
+            `The file system of ${names} has no space left, so etcd cannot write its data. ${lines[0] ? quoteOf(lines[0]) : ''}`.trim(),
+          nextStep: `Free space on ${names} or enlarge the volume${outages.length > 0 ? ', and then start etcd' : ''}. Do not delete WAL files.`,
           clues: [logClue(0.9, lines[0]), outages.length > 0 && stateClue(0.07, `${names} stopped responding.`)],
         }
       },

@@ -27,6 +27,7 @@ export const expensiveReads: Detector = {
     ranges: noSurgeAbove(manyReadsPerS),
     cpu: noSurgeAbove(busyCpu),
     watchEvents: always,
+    streamedRanges: always,
   },
   effectOf: ['snapshot-transfer'],
   detect(timeline) {
@@ -90,6 +91,12 @@ function suspicionOf(timeline: Timeline, episode: Episode, logged: readonly Time
   const [largest] = own.toSorted((a, b) => (b.fields.responseBytes ?? 0) - (a.fields.responseBytes ?? 0))
   const isLarge = sent.during >= 1_000_000
   const isFrequent = ranges.during >= Math.max(300, 5 * ranges.before)
+  // etcd 3.7 logs nothing about a list that it sends as a stream.
+  const streamed = compareWithBaseline(timeline, 'streamedRanges', episode)
+  const isUnlogged = largest === undefined && streamed.during > 0
+  const where = isUnlogged
+    ? "the audit log or the API server's metrics of lists, because etcd does not log streamed reads"
+    : "etcd's log or the audit log"
   return {
     ...episode,
     holdMs: repeatMs,
@@ -102,7 +109,7 @@ function suspicionOf(timeline: Timeline, episode: Episode, logged: readonly Time
     isConfirmed: largest !== undefined || isFrequent,
     title: `Expensive reads through ${names}`,
     summary: `${client ? `The client ${client} reads` : 'Clients read'} ${prefix ?? 'much more than usual'} through ${names}: ${isLarge || !isFrequent ? `responses amount to ${sent.text}` : `there are ${ranges.text}`}.`,
-    nextStep: `${client ? 'Make that client' : "Find the client in etcd's log or the audit log. Make it"} read in pages, or watch for changes instead of listing repeatedly.`,
+    nextStep: `${client ? 'Make that client' : `Find the client in ${where}. Make it`} read in pages, or watch for changes instead of listing repeatedly.`,
     clues: [
       isLarge && sent.clue(0.7),
       isFrequent && ranges.clue(isLarge ? 0.05 : 0.7),
@@ -111,6 +118,7 @@ function suspicionOf(timeline: Timeline, episode: Episode, logged: readonly Time
         source: 'log',
         text: `${largest.member} logged ${largest.fields.limit ? 'a' : 'an unpaginated'} read of ${prefix ?? 'a range'} with ${formatCount(largest.fields.responseCount ?? 0)} keys and ${formatBytes(largest.fields.responseBytes ?? 0)}.`,
       },
+      isUnlogged && streamed.clue(0.05),
       memory.during >= 1.3 * memory.before && memory.clue(0.05),
       cpu.during >= 2 * cpu.before && cpu.clue(0.05),
     ],

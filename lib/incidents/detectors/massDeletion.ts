@@ -35,7 +35,7 @@ function suspicionOf(deletion: MassDeletion): Suspicion {
   const summary = deletion.isWholeNamespace
     ? `${author ?? 'A client'} deleted the Namespace, which removed ${what} ${when}.`
     : `${author ?? (deletion.isOneRequest ? 'One request' : 'One or more clients')} deleted ${what} ${when}.`
-  const extent = `Before that, ${exactNumber(totalBefore)} ${noun} of configuration were recorded.`
+  const extent = `Before that, ${exactNumber(totalBefore)} ${noun} of configuration were recorded${count > totalBefore ? ', and more were created meanwhile' : ''}.`
   return {
     fromMs,
     toMs,

@@ -11,6 +11,8 @@ import { stepMs } from '../timeline/sampleGrid'
 const nextStepFor = (member: string) =>
   `Read the last lines of the log of ${member}. If they show no error, look for an out-of-memory kill with \`journalctl -k\`.`
 
+const failingDisk = /input\/output error|read-only file system/
+
 export const memberCrash: Detector = {
   kind: 'member-crash',
   rivals: [
@@ -48,7 +50,10 @@ export const memberCrash: Detector = {
         isConfirmed: fatalLine !== undefined || isUnannounced || outage.end === 'restarted',
         title: `${member} crashed`,
         summary: `The etcd process on ${member} ended without shutting down. ${fatalLine ? `It logged: ${textOf(fatalLine).slice(0, 200).replace(/\.$/, '')}.` : isUnannounced ? 'It logged no error, so it was probably killed or its host failed.' : 'Its log would show whether it exited with an error or was killed.'}`,
-        nextStep: nextStepFor(member),
+        nextStep:
+          fatalLine && failingDisk.test(textOf(fatalLine))
+            ? `Check the disk of ${member}, for example with \`dmesg\`, before you start etcd on it again.`
+            : nextStepFor(member),
         clues: [
           logClue(0.85, fatalLine),
           isUnannounced && {

@@ -32,7 +32,7 @@ export function obstaclesOf(timeline: Timeline, down: readonly string[], span: T
     const outage = outages.findLast((one) => one.member === member && overlaps(one, span))
     if (outage === undefined) return []
     const fault = dataFaultOf(timeline, outage)
-    if (fault?.isCurrent) return { member, kind: fault.kind, line: fault.line }
+    if (fault?.isCurrent && fault.isCertain) return { member, kind: fault.kind, line: fault.line }
     const line = failedStartsOf(timeline, outage).at(-1)
     // A later start that has not failed means that the error was fixed.
     const since = { fromMs: (line?.atMs ?? 0) + 1, toMs: span.toMs - 5_000, members: [member] }

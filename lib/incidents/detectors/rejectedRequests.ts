@@ -1,9 +1,11 @@
 import { listText } from '../../core/text/listText'
+import { lengthOf } from '../../core/time/timeSpan'
 import { formatCount } from '../../format/units'
 import { compareWithBaseline, type Detector, logClue, metricClue, quoteOf } from '../finding'
 import { type Episode, episodesWhere, severityOfLoad, sustainedMs } from '../timeline/episodes'
 import { heaviest, linesIn, textOf } from '../timeline/logLines'
 import { always, noSurgeAbove } from '../timeline/quietLimits'
+import { stepMs } from '../timeline/sampleGrid'
 import { sumOf, type Timeline } from '../timeline/timeline'
 
 /** The gRPC codes with which a working etcd refuses a request. A row with a method takes precedence. */
@@ -25,17 +27,29 @@ const meanings: Readonly<Record<string, string>> = {
 const unambiguous = ['PermissionDenied', 'Unauthenticated']
 const minErrorsPerS = 0.5
 
+/** The errors that etcdscope's own read probe can get. It repeats a read whose token was rejected. */
+const probeErrors = /^Range (Unauthenticated|PermissionDenied|Unavailable|DeadlineExceeded|Canceled)$/
+
+/** Returns the rate of an error, without the part that etcdscope's read probes can account for. */
+function clientErrorsAt(timeline: Timeline, member: string, step: number, part: string): number {
+  const rate = timeline.at('errors', member, step, part)
+  if (!probeErrors.test(part)) return rate
+  const own = timeline.at(part === 'Range Unauthenticated' ? 'readProbes' : 'readFailures', member, step)
+  return Math.max(0, rate - (own || 0))
+}
+
 /** Returns the periods in which a method returned an error code much more often than usual. */
 export function errorSurgesOf(timeline: Timeline) {
   if (!timeline.reaches('errors', minErrorsPerS)) return []
   return timeline.namesOf('errors', 'peer').flatMap((part) => {
     const isSurging = (member: string, step: number, sinceMs: number) => {
-      const rate = timeline.at('errors', member, step, part)
-      // The counter does not exist before the first error. That means 0 only if the member was being scraped.
+      const rate = clientErrorsAt(timeline, member, step, part)
+      // The counter does not exist before the first error. That means 0 only if the cluster was being scraped. A new
+      // member has no baseline of its own.
       const baselineMs = sinceMs - timeline.scrapeMs
       return (
         rate >= minErrorsPerS &&
-        timeline.usual('cpu', member, baselineMs) >= 0 &&
+        timeline.members.some((one) => timeline.usual('cpu', one, baselineMs) >= 0) &&
         !(rate < 5 * timeline.usual('errors', member, baselineMs, part))
       )
     }
@@ -47,15 +61,51 @@ export function errorSurgesOf(timeline: Timeline) {
 }
 
 export function errorsText(timeline: Timeline, episode: Episode): string {
-  const countOf = (part?: string) =>
-    Math.round(sumOf(episode.members.map((member) => timeline.total('errors', member, episode, part))))
-  const parts = timeline
+  const first = timeline.stepAt(episode.fromMs)
+  const steps = Array.from({ length: Math.ceil(lengthOf(episode) / stepMs) }, (_, index) => first + index)
+  const ratesOf = (part: string) =>
+    episode.members.flatMap((member) => steps.map((step) => clientErrorsAt(timeline, member, step, part)))
+  const counts = timeline
     .namesOf('errors', 'peer')
-    .filter(countOf)
-    .sort((a, b) => countOf(b) - countOf(a))
-    .slice(0, 5)
-  const counts = parts.map((part) => `${part.replace(' ', ' with ')} (${formatCount(countOf(part))})`)
-  return `About ${formatCount(countOf())} client requests to ${listText(episode.members)} failed${counts.length > 0 ? `: ${listText(counts)}` : ''}.`
+    .map((part) => ({ part, count: Math.round((sumOf(ratesOf(part)) * stepMs) / 1000) }))
+    .filter(({ count }) => count > 0)
+    .sort((a, b) => b.count - a.count)
+  const names = listText(episode.members)
+  if (counts.length === 0) return `Requests to ${names} failed, but they may all have been those of etcdscope.`
+  const parts = counts.slice(0, 5).map(({ part, count }) => `${part.replace(' ', ' with ')} (${formatCount(count)})`)
+  return `About ${formatCount(sumOf(counts.map(({ count }) => count)))} client requests to ${names} failed: ${listText(parts)}.`
+}
+
+const areLearners = (timeline: Timeline, { members, fromMs, toMs }: Episode) =>
+  members.every((member) => timeline.stateAt(member, (fromMs + toMs) / 2) === 'learner')
+
+/** Errors that begin within this time after a member's start point to that member. */
+const afterStartMs = 60_000
+
+/** If only some members refuse, what distinguishes them is more likely the cause than the clients are. */
+function peculiarity(timeline: Timeline, episode: Episode, facts: string) {
+  const { members, fromMs } = episode
+  const names = listText(members)
+  if (timeline.othersThan(...members).length === 0) return null
+  if (areLearners(timeline, episode))
+    return {
+      isConfirmed: false,
+      suspectedTitle: `Clients send requests to the learner ${names}, which refuses them`,
+      summary: `${names} is a learner, and a learner serves only serializable reads. ${facts}`,
+      nextStep: `Promote ${names} with \`etcdctl member promote\`, or take it out of the clients' endpoints.`,
+    }
+  const hasJustStarted = (member: string) =>
+    timeline
+      .historyOf(member)
+      ?.outages.some((one) => one.end === 'restarted' && Math.abs(fromMs - one.toMs) < afterStartMs)
+  if (!members.every(hasJustStarted)) return null
+  return {
+    isConfirmed: false,
+    suspectedTitle: `${names} has refused requests since its restart`,
+    summary: `The errors began when ${names} restarted, and the other members do not have them. ${facts}`,
+    rivals: ['a client that keeps an old token', "The client's log has the full error."] as const,
+    nextStep: `Compare the flags and the files of ${names}, such as its certificates and the key that signs tokens, with those of the other members.`,
+  }
 }
 
 /** etcd logs the error of a write that fails while it is applied. An occasional line belongs to another client. */
@@ -96,21 +146,25 @@ export const rejectedRequests: Detector = {
   effectOf: ['quota-exceeded', 'corruption', 'lease-expiry', 'quorum-lost', 'slow-disk', 'auth-load', 'auth-required'],
   detect: (timeline) =>
     errorSurgesOf(timeline).flatMap(({ part, method, code, ...episode }) => {
-      const meaning = meanings[part] ?? meanings[code]
+      // A learner of etcd 3.5 refuses with Unavailable. On a voter, that code is a symptom of another fault.
+      const isRefusal = code === 'Unavailable' && areLearners(timeline, episode)
+      const meaning = isRefusal ? 'the member is a learner' : (meanings[part] ?? meanings[code])
       // Clients routinely revoke leases that have already expired.
       if (meaning === undefined || part === 'LeaseRevoke NotFound') return []
       const line = method === 'Range' ? undefined : commonestFailure(timeline, episode)
       const title = `${method} requests fail with ${code}`
+      const summary = `${listText(episode.members)} rejected ${method} requests with ${code}. etcd returns this code if ${meaning}.${line ? ` ${quoteOf(line)}` : ''}`
       return {
         ...episode,
         opens: severityOfLoad(episode, true),
         isConfirmed: unambiguous.includes(code),
         title,
         suspectedTitle: `${title}, possibly because of the client`,
-        summary: `${listText(episode.members)} rejected ${method} requests with ${code}. etcd returns this code if ${meaning}.${line ? ` ${quoteOf(line)}` : ''}`,
+        summary,
         nextStep:
           'Find the client that logs this error. Check what changed in its requests, its credentials or the limits of etcd.',
         clues: [metricClue(0.7, 'errors', errorsText(timeline, episode)), logClue(0, line)],
+        ...peculiarity(timeline, episode, summary),
         ...(code === 'OutOfRange' && method !== 'LeaseGrant' && oldRevision(timeline, episode)),
       }
     }),

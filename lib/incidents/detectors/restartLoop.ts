@@ -4,7 +4,8 @@ import { memberFailure } from '../explainedInputs'
 import { type Detector, logClue, metricClue, type SharedFault } from '../finding'
 import { withLastSeconds } from '../lastSeconds'
 import { linesIn } from '../timeline/logLines'
-import { outagesOf } from '../timeline/outages'
+import { type MemberOutage, outagesOf } from '../timeline/outages'
+import type { Timeline } from '../timeline/timeline'
 
 /** A rolling restart restarts each member once, or twice with a retry. */
 const minRestarts = 3
@@ -21,6 +22,18 @@ const sharedLoop: SharedFault = {
   }),
 }
 
+/** Members that fail within this time of each other fail together. */
+const togetherMs = 10_000
+
+/** If other members fail together with one that had restarted alone, that failure is not part of its loop. */
+function withoutGeneralOutage(timeline: Timeline, outages: readonly MemberOutage[]): readonly MemberOutage[] {
+  const all = outagesOf(timeline)
+  const alone = outages.filter(
+    (own) => !all.some(({ member, fromMs }) => member !== own.member && Math.abs(fromMs - own.fromMs) < togetherMs),
+  )
+  return alone.length === outages.length - 1 && alone.at(-1) !== outages.at(-1) && alone.length > 0 ? alone : outages
+}
+
 export const restartLoop: Detector = {
   kind: 'restart-loop',
   rivals: [
@@ -35,7 +48,8 @@ export const restartLoop: Detector = {
   detect: (timeline) =>
     timeline.members.flatMap((member) => {
       const ended = outagesOf(timeline).filter((one) => one.member === member && one.end !== 'resumed')
-      return chained(ended, maxIntervalMs).flatMap((outages) => {
+      return chained(ended, maxIntervalMs).flatMap((chain) => {
+        const outages = withoutGeneralOutage(timeline, chain)
         const span = { ...hullOf(outages), members: [member] }
         const restarts = outages.filter(({ end }) => end === 'restarted').length
         // Accept one restart fewer than `minRestarts`, because the member may still be down in the newest outage.

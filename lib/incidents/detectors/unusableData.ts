@@ -13,27 +13,37 @@ export const dataFaultTexts: Readonly<Record<DataFault['kind'], (names: string) 
   empty: (names) => `data of ${names} is missing`,
 }
 
-const describing = (kind: DataFault['kind'], quote: string) => (names: string) => ({
-  title: `The ${dataFaultTexts[kind](names)}`,
-  summary: `The ${dataFaultTexts[kind](names)}, so restarting does not help. ${quote}`,
-  nextStep:
-    kind === 'damaged'
-      ? `Keep a copy of the data directory of ${names}. Then run \`etcdscope recover\`, which prints the steps for the cluster's present state.`
-      : `Check whether the data volume of ${names} is mounted, and what deleted or replaced the directory. If the data is gone, run \`etcdscope recover\`, which prints the steps for the cluster's present state.`,
-})
+const describing =
+  ({ kind, isCertain }: DataFault, quote: string) =>
+  (names: string) => ({
+    title: `The ${dataFaultTexts[kind](names)}`,
+    summary: isCertain
+      ? `The ${dataFaultTexts[kind](names)}, so restarting does not help. ${quote}`
+      : `etcd cannot use the data directory of ${names}. ${quote}`,
+    nextStep:
+      kind === 'damaged'
+        ? `Keep a copy of the data directory of ${names}. Then run \`etcdscope recover\`, which prints the steps for the cluster's present state.`
+        : `Check whether the data volume of ${names} is mounted, and what deleted or replaced the directory. If the data is gone, run \`etcdscope recover\`, which prints the steps for the cluster's present state.`,
+  })
+
+const rivals = [
+  'intact data with a changed `--data-dir`, `--wal-dir` or version',
+  "Compare the member's flags and version with those of its last good start.",
+] as const
 
 export function unusableData(timeline: Timeline, kinds: readonly DataFault['kind'][]): Suspicion[] {
   return outagesOf(timeline).flatMap((outage) => {
     const fault = dataFaultOf(timeline, outage)
     if (fault === null || !kinds.includes(fault.kind)) return []
-    const describe = describing(fault.kind, quoteOf(fault.line))
+    const describe = describing(fault, quoteOf(fault.line))
     return {
       ...outage,
       ...describe(outage.member),
       opens: 'warning' as const,
-      isConfirmed: true,
-      damagedMemberIds: fault.isCurrent ? timeline.idsAt(outage.members, outage.fromMs) : [],
-      shared: { fault: fault.kind, describe },
+      isConfirmed: fault.isCertain,
+      rivals,
+      damagedMemberIds: fault.isCurrent && fault.isCertain ? timeline.idsAt(outage.members, outage.fromMs) : [],
+      shared: { fault: `${fault.kind} ${fault.isCertain}`, describe },
       clues: [logClue(0.96, fault.line)],
     }
   })

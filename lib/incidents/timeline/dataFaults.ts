@@ -11,6 +11,8 @@ export interface DataFault {
   readonly line: TimelineLogLine
   /** False if the member has since been started, and has kept running. */
   readonly isCurrent: boolean
+  /** False if a changed setting or version could explain the error too. */
+  readonly isCertain: boolean
 }
 
 /** The second message is a Raft panic. */
@@ -60,5 +62,23 @@ export function dataFaultOf(timeline: Timeline, outage: MemberOutage): DataFault
   const isCurrent = linesIn(timeline, { ...afterwards, members }, 'starting').length === 0
   const kind = kindOf(line) ?? 'damaged'
   const before = linesIn(timeline, { fromMs: 0, toMs: line.atMs, members }, 'starting', 'ready').at(-1)
-  return { kind: kind === 'vanished' && before?.kind === 'starting' ? 'empty' : kind, line, isCurrent }
+  const found = kind === 'vanished' && before?.kind === 'starting' ? 'empty' : kind
+  const changed = changedSinceWorking(timeline, members, line.atMs)
+  // The member looks in another place, so the error says nothing about its data.
+  if (changed?.some((name) => name.endsWith('-dir'))) return null
+  const isCertain = changed === null ? found !== 'empty' : !changed.includes('version')
+  return { kind: found, line, isCurrent, isCertain }
+}
+
+/** Returns what differs between the last start that worked and the last one before `atMs`. Null if either is unknown. */
+function changedSinceWorking(timeline: Timeline, members: readonly string[], atMs: number): string[] | null {
+  const lines = linesIn(timeline, { fromMs: 0, toMs: atMs, members }, 'starting', 'ready')
+  const worked = lines.findLast(({ kind }, index) => kind === 'starting' && lines[index + 1]?.kind === 'ready')
+  const [before, now] = [worked, lines.findLast(({ kind }) => kind === 'starting')].map((line) => ({
+    version: line?.fields.version,
+    'data-dir': line?.fields.details?.['data-dir'],
+    'wal-dir': line?.fields.details?.['wal-dir'],
+  }))
+  if (before?.['data-dir'] === undefined || now?.['data-dir'] === undefined) return null
+  return (['version', 'data-dir', 'wal-dir'] as const).filter((name) => before[name] !== now[name])
 }

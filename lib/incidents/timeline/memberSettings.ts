@@ -1,6 +1,5 @@
-import { comparedSetting } from '../../doctor/settings'
 import { formatBytes } from '../../format/units'
-import { linesIn } from './logLines'
+import { linesIn, type TimelineLogLine } from './logLines'
 import { signals } from './signals'
 import type { Timeline } from './timeline'
 
@@ -20,7 +19,26 @@ const addresses = {
   clientAddress: ['advertise-client-urls', 'listen-client-urls'],
 }
 
-export const isAddress = (name: string) => name in addresses
+/** An address is never shown, and is compared only with the member's own past. */
+export const isAddress = (name: string) => name in addresses || /(^|-)urls?$/.test(name)
+
+/**
+ * Every other field of the start line is a setting. These describe the build or the first start, repeat another field,
+ * or have their own reading.
+ */
+const notASetting =
+  /^(go-|member-(dir|initialized)$|initial-cluster|wal-dir-dedicated$|auto-compaction-interval$|name$|quota-(backend|size)-bytes$|(initial-advertise|listen)-peer-urls$|(advertise|listen)-client-urls$)/
+const unset = 'not set'
+
+/** A field that is empty is not stored. Another version can also lack a field, so only a directory then counts as unset. */
+function settingsOfLine(lines: readonly TimelineLogLine[], { fields }: TimelineLogLine): [string, string][] {
+  const { details = {}, version } = fields
+  if (!('data-dir' in details)) return Object.entries(details).filter(([name]) => !notASetting.test(name))
+  const names = lines.flatMap((other) =>
+    Object.keys(other.fields.details ?? {}).filter((name) => other.fields.version === version || name.endsWith('-dir')),
+  )
+  return [...new Set(names)].filter((name) => !notASetting.test(name)).map((name) => [name, details[name] ?? unset])
+}
 
 /** Returns each setting's successive values, oldest first. The name is a signal, an address or etcd's own name. */
 export function settingsOf(timeline: Timeline, member: string): Map<string, Reading[]> {
@@ -33,12 +51,14 @@ export function settingsOf(timeline: Timeline, member: string): Map<string, Read
     if (value > 0) note(name, { atMs, value, text: name === 'quota' ? formatBytes(value) : String(value) })
   }
   const isScraped = timeline.within('quota', member, timeline.span).length > 0
-  for (const { atMs, fields } of linesIn(timeline, { ...timeline.span, fromMs: 0, members: [member] }, 'starting')) {
+  const starts = linesIn(timeline, { ...timeline.span, fromMs: 0, members: [member] }, 'starting')
+  for (const line of starts) {
+    const { atMs, fields } = line
     const { details = {}, version } = fields
     if (!isScraped || atMs < timeline.span.fromMs) limit('quota', atMs, Number(details['quota-backend-bytes']))
     // A version that fails to start is never scraped.
     if (version !== undefined) note('version', { atMs, text: version })
-    for (const [name, text] of Object.entries(details)) if (comparedSetting.test(name)) note(name, { atMs, text })
+    for (const [name, text] of settingsOfLine(starts, line)) note(name, { atMs, text })
     for (const [name, urls] of Object.entries(addresses)) {
       if (urls.every((one) => one in details)) note(name, { atMs, text: urls.map((one) => details[one]).join(', ') })
     }
@@ -71,5 +91,7 @@ export const labelOf = (name: string) => labels[name] ?? `The setting ${name}`
 
 export function changeText(name: string, member: string, from: Reading, to: Reading): string {
   if (name === 'version') return `${member} changed from etcd ${from.text} to ${to.text}.`
+  if (!isAddress(name) && (from.text === unset || to.text === unset))
+    return `${labelOf(name)} on ${member} was ${from.text === unset ? `set to ${to.text}` : `removed. It was ${from.text}`}.`
   return `${labelOf(name)} on ${member} changed${isAddress(name) ? '' : ` from ${from.text} to ${to.text}`}.`
 }

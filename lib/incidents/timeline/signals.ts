@@ -47,9 +47,15 @@ const serverErrors = new Set(['Unavailable', 'DeadlineExceeded', 'ResourceExhaus
 
 /** Every stream ends with one of these codes when its client disconnects. */
 const streamEnds = new Set(['Canceled', 'Unavailable', 'Unknown'])
-/** Maintenance calls are left out, because most of them come from etcdscope. */
-const isClientError = ({ grpc_code: code = 'OK', grpc_type: type, grpc_service: service }: Labels) =>
-  code !== 'OK' && service !== 'etcdserverpb.Maintenance' && (type === 'unary' || !streamEnds.has(code))
+/** etcd 3.7 can send a list as a stream. It is still one request, which ends by itself. */
+const isRequest = (labels: Labels) => labels.grpc_type === 'unary' || labels.grpc_method === 'RangeStream'
+/** Most of these calls come from etcdscope. */
+const isOwnCall = (labels: Labels) =>
+  labels.grpc_service === 'etcdserverpb.Maintenance' || labels.grpc_method === 'MemberList'
+function isClientError(labels: Labels): boolean {
+  const { grpc_code: code = 'OK' } = labels
+  return code !== 'OK' && !isOwnCall(labels) && (isRequest(labels) || !streamEnds.has(code))
+}
 
 export const signals = {
   readLatency: signal(readLatencyMetric, 'Read latency', 'seconds'),
@@ -62,7 +68,8 @@ export const signals = {
   ownLag: signal('etcdscope_recording_lag_seconds', 'Recording lag of etcdscope', 'seconds'),
   storageFailure: signal(storageFailureMetric, "Failure of the API server's storage", 'seconds', { as: 'last' }),
   failedCalls: signal(calls, 'Failed client requests', '1/s', {
-    where: (labels) => labels.grpc_type === 'unary' && serverErrors.has(labels.grpc_code ?? ''),
+    where: (labels) =>
+      isRequest(labels) && labels.grpc_method !== 'MemberList' && serverErrors.has(labels.grpc_code ?? ''),
   }),
   errors: signal(calls, 'Client errors', '1/s', {
     where: isClientError,
@@ -116,6 +123,7 @@ export const signals = {
   bytesOut: signal('etcd_network_client_grpc_sent_bytes_total', 'Client traffic out', 'bytes/s'),
   bytesIn: signal('etcd_network_client_grpc_received_bytes_total', 'Client traffic in', 'bytes/s'),
   ranges: signal('etcd_mvcc_range_total', 'Range reads', '1/s'),
+  streamedRanges: signal(calls, 'Streamed range reads', '1/s', method('RangeStream')),
   puts: signal('etcd_mvcc_put_total', 'Puts', '1/s'),
   deletes: signal('etcd_mvcc_delete_total', 'Deleted keys', '1/s'),
   proposals: signal('etcd_server_proposals_committed_total', 'Committed proposals', '1/s'),

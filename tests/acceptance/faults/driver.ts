@@ -15,6 +15,7 @@ import { clusterFaults } from './clusterFaults'
 import { FaultCluster, type Node } from './faultCluster'
 import { harmless } from './harmless'
 import { memberFaults } from './memberFaults'
+import { misleadingFaults } from './misleadingFaults'
 import { operatorFaults } from './operatorFaults'
 import type { Run, Scenario } from './scenario'
 
@@ -24,6 +25,7 @@ export const scenarios: readonly Scenario[] = [
   ambiguousFaults,
   operatorFaults,
   clusterFaults,
+  misleadingFaults,
   harmless,
 ].flat()
 

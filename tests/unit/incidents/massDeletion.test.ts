@@ -88,6 +88,23 @@ it.each([
   expect(await listAt(20)).toEqual(expected)
 })
 
+it.each([
+  ['were seen to be created two minutes ago', -120, {}, 'info'],
+  ['were created half an hour ago', -1_800, {}, 'critical'],
+  ['came with the first read', -120, { origin: 'resync' }, 'critical'],
+  ['came with the first backfill', -120, { atSource: 'bound' }, 'critical'],
+])('in the first hour, deleting all keys that %s gets the right severity', async (_, createdAt, how, severity) => {
+  const { write, listAt } = await history()
+  const all = keys('/a/', 200)
+  await write(
+    createdAt,
+    'create',
+    all.map((one) => ({ ...one, ...how })),
+  )
+  await write(0, 'delete', all)
+  expect(await listAt(20)).toEqual([`${severity}: Deletion of 200 keys under /a/`])
+})
+
 it('keys that are replaced one by one are not lost', async () => {
   const { write, listAt } = await history()
   const all = keys('/a/', 40)

@@ -71,7 +71,16 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     }
     const incident = (await recentIncidents(reader, row, nowMs)).find(({ id }) => id === alert.labels.incident)
     if (incident === undefined) return null
-    const title = (incident.to ?? incident.quietSince) ? `${incident.title} (already over)` : incident.title
+    // The cluster's status shows a disarmed alarm some seconds before the incident does.
+    const isDisarmed =
+      incident.causes[0]?.kind === 'quota-exceeded' &&
+      cluster.state === 'live' &&
+      cluster.alarmsKnown &&
+      cluster.alarms.length === 0
+    const title =
+      (incident.to ?? incident.quietSince) || (isDisarmed && incident.causes[0]?.confidence === 'confirmed')
+        ? `${incident.title} (already over)`
+        : incident.title
     const { summary, annotations } = rule.annotations.summary === incidentSummary ? summarized(title) : alert
     // The incident's own text replaces the rule's generic description.
     const specific = Object.entries(annotations).filter(([, text]) => text !== incidentDescription)

@@ -1,0 +1,57 @@
+import { once } from 'node:events'
+import path from 'node:path'
+import { EtcdMember } from '../../support/etcd/etcdMember'
+import { freePorts } from '../../support/network/freePorts'
+import { connectClient } from './faultCluster'
+import type { Scenario } from './scenario'
+
+/** Faults whose evidence looks like that of another fault, or that have no healthy time to compare with. */
+
+export const misleadingFaults: readonly Scenario[] = [
+  {
+    name: 'moved-wal-directory',
+    kinds: ['failed-start'],
+    vagueKinds: ['member-down', 'member-stopped'],
+    role: 'follower',
+    async inject({ target: { etcd }, repeat }) {
+      await etcd.stop()
+      await repeat(5_000, () => etcd.spawn([`--wal-dir=${etcd.dataDir}-wal`]))
+      await etcd.kill('SIGKILL')
+      etcd.spawn([])
+    },
+  },
+  {
+    // etcd 3.4 panics afterwards, so record this with a seed that selects 3.5.
+    name: 'failed-defragmentation',
+    kinds: ['disk-full'],
+    role: 'follower',
+    async inject({ cluster, target, hold }) {
+      // Only the new file of a defragmentation is created with `openat` after the start.
+      const end = cluster.inject(target, 'openat', 'error=ENOSPC')
+      await new Promise((resolve) => setTimeout(resolve, 1_000))
+      await once(cluster.etcdctl(target, ['defrag']), 'exit')
+      await end()
+      await hold()
+    },
+  },
+  {
+    name: 'clients-use-learner',
+    kinds: ['rejected-requests'],
+    members: () => [],
+    async inject({ cluster, target, repeat }) {
+      const [endpoint, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
+      await once(cluster.etcdctl(target, ['member', 'add', 'm3', '--learner', `--peer-urls=${peerUrl}`]), 'exit')
+      const peers = [...cluster.nodes.map(({ name, etcd }) => `${name}=${etcd.peerUrl}`), `m3=${peerUrl}`]
+      const learner = new EtcdMember({
+        ...{ name: 'm3', endpoint, peerUrl, peerUrlForOthers: peerUrl, certificates: null },
+        folder: path.dirname(target.etcd.dataDir),
+        binary: cluster.binaries.etcd,
+        args: [`--initial-cluster=${peers}`, '--initial-cluster-state=existing'],
+      })
+      learner.spawn()
+      const client = connectClient(endpoint, null)
+      await repeat(200, () => client.put('/app/orders/1').value('paid').exec())
+      cluster.nodes.push({ index: 3, name: 'm3', etcd: learner, url: endpoint, client })
+    },
+  },
+]
