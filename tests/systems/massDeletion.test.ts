@@ -18,6 +18,9 @@ let apiserver: ApiRecording
 
 beforeAll(async () => {
   plane = await startControlPlane()
+  // Objects whose creation was just recorded would count as temporary.
+  await plane.kubectl(['create', 'namespace', 'shop'])
+  await fill('shop', 'ConfigMap', 150, (at) => ({ data: { at: String(at) } }))
   const { certificates, endpoints } = plane.etcd
   etcd = await createCollectorHarness(plane.etcd)
   await etcd.start({ endpoints, tls: { ca: certificates?.ca ?? null, cert: null, key: null, serverName: null } })
@@ -63,8 +66,6 @@ async function deletions() {
 
 it('ignores Events, reports a deleted namespace, and its commands restore it', async () => {
   await recorded()
-  await plane.kubectl(['create', 'namespace', 'shop'])
-  await fill('shop', 'ConfigMap', 150, (at) => ({ data: { at: String(at) } }))
   await fill('shop', 'Event', 150, () => ({ involvedObject: { kind: 'ConfigMap', name: 'item-0', namespace: 'shop' } }))
   await plane.kubectl(['delete', '--raw', '/api/v1/namespaces/shop/events'])
   expect(await deletions()).toEqual([[], []])
