@@ -1,6 +1,6 @@
 'use client'
 
-import { type FocusEvent, type KeyboardEvent, type RefObject, useLayoutEffect, useState } from 'react'
+import { type FocusEvent, type KeyboardEvent, type RefObject, useLayoutEffect, useRef, useState } from 'react'
 
 /** The index of the header row, which has the sort buttons. */
 export const HEAD_ROW = -1
@@ -21,6 +21,8 @@ interface GridKeysOptions {
  */
 export function useGridKeys({ scroller, count, scrollTo, onOpen }: GridKeysOptions) {
   const [active, setActive] = useState<number | null>(null)
+  // The focus returns to this row, for example after a panel was closed.
+  const lastActive = useRef(0)
   useLayoutEffect(() => {
     // Remove the controls of newly mounted rows from the tab order. The user reaches them with the arrow keys.
     for (const one of scroller.current?.querySelectorAll<HTMLElement>(inTabOrder) ?? []) one.tabIndex = -1
@@ -61,9 +63,11 @@ export function useGridKeys({ scroller, count, scrollTo, onOpen }: GridKeysOptio
     event.preventDefault()
     move()
   }
-  const onFocus = () => setActive((index) => index ?? (count > 0 ? 0 : HEAD_ROW))
+  const onFocus = () => setActive((index) => index ?? Math.min(lastActive.current, count - 1))
   const onBlur = (event: FocusEvent<HTMLDivElement>) => {
-    if (!event.currentTarget.contains(event.relatedTarget)) setActive(null)
+    if (event.currentTarget.contains(event.relatedTarget)) return
+    lastActive.current = Math.max(0, active ?? 0)
+    setActive(null)
   }
   return { active, handlers: { onKeyDown, onFocus, onBlur } }
 }

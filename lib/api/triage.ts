@@ -111,7 +111,7 @@ function rankProblems(cluster: string, found: readonly KubernetesProblem[]): Tri
       severity: isOutage(worst) ? 'critical' : 'warning',
       since,
       subject: link(worst),
-      symptom: worst.unavailable ? `Nothing available: ${symptom}` : symptom,
+      symptom: `${worst.unavailable ? 'Nothing available: ' : worst.rolloutFailed ? 'Rollout failed: ' : ''}${symptom}`,
       cause: step && {
         text: stepText(step),
         href: objectHref(cluster, step, { to: step.revision }),

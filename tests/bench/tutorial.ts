@@ -42,15 +42,13 @@ async function followTutorial(page: Page): Promise<void> {
   await page.getByRole('complementary', { name: 'Demo' }).waitFor()
   // The one-hour range keeps the period before the demo's history out of the screenshot.
   await page.goto(`${product.address}/?range=1h`)
-  await main.getByText('Slow disk on demo-1').first().waitFor()
+  await main.getByRole('link', { name: 'shop/checkout', exact: true }).waitFor()
   await main.getByText('PAYMENTS_URL').first().waitFor()
   await main.locator('.recharts-curve').first().waitFor({ state: 'attached' })
   await page.getByText('Recording', { exact: true }).first().waitFor()
-  await page.setViewportSize({ width: 1440, height: 1080 })
   // A busy machine can slow the demo's members while it starts.
   await main.getByText('3 of 3 members healthy').first().waitFor()
   await screenshot('overview')
-  await page.setViewportSize({ width: 1440, height: 900 })
   await page.goto(product.address)
 
   await navigate('Main', 'Members')

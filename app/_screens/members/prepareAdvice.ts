@@ -57,7 +57,7 @@ export function prepareAdvice(input: AdviceInput): Advice[] {
     ...repairs.filter(({ isUrgent }) => !isUrgent).map((one) => procedureAdvice(one, 'warn')),
   ]
   const later = [
-    ...alertAdvice(input),
+    ...alertAdvice(input, findings),
     ...(members.length > 0 || input.backups?.last ? [backupAdvice(input, findings, backUp)] : []),
     ...(reclaim ? [spaceAdvice(reclaim, space[0])] : []),
     ...others.map(findingAdvice),
@@ -109,8 +109,20 @@ function memberAdvice(member: Member, { cluster, nowMs }: AdviceInput): Advice[]
   return [{ id, tone, title: `Check ${name}`, lines, steps: member.latencyMs === null ? steps : [] }]
 }
 
-function alertAdvice({ alerts }: AdviceInput): Advice[] {
-  const own = alerts.filter(({ rule, severity }) => /^etcd(?!scope)|leader/i.test(rule) && severity !== 'info')
+/** The rules that report the same condition as a check. */
+const rulesOfChecks: Readonly<Record<string, RegExp>> = {
+  certificates: /^etcdCertificate/,
+  'database-size': /^etcdDatabaseQuota/,
+  defragmentation: /^etcdDatabaseHighFragmentation/,
+  backup: /^etcdBackup/,
+}
+
+function alertAdvice({ alerts }: AdviceInput, findings: readonly Finding[]): Advice[] {
+  const isListed = ({ rule, severity }: AdviceInput['alerts'][number]) =>
+    findings.some((one) => rulesOfChecks[one.id]?.test(rule) && (severity !== 'critical' || one.status === 'failed'))
+  const own = alerts.filter(
+    (one) => /^etcd(?!scope)|leader/i.test(one.rule) && one.severity !== 'info' && !isListed(one),
+  )
   const worst = highestSeverity(own)
   if (worst === null) return []
   const lines = [[...new Set(own.map(({ rule }) => rule))].join(', ')]

@@ -19,6 +19,7 @@ export const problemSymptom = z.object({
     'volume',
     'deletion',
     'workload',
+    'node',
   ]),
   key: z.string().nullable().describe('The affected object. Null for a client.'),
   kind: z.string(),
@@ -26,6 +27,7 @@ export const problemSymptom = z.object({
   name: z.string(),
   summary: z.string(),
   unavailable: z.boolean().optional().describe('Set for a workload. True if none of its replicas is available.'),
+  rolloutFailed: z.boolean().optional().describe('Set for a workload. True if it exceeded its progress deadline.'),
   since: time,
 })
 export type ProblemSymptom = z.infer<typeof problemSymptom>

@@ -16,6 +16,8 @@ export interface Search {
 export interface SymptomFinding extends Pick<Explanation, 'causes' | 'evidence' | 'suspects'> {
   readonly symptom: ProblemSymptom
   readonly reason?: string
+  /** The share of a workload's desired replicas that is available. */
+  readonly availableShare?: number
 }
 
 export interface ProblemCandidate {

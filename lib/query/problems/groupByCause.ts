@@ -3,18 +3,23 @@ import { minBigInt } from '../../core/int64'
 import type { SymptomFinding } from './candidate'
 
 const rankOf = ({ symptom }: SymptomFinding) => problemSymptom.shape.type.options.indexOf(symptom.type)
+/** A problem shows the causes of its first finding, so the workload that suffers most must come first. */
+const byRank = (a: SymptomFinding, b: SymptomFinding) =>
+  rankOf(a) - rankOf(b) || (a.availableShare ?? 1) - (b.availableShare ?? 1)
 
 /** Merges the findings that have one root cause into one problem. The newest problem comes first. */
 export function groupByCause(findings: readonly SymptomFinding[], epoch: number): KubernetesProblem[] {
   const problems = new Map<string, KubernetesProblem>()
   const seen = new Set<string>()
-  for (const finding of findings.toSorted((a, b) => rankOf(a) - rankOf(b))) {
+  for (const finding of findings.toSorted(byRank)) {
     const { symptom } = finding
     // The chain of another symptom can pass through this object, and prove what is only suspected here.
     const proof =
       finding.causes.length > 0
         ? undefined
         : findings.find(({ causes }) => causes.some(({ key, change }) => key === symptom.key && change === null))
+    // The other problem already names this Node as its cause.
+    if (proof !== undefined && symptom.type === 'node') continue
     const { causes, suspects } = proof ?? finding
     const id = idOf(proof ?? finding, epoch)
     // A client can be denied several kinds of request, but is listed once.

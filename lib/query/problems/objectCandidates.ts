@@ -34,13 +34,32 @@ export const workloadCandidates: CandidateSource = async (search) => {
   // Outages come first, because a search may not reach the end of the list.
   const suspects = rows.filter(isSuspect).sort((a, b) => Number(isDown(b)) - Number(isDown(a)) || newestFirst(a, b))
   return suspects.map((row) => {
-    const { health, healthSinceMs } = row.step
-    const unavailable = isDown(row)
-    const candidate = objectCandidate(search, row.key, `${health} ${healthSinceMs} ${unavailable}`, 'workload')
+    const { health, healthSinceMs, reason, available, desired } = row.step
+    const state = { unavailable: isDown(row), rolloutFailed: reason === 'ProgressDeadlineExceeded' }
+    const availableShare = desired ? (available ?? 0) / desired : 1
+    const marker = `${health} ${healthSinceMs} ${state.unavailable} ${state.rolloutFailed}`
+    const candidate = objectCandidate(search, row.key, marker, 'workload')
     const examine = () =>
-      candidate.examine().then((found) => found && { ...found, symptom: { ...found.symptom, unavailable } })
+      candidate
+        .examine()
+        .then((found) => found && { ...found, availableShare, symptom: { ...found.symptom, ...state } })
     return { ...candidate, examine }
   })
+}
+
+/** A Node is also briefly not ready while it joins or leaves the cluster. */
+export const nodeCandidates: CandidateSource = async (search) => {
+  const { epoch, revision, atMs } = search.point
+  const rows = await search.scope.reader.trackedAt(search.cluster, epoch, revision, 'node', { that: 'needAttention' })
+  return rows
+    .filter(({ step }) => atMs - step.healthSinceMs >= rolloutMs)
+    .sort(newestFirst)
+    .map(({ key, step }) => {
+      const candidate = objectCandidate(search, key, String(step.revision), 'node')
+      const examine = () => candidate.examine().then((found) => (found?.reason === 'NodeNotReady' ? found : null))
+      // A cordoned Node is also a candidate for a blocked drain, which must keep its own result.
+      return { ...candidate, id: `node ${candidate.id}`, examine }
+    })
 }
 
 /** Finds the Services that lost their endpoints, and the webhook configurations, which depend on Services. */

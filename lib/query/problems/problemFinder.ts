@@ -7,7 +7,13 @@ import type { CandidateSource, ProblemCandidate, Search, SymptomFinding } from '
 import { ChangeTails } from './changeTails'
 import { clientCandidates } from './clientCandidates'
 import { groupByCause } from './groupByCause'
-import { drainCandidates, releaseCandidates, serviceCandidates, workloadCandidates } from './objectCandidates'
+import {
+  drainCandidates,
+  nodeCandidates,
+  releaseCandidates,
+  serviceCandidates,
+  workloadCandidates,
+} from './objectCandidates'
 import { runawayCandidates } from './runawayCandidates'
 import {
   autoscalerCandidates,
@@ -29,6 +35,7 @@ const sourcesByType: Readonly<Record<ProblemSymptom['type'], readonly CandidateS
   volume: [volumeCandidates],
   deletion: [deletionCandidates],
   workload: [workloadCandidates],
+  node: [nodeCandidates],
 }
 
 const maxCandidatesPerSource = 200

@@ -63,6 +63,21 @@ describe('a list', () => {
     expect(errors).toEqual([])
   })
 
+  it('returns to the row that had the focus', async () => {
+    const { page } = await showPage('/c/recorded/history?noise=1')
+    const grid = page.getByRole('grid', { name: /./ }).first()
+    await grid.getByRole('row').nth(3).waitFor()
+    await grid.focus()
+    const active = grid.locator('[role=row][data-active=true]')
+    await page.keyboard.press('ArrowDown')
+    const second = await active.getAttribute('aria-rowindex')
+    await page.keyboard.press('ArrowDown')
+    await grid.blur()
+    await grid.focus()
+    await page.keyboard.press('ArrowUp')
+    expect([second, await active.getAttribute('aria-rowindex')]).toEqual([expect.any(String), second])
+  })
+
   it('shows six changes on a phone, and scrolls with the page', async () => {
     const { page } = await openPage('/c/recorded/history', { size: { width: 390, height: 844 } })
     await page.getByRole('row').nth(8).waitFor()

@@ -1,4 +1,4 @@
-import { formatRoundedDuration } from '@/lib/format/units'
+import { formatSpan } from '@/lib/format/units'
 import { overloadedStaleAfterMs } from '@/lib/query/common/recordedSnapshot'
 import { fromLatestPoll, membershipOf } from '../currentMembers'
 import { lookbackMs } from '../dependencies'
@@ -158,7 +158,7 @@ export const certificateDaysLeft: SampledState = {
   ...daysLeft,
   at: (view, windowMs) =>
     daysLeft.at(view, windowMs).map((one) => {
-      const span = formatRoundedDuration(one.value * dayMs)
+      const span = formatSpan(one.value * dayMs)
       return {
         ...one,
         details: { ...one.details, expiry: one.value < 0 ? `expired ${span} ago` : `expires in ${span}` },

@@ -36,6 +36,16 @@ it('ranks a failed member first, then failed checks, alerts, the missing backup 
   expect(adviceOf(members)[0].lines[0]).toMatch(/^etcd-c: connection refused at 10\.0\.0\.1:2379, last responded /)
 })
 
+it.each([
+  ['failed', ['critical certificates']],
+  ['warning', ['critical 1 alert about etcd', 'warn certificates']],
+  ['passed', ['critical 1 alert about etcd']],
+])('lists a critical alert beside its check only if that is milder: %s', (status, expected) => {
+  const alerts = [{ rule: 'etcdCertificateExpiring', severity: 'critical' }]
+  const listed = ranking(threeMembers(), { checks: [check('certificates', status)], alerts })
+  expect(listed.filter((one) => /alert|certificates/.test(one))).toEqual(expected)
+})
+
 it('does not repeat an outdated survey after the member has returned', () => {
   expect(ranking(threeMembers(), { checks: [check('health', 'failed')] })).toEqual([
     'warn Backups',
