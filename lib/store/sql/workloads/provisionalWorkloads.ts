@@ -48,14 +48,27 @@ const sortValues: Partial<
 
 export function createProvisionalReader(statements: Statements): WorkloadReader['provisionalPage'] {
   const page = mapped(blob('bytes'), (bytes): Page => JSON.parse(Buffer.from(bytes).toString()))
+  /** Pages are only added, so the newest one identifies them all. An open list asks for them every second. */
+  let kept: WeakRef<{ id: string; states: Map<string, ProvisionalWorkload['state']> }> | undefined
+  const statesOf = (clusterId: number, epoch: number, id: string) => {
+    const known = kept?.deref()
+    if (known?.id === id) return known.states
+    const stored = statements.select(page).from(`${pagesOfCluster} ORDER BY page DESC`).all(clusterId)
+    const workloads = stored.flatMap((one) => (one.epoch === epoch ? one.workloads : []))
+    const states = new Map(workloads.map(({ key, state }) => [key, state]))
+    kept = new WeakRef({ id, states })
+    return states
+  }
   return async (cluster, epoch, query) => {
-    const stored = statements.select(page).from(`${pagesOfCluster} ORDER BY page DESC`).all(cluster.id)
-    const pages = stored.filter((one) => one.epoch === epoch)
-    const newest = pages.at(-1)
-    if (newest === undefined) return null
+    const last = statements
+      .select({ number: int('page'), page })
+      .from(`${pagesOfCluster} ORDER BY page LIMIT 1`)
+      .get(cluster.id)
+    if (last?.page.epoch !== epoch) return null
+    const newest = last.page
     const [revision, atMs] = [BigInt(newest.revision), newest.atMs]
     const keys = query.keys?.map((key) => Buffer.from(key).toString())
-    const states = new Map(pages.flatMap(({ workloads }) => workloads.map(({ key, state }) => [key, state])))
+    const states = statesOf(cluster.id, epoch, `${cluster.id} ${epoch} ${last.number} ${atMs}`)
     const listed = [...states].flatMap(([key, state], index) => {
       const isWanted = state !== null && (query.namespaces?.includes(state.namespace ?? '') ?? true)
       return isWanted && (keys?.includes(key) ?? true) ? { key, state, keyId: -1 - index } : []
