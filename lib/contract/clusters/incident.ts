@@ -37,6 +37,7 @@ export const causeKinds = [
   'membership-change',
   'cluster-mismatch',
   'rejected-requests',
+  'dropped-connections',
   'traffic-drop',
   'unreachable',
   'restore',

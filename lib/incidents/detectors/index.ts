@@ -10,6 +10,7 @@ import { corruption } from './corruption'
 import { cpuStarvation } from './cpuStarvation'
 import { defragmentation } from './defragmentation'
 import { diskFull } from './diskFull'
+import { droppedConnections } from './droppedConnections'
 import { expensiveReads } from './expensiveReads'
 import { failedStart } from './failedStart'
 import { fdExhaustion } from './fdExhaustion'
@@ -87,6 +88,7 @@ export const detectorOf: Readonly<Record<Exclude<CauseKind, 'unknown'>, Detector
   'membership-change': membershipChange,
   'cluster-mismatch': clusterMismatch,
   'rejected-requests': rejectedRequests,
+  'dropped-connections': droppedConnections,
   'traffic-drop': trafficDrop,
   'storage-failure': storageFailure,
   unreachable,

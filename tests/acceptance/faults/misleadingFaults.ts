@@ -2,10 +2,20 @@ import { once } from 'node:events'
 import path from 'node:path'
 import { EtcdMember } from '../../support/etcd/etcdMember'
 import { freePorts } from '../../support/network/freePorts'
+import { startTcpProxy, type TcpProxy } from '../../support/network/tcpProxy'
 import { connectClient } from './faultCluster'
-import type { Scenario } from './scenario'
+import type { Run, Scenario } from './scenario'
 
 /** Faults whose evidence looks like that of another fault, or that have no healthy time to compare with. */
+
+let proxy: TcpProxy
+
+/** Starts six clients that watch the target through a proxy. */
+async function watchThroughProxy({ cluster, target }: Run) {
+  proxy = await startTcpProxy(Number(new URL(target.etcd.endpoint).port))
+  for (let client = 0; client < 6; client++)
+    cluster.spawn(cluster.binaries.etcdctl, [`--endpoints=${proxy.endpoint}`, 'watch', `/app/settings/${client}`])
+}
 
 export const misleadingFaults: readonly Scenario[] = [
   {
@@ -52,6 +62,26 @@ export const misleadingFaults: readonly Scenario[] = [
       const client = connectClient(endpoint, null)
       await repeat(200, () => client.put('/app/orders/1').value('paid').exec())
       cluster.nodes.push({ index: 3, name: 'm3', etcd: learner, url: endpoint, client })
+    },
+  },
+  {
+    name: 'proxy-drops-connections',
+    kinds: ['dropped-connections'],
+    prepare: watchThroughProxy,
+    async inject({ repeat }) {
+      await repeat(9_000, () => proxy.cut())
+      await proxy.stop()
+    },
+  },
+  {
+    // Each client that waits for the lock opens a watch stream, and closes it again.
+    name: 'contended-lock',
+    kinds: [],
+    prepare: watchThroughProxy,
+    async inject({ cluster, target, repeat }) {
+      const lock = () => once(cluster.etcdctl(target, ['lock', '/app/lock', 'sleep', '0.2']), 'exit')
+      await repeat(2_000, () => Promise.all([lock(), lock(), lock(), lock()]))
+      await proxy.stop()
     },
   },
 ]

@@ -71,6 +71,21 @@ it('opens an incident for a learner that refuses its clients from its start', as
   expect(found.causes[0].members).toEqual(['m3'])
 })
 
+it('suspects dropped connections on the member whose proxy resets them', async () => {
+  const { incidents } = await replay('proxy-drops-connections')
+  const [{ truth }] = faultRecordings('proxy-drops-connections', `${faultFixtures}/misleading`)
+  expect(incidents).toMatchObject([{ severity: 'warning' }])
+  expect(incidents[0].causes[0]).toMatchObject({
+    kind: 'dropped-connections',
+    confidence: 'possible',
+    members: truth.members,
+  })
+})
+
+it('takes the short watches of a contended lock for no dropped connections', async () => {
+  expect((await replay('contended-lock')).incidents).toEqual([])
+})
+
 const restartedAt = (seconds: number): Lanes[string] => [
   [0, 'follower'],
   [seconds - 5, 'down'],
