@@ -15,8 +15,12 @@ import type { ObjectVersion } from '../version'
 
 /** A claim without a phase is Pending. The API server adds that default on reads, and does not store it. */
 const phaseOf = (object: JsonObject) => textIn(object, 'status.phase') || (object.kind === undefined ? '' : 'Pending')
+const defaultAnnotations = [
+  'storageclass.kubernetes.io/is-default-class',
+  'storageclass.beta.kubernetes.io/is-default-class',
+]
 const isDefault = (storageClass: JsonObject) =>
-  objectIn(storageClass, 'metadata.annotations')['storageclass.kubernetes.io/is-default-class'] === 'true'
+  defaultAnnotations.some((name) => objectIn(storageClass, 'metadata.annotations')[name] === 'true')
 
 export async function claimFinding(
   history: ObjectHistory,
