@@ -37,7 +37,7 @@ const allMembers = ({ members }: Evidence, test: (member: Evidence['members'][nu
   members.length > 0 && members.every(test)
 
 /** The first match applies. k3s and k0s can also use an external etcd, whose members they do not manage. */
-const signs: readonly (readonly [DistributionId, string, (evidence: Evidence) => boolean])[] = [
+export const signs: readonly (readonly [DistributionId, string, (evidence: Evidence) => boolean])[] = [
   ['bitnami', 'its peer URLs', (all) => allMembers(all, ({ name, peerUrls }) => isHeadless(name, peerUrls))],
   ['rke2', "a Node's version", (all) => kubelet(all).includes('+rke2') && isRancherManaged(all)],
   ['k3s', "a Node's version", (all) => kubelet(all).includes('+k3s') && isRancherManaged(all)],
