@@ -4,6 +4,7 @@ import { prefixRange } from '../../core/text/keyBytes'
 import { givenSettings } from '../../doctor/settings'
 import { storagePrefix } from '../../kubernetes'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
+import { keyPrefixes } from '../../kubernetes/decode/parseKey'
 import { objectIn, objectsIn, textIn, textsIn } from '../../kubernetes/dependencies/paths'
 import type { ClusterRow } from '../../store/store'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
@@ -105,7 +106,7 @@ function flagsOf(pod: JsonObject): Record<string, string> {
 /** Reads from the epoch before the newest too, because the newest is empty after a wipe. */
 async function objectsOf(scope: Scope, cluster: ClusterRow, plural: string, start: string, limit: number) {
   for (const { epoch, storedRevision: revision } of cluster.epochs.slice(-2).reverse()) {
-    for (const prefix of kubernetesPrefixesOf(scope, cluster)) {
+    for (const prefix of keyPrefixes(kubernetesPrefixesOf(scope, cluster))) {
       const range = prefixRange(`${storagePrefix(prefix, { group: '', plural })}${start}`)
       const keys = await scope.reader.keysAt(cluster, epoch, revision, range, { limit, afterKey: null })
       const rows = await Promise.all(keys.map((key) => readRow(scope, { cluster, point: { epoch, revision } }, key)))
