@@ -4,9 +4,10 @@ import type { LogEntry } from '../../store'
 import { classify } from './classify'
 import { type LogRecord, recordAfterPrefix, recordOf } from './formats'
 import { usualLevel } from './messages'
-import { embedsEtcd, isEtcd, isEtcdExit, isEtcdTool, isFromClient, isFromServer } from './programs'
+import { embedsEtcd, isEtcd, isEtcdExit, isEtcdTool, isFromClient, isFromServer, isRke2 } from './programs'
 import { maxDetails, scrub, withoutQuoted } from './scrub'
 import { flagErrorOf, rejectedConfiguration, withoutValues } from './startErrors'
+import { trackTemporaryEtcd } from './temporaryEtcd'
 import type { LogTimeContext } from './times'
 import { joinRows, jsonObjectOf, type Unwrapped, unwrap } from './wrappers'
 
@@ -58,6 +59,7 @@ export function createLogParser(options: LogParserOptions): LogParser {
   /** Processes and containers with other names that have written etcd's lines, such as `docker run` in a unit. */
   const launchers = new Set<string>()
   const partial = new Map<string | undefined, string>()
+  const isFromTemporaryEtcd = trackTemporaryEtcd()
   let previous: { atMs: number; stamp: string } | null = null
   /** The fields of the panic or fatal line whose stack trace follows. */
   let crash: LogFields | null = null
@@ -91,6 +93,7 @@ export function createLogParser(options: LogParserOptions): LogParser {
     if (record !== null && isFromClient(record)) return true
     const name = (container ?? program)?.slice(0, 200)
     if (name === undefined || isEtcd(name)) return false
+    if (isRke2(name)) return true
     if (embedsEtcd(name)) return record !== null && record.caller === undefined
     if (record !== null && isFromServer(record) && !isEtcdTool(name)) {
       if (launchers.size >= maxNames) launchers.clear()
@@ -115,7 +118,7 @@ export function createLogParser(options: LogParserOptions): LogParser {
       record = recordAfterPrefix(line, context)
       if (record !== null && !isFromServer(record) && !isFromClient(record)) record = null
     }
-    if (isFromOtherProgram(line, record)) return 'skipped'
+    if (isFromOtherProgram(line, record) || isFromTemporaryEtcd(line, record)) return 'skipped'
     const hasLevel = record !== null || line.level !== undefined
     if (record === null) {
       if (text.trim() === '' || otherOutput.test(text)) return 'skipped'

@@ -10,6 +10,8 @@ export const isEtcdTool = (name: string) => name.includes('etcd') && toolName.te
 export const isEtcd = (name: string) => etcdName.test(name) && !isEtcdTool(name)
 /** A k3s server runs etcd in its own process, so they crash together. RKE2 runs etcd in a Pod. */
 export const embedsEtcd = (name: string) => /^k3s(-server)?(\.service)?$/.test(name)
+/** RKE2 logs only the lines of its temporary etcd, even if the log begins after the start of that etcd. */
+export const isRke2 = (name: string) => /^rke2(-server)?(\.service)?$/.test(name)
 
 const unitExit = /^([\w@.-]{1,100}): (?:[Mm]ain process exited|A process of this unit has been killed)/
 

@@ -3,6 +3,7 @@ import { median } from '../../core/median'
 import { certificateName, type Facts, type Latency, type MemberFacts, minObservations } from '../../doctor/facts'
 import { loadOf } from '../../doctor/load'
 import { settingsOfStartLine } from '../../doctor/settings'
+import { isTemporaryData } from '../../logs/parse/temporaryEtcd'
 import type { ClusterRef, ClusterRow, StoreReader } from '../../store/store'
 import { snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
@@ -131,7 +132,8 @@ export async function withMeasurements(
     }
     const usual = pointsOf(roundTrips).flatMap((points) => median(points.map(([, value]) => value)) ?? [])
     const startedMs = Math.max(0, ...pointsOf(starts).map((points) => (points.at(-1)?.[1] ?? 0) * 1000)) || undefined
-    const line = lines.find((one) => one.member === member.name)
+    // Earlier releases stored the start of a temporary etcd too.
+    const line = lines.find((one) => one.member === member.name && !isTemporaryData(one.fields.details?.['data-dir']))
     const details = line !== undefined && line.atMs >= (startedMs ?? 0) - minuteMs ? line.fields.details : undefined
     return {
       ...member,
