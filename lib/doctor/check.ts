@@ -71,10 +71,9 @@ export const lackOfSettings = ({ origin, hasKubeconfig }: Facts) =>
     files: 'The files do not have the settings that each member logs at its start.',
   })[origin]
 
-const installedOf = ({ distribution = 'plain', members }: Facts) => ({
-  distribution: distributions[distribution],
-  members,
-})
+export const distributionOf = ({ distribution = 'plain' }: Facts) => distributions[distribution]
+
+const installedOf = (facts: Facts) => ({ distribution: distributionOf(facts), members: facts.members })
 
 export const backupSteps = (facts: Facts): RecoveryStep[] => {
   const source = facts.members.find(({ isHealthy, isLearner }) => isHealthy && !isLearner) ?? facts.members[0]

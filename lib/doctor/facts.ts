@@ -1,4 +1,5 @@
 import type { Cluster, DistributionId, EtcdLoad, UnreadableResource } from '../contract'
+import type { JsonObject } from '../core/json/jsonObject'
 import type { StartSettings } from './settings'
 
 /** What the checks know about a cluster. A survey, the history and saved files each supply a part of it. */
@@ -63,6 +64,8 @@ export type Facts = {
   isComplete: boolean
   isKubernetes: boolean
   distribution: DistributionId
+  /** Whether the cluster uses its distribution's design with two voters and fencing. */
+  isFenced: boolean
   /** Whether a member responds but is slow or behind. */
   isDegraded: boolean
   /** Whether the survey had a connection to an API server. */
@@ -95,6 +98,12 @@ export type Facts = {
   unreadable: readonly Omit<UnreadableResource, 'since'>[]
 }>
 
+/** Reads any one object of a Kubernetes resource. The result is undefined if there is none, or if it cannot be read. */
+export type ReadObject = (resource: {
+  readonly group: string
+  readonly plural: string
+}) => Promise<JsonObject | undefined>
+
 const withoutUnknown = <T extends object>(facts: T) =>
   Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== undefined)) as T
 
@@ -123,6 +132,8 @@ export function withHistory(survey: Facts, history: Facts): Facts {
     ...withoutUnknown(survey),
     members: hasSurveyedMembers ? members : history.members,
     isComplete: hasSurveyedMembers ? survey.isComplete : history.isComplete,
+    // The history has more signs of a distribution, unless its scope leaves out the Nodes.
+    distribution: history.distribution === 'plain' ? survey.distribution : history.distribution,
     problems: [...new Set([...survey.problems, ...history.problems])],
     // A survey that cannot read the alarms finds none, which must not hide a recorded one.
     alarms: [...(survey.alarms ?? []), ...(history.alarms ?? [])],

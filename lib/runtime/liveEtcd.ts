@@ -21,6 +21,7 @@ import {
 } from '../etcd'
 import { cacheFor } from '../query/common/readerCache'
 import type { LiveEtcd } from '../query/common/scope'
+import { distributionFacts } from '../query/members/distributionFacts'
 import type { StoreReader } from '../store'
 
 /** At most this many leases are listed. The others are only counted. */
@@ -111,7 +112,8 @@ export function createLiveEtcd(
         const { surveyCluster } = await import('../collector/survey/surveyCluster')
         const { endpoints } = new Membership(settings.endpoints, document)
         const signal = AbortSignal.timeout(surveyDeadlineMs)
-        return await surveyCluster({ ...settings, endpoints }, { clock, signal, measuresLoad: false })
+        const options = { clock, signal, measuresLoad: false, recognize: distributionFacts }
+        return await surveyCluster({ ...settings, endpoints }, options)
       })
     },
     async check(input) {

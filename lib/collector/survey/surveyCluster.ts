@@ -2,7 +2,8 @@ import { type ApiClient, apiLimits, createApiClient } from '../../apiserver'
 import { type ClusterSettings, hasMetricsPorts } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import { AppError, errorMessage } from '../../core/errors'
-import type { Facts, MemberFacts } from '../../doctor/facts'
+import type { Facts, MemberFacts, ReadObject } from '../../doctor/facts'
+import { objectsIn } from '../../kubernetes/dependencies/paths'
 import { findUnreadable, takeInventory } from '../apiserver/apiInventory'
 import type { SurveyContext } from './surveyContext'
 import { surveyEndpoints } from './surveyEndpoints'
@@ -10,7 +11,7 @@ import { surveyMetricsPorts } from './surveyMetricsPorts'
 import { type SurveyedPod, surveyPodCertificates, surveyPods } from './surveyPods'
 import { surveyStorage } from './surveyStorage'
 
-interface SurveyOptions {
+interface SurveyOptions extends Pick<SurveyContext, 'recognize'> {
   readonly clock: Clock
   /** When it aborts, the survey ends with what it has. */
   readonly signal: AbortSignal
@@ -20,10 +21,10 @@ interface SurveyOptions {
 
 /** Looks at a cluster once, for the checks of `doctor`. It never rejects: what cannot be read becomes a note. */
 export async function surveyCluster(settings: ClusterSettings, options: SurveyOptions): Promise<Facts> {
-  const { clock, signal } = options
+  const { clock, signal, recognize } = options
   const { kubernetes, metricsPods, endpoints } = settings
   const notes = new Set<string>()
-  const context = { settings, clock, signal, note: (text: string) => void notes.add(text) }
+  const context = { settings, clock, signal, recognize, note: (text: string) => void notes.add(text) }
   const attempt = <T>(what: string, work: Promise<T>) =>
     work.catch((error: unknown) => {
       if (!(error instanceof AppError && error.code === 'NOT_FOUND'))
@@ -52,6 +53,11 @@ export async function surveyCluster(settings: ClusterSettings, options: SurveyOp
     client && attempt("The API server's metrics", surveyStorage(client, context, options.measuresLoad)),
   ])
   // These requests come last, because they would count as load.
+  // If etcd's keys were read, they have decided. That etcd need not be the one behind the API server.
+  const installed =
+    client &&
+    members.isKubernetes === undefined &&
+    (await recognize(objectReader(client, signal), members.members ?? []))
   const unreadable = client && options.measuresLoad ? await surveyResources(client, context) : undefined
   return {
     unreadable,
@@ -61,6 +67,7 @@ export async function surveyCluster(settings: ClusterSettings, options: SurveyOp
     problems: [],
     ...storage,
     ...members,
+    ...installed,
     // The stored values are better evidence than the API server's counters.
     secrets: members.secrets ?? storage?.secrets,
     isKubernetes: members.isKubernetes ?? (client ? true : undefined),
@@ -68,6 +75,14 @@ export async function surveyCluster(settings: ClusterSettings, options: SurveyOp
     notes: [...notes],
   }
 }
+
+const objectReader =
+  (client: ApiClient, signal: AbortSignal): ReadObject =>
+  ({ group, plural }) =>
+    client.json(`${group === '' ? '/api' : `/apis/${group}`}/v1/${plural}`, { limit: '1' }, signal).then(
+      (list) => objectsIn(list, 'items')[0],
+      () => undefined,
+    )
 
 /** The result is unknown if no resource can be listed. The notes on the other requests already give the reason. */
 async function surveyResources(client: ApiClient, { settings, clock, signal }: SurveyContext) {

@@ -1,28 +1,20 @@
-import { z } from 'zod'
-import { AppError, errorMessage } from '../../core/errors'
-import { prefixRange } from '../../core/text/keyBytes'
-import { withDeadline } from '../../core/time/withDeadline'
+import { AppError } from '../../core/errors'
 import type { Facts, MemberFacts } from '../../doctor/facts'
 import { settingsOfStart } from '../../doctor/settings'
-import { type MemberConnection, mayContact, normalUrl, probeOf, scrapeMetrics, withMember } from '../../etcd'
-import { readDebugVariables } from '../../etcd/metrics/scrapeMetrics'
-import { encryptionOf } from '../../kubernetes/decode/encryptionAtRest'
+import { type MemberConnection, mayContact, normalUrl, probeOf, withMember } from '../../etcd'
+import { distributions } from '../../format/recovery/distributions'
 import { alarmsOf } from '../members/alarms'
 import { scrapedMemberId } from '../members/metrics/memberScrape'
 import { hasNotStarted } from '../members/polling/knownMembers'
 import { vitalsOf } from '../members/polling/vitals'
-import { type Scrape, scrapedClusterFacts, scrapedFacts, surveyedFamilies } from './scrapedFacts'
+import { scrapedClusterFacts, scrapedFacts } from './scrapedFacts'
 import { surveyCertificates } from './surveyCertificates'
-import type { SurveyContext } from './surveyContext'
+import { deadlineMs, orNothing, type SurveyContext, unreadEndpoint } from './surveyContext'
+import { readCommandLine, surveyHttp } from './surveyHttp'
+import { surveyKeyspace } from './surveyKeyspace'
 
 /** Asks each member once for its state, member list, metrics and command line. */
 
-const deadlineMs = 3_000
-const examinedSecrets = 20
-const commandLine = z.object({ cmdline: z.array(z.string()) })
-
-const orNothing = <T>(work: Promise<T>) => work.catch(() => undefined)
-const unreadEndpoint = (error: unknown) => `An endpoint of etcd was not read. ${errorMessage(error)}`
 const isDenial = (error: unknown) =>
   error instanceof AppError && (error.code === 'PERMISSION_DENIED' || error.code === 'UNAUTHENTICATED')
 
@@ -46,11 +38,12 @@ export async function surveyEndpoints(context: SurveyContext): Promise<Partial<F
     .filter((url) => mayContact(url, settings.endpoints) && !tried.includes(normalUrl(url)))
   const visits = [...own, ...(await visitAll(advertised)).filter((one) => one.clusterId === clusterId)]
 
-  const scrapes = await scrapeAll(
-    settings.metricsUrls.length > 0 ? settings.metricsUrls : visits.map(({ url }) => url),
-    context,
-  )
-  const scrapeOf = (id: string) => scrapes.find((scrape) => scrapedMemberId(scrape) === id)
+  const reader = visits.find(({ facts }) => !facts.isLearner)
+  const keyspace =
+    reader && (await orNothing(withMember(reader.url, settings, clock, (one) => surveyKeyspace(one, listed, context))))
+  const pages = await surveyHttp(visits, distributions[keyspace?.distribution ?? 'plain'].httpPort, context)
+  const pagesOf = (id: string) => pages.find(({ scrape }) => scrapedMemberId(scrape) === id)
+  const scrapeOf = (id: string) => pagesOf(id)?.scrape
   const responding = visits.map(({ memberId: id, url }) => ({
     id,
     name: id,
@@ -74,15 +67,12 @@ export async function surveyEndpoints(context: SurveyContext): Promise<Partial<F
     if (seen === undefined && scrape === undefined && leader !== undefined && !leader.peers.get(id))
       return { ...identity, isHealthy: false, problem: 'does not respond, and is not connected to the leader' }
     // Behind a load balancer, the command line may be that of another member.
-    const isOwnLine = seen?.args?.every((word, at, args) => namedBy(word, args[at + 1], name) === name)
-    const start = seen?.args && isOwnLine ? settingsOfStart({ args: seen.args, version: facts.version }) : {}
+    const args = seen?.args ?? pagesOf(id)?.args
+    const isOwnLine = args?.every((word, at) => namedBy(word, args[at + 1], name) === name)
+    const start = args && isOwnLine ? settingsOfStart({ args, version: facts.version }) : {}
     return { ...facts, ...start, listed: list }
   })
-  const reader = visits.find(({ facts }) => !facts.isLearner)
-  const [certificates, keyspace] = await Promise.all([
-    surveyCertificates(context, visits, known),
-    reader && orNothing(withMember(reader.url, settings, clock, (connection) => surveyKeyspace(connection, context))),
-  ])
+  const certificates = await surveyCertificates(context, visits, known)
   const alarms = alarmsOf(visits.flatMap(({ errors }) => errors))
   return {
     members: members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })),
@@ -106,11 +96,7 @@ async function visit(url: string, context: SurveyContext) {
     // Status can need the root role, and then the header of a read identifies the member.
     const status = await connection.status(call).catch((error) => (isDenial(error) ? undefined : Promise.reject(error)))
     const header = status?.header ?? (await readOne(connection, signal)).header
-    const [list, variables] = await Promise.all([
-      orNothing(connection.memberList(call)),
-      orNothing(withDeadline(context, deadlineMs, (until) => readDebugVariables(url, settings.tls, until))),
-    ])
-    const args = commandLine.safeParse(variables).data?.cmdline.slice(1)
+    const [list, args] = await Promise.all([orNothing(connection.memberList(call)), readCommandLine(url, context)])
     const needsCertificate = settingsOfStart({ args: args ?? [], version: undefined }).settings?.['client-cert-auth']
     const hasLeader = status && status.leaderId !== '0'
     const isLeader = status?.leaderId === header.memberId
@@ -150,34 +136,4 @@ async function allowsAnonymous(url: string, { settings, clock, signal }: SurveyC
   } catch (error) {
     return isDenial(error) || (error instanceof AppError && error.code === 'TLS') ? false : undefined
   }
-}
-
-async function scrapeAll(urls: readonly string[], { settings, signal, note }: SurveyContext): Promise<Scrape[]> {
-  const scrapes = [...new Set(urls)].map((url) =>
-    scrapeMetrics(url, settings.tls, { wanted: surveyedFamilies, deadlineMs, signal }).catch((error: unknown) => {
-      note(unreadEndpoint(error))
-      return []
-    }),
-  )
-  return await Promise.all(scrapes)
-}
-
-/** The values of the Secrets are only tested for the header of an encrypted value, and are not kept. */
-async function surveyKeyspace(connection: MemberConnection, { settings, signal }: SurveyContext) {
-  const read = (prefix: string, limit: number) => {
-    const { from, to } = prefixRange(prefix)
-    return connection.range(
-      { key: from, rangeEnd: to, limit: BigInt(limit), serializable: true },
-      { deadlineMs, signal },
-    )
-  }
-  for (const prefix of settings.kubernetesPrefixes.map((one) => one.replace(/\/?$/, '/'))) {
-    if ((await read(`${prefix}namespaces/`, 1)).count === 0n) continue
-    const { kvs, count } = await read(`${prefix}secrets/`, examinedSecrets)
-    const plain = kvs.filter(({ value }) => value !== null && encryptionOf(value) === null).length
-    const verdict = plain === 0 ? 'none is' : plain === 1 ? '1 is' : `${plain} are`
-    const evidence = `In a sample of ${kvs.length} out of ${count} Secrets, ${verdict} stored without encryption.`
-    return { isKubernetes: true, secrets: kvs.length > 0 ? { arePlain: plain > 0, evidence } : undefined }
-  }
-  return { isKubernetes: false }
 }

@@ -1,6 +1,6 @@
 import { limits } from '../../core/cluster/limits'
 import { formatSpan } from '../../format/units'
-import { backupSteps, type Check, etcdDocs, failed, hourMs, passed, unknown, warning } from '../check'
+import { backupSteps, type Check, distributionOf, etcdDocs, failed, hourMs, passed, unknown, warning } from '../check'
 
 const maxAgeMs = limits.backupAgeHours.warning * hourMs
 
@@ -14,7 +14,8 @@ export const backup: Check = {
     const { goodBackup, badBackup, snapshots, nowMs } = facts
     const fix = [
       ...backupSteps(facts),
-      'Do that at least once a day, and check each file with `etcdscope check-backup`.',
+      distributionOf(facts).automatic?.backup ?? 'Do that at least once a day.',
+      'Check each snapshot with `etcdscope check-backup`.',
     ]
     const lostMs = goodBackup && nowMs - (goodBackup.outdatedSinceMs ?? nowMs)
     const isRecent = lostMs !== undefined && lostMs <= maxAgeMs

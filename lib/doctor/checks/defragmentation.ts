@@ -1,6 +1,6 @@
 import { limits } from '../../core/cluster/limits'
 import { formatBytes, formatShare } from '../../format/units'
-import { type Check, defragmentSteps, etcdDocs, lackOfMetrics, passedIfSeen, warning } from '../check'
+import { type Check, defragmentSteps, distributionOf, etcdDocs, lackOfMetrics, passedIfSeen, warning } from '../check'
 
 const { doctor: minFreeShare, minBytes: minFileBytes } = limits.freeShare
 
@@ -17,12 +17,14 @@ export const defragmentation: Check = {
       const free = size - dbSizeInUseBytes
       return isLarge && free >= minFreeShare * size ? { member, size, free } : []
     })
+    const automatic = distributionOf(facts).automatic?.defragmentation
     if (wasteful.length > 0)
       return warning(
         wasteful.map(
           ({ member, size, free }) =>
             `A defragmentation would free ${formatBytes(free)} on ${member.name}, which is ${formatShare(free / size)} of the file.`,
         ),
+        ...(automatic === undefined ? [] : [automatic]),
         ...defragmentSteps(
           facts,
           wasteful.map(({ member }) => member),

@@ -1,5 +1,8 @@
 import { isLoopbackUrl } from '../../core/system/loopback'
-import { type Check, etcdDocs, passedIfSeen, warning } from '../check'
+import { type Check, distributionOf, etcdDocs, passedIfSeen, warning } from '../check'
+
+const clientFix =
+  "If clients connect from other hosts, put the member's own address into `--listen-client-urls` and `--advertise-client-urls`, and restart it."
 
 export const loopbackUrls: Check = {
   id: 'loopback-urls',
@@ -9,6 +12,7 @@ export const loopbackUrls: Check = {
   source: `${etcdDocs}/faq/#configuration`,
   run(facts) {
     const { members } = facts
+    const { name, hasLocalClients } = distributionOf(facts)
     const hasSeparateHosts = members.length > 1 && members.some(({ peerUrls }) => !peerUrls.every(isLoopbackUrl))
     const advertised = (kind: 'client' | 'peer') =>
       (hasSeparateHosts ? members : []).flatMap((member) => {
@@ -16,21 +20,23 @@ export const loopbackUrls: Check = {
         const isUseless = urls.length > 0 && urls.every((url) => isLoopbackUrl(url) || url.includes('//0.0.0.0'))
         return isUseless ? `${member.name} advertises only the ${kind} URL ${urls.join(', ')}.` : []
       })
-    const [clients, peers] = [advertised('client'), advertised('peer')]
+    const [clients, peers] = [hasLocalClients ? [] : advertised('client'), advertised('peer')]
     if (clients.length > 0 || peers.length > 0)
       return warning(
         [...peers, ...clients, 'The peer URLs show that the members are on separate hosts.'],
         ...(peers.length > 0
           ? ['Change the peer URL with `etcdctl member update`. The flag alone has no effect.']
           : []),
-        ...(clients.length > 0 ? ["Set `--advertise-client-urls` to the member's own address, and restart it."] : []),
+        ...(clients.length > 0 ? [clientFix] : []),
       )
     if (!hasSeparateHosts && facts.isComplete && members.every(({ peerUrls }) => peerUrls.length > 0)) return null
     return passedIfSeen(
       facts,
       ({ clientUrls, peerUrls }) => clientUrls.length > 0 && peerUrls.length > 0,
       'The member list was not read.',
-      'No member on a separate host advertises only loopback URLs.',
+      hasLocalClients
+        ? `No member advertises only loopback URLs to its peers. ${name} serves clients on loopback by design.`
+        : 'No member on a separate host advertises only loopback URLs.',
     )
   },
 }

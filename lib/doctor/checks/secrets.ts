@@ -1,4 +1,14 @@
-import { type Check, passed, unknown, warning } from '../check'
+import { printed, step } from '../../format/recovery/step'
+import { sh } from '../../format/shellQuote'
+import { type Check, distributionOf, passed, unknown, warning } from '../check'
+
+const usualEnable = step(
+  "Set `--encryption-provider-config` on every API server, or turn on the provider's encryption with a KMS key.",
+)
+const rewrite = step(
+  'Then write every Secret again.',
+  sh`kubectl get secrets --all-namespaces -o json | kubectl replace -f -`,
+)
 
 export const secrets: Check = {
   id: 'secrets',
@@ -7,17 +17,15 @@ export const secrets: Check = {
   why: "Anyone who gets etcd's disk or a backup can read Secrets that are not encrypted at rest.",
   source: 'https://kubernetes.io/docs/tasks/administer-cluster/encrypt-data/',
   worksWithoutMembers: true,
-  run({ isKubernetes, secrets: stored }) {
+  run(facts) {
+    const { isKubernetes, secrets: stored } = facts
     if (!isKubernetes) return null
     if (stored === undefined) return unknown('No Secret was examined.')
     if (!stored.arePlain) return passed(stored.evidence)
+    const { enable = usualEnable, rewrites = false } = distributionOf(facts).encryption ?? {}
     return warning(
       [stored.evidence],
-      "Set `--encryption-provider-config` on every API server, or turn on the provider's encryption with a KMS key.",
-      {
-        text: 'Then write every Secret again.',
-        command: 'kubectl get secrets --all-namespaces -o json | kubectl replace -f -',
-      },
+      ...printed(rewrites ? [enable] : [enable, rewrite]),
       'Through an API server, this warning ends only when that server has restarted afterwards.',
     )
   },

@@ -1,7 +1,7 @@
 import { knownBugsDate } from '../../core/cluster/knownBugsDate'
 import { compareVersions, minorVersion, needsPatch } from '../../core/cluster/serverVersion'
 import { plural } from '../../format/units'
-import { byValue, type Check, failed, lackOfMetrics, namesOf, passedIfSeen, warning } from '../check'
+import { byValue, type Check, distributionOf, failed, lackOfMetrics, namesOf, passedIfSeen, warning } from '../check'
 import { knownBugs } from '../knownBugs'
 
 const maxNamed = 3
@@ -13,6 +13,7 @@ export const versionBugs: Check = {
   why: 'A patch release fixes them, and needs no change of the configuration.',
   source: 'https://github.com/etcd-io/etcd/tree/main/CHANGELOG',
   run(facts) {
+    const { name, bundlesEtcd } = distributionOf(facts)
     const affected = byValue(facts.members, ({ version }) => version).flatMap(({ value: version, members }) => {
       // A bug that only the next minor version fixes is no reason for a patch.
       const bugs = knownBugs(version).filter(
@@ -33,14 +34,18 @@ export const versionBugs: Check = {
         .map((bug) => bug.fixedIn)
         .sort(compareVersions)
         .at(-1)
-      return bugs.length === 0
-        ? []
-        : { details, losing, fix: `Update ${namesOf(members)} to ${fixedIn} or later, one at a time.` }
+      const fix = bundlesEtcd
+        ? `Update ${name} on ${namesOf(members)} to a release that has etcd ${fixedIn} or later.`
+        : `Update ${namesOf(members)} to ${fixedIn} or later, one at a time.`
+      return bugs.length === 0 ? [] : { details, losing, fix }
     })
     if (affected.length > 0)
       return (affected.some(({ losing }) => losing > 0) ? failed : warning)(
         affected.flatMap(({ details }) => details),
         ...affected.map(({ fix }) => fix),
+        ...(bundlesEtcd
+          ? [`Also read the release notes of ${name}. etcd's version does not show a backported fix.`]
+          : []),
       )
     const details = `No patch release fixes a known bug of this version, as of ${knownBugsDate}.`
     return passedIfSeen(facts, ({ version }) => version !== undefined, lackOfMetrics(facts), details)

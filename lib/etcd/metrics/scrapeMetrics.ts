@@ -54,15 +54,14 @@ async function explain(endpoint: Endpoint, tls: TlsSettings | null, error: unkno
   const cause = error instanceof Error ? error : new Error(String(error))
   const found = await probeFailure(endpoint, tls, clock, 'metricsUrls')
   if (found) return found
-  const { authority: at, host } = endpoint
+  const { authority: at } = endpoint
   // With --listen-client-http-urls, the client port serves only gRPC. An HTTP/1 request then fails with a parse error
   // (HPE_*) or, over TLS, with a connection reset.
   const isGrpcOnly = /^HPE_/.test(codeOf(cause)) || (endpoint.secure && codeOf(cause) === 'ECONNRESET')
   if (isGrpcOnly || cause instanceof HttpStatusError) {
     const what =
       cause instanceof HttpStatusError ? `returned HTTP status ${cause.status} for /metrics` : 'serves only gRPC'
-    const urlHost = host.includes(':') ? `[${host}]` : host
-    const message = `${at} ${what}. Configure etcd's metrics URL, for example metricsUrls: [http://${urlHost}:2381].`
+    const message = `${at} ${what}. Set metricsUrls or --metrics-urls to the URL in etcd's --listen-client-http-urls or --listen-metrics-urls.`
     return new AppError('UNREACHABLE', message, { subject: 'metricsUrls', cause })
   }
   const message = `The metrics of ${at} could not be read: ${cause.message}.`

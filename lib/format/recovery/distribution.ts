@@ -43,6 +43,23 @@ export interface Distribution {
   readonly dataDirectory?: string
   /** A sentence that says where to find that directory. */
   readonly dataDirectoryHint?: string
+  /** True if etcd is updated only together with the distribution, which can also backport fixes. */
+  readonly bundlesEtcd?: true
+  /** True if every client runs on the host of its member, which therefore advertises only a loopback URL. */
+  readonly hasLocalClients?: true
+  /** The port in its --listen-client-http-urls. The client port 2379 then has no metrics and no command line. */
+  readonly httpPort?: number
+  /** A design with two voters, in which fencing lets one of them continue. The field of an object says if it is in use. */
+  readonly fencing?: {
+    readonly resource: { readonly group: string; readonly plural: string }
+    readonly field: string
+    readonly value: string
+    readonly check: Step
+  }
+  /** Turns on the encryption of Secrets. `rewrites` is true if the existing Secrets are then encrypted too. */
+  readonly encryption?: { readonly enable: Step; readonly rewrites?: true }
+  /** Sentences about the maintenance that it does by itself. */
+  readonly automatic?: { readonly backup?: string; readonly defragmentation?: string }
   /** What must be done before anything else while the quorum is lost. */
   readonly first?: readonly Step[]
   /** Makes etcdctl usable on a host. */

@@ -42,6 +42,13 @@ export const k0s: Distribution = {
   name: 'k0s',
   source: { title: 'Backup/Restore in the k0s documentation' },
   dataDirectory: `${home}/etcd`,
+  bundlesEtcd: true,
+  hasLocalClients: true,
+  encryption: {
+    enable: step(
+      'On every controller, set `encryption-provider-config` under `spec.api.extraArgs` in the configuration of k0s.',
+    ),
+  },
   etcdctlSetup: [
     step(
       'On every controller, install etcdctl from a release of etcd, because k0s does not have it. Set its credentials.',

@@ -74,6 +74,7 @@ export const kubespray: Distribution = {
       'the Kubespray documentation, but do not run recover-control-plane.yml, which deletes data and fails on etcd 3.6',
   },
   dataDirectoryHint: `It is ETCD_DATA_DIR in /etc/etcd.env, usually ${dataDirectory}.`,
+  encryption: { enable: step('Set `kube_encrypt_secret_data: true` in the inventory, and apply it with Kubespray.') },
   etcdctlSetup: [
     step(
       'On every etcd host, set the credentials of etcdctl. Run each etcdctl command on one of these hosts.',

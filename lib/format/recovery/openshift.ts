@@ -79,6 +79,26 @@ export const openshift: Distribution = {
   name: 'OpenShift',
   source: { title },
   dataDirectory,
+  bundlesEtcd: true,
+  httpPort: 2381,
+  fencing: {
+    resource: { group: 'config.openshift.io', plural: 'infrastructures' },
+    field: 'status.controlPlaneTopology',
+    value: 'DualReplica',
+    check: step('On a control plane node, as root, check that Pacemaker runs etcd on both nodes.', sh`pcs status`),
+  },
+  encryption: {
+    enable: step(
+      'Turn on the encryption in the APIServer resource. OpenShift then encrypts the existing Secrets too.',
+      sh`oc patch apiserver cluster --type=merge -p ${'{"spec":{"encryption":{"type":"aescbc"}}}'}`,
+      change,
+    ),
+    rewrites: true,
+  },
+  automatic: {
+    defragmentation:
+      "OpenShift's etcd operator defragments by itself, and checks every 11 minutes. It does not on a single node, or while the ConfigMap etcd-disable-defrag exists in openshift-etcd-operator. Use the next steps only if the warning stays.",
+  },
   etcdctlSetup: [
     step(
       "On one control plane node, as root, take etcdctl and its credentials from the operator's scripts. Run each etcdctl command there.",

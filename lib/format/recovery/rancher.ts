@@ -37,6 +37,17 @@ export function rancher(program: 'k3s' | 'rke2', name: string, service: string):
     name,
     source: { title: `Backup and Restore in the ${name} documentation` },
     dataDirectory,
+    bundlesEtcd: true,
+    httpPort: 2382,
+    encryption: {
+      enable: step(
+        `On a server, read the state of the encryption. Then turn it on as "Secrets Encryption" in the ${name} documentation describes for your release.`,
+        sh`${program} secrets-encrypt status`,
+      ),
+    },
+    automatic: {
+      backup: `${name} saves snapshots on a schedule by default. Check its settings \`etcd-disable-snapshots\` and \`etcd-snapshot-schedule-cron\`.`,
+    },
     etcdctlSetup: [
       step(
         `On one server, install etcdctl from a release of etcd, because ${name} does not have it. Set its credentials, and run each etcdctl command there.`,

@@ -47,6 +47,12 @@ export const talos: Distribution = {
   name: 'Talos',
   source: { title: 'Disaster Recovery in the Talos documentation' },
   dataDirectory,
+  httpPort: 2383,
+  encryption: {
+    enable: step(
+      'Set the same key in the machine configuration of every control plane node. It is `cluster.secretboxEncryptionSecret`, or in newer releases a KubeEtcdEncryptionConfig document.',
+    ),
+  },
   // The API cannot start the etcd service.
   start: (member) => sh`${talosctl(member)} reboot --wait=false`,
   status: (members) => sh`${talosctl(...members)} etcd status`,

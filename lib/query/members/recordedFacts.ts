@@ -1,16 +1,23 @@
 import { type Cluster, healthOf, loadMetrics, type Member } from '../../contract'
 import { median } from '../../core/median'
-import { certificateName, type Facts, type Latency, type MemberFacts, minObservations } from '../../doctor/facts'
+import { prefixRange } from '../../core/text/keyBytes'
+import { certificateName, type Facts, type Latency, type MemberFacts, minObservations, type ReadObject } from '../../doctor/facts'
 import { loadOf } from '../../doctor/load'
 import { settingsOfStartLine } from '../../doctor/settings'
+import { storagePrefix } from '../../kubernetes'
+import { keyPrefixes } from '../../kubernetes/decode/parseKey'
 import { isTemporaryData } from '../../logs/parse/temporaryEtcd'
 import type { ClusterRef, ClusterRow, StoreReader } from '../../store/store'
+import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { installationOf } from '../recovery/installation'
+import { readRow } from '../restore/exportTarget'
+import { recordedObject } from '../restore/recordedObject'
 import { clusterItem } from '../service/clusters'
 import { outdatedSinceMs } from './backupAge'
 import { backups } from './backupChecks'
+import { isFenced } from './distributionFacts'
 import { membersOf } from './members'
 
 /** Reads the facts for the checks of `doctor` from what was recorded. */
@@ -45,6 +52,7 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
   const point = lastGood?.revision && lastGood.epoch && { epoch: lastGood.epoch, revision: BigInt(lastGood.revision) }
   const expiries = await read('etcdscope_certificate_expiry_time_seconds', 'last', stepMs)
   const isCurrent = cluster.state !== 'stopped' && cluster.state !== 'archived'
+  const { distribution } = await installationOf(scope, row, items)
   return {
     nowMs,
     origin: row.source,
@@ -54,7 +62,8 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
     notes: [],
     isComplete: items.length > 0 && !cluster.quorum.isPartial,
     isKubernetes: cluster.contents.kubernetes ?? undefined,
-    distribution: (await installationOf(scope, row, items)).distribution,
+    distribution,
+    isFenced: await isFenced(distribution, objectReader(scope, row)),
     isDegraded: cluster.degraded !== undefined,
     foreign: cluster.foreign.map(({ endpoint }) => endpoint),
     storage:
@@ -80,6 +89,21 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
     unreadable: cluster.unreadable ?? (row.source === 'apiserver' && cluster.state === 'live' ? [] : undefined),
   }
 }
+
+const objectReader =
+  (scope: Scope, cluster: ClusterRow): ReadObject =>
+  async (resource) => {
+    const newest = cluster.epochs.at(-1)
+    if (newest === undefined) return undefined
+    const { epoch, storedRevision: revision } = newest
+    for (const prefix of keyPrefixes(kubernetesPrefixesOf(scope, cluster))) {
+      const range = prefixRange(storagePrefix(prefix, resource))
+      const [key] = await scope.reader.keysAt(cluster, epoch, revision, range, { limit: 1, afterKey: null })
+      const row = key && (await readRow(scope, { cluster, point: { epoch, revision } }, key))
+      if (row) return recordedObject(row) ?? undefined
+    }
+    return undefined
+  }
 
 function memberFacts(member: Member): MemberFacts {
   const { id, name, clientUrls, peerUrls, isLeader, isLearner, latencyMs } = member

@@ -6,6 +6,7 @@ import { systemClock as clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { withDeadline } from '../../core/time/withDeadline'
 import type { Facts } from '../../doctor/facts'
+import { distributionFacts } from '../../query/members/distributionFacts'
 import { findDistribution } from './distributions'
 import { testConnection } from './testConnection'
 
@@ -37,7 +38,7 @@ async function survey(cluster: ClusterSettings, client: ApiClient | null | undef
   const hasPods = cluster.metricsUrls.length === 0 && name !== 'OpenShift'
   const metricsPods = cluster.metricsPods ?? (hasPods ? pods : undefined)
   const settings = { ...cluster, ...(metricsPods && { metricsPods }) }
-  const facts = await surveyCluster(settings, { clock, signal, measuresLoad: true })
+  const facts = await surveyCluster(settings, { clock, signal, measuresLoad: true, recognize: distributionFacts })
   if (facts.members.length > 0) return facts
   const isDirect = cluster.endpoints.length > 0
   if (facts.storage === undefined || isDirect) {

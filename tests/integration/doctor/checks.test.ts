@@ -8,6 +8,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { surveyCluster } from '@/lib/collector/survey/surveyCluster'
 import { systemClock } from '@/lib/core/clock'
 import { runChecks } from '@/lib/doctor/runChecks'
+import { distributionFacts } from '@/lib/query/members/distributionFacts'
 import { createCollectorHarness } from '../../support/collector/collectorHarness'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { EtcdMember } from '../../support/etcd/etcdMember'
@@ -34,7 +35,12 @@ const fix = async (check, etcd: EtcdCluster) => applyFix(check, (await etcdBinar
 
 /** Runs the checks as if the cluster had stayed as it is for some hours. */
 async function checksAfter(hours: number, { endpoints }: EtcdCluster) {
-  const options = { clock: systemClock, signal: new AbortController().signal, measuresLoad: false }
+  const options = {
+    clock: systemClock,
+    signal: new AbortController().signal,
+    measuresLoad: false,
+    recognize: distributionFacts,
+  }
   const facts = await surveyCluster(clusterSettings(endpoints), options)
   return checksOf(runChecks({ ...facts, nowMs: facts.nowMs + hours * hourMs }))
 }
