@@ -145,6 +145,7 @@ describe('the database', () => {
     ['1.33.5-eks-3025e55', {}, 8 * gib],
     ['1.33.5-gke.1201000', {}, 6 * gib],
     ['1.33.5', { 'kubernetes.azure.com/cluster': 'MC_prod' }, 8 * gib],
+    ['1.33.5', { 'node.openshift.io/os_id': 'rhcos' }, 8 * gib],
     ['1.33.5', { 'kubernetes.io/os': 'linux' }, null],
     ['1.33.5', new AppError('PERMISSION_DENIED', 'Forbidden'), null],
     ['1.33.5', new AppError('UNREACHABLE', 'No response'), undefined],
