@@ -4,7 +4,7 @@ const may = {
   promql: ['core', 'contract'],
   config: ['promql', 'core', 'contract', 'http'],
   contract: ['core'],
-  etcd: ['core', 'config', 'contract'],
+  etcd: ['core', 'config', 'contract', 'format'],
   apiserver: ['core', 'config', 'contract'],
   kubernetes: ['core', 'contract'],
   applications: ['core', 'contract', 'kubernetes'],

@@ -1,6 +1,6 @@
 import type { Member } from '../contract/plain'
 import { isLocalUrl } from '../core/system/loopback'
-import { type Argument, commaList, requiredVariable, type Shell, sh } from './shellQuote'
+import { type Argument, commaList, operands, requiredVariable, type Shell, sh } from './shellQuote'
 
 /** Builds etcdctl commands for the operator to run. etcdscope never runs them. */
 
@@ -48,6 +48,8 @@ export function etcdctlCommand(members: readonly Addressed[], ...args: Argument[
 
 export const etcdctl = (members: readonly Addressed[], ...args: Argument[]): string =>
   etcdctlCommand(members, ...args).text
+
+export const grantRootCommand = (user = 'USER'): string => sh`etcdctl user grant-role ${operands(user, 'root')}`.text
 
 /** Whether the URL leads to this member only on its own host. Every member of k0s advertises the same loopback URL. */
 export function isReachedLocally(member: Addressed, members: readonly Addressed[]): boolean {

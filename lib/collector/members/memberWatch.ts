@@ -7,6 +7,7 @@ import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
 import { untilSlotMs } from '../../core/time/scheduler'
 import type { TimeSpan } from '../../core/time/timeSpan'
+import { grantRootCommand } from '../../format/etcdctl'
 import { type LeaderState, resumeLeader } from '../../members/polls/leaderDerivation'
 import type { AsyncReader, ClusterRef, SampleInput, StoreWriter } from '../../store'
 import type { Membership } from '../etcd/membership'
@@ -459,9 +460,9 @@ function reloadNotices({ tls, auth }: ClusterSettings): Restriction[] {
 }
 
 /** Lists the member information that is unavailable to this user or from this network. */
-function restrictionsOf({ denying, observed }: PollResult, vitals: VitalsTracker, user = 'USER'): Restriction[] {
+function restrictionsOf({ denying, observed }: PollResult, vitals: VitalsTracker, user?: string): Restriction[] {
   const found: Restriction[] = []
-  if (observed.isPartial) found.push({ what: memberListDeniedMessage, remedy: `etcdctl user grant-role ${user} root` })
+  if (observed.isPartial) found.push({ what: memberListDeniedMessage, remedy: grantRootCommand(user) })
   if (denying.some(({ id }) => vitals.of(id) === null)) {
     const what =
       'The leader, Raft indexes and database sizes are unknown. Status requires the root role, and the client URLs do not serve /metrics. Set metricsUrls'

@@ -3,6 +3,7 @@ import { adviceFor, withAdviceFor } from '../../config/clusters/settingNames'
 import type { ClusterSettings } from '../../config/settings'
 import { type Clock, systemClock } from '../../core/clock'
 import { AppError } from '../../core/errors'
+import { grantRootCommand } from '../../format/etcdctl'
 import { type Endpoint, parseEndpoint } from './endpoint'
 import { probeFailure, socketError } from './failureProbe'
 
@@ -152,7 +153,7 @@ function permissionDenied({ authority }: Endpoint, { auth, scope }: ClusterSetti
   const grant = "To grant it to one of the user's roles, run: etcdctl role grant-permission ROLE read"
   const prefixes = scope?.include ?? []
   const message = !/Range|Watch/.test(method)
-    ? `${lacks} call ${method} on ${authority}. To grant it, run: etcdctl user grant-role ${auth?.user ?? 'USER'} root`
+    ? `${lacks} call ${method} on ${authority}. To grant it, run: ${grantRootCommand(auth?.user)}`
     : prefixes.length > 0
       ? `${lacks} read all keys under ${prefixes.join(', ')} on ${authority}. ${grant} PREFIX --prefix`
       : `${lacks} read all keys on ${authority}. To record only the permitted prefixes, list them in scope.include or ETCDSCOPE_INCLUDE. ${grant} '' --from-key`

@@ -1,4 +1,5 @@
 import type { Member, Restriction } from '../../../contract'
+import { grantRootCommand } from '../../../format/etcdctl'
 import type { RevisionDifference } from './revisionCheck'
 
 /** Whether a member's data matches the majority, by revision and, where permitted, by hash. */
@@ -54,7 +55,7 @@ export function comparisonRestrictions(
   alarmsDenied: boolean,
   user: string | undefined,
 ): Restriction[] {
-  const remedy = user === undefined ? null : `etcdctl user grant-role ${user} root`
+  const remedy = user === undefined ? null : grantRootCommand(user)
   const hashes = 'Hash checks require the root role, so members are compared by revision only'
   const alarms = 'Alarms may be missing, because Status requires the root role on this cluster'
   return [...(hashesDenied ? [{ what: hashes, remedy }] : []), ...(alarmsDenied ? [{ what: alarms, remedy }] : [])]
