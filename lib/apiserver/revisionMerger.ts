@@ -1,3 +1,4 @@
+import { firstIndex } from '../core/firstIndex'
 import { maxBigInt } from '../core/int64'
 import type { ApiLimits } from './limits'
 
@@ -170,14 +171,8 @@ export class RevisionMerger<E extends Mergeable> {
 
   /** Returns the index of the first entry at or above the revision. */
   #indexOf(revision: bigint): number {
-    let low = this.#first
-    let high = this.#buffer.length
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if ((this.#buffer[middle] as BufferedRevision<E>).revision < revision) low = middle + 1
-      else high = middle
-    }
-    return low
+    const buffer = this.#buffer
+    return firstIndex(this.#first, buffer.length, (at) => (buffer[at] as BufferedRevision<E>).revision >= revision)
   }
 
   /** Drops released entries in bulk, because removing them one by one would be quadratic. */

@@ -1,4 +1,5 @@
 import type { LogKind } from '../contract/clusters/logKinds'
+import { firstIndex } from '../core/firstIndex'
 import type { MemberStateInput } from '../store'
 
 /** What a source observed about one member, and when. An observation contains no conclusion. */
@@ -60,11 +61,5 @@ export const responsesOf = ({ scrapes }: ObservedMember) => scrapes.filter((one)
 
 /** Returns the index of the last item at or before the time, or -1. The items must be in order. */
 export function indexAt(items: readonly { readonly atMs: number }[], atMs: number): number {
-  let [low, high] = [0, items.length]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if ((items[middle]?.atMs ?? 0) <= atMs) low = middle + 1
-    else high = middle
-  }
-  return low - 1
+  return firstIndex(0, items.length, (at) => (items[at]?.atMs ?? 0) > atMs) - 1
 }

@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { firstIndex } from '../core/firstIndex'
 import type { KeyEvent } from '../etcd'
 import { etcdError } from './etcdError'
 
@@ -284,12 +285,5 @@ function sizeOf(version: MvccVersion): number {
 }
 
 function lowerBound(sorted: readonly string[], text: string): number {
-  let low = 0
-  let high = sorted.length
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if ((sorted[middle] ?? '') < text) low = middle + 1
-    else high = middle
-  }
-  return low
+  return firstIndex(0, sorted.length, (at) => (sorted[at] ?? '') >= text)
 }

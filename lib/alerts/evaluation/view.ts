@@ -1,4 +1,5 @@
 import type { AlertStateName, ChangeSelector, StreamTopic } from '../../contract'
+import { firstIndex } from '../../core/firstIndex'
 import type { StoredSample } from '../../store'
 import type { Dependencies } from './dependencies'
 import type { Labels, Measured } from './measured'
@@ -52,14 +53,7 @@ export class SampleSeries {
 
   /** Returns the index of the first sample after `atMs`. */
   firstAfter(atMs: number): number {
-    let low = 0
-    let high = this.rows.length
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if ((this.rows[middle]?.atMs ?? 0) <= atMs) low = middle + 1
-      else high = middle
-    }
-    return low
+    return firstIndex(0, this.rows.length, (at) => (this.rows[at]?.atMs ?? 0) > atMs)
   }
 
   dropThrough(atMs: number): void {

@@ -1,3 +1,4 @@
+import { firstIndex } from '../../core/firstIndex'
 import type { KeyEvent } from '../wire/keyValue'
 import type { WatchResponse } from '../wire/watch'
 
@@ -110,13 +111,5 @@ function startOfLastRevision(events: readonly KeyEvent[]): number {
 
 /** Returns the index of the first event at or above `revision`, among the first `count` of the sorted events. */
 function lowerBound(events: readonly KeyEvent[], count: number, revision: bigint): number {
-  let low = 0
-  let high = count
-  while (low < high) {
-    const middle = (low + high) >> 1
-    const event = events[middle]
-    if (event && event.modRevision < revision) low = middle + 1
-    else high = middle
-  }
-  return low
+  return firstIndex(0, count, (at) => (events[at]?.modRevision ?? revision) >= revision)
 }

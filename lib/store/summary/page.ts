@@ -1,4 +1,5 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import { firstIndex } from '../../core/firstIndex'
 import { readVarint, varintsOf } from '../value/varint'
 
 /**
@@ -94,11 +95,5 @@ function indexOf(ascending: readonly number[], wanted: number): number {
 }
 
 function lastAtOrBelow(ascending: readonly number[], wanted: number): number {
-  let [low, high] = [0, ascending.length - 1]
-  while (low <= high) {
-    const middle = (low + high) >> 1
-    if ((ascending[middle] ?? 0) <= wanted) low = middle + 1
-    else high = middle - 1
-  }
-  return high
+  return firstIndex(0, ascending.length, (at) => (ascending[at] ?? 0) > wanted) - 1
 }

@@ -1,6 +1,7 @@
 import { firstListMarker, gapsWithin } from '@/lib/contract/history/gaps'
 import { prefixRange } from '@/lib/core/text/keyBytes'
 import type { ClusterRef, GapRow, StoreReader } from '@/lib/store'
+import { firstIndex } from '../../../core/firstIndex'
 import type { RecordedState } from './state'
 
 /** Rule inputs that are computed from the stored history: each writer's share of the writes, and the size of gaps. */
@@ -39,15 +40,7 @@ export const writerShare: RecordedState = {
 function slidingSum(points: readonly (readonly [number, number])[]): (fromMs: number, toMs: number) => number {
   const sums = [0]
   for (const [, amount] of points) sums.push((sums.at(-1) ?? 0) + amount)
-  const indexOf = (atMs: number) => {
-    let [low, high] = [0, points.length]
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if ((points[middle]?.[0] ?? 0) < atMs) low = middle + 1
-      else high = middle
-    }
-    return low
-  }
+  const indexOf = (atMs: number) => firstIndex(0, points.length, (at) => (points[at]?.[0] ?? 0) >= atMs)
   return (fromMs, toMs) => (sums[indexOf(toMs)] ?? 0) - (sums[indexOf(fromMs)] ?? 0)
 }
 

@@ -1,3 +1,4 @@
+import { firstIndex } from '../../../core/firstIndex'
 import type { EpochFacts } from '../chain/historyHead'
 import { unchecked } from '../engine/columns'
 import type { Statements } from '../engine/statements'
@@ -99,12 +100,6 @@ function prunedLinkAt(
   pruned: PruningProgress['prunedLinks'],
   link: number,
 ): PruningProgress['prunedLinks'][number] | undefined {
-  let [low, high] = [0, pruned.length]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if ((pruned[middle]?.seq ?? 0) < link) low = middle + 1
-    else high = middle
-  }
-  const found = pruned[low]
+  const found = pruned[firstIndex(0, pruned.length, (at) => (pruned[at]?.seq ?? 0) >= link)]
   return found !== undefined && found.from <= link ? found : undefined
 }
