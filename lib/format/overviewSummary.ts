@@ -1,4 +1,5 @@
 import type { Alert, Cluster, Incident, LeaderChange, WorkloadsResponse } from '../contract'
+import { listText } from '../core/text/listText'
 import { clusterHealth, clusterProblems, formatHealth, type HealthProblem, overloadNotice } from './clusterHealth'
 import { formatBacklog } from './clusterStatus'
 import { highestSeverity } from './severity'
@@ -160,8 +161,7 @@ function healthySummary(clusters: readonly Cluster[], nowMs: number): HeadlineTe
 /** Joins clauses: "tolerates no further failure, has 7 degraded workloads and 3 critical alerts". */
 function joinClauses(parts: readonly string[]): string {
   const clauses = parts.map((part, i) => (parts[i - 1]?.startsWith('has ') ? part.replace(/^has /, '') : part))
-  const last = clauses[clauses.length - 1]
-  return clauses.length < 2 || last === undefined ? (last ?? '') : `${clauses.slice(0, -1).join(', ')} and ${last}`
+  return listText(clauses)
 }
 
 /** A cluster's `error` until its collector first reports. */
