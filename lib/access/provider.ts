@@ -5,6 +5,7 @@ import { z } from 'zod'
 import type { GroupGrant, OidcSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { AppError } from '../core/errors'
+import { dayMs } from '../core/time/lengths'
 import type { AccessStore, OperatorWriter, UserRow } from '../store'
 import { clientAuthentication } from './clientAuthentication'
 import { type Claims, identityOfClaims } from './identity'
@@ -29,7 +30,7 @@ const callbackPath = '/api/v1/session/oidc/callback'
 const cookieName = 'etcdscope-oidc'
 const attemptMaxAgeS = 600
 /** The longest SSO session. Groups are only read at sign-in, so a user who left a group keeps access for this long. */
-const sessionMaxMs = 86_400_000
+const sessionMaxMs = dayMs
 
 const maxLogCharacters = 1_500
 

@@ -1,7 +1,7 @@
+import { hourMs } from '../core/time/lengths'
 import type { AccessOperator, AccessStore, UserRow } from '../store'
 import { hashOfSecret, newSecret } from './secret'
 
-const hourMs = 3_600_000
 /** The first admin's link expires sooner, because it is printed to the terminal, which may be a shared log. */
 const firstAdminLinkMs = hourMs
 const userLinkMs = 72 * hourMs

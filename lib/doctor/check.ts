@@ -17,8 +17,6 @@ export interface Check extends Pick<CheckResult, 'id' | 'topic' | 'title' | 'why
 }
 
 export const etcdDocs = 'https://etcd.io/docs/v3.6'
-export const hourMs = 3_600_000
-export const dayMs = 24 * hourMs
 
 type Fix = string | RecoveryStep
 

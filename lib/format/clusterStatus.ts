@@ -1,5 +1,6 @@
 import type { Cluster, HealthCounts, WorkloadsResponse } from '../contract'
 import { quotaLevel } from '../core/cluster/limits'
+import { dayMs } from '../core/time/lengths'
 import { hasFreeSpace, timeToQuota, wasNeverCompacted } from './clusterHealth'
 import type { StatusTone } from './statusTone'
 import { formatBytes, formatCount, formatLag, formatShare, formatSpan, plural } from './units'
@@ -38,7 +39,7 @@ function quotaOutlook(cluster: Cluster, nowMs: number): QuotaStatus {
   const tone = quotaLevel(share, cluster.quotaGuessed)
   if (tone !== 'neutral' && forecast?.tone !== 'critical' && forecast?.tone !== tone)
     return { tone, label: `at ${formatShare(share)} of its quota` }
-  if (forecast !== null && forecast.leftMs <= 90 * 86_400_000) {
+  if (forecast !== null && forecast.leftMs <= 90 * dayMs) {
     return { tone: forecast.tone, label: `full in ${forecast.left}` }
   }
   if (dbSizeBytes === null) return { tone: 'neutral', label: 'size unknown' }

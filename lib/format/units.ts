@@ -1,3 +1,5 @@
+import { dayMs, hourMs, minuteMs } from '../core/time/lengths'
+
 /**
  * Formats numbers, sizes, durations and times for display. Numbers, sizes and times have an `exact…` formatter for
  * tooltips. Callers handle null, because the text for an unknown value depends on the context.
@@ -49,18 +51,15 @@ export function exactBytes(bytes: number): string {
 }
 
 const SECOND_MS = 1000
-const MINUTE_MS = 60 * SECOND_MS
-const HOUR_MS = 60 * MINUTE_MS
-const DAY_MS = 24 * HOUR_MS
 
 /** 0.4 ms, 18 ms, 1.84 s, 12 min 10 s, 3 h 41 min, 3 days. */
 export function formatDuration(ms: number): string {
   const abs = Math.abs(ms)
   if (abs < SECOND_MS) return `${grouped.format(abs < 10 ? Number(abs.toFixed(1)) : Math.round(abs))} ms`
-  if (abs < MINUTE_MS) return `${grouped.format(Number((abs / SECOND_MS).toPrecision(3)))} s`
-  if (abs < HOUR_MS) return formatTwoUnits(abs, MINUTE_MS, 'min', SECOND_MS, 's')
-  if (abs < DAY_MS) return formatTwoUnits(abs, HOUR_MS, 'h', MINUTE_MS, 'min')
-  const days = Math.floor(abs / DAY_MS)
+  if (abs < minuteMs) return `${grouped.format(Number((abs / SECOND_MS).toPrecision(3)))} s`
+  if (abs < hourMs) return formatTwoUnits(abs, minuteMs, 'min', SECOND_MS, 's')
+  if (abs < dayMs) return formatTwoUnits(abs, hourMs, 'h', minuteMs, 'min')
+  const days = Math.floor(abs / dayMs)
   return `${grouped.format(days)} ${days === 1 ? 'day' : 'days'}`
 }
 
@@ -74,18 +73,18 @@ function formatTwoUnits(ms: number, big: number, bigUnit: string, small: number,
 export function formatRoundedDuration(ms: number): string {
   const abs = Math.abs(ms)
   if (abs === 0) return '0 s'
-  if (abs < 10 * MINUTE_MS) return formatDuration(abs)
-  if (abs < DAY_MS) return formatDuration(Math.round(abs / MINUTE_MS) * MINUTE_MS)
-  return formatDuration(Math.round(abs / DAY_MS) * DAY_MS)
+  if (abs < 10 * minuteMs) return formatDuration(abs)
+  if (abs < dayMs) return formatDuration(Math.round(abs / minuteMs) * minuteMs)
+  return formatDuration(Math.round(abs / dayMs) * dayMs)
 }
 
 /** Formats a duration with its largest unit only, for narrow columns and timers: 41 min, 3 h, 6 days. */
 export function formatSpan(ms: number): string {
   const abs = Math.abs(ms)
-  if (abs < MINUTE_MS) return `${Math.floor(abs / SECOND_MS)} s`
-  if (abs < HOUR_MS) return `${Math.floor(abs / MINUTE_MS)} min`
-  if (abs < DAY_MS) return `${Math.floor(abs / HOUR_MS)} h`
-  const days = Math.floor(abs / DAY_MS)
+  if (abs < minuteMs) return `${Math.floor(abs / SECOND_MS)} s`
+  if (abs < hourMs) return `${Math.floor(abs / minuteMs)} min`
+  if (abs < dayMs) return `${Math.floor(abs / hourMs)} h`
+  const days = Math.floor(abs / dayMs)
   return `${days} ${days === 1 ? 'day' : 'days'}`
 }
 
@@ -111,9 +110,9 @@ export function formatMetric(value: number, unit: string): string {
     case 'seconds':
       return formatDuration(value * SECOND_MS)
     case 'hours':
-      return formatDuration(value * HOUR_MS)
+      return formatDuration(value * hourMs)
     case 'days':
-      return formatDuration(value * DAY_MS)
+      return formatDuration(value * dayMs)
     case '1/s':
       return `${formatNumber(value)}/s`
     case 'ratio':
@@ -136,7 +135,7 @@ export function setTimeZone(chosen: typeof zone): void {
 }
 export const timeZone = () => zone
 
-export const zoneOffsetMs = (ms: number): number => (zone === 'utc' ? 0 : -new Date(ms).getTimezoneOffset() * MINUTE_MS)
+export const zoneOffsetMs = (ms: number): number => (zone === 'utc' ? 0 : -new Date(ms).getTimezoneOffset() * minuteMs)
 
 /** A date whose UTC fields are the time in the chosen zone. */
 const wallClock = (ms: number) => new Date(ms + zoneOffsetMs(ms))
@@ -161,7 +160,7 @@ export function formatDay(ms: number): string {
 }
 
 /** Returns the number of days since 1970 in the chosen time zone. */
-export const dayOf = (ms: number) => Math.floor(wallClock(ms).getTime() / DAY_MS)
+export const dayOf = (ms: number) => Math.floor(wallClock(ms).getTime() / dayMs)
 
 /** 14:02:11 for today, and 21 Nov 14:02:11 for another day. */
 export function formatTimestamp(ms: number, nowMs: number): string {

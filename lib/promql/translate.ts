@@ -1,4 +1,5 @@
 import { type Comparison, comparisons } from '../contract'
+import { dayMs } from '../core/time/lengths'
 import { otherMemberLabels } from './exposedMetrics'
 import {
   aggregateOperators,
@@ -89,7 +90,7 @@ const argumentCounts: Readonly<Record<string, readonly [number, number]>> = {
   bottomk: [2, 2],
 }
 
-const maxDurationMs = 31 * 86_400_000
+const maxDurationMs = 31 * dayMs
 /** Prometheus' default evaluation interval, which is the default step of a subquery. */
 const defaultStepMs = 60_000
 /** Limits the selector reads per evaluation. It is enough for two selectors in a `[1d:1m]` subquery. */

@@ -1,5 +1,6 @@
 import { AppError, errorMessage } from '../../core/errors'
 import type { FailureLog } from '../../core/failureLog'
+import { dayMs } from '../../core/time/lengths'
 import { every, nextTick } from '../../core/time/scheduler'
 import { leaseRenewMs, leaseTtlMs, withLease } from '../../core/time/withLease'
 import type { EvaluationReport, Ownership } from '../../store'
@@ -22,7 +23,6 @@ export interface CoordinatorOptions extends EngineOptions {
 }
 
 const cleanUpEveryMs = 600_000
-const dayMs = 86_400_000
 /** Alerts that fired are kept for as long as the metric samples with the lowest resolution. */
 const resolvedKeptMs = 400 * dayMs
 const cancelledKeptMs = 7 * dayMs

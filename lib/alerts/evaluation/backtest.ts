@@ -1,6 +1,7 @@
 import type { AlertRuleInput, BacktestResponse, Severity } from '../../contract'
 import { backtestPointsLimit } from '../../contract'
 import { badRequest } from '../../core/errors'
+import { dayMs } from '../../core/time/lengths'
 import type { ClusterRef, StoreReader } from '../../store'
 import { openClusterView } from './clusterView'
 import { evaluate } from './evaluate'
@@ -36,7 +37,7 @@ export interface BacktestOptions {
 const prefetchEvaluations = 360
 const maxPrefetchMs = 12 * 3_600_000
 /** Caps the warm-up, because a pending period of a month would double the work of a one-month backtest. */
-const maxWarmUpMs = 86_400_000
+const maxWarmUpMs = dayMs
 const yieldEveryMs = 15
 
 /** Rejects with BAD_REQUEST when there are too many evaluations, or the rule cannot be evaluated. */

@@ -1,10 +1,11 @@
 import { authorWaitMs, type Change, type ChangeSelector, compileAuthorFilter, filterWaitMs } from '../../contract'
+import { dayMs } from '../../core/time/lengths'
 import { authorsOf } from '../../query/audit/auditItem'
 import { authorFilterOf } from '../../query/audit/authorFilter'
 import type { ChangeRow, ClusterRef, StoreReader } from '../../store'
 
 /** If the audit log has been silent for this long, a change does not wait for its author. */
-const abandonedAfterMs = 7 * 86_400_000
+const abandonedAfterMs = 7 * dayMs
 
 export type AuthorVerdict =
   | { readonly kind: 'waiting' | 'excluded' }

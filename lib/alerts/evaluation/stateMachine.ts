@@ -1,4 +1,5 @@
 import type { AlertRuleInput } from '../../contract'
+import { dayMs } from '../../core/time/lengths'
 import { severityRank } from '../../format/severity'
 import { comparisonOperators } from '../../promql/operators'
 import { type Labels, labelsKey, type Measured } from './measured'
@@ -22,7 +23,7 @@ export interface TransitionOptions {
 /** A pending alert starts over after an outage of this length. It matches Prometheus' default outage tolerance. */
 export const outageToleranceMs = 3_600_000
 /** A series that has been absent for this long is forgotten and no longer counts as missing. */
-export const knownForMs = 86_400_000
+export const knownForMs = dayMs
 const maxKnownSeries = 1_000
 
 type Comparison = RuleCondition['comparison']

@@ -4,6 +4,7 @@ import type { InputOf, ResponseOf, Silence, SilenceInput } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { readDuration } from '../../core/parse/quantity'
 import { parseInstant, timeOf } from '../../core/time/instant'
+import { dayMs } from '../../core/time/lengths'
 import type { Scope, WriteScope } from '../../query/common/scope'
 import type { SilenceRow } from '../../store'
 import { incidentAlertsAt } from '../notify/incidents/incidentAlerts'
@@ -14,7 +15,7 @@ import { firingAlerts } from './firingAlerts'
 
 const silencesLimit = 1_000
 /** A silence is limited to a year, because users would forget a longer one and the alerts that it hides. */
-const maxDurationMs = 366 * 86_400_000
+const maxDurationMs = 366 * dayMs
 
 export async function silences(scope: WriteScope, input: InputOf<'silences'>): Promise<ResponseOf<'silences'>> {
   const shown = (await scope.reader.silences(0)).filter((row) => isSilenceShown(scope.caller, row))

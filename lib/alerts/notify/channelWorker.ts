@@ -1,5 +1,6 @@
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
+import { dayMs } from '../../core/time/lengths'
 import { Waker } from '../../core/time/scheduler'
 import type { NotificationRow, NotifyWriter, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
@@ -39,7 +40,7 @@ const maxAttemptsInOrder = 5
 /** HTTP statuses that one bad message can cause. Other statuses indicate a problem with the receiver or network. */
 const messageSpecificStatuses: ReadonlySet<number | null> = new Set([403, 500])
 /** A message that is still undelivered after this time is outdated, and is marked as failed. */
-export const giveUpAfterMs = 24 * 3_600_000
+export const giveUpAfterMs = dayMs
 /** How often a worker with waiting messages checks whether a user has reset the channel's backoff. */
 const pollIntervalMs = 1_000
 /** How often an empty outbox is checked. This can be rare, because the planner wakes the worker for each message. */

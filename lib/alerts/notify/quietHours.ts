@@ -1,4 +1,5 @@
 import type { ChannelInput, Severity } from '../../contract'
+import { dayMs } from '../../core/time/lengths'
 
 /**
  * Quiet hours use the wall-clock time of their time zone, so daylight saving time needs no special case. An hour that
@@ -16,7 +17,7 @@ export function isQuiet(hours: readonly Hours[], severity: Severity, nowMs: numb
 /** Returns when the alert may be sent: `nowMs` outside quiet hours, or null if they do not end within a week. */
 export function quietUntil(hours: readonly Hours[], severity: Severity, nowMs: number): number | null {
   if (!isQuiet(hours, severity, nowMs)) return nowMs
-  for (let atMs = nowMs - (nowMs % quietStepMs); atMs <= nowMs + 7 * 86_400_000; atMs += quietStepMs) {
+  for (let atMs = nowMs - (nowMs % quietStepMs); atMs <= nowMs + 7 * dayMs; atMs += quietStepMs) {
     if (!isQuiet(hours, severity, atMs)) return atMs
   }
   return null

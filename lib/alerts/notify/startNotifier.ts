@@ -2,6 +2,7 @@ import type { Clock } from '../../core/clock'
 import { AppError } from '../../core/errors'
 import { FailureLog } from '../../core/failureLog'
 import type { Log } from '../../core/log'
+import { dayMs } from '../../core/time/lengths'
 import { Waker } from '../../core/time/scheduler'
 import type { NotifyWriter, Ownership, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
@@ -40,9 +41,9 @@ export interface Notifier {
 const idleMs = 15_000
 const retryAfterMs = 1_000
 const cleanUpEveryMs = 3_600_000
-const sentKeptMs = 7 * 86_400_000
+const sentKeptMs = 7 * dayMs
 const repeatsKeptMs = 3_600_000
-const silencesKeptMs = 30 * 86_400_000
+const silencesKeptMs = 30 * dayMs
 
 /** Runs the planner, and one worker per channel that sends its messages. */
 export function startNotifier(options: NotifierOptions): Notifier {

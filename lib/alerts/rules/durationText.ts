@@ -1,5 +1,7 @@
+import { dayMs } from '../../core/time/lengths'
+
 const units = [
-  ['d', 86_400_000],
+  ['d', dayMs],
   ['h', 3_600_000],
   ['m', 60_000],
   ['s', 1_000],

@@ -1,4 +1,5 @@
 import type { AlertMeasure } from '../../contract'
+import { dayMs } from '../../core/time/lengths'
 import { lookbackMs, ruleDependencies } from '../evaluation/dependencies'
 import { windowedStates } from './describeExpression'
 import { durationText } from './durationText'
@@ -13,7 +14,7 @@ export function windowMsOf(measure: AlertMeasure): number {
 }
 
 const units = [
-  ['day', 86_400_000],
+  ['day', dayMs],
   ['hour', 3_600_000],
   ['minute', 60_000],
   ['second', 1_000],

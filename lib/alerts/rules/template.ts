@@ -1,3 +1,4 @@
+import { dayMs } from '../../core/time/lengths'
 import { formatMetric, formatRoundedDuration } from '../../format/units'
 
 /**
@@ -52,4 +53,4 @@ export function valueText(value: number | null, unit: string): string {
 }
 
 /** Values in these units are formatted as rounded durations. */
-const durationUnits: Readonly<Record<string, number>> = { seconds: 1_000, hours: 3_600_000, days: 86_400_000 }
+const durationUnits: Readonly<Record<string, number>> = { seconds: 1_000, hours: 3_600_000, days: dayMs }

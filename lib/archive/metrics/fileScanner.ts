@@ -1,3 +1,4 @@
+import { dayMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { memberIdOf } from '../../members/identity'
 import { badFile } from '../badFile'
@@ -36,7 +37,7 @@ export interface FileScan {
 
 export const bucketMs = 600_000
 /** How far the scraper's clock may be ahead of this machine's. */
-const maxClockSkewMs = 86_400_000
+const maxClockSkewMs = dayMs
 /** Any Go process has these metrics, so they do not identify a target as etcd. */
 const genericMetricPattern = /^(process_|go_|up$|grpc_)/
 

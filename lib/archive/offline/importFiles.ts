@@ -1,3 +1,4 @@
+import { dayMs } from '../../core/time/lengths'
 import { hullOf, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import { createLogIngest, type LogTarget } from '../../logs/logIngest'
 import { describeCluster } from '../../members/describeCluster'
@@ -14,7 +15,7 @@ type Options = InputContext &
   Pick<MetricReadOptions, 'match'> &
   Pick<MetricImportOptions, 'writer' | 'reader' | 'clock'> & { readonly timeZone: string | undefined }
 
-const maxLogAgeMs = 90 * 86_400_000
+const maxLogAgeMs = 90 * dayMs
 
 /** Imports one cluster's files into an empty database. Returns null if none describes a member. The span is null if no file has times. */
 export async function importFiles(paths: readonly string[], options: Options) {

@@ -2,6 +2,7 @@ import { maxSpanMs } from '../../collector/members/metrics/counterRates'
 import type { NamedMetrics } from '../../collector/members/metrics/namedMetrics'
 import type { Scrape } from '../../collector/members/metrics/scrape'
 import { groupBy } from '../../core/groupBy'
+import { dayMs } from '../../core/time/lengths'
 import { contains } from '../../core/time/timeSpan'
 import { describeCluster, isPlannedIn } from '../../members/describeCluster'
 import type { ObservedMember } from '../../members/observations'
@@ -33,7 +34,6 @@ const scrapesPerSlice = 30
 const baselineScrapes = 4
 /** After a gap in the samples, the search for the previous leader goes back this many scrape intervals. */
 const leaderSearchScrapes = 2_880
-const dayMs = 86_400_000
 /** A member, host or series is awaited until the rest of the cluster is this far ahead of it. */
 export const maxLagMs = 5 * 60_000
 

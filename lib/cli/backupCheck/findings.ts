@@ -2,6 +2,7 @@ import type { Snapshot } from '../../archive/snapshot/readSnapshot'
 import type { RestorePreview } from '../../contract'
 import { isRestoreReason } from '../../core/cluster/epochReason'
 import { groupBy } from '../../core/groupBy'
+import { dayMs } from '../../core/time/lengths'
 import { formatCount, formatSpan, plural } from '../../format/units'
 import type { History } from './compareWithHistory'
 import { type Contents, encryptionName, renewedMsOf } from './contents'
@@ -106,7 +107,7 @@ const minLostKeys = 10
 
 const hasCollapsed = (before: number, keys: number) => keys < before * collapsedShare && before - keys >= minLostKeys
 /** After this time, a cluster that was reset is assumed to be as its owner wants it. */
-const resetMs = 7 * 86_400_000
+const resetMs = 7 * dayMs
 
 /** Keys with a lease do not count, because Events come and go in large numbers. */
 export async function collapseFindings({ source, cluster }: History, point: RestorePreview, keys: number) {

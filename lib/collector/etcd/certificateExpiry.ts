@@ -2,6 +2,7 @@ import type { X509Certificate } from 'node:crypto'
 import type { ClusterSettings, TlsSettings } from '../../config/settings'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
+import { dayMs } from '../../core/time/lengths'
 import { expiryMs, issuersOf, mayContact, parseCertificates, parseEndpoint, readCertificateChain } from '../../etcd'
 import type { SampleInput } from '../../store'
 import type { Membership } from './membership'
@@ -11,7 +12,7 @@ const metric = 'etcdscope_certificate_expiry_time_seconds'
 const checkIntervalMs = 3_600_000
 /** Unreachable ports and soon-expiring certificates are checked this often, so a renewal resolves the alert quickly. */
 const recheckIntervalMs = 60_000
-const expiresSoonMs = 30 * 86_400_000
+const expiresSoonMs = 30 * dayMs
 
 type Labels = { readonly endpoint: string } & Readonly<Record<string, string>>
 

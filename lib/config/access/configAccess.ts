@@ -1,3 +1,4 @@
+import { dayMs } from '../../core/time/lengths'
 import { badSetting } from '../badSetting'
 import { boundedDurationMs } from '../durations'
 import { type Environment, readFlag } from '../environment'
@@ -7,7 +8,6 @@ import { identitySettings } from './identitySettings'
 
 /** Reads the `access` section of the configuration file and the environment variables for sign-in. */
 
-const dayMs = 86_400_000
 const sessionBoundsMs = { min: 60_000, max: 365 * dayMs }
 
 export function configAccess(

@@ -1,3 +1,5 @@
+import { dayMs } from '../../core/time/lengths'
+
 export const clusterDefaults = {
   name: 'default',
   statusIntervalMs: 1000,
@@ -5,8 +7,8 @@ export const clusterDefaults = {
   hashIntervalMs: 180_000,
   commitIntervalMs: 500,
   kubernetesPrefixes: ['/registry'],
-  auditKeepMs: 90 * 86_400_000,
-  keepLogsMs: 30 * 86_400_000,
+  auditKeepMs: 90 * dayMs,
+  keepLogsMs: 30 * dayMs,
 } as const
 
 /**
@@ -19,7 +21,7 @@ export const fleetFactor = (clusterCount: number): number => (clusterCount > 20 
 export const intervalBoundsMs = {
   status: { min: 100, max: 60_000 },
   metrics: { min: 500, max: 600_000 },
-  hash: { min: 5000, max: 86_400_000 },
+  hash: { min: 5000, max: dayMs },
   commit: { min: 10, max: 5000 },
 } as const
 

@@ -1,5 +1,6 @@
 import { join } from 'node:path'
 import { z } from 'zod'
+import { dayMs } from '../../core/time/lengths'
 import type { ClusterSettings } from '../settings'
 import { clusterDefaults } from './clusterDefaults'
 
@@ -32,7 +33,7 @@ export function demoCluster(endpoints: readonly string[], folder?: string): Clus
     kubernetesPrefixes: clusterDefaults.kubernetesPrefixes,
     ...(folder === undefined
       ? {}
-      : { audit: { logFile: auditLogIn(folder), keepMs: 7 * 86_400_000, addresses: 'whole' as const } }),
+      : { audit: { logFile: auditLogIn(folder), keepMs: 7 * dayMs, addresses: 'whole' as const } }),
     demo: true,
   }
 }

@@ -1,4 +1,5 @@
 import { readDuration } from '../../core/parse/quantity'
+import { dayMs } from '../../core/time/lengths'
 import { badSetting } from '../badSetting'
 import { type Environment, readText } from '../environment'
 import { readSecretFile } from '../file/namedFile'
@@ -7,7 +8,6 @@ import { readTls } from '../file/tlsFiles'
 import { type ConfigPrometheus, prometheusLabelPattern } from '../schema/prometheusSchema'
 import type { KubernetesSettings, PrometheusSettings } from '../settings'
 
-const dayMs = 86_400_000
 const defaultBackfillMs = 7 * dayMs
 const maxBackfillMs = 400 * dayMs
 

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { dayMs } from '../../core/time/lengths'
 import { clusterName, instantParam, time } from '../api/common'
 import { severities } from '../api/constants'
 import { point } from '../clusters/series'
@@ -120,7 +121,7 @@ export const backtestInput = z.strictObject({
   cluster: clusterName,
   from: instantParam,
   to: instantParam.default('now'),
-  intervalMs: z.number().int().min(1_000).max(86_400_000).default(60_000),
+  intervalMs: z.number().int().min(1_000).max(dayMs).default(60_000),
   series: z.boolean().default(false).describe('Includes the measured values in the response.'),
   thresholds: z.array(z.number()).max(12).default([]).describe('Additional thresholds to count firings for.'),
 })

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { dayMs } from '../../core/time/lengths'
 import { time } from '../api/common'
 import { labelMatcher } from './alertExpression'
 import { severity } from './alertRule'
@@ -116,7 +117,7 @@ export const channelInput = z.strictObject({
     .number()
     .int()
     .min(0)
-    .max(86_400_000)
+    .max(dayMs)
     .default(300_000)
     .describe('Minimum time between notifications for a group, in milliseconds.'),
   repeatIntervalMs: z

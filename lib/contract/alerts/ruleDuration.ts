@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { readDuration } from '../../core/parse/quantity'
+import { dayMs } from '../../core/time/lengths'
 
 /** The durations of alert rules. They are stored in milliseconds, and can be written as text such as `10m`. */
 
@@ -8,7 +9,7 @@ export function ruleDuration(minMs: number) {
     .number()
     .int()
     .min(minMs, `a duration of at least ${minMs / 1000} s`)
-    .max(31 * 86_400_000, 'a duration of at most 31 days')
+    .max(31 * dayMs, 'a duration of at most 31 days')
   return z.preprocess((input, context) => {
     if (typeof input !== 'string') return input
     const read = readDuration(input)

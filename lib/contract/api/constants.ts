@@ -1,3 +1,5 @@
+import { dayMs } from '../../core/time/lengths'
+
 /** Enum values and constants shared by the schemas and the UI. This file has no schemas, so the browser can load it. */
 
 /** The web server adds this header to page requests. It holds the newest event ID of the live update stream. */
@@ -68,7 +70,6 @@ export const aggregationsOf: Readonly<Record<'gauge' | 'counter' | 'histogram', 
 }
 type Aggregation = 'avg' | 'min' | 'max' | 'last' | 'sum' | 'rate' | 'p50' | 'p90' | 'p99'
 
-const dayMs = 86_400_000
 /** The retention policy that a new database starts with. */
 export const recommendedRetention = {
   heartbeatsMs: 7 * dayMs,

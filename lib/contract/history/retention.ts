@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { dayMs, hourMs } from '../../core/time/lengths'
 import { int64, time } from '../api/common'
 
 /** The classes of changes that retention distinguishes, least important first. The size limit prunes in this order. */
@@ -10,10 +11,9 @@ export const retentionClass = z
   )
 export type RetentionClass = z.infer<typeof retentionClass>
 
-const hourMs = 3_600_000
 /** A shorter period would remove changes that users are still viewing. */
 export const minRetentionMs = hourMs
-export const maxRetentionMs = 100 * 366 * 24 * hourMs
+export const maxRetentionMs = 100 * 366 * dayMs
 /** The lowest allowed size limit. With a lower one, a real cluster would keep only the newest version of each key. */
 export const minDatabaseBytes = 16 * 1024 * 1024
 

@@ -1,3 +1,5 @@
+import { dayMs, hourMs, minuteMs } from '../time/lengths'
+
 /**
  * Parses user-entered durations and sizes for the configuration, the API and the UI. Ambiguous input is rejected with a
  * reason.
@@ -10,9 +12,6 @@
 export type ParseResult<T> = { readonly value: T } | { readonly fault: string }
 
 const secondMs = 1000
-const minuteMs = 60 * secondMs
-const hourMs = 60 * minuteMs
-const dayMs = 24 * hourMs
 
 /**
  * Milliseconds per unit, by lower-case spelling. A year is 365 days. Months have no fixed length and are not supported.

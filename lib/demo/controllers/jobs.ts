@@ -1,3 +1,4 @@
+import { minuteMs } from '../../core/time/lengths'
 import { ownerReference } from '../kube/objectStore'
 import type { CronJob, Job } from '../kube/objects'
 import { isTrue } from './conditions'
@@ -11,8 +12,6 @@ export const jobs: Controller = (world) => {
   for (const cron of isTick ? world.objects.list('CronJob') : []) schedule(world, cron)
   for (const job of world.objects.takeChanged('Job')) advance(world, job)
 }
-
-const minuteMs = 60_000
 
 function schedule(world: World, cron: CronJob): void {
   const { objects } = world

@@ -1,3 +1,4 @@
+import { minuteMs } from '../../core/time/lengths'
 import { badTags } from '../controllers/imageBehaviour'
 import { setNodeReady } from '../controllers/nodes'
 import type { World } from '../controllers/world'
@@ -14,8 +15,6 @@ export interface DemoEpisode {
 }
 
 export type ScheduleAction = (delayMs: number, action: () => void) => void
-
-const minuteMs = 60_000
 
 /** The shop's recurring episodes. The first release comes early, so that a new user sees a live rollout. */
 export const episodes: readonly DemoEpisode[] = [

@@ -1,6 +1,7 @@
 import { limits } from '../../core/cluster/limits'
+import { hourMs } from '../../core/time/lengths'
 import { formatSpan } from '../../format/units'
-import { backupSteps, type Check, distributionOf, etcdDocs, failed, hourMs, passed, unknown, warning } from '../check'
+import { backupSteps, type Check, distributionOf, etcdDocs, failed, passed, unknown, warning } from '../check'
 
 const maxAgeMs = limits.backupAgeHours.warning * hourMs
 

@@ -1,7 +1,8 @@
 import { limits } from '../../core/cluster/limits'
 import { listText } from '../../core/text/listText'
+import { dayMs } from '../../core/time/lengths'
 import { formatSpan } from '../../format/units'
-import { type Check, dayMs, etcdDocs, failed, passed, startedOf, unknown, warning } from '../check'
+import { type Check, etcdDocs, failed, passed, startedOf, unknown, warning } from '../check'
 
 const warningMs = limits.certificateDaysLeft.doctor.warning * dayMs
 const failureMs = limits.certificateDaysLeft.doctor.critical * dayMs

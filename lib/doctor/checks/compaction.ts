@@ -1,6 +1,7 @@
 import { goDurationMs } from '../../core/parse/goText'
+import { dayMs, hourMs } from '../../core/time/lengths'
 import { formatCount, formatSpan } from '../../format/units'
-import { type Check, dayMs, etcdDocs, hourMs, lackOfMetrics, passed, startedOf, unknown, warning } from '../check'
+import { type Check, etcdDocs, lackOfMetrics, passed, startedOf, unknown, warning } from '../check'
 
 /** A shorter history is harmless, and is normal between two compactions. */
 const minRevisions = 1_000

@@ -1,6 +1,7 @@
+import { hourMs } from '../../core/time/lengths'
 import { etcdctl } from '../../format/etcdctl'
 import { formatSpan } from '../../format/units'
-import { type Check, etcdDocs, hourMs, namesOf, passed, unknown, warning } from '../check'
+import { type Check, etcdDocs, namesOf, passed, unknown, warning } from '../check'
 
 /** etcd publishes no limit. A learner usually catches up within minutes. */
 const forgottenAfterMs = hourMs

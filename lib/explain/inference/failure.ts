@@ -1,3 +1,4 @@
+import { minuteMs } from '../../core/time/lengths'
 import { formatSpan } from '../../format/units'
 import type { Reason, Suspicion } from '../chain'
 import type { ObjectChange, ObjectVersion } from '../version'
@@ -17,8 +18,6 @@ export interface Failure {
   /** Set if the Pod's first exit differs from its later ones, so what it read at the restart can matter. */
   readonly isAfterRestart?: boolean
 }
-
-const minuteMs = 60_000
 
 /** Suspects a change, and adds the evidence of the time at which it took effect. */
 export function timed(

@@ -1,5 +1,6 @@
 import { type ChangedSeries, describeMetric, type Metric } from '../../contract'
 import { groupBy } from '../../core/groupBy'
+import { dayMs } from '../../core/time/lengths'
 import { lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { StoredSample, StoredSeries } from '../../store/interfaces/samples'
 import type { ClusterRef, StoreReader } from '../../store/store'
@@ -36,7 +37,7 @@ const maxSamplesPerRead = 15_000
 
 /** The period with which a range is compared. */
 export function baselineOf(span: TimeSpan): TimeSpan {
-  const longestMs = lengthOf(span) > maxRawMs ? 24 * 3_600_000 : 30 * 60_000
+  const longestMs = lengthOf(span) > maxRawMs ? dayMs : 30 * 60_000
   return { fromMs: span.fromMs - Math.min(longestMs, Math.max(baselineMs, lengthOf(span))), toMs: span.fromMs }
 }
 

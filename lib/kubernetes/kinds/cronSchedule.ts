@@ -1,4 +1,5 @@
 import { goDurationMs } from '../../core/parse/goText'
+import { dayMs, hourMs, minuteMs } from '../../core/time/lengths'
 
 /**
  * Computes the next run of a CronJob. It parses schedules as Kubernetes does: five fields with names, lists, ranges and
@@ -27,10 +28,7 @@ const macros: Readonly<Record<string, string>> = {
 }
 const months = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
 const weekdays = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat']
-const minuteMs = 60_000
-const hourMs = 3_600_000
 const lateHour = 22
-const dayMs = 86_400_000
 const horizonDays = 400
 
 /** Returns the first due time after `afterMs` in epoch milliseconds, or null if it cannot be determined. */

@@ -1,9 +1,10 @@
+import { dayMs } from '../../core/time/lengths'
+
 /** Reads the timestamps of log lines. Some formats have no time zone, and journald's text also has no year. */
 
 const dateTime = /^(\d{4})[-/](\d\d)[-/](\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d{1,9}))?(Z|[+-]\d\d:?\d\d)?$/
 const months = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ')
 const languages = 'de fr es pt it nl sv da nb pl cs hu ro tr id ru uk zh ja ko'.split(' ')
-const dayMs = 86_400_000
 /** Every time zone's offset is a multiple of this. */
 const offsetStepMs = 900_000
 

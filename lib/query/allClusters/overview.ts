@@ -1,5 +1,6 @@
 import type { InputOf, OverviewItem, ResponseOf, SeriesResponse } from '../../contract'
 import { AppError } from '../../core/errors'
+import { dayMs } from '../../core/time/lengths'
 import { leaderChangeItem } from '../../incidents/elections/leaderChangeItem'
 import { openIncidents } from '../../incidents/findIncidents'
 import type { ClusterRow } from '../../store/store'
@@ -8,7 +9,6 @@ import type { Scope } from '../common/scope'
 import { workloadCounts } from '../workloads/list'
 import { ifAllowed, selectClusters } from './selectClusters'
 
-const dayMs = 86_400_000
 /** Clusters are read in batches, because concurrent reads of one kind reach the database thread in one message. */
 const clustersPerBatch = 25
 const noise: ReadonlySet<string> = new Set(['heartbeat', 'status', 'none'])

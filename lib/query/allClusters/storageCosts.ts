@@ -1,12 +1,12 @@
 import type { InputOf, ResponseOf, StorageCost } from '../../contract'
 import { parseRange } from '../../core/time/instant'
+import { dayMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
 import { writesRecordedFromMs } from '../common/coverage'
 import type { Scope } from '../common/scope'
 import { selectReadableClusters } from './selectClusters'
 
-const dayMs = 86_400_000
 /** A daily rate cannot be extrapolated from a shorter interval. */
 const minSpanMs = 60_000
 /** A query limit that is high enough to return every resource of any cluster. */

@@ -2,6 +2,7 @@ import type { InputOf, ResponseOf } from '../../contract'
 import { needsAttention } from '../../core/cluster/healthRule'
 import { AppError } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
+import { dayMs } from '../../core/time/lengths'
 import { chainTo } from '../../explain/chain'
 import { diagnose } from '../../explain/diagnose'
 import { type ExplainPoint, keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
@@ -28,7 +29,7 @@ interface Candidate {
 }
 
 /** Problems that begin more than this long after the change are not searched for. */
-const horizonMs = 86_400_000
+const horizonMs = dayMs
 /** The time that a problem takes to appear fully in an object's status and Events. */
 const settleMs = 600_000
 const maxCandidates = 60

@@ -2,6 +2,7 @@ import type { InputOf, ResponseOf } from '../../contract'
 import type { LogStop } from '../../contract/clusters/etcdLog'
 import type { LogKind } from '../../contract/clusters/logKinds'
 import { parseRange, timeOf } from '../../core/time/instant'
+import { dayMs } from '../../core/time/lengths'
 import type { LogPosition, StoredLogEntry } from '../../store'
 import { ifAllowed } from '../allClusters/selectClusters'
 import { clusterOf, type Scope } from '../common/scope'
@@ -18,7 +19,7 @@ const maxStops = 20
 const maxEvents = 1_000
 const linesPerStop = 15
 /** How far before the range to read. If a member starts early in the range, those lines show why it had stopped. */
-const lookbackMs = 86_400_000
+const lookbackMs = dayMs
 /** etcd writes a few lines before it logs that it is starting. */
 const preambleMs = 1_000
 /** Lines within this time belong to one stop, such as a fatal error, its panic and systemd's note. */

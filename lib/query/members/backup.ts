@@ -1,5 +1,6 @@
 import type { Cluster } from '../../contract'
 import { timeOf, timeOrNull } from '../../core/time/instant'
+import { dayMs } from '../../core/time/lengths'
 import type { ClusterRef, StoreReader } from '../../store/store'
 import { perReader } from '../common/readerCache'
 
@@ -16,7 +17,7 @@ const snapshots = { metric: 'grpc_server_handled_total', labels: { grpc_method: 
 /** This metric is positive in every scrape of a working member, so its samples show when scraping took place. */
 export const scrapeMarker = 'etcd_server_has_leader'
 
-const searchedMs = 90 * 86_400_000
+const searchedMs = 90 * dayMs
 /** The width of the coarsest rollup, which makes a long search cheap. */
 const coarseStepMs = 600_000
 const fineStepMs = 1_000

@@ -1,13 +1,12 @@
 import type { Cluster } from '../../contract'
 import { timeOrNull } from '../../core/time/instant'
+import { dayMs, hourMs } from '../../core/time/lengths'
 import type { ClusterRow, StoreReader } from '../../store/store'
 import { cacheFor } from '../common/readerCache'
 import { growingPrefix } from './growingPrefix'
 
 /** Forecasts when the database reaches its quota with a linear fit of recent sizes. Pages and rules both use it. */
 
-const hourMs = 3_600_000
-const dayMs = 24 * hourMs
 export const fitWindowMs = 4 * hourMs
 export const fitStepMs = 60_000
 /** A fit over less history is not meaningful. */

@@ -1,7 +1,15 @@
 import { type Cluster, healthOf, loadMetrics, type Member } from '../../contract'
 import { median } from '../../core/median'
 import { prefixRange } from '../../core/text/keyBytes'
-import { certificateName, type Facts, type Latency, type MemberFacts, minObservations, type ReadObject } from '../../doctor/facts'
+import { minuteMs } from '../../core/time/lengths'
+import {
+  certificateName,
+  type Facts,
+  type Latency,
+  type MemberFacts,
+  minObservations,
+  type ReadObject,
+} from '../../doctor/facts'
 import { loadOf } from '../../doctor/load'
 import { settingsOfStartLine } from '../../doctor/settings'
 import { storagePrefix } from '../../kubernetes'
@@ -22,7 +30,6 @@ import { membersOf } from './members'
 
 /** Reads the facts for the checks of `doctor` from what was recorded. */
 
-const minuteMs = 60_000
 const recentMs = 60 * minuteMs
 const stepMs = 10 * minuteMs
 /** This is longer than any pause between compactions that the check accepts without a known retention. */

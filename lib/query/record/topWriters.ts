@@ -1,12 +1,12 @@
 import type { InputOf, ResponseOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
+import { dayMs } from '../../core/time/lengths'
 import type { ClusterRow } from '../../store/store'
 import { activityGrainMs } from '../changes/activity'
 import { writesRecordedFromMs } from '../common/coverage'
 import { clusterOf, type Scope } from '../common/scope'
 import { timeGrid } from '../common/timeGrid'
 
-const dayMs = 86_400_000
 /** A daily rate cannot be extrapolated from a shorter interval. */
 const minSpanMs = 60_000
 

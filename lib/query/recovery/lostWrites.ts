@@ -3,6 +3,7 @@ import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { AppError } from '../../core/errors'
 import { type KeyBounds, keyFieldsOf, prefixRange } from '../../core/text/keyBytes'
 import { timeOf } from '../../core/time/instant'
+import { dayMs } from '../../core/time/lengths'
 import type { ChangeRow } from '../../store/store'
 import { lastSeenMs, withGapsOf } from '../common/coverage'
 import { scopeNotice } from '../common/recordedScope'
@@ -14,7 +15,7 @@ import { endedByRestore, type RestorePoint, restorePointOf } from './restorePoin
 const maxKeys = 100_000
 const maxListed = 100
 /** Restores within this time of each other are probably attempts at one recovery. */
-const sameRecoveryMs = 24 * 3_600_000
+const sameRecoveryMs = dayMs
 
 export const isExported = (outcome: LostOutcome) => outcome === 'create' || outcome === 'revert' || outcome === 'delete'
 

@@ -2,6 +2,7 @@ import { type Cluster, healthOf, type Incident, type InputOf, type Member, type 
 import { isRestoreReason } from '../../core/cluster/epochReason'
 import { compareVersions } from '../../core/cluster/serverVersion'
 import { maxBigInt } from '../../core/int64'
+import { dayMs } from '../../core/time/lengths'
 import type { Distribution } from '../../format/recovery/distribution'
 import { distributions } from '../../format/recovery/distributions'
 import { findIncidents } from '../../incidents/findIncidents'
@@ -91,7 +92,7 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
 
 async function wasWiped(scope: Scope, row: ClusterRow): Promise<boolean> {
   const reset = row.epochs.findLast(({ reason }) => isRestoreReason(reason))
-  if (reset === undefined || scope.nowMs - reset.startedMs > 24 * 3_600_000) return false
+  if (reset === undefined || scope.nowMs - reset.startedMs > dayMs) return false
   // A restored cluster has no revision either, until it has been read.
   if (reset.storedRevision === 0n && snapshotOf(row, scope.nowMs)?.document.state !== 'live') return false
   return (await restorePointOf(scope, row))?.kept === 0n

@@ -1,8 +1,9 @@
+import { dayMs } from '../../../core/time/lengths'
 import { maxAuditSilenceMs } from '../../../store/interfaces/audit'
 import type { RecordedState } from './state'
 
 /** After this time, the audit log is taken to be turned off. An import of one old file must not alert for good. */
-const maxSilenceMs = 24 * 3_600_000
+const maxSilenceMs = dayMs
 /** The API server retries a batch of audit events for about 90 seconds. */
 const auditDelayMs = 120_000
 const sampledChanges = 500

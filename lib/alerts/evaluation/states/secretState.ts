@@ -1,5 +1,6 @@
 import { cacheFor } from '@/lib/query/common/readerCache'
 import type { ChangeRow } from '@/lib/store'
+import { dayMs } from '../../../core/time/lengths'
 import type { RecordedState } from './state'
 
 /**
@@ -8,7 +9,6 @@ import type { RecordedState } from './state'
  * starts at the time in the object's metadata.
  */
 
-const dayMs = 86_400_000
 const pageLimit = 1_000
 /** Only the oldest Secrets are reported. */
 const maxSecrets = 1_000

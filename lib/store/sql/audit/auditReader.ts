@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { minuteMs } from '../../../core/time/lengths'
 import { certaintyCodes, fromCode } from '../../codes'
 import { type AuditReader, type AuthorName, maxClientLoads, notableKinds } from '../../interfaces/audit'
 import type { ClusterRef } from '../../interfaces/identity'
@@ -10,7 +11,6 @@ import { auditGenesisHash, clientOf, createPageReader, hashOfPage, matchColumns,
 
 /** Only this many of the busiest clients get per-minute counts. The others get totals only. */
 const maxChartedClients = 10
-const minuteMs = 60_000
 const pagesPerBatch = 50
 
 export function createAuditReader(statements: Statements): AuditReader {

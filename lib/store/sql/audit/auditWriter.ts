@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
+import { minuteMs } from '../../../core/time/lengths'
 import { endOf, idOf, packRequests } from '../../audit/requestPage'
 import {
   type AuditRequest,
@@ -23,7 +24,6 @@ const requestsPerPage = 2_000
 const maxCachedPages = 64
 /** Bounds the cache of user and client names, because a client can use a different name in every request. */
 const maxCachedStrings = 20_000
-const minuteMs = 60_000
 /** The `started` event of a long-running request is logged within this time after the request is received. */
 const startedWithinMs = 5_000
 

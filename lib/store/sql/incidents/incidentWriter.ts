@@ -1,4 +1,5 @@
 import { deflateRawSync } from 'node:zlib'
+import { dayMs } from '../../../core/time/lengths'
 import type { ClusterRef } from '../../interfaces/identity'
 import type { AnalysisUpdate, IncidentStore } from '../../interfaces/incidents'
 import type { OperatorParts } from '../access/operatorParts'
@@ -8,7 +9,7 @@ import type { Statements } from '../engine/statements'
 import { createAnalysisQueue } from './analysisQueue'
 
 /** Operations are chart markers, so they are kept for as long as the coarsest samples. */
-const operationsKeptMs = 400 * 86_400_000
+const operationsKeptMs = 400 * dayMs
 
 export function createIncidentWriter({ statements, counters, write }: OperatorParts): Omit<IncidentStore, 'close'> {
   const run = (sql: string, ...values: unknown[]) => statements.run(sql).run(...values)

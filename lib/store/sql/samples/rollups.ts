@@ -1,11 +1,10 @@
+import { dayMs } from '../../../core/time/lengths'
 import { encodeHistogram } from '../../samples/histogram'
 import { int } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { addRow, type Bucket } from './buckets'
 import { createSamplePages, pageSpanMs, type SampleRow, slotMs, slotStartOf, unpackedRows } from './samplePages'
 import { createScrapeRows } from './scrapeRows'
-
-const dayMs = 24 * 60 * 60 * 1000
 
 /** The resolutions of stored metrics: raw samples (level 0) and two rollups, named by bucket width in seconds. */
 export const sampleLevels = [

@@ -1,3 +1,4 @@
+import { hourMs } from '../../../core/time/lengths'
 import { packSamples, unpackSamples } from '../../samples/samplePage'
 import { blob, bytesOf, int, mapped, type RowOf, type RowShape, real } from '../engine/columns'
 import type { BoundSelect, Insert, Select, Statements } from '../engine/statements'
@@ -47,7 +48,6 @@ const rollupRows = replacing(
   ['min', 'max', 'sum', 'count', 'last', ...commonColumns],
 )
 
-const hourMs = 3_600_000
 /** The time that one page covers. It holds a few thousand samples at most, and unpacks in under a millisecond. */
 export const pageSpanMs = (level: number): number => (level === 0 ? 2 : level === 60 ? 24 : 240) * hourMs
 
