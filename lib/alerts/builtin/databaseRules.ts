@@ -129,7 +129,10 @@ export const databaseRules: readonly BuiltInRule[] = [
         'Check the schedule, log and credentials of the backup job.',
         'Check the age of the newest backup file.',
       ],
-      mitigation: ['Run `etcdctl snapshot save`. Backups on Members shows the full command.', 'Repair the backup job.'],
+      mitigation: [
+        'Run `etcdctl snapshot save`. The Members page has the full command under What to do > Backups.',
+        'Repair the backup job.',
+      ],
     },
     { enabled: false },
   ),
@@ -145,7 +148,7 @@ export const databaseRules: readonly BuiltInRule[] = [
         'The age counts from the first change that the last good backup lacks. The rule applies once `etcdscope check-backup` has reported a good backup. The default threshold suits a daily backup.',
       impact: 'A restore would lose every change of that time.',
       diagnosis: [
-        'Open Members. Backups shows the last good backup and when it was checked.',
+        'On the Members page, open What to do > Backups to see the last good backup and when it was checked.',
         'Check that the backup job and its check still run, and that the job does not read from a member that is behind.',
       ],
       mitigation: ['Save a snapshot, and check it with `etcdscope check-backup --server`.', 'Repair the job.'],
@@ -157,7 +160,7 @@ export const databaseRules: readonly BuiltInRule[] = [
     meaning:
       'The last verdict that `etcdscope check-backup` reported is not good. The alert resolves when a good backup is reported.',
     impact: 'A restore may have to use an older backup, and would then lose more changes.',
-    diagnosis: ['Open Members. Backups shows the reason and the last good backup.'],
+    diagnosis: ['On the Members page, open What to do > Backups to see the reason and the last good backup.'],
     mitigation: [
       'Save a new snapshot and check it.',
       'If keys differ again, save the snapshot from another member, and compare the members with `etcdctl endpoint hashkv`.',
