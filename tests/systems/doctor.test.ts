@@ -9,6 +9,11 @@ import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
+import { surveyCluster } from '@/lib/collector/survey/surveyCluster'
+import { systemClock } from '@/lib/core/clock'
+import { distributionFacts } from '@/lib/query/members/distributionFacts'
+import { clusterOfEntry } from '@/lib/runtime/connect/testConnection'
+import { infrastructure } from '../support/kubernetes/distributionObjects'
 import { startKubeadmCluster } from '../support/kubernetes/kubeadmCluster'
 import { createObjects } from '../support/kubernetes/kubelet'
 import { outputOf, program } from '../support/processes/programs'
@@ -151,4 +156,37 @@ it('finds rejected requests and encrypted Secrets without access to etcd', async
   expect(checks.secrets.status).toBe('passed')
   expect(checks.health.text).toMatch(/^etcd's members are not visible/)
   expect(checks['database-size'].text).toMatch(/of a guessed quota of 2 GiB\.$/)
+})
+
+it('recognizes OpenShift through the API server, with its quota and its topology', async () => {
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } }
+  await createObjects(cluster, {
+    apiVersion: 'apiextensions.k8s.io/v1',
+    kind: 'CustomResourceDefinition',
+    metadata: { name: 'infrastructures.config.openshift.io' },
+    spec: {
+      group: 'config.openshift.io',
+      scope: 'Cluster',
+      names: { plural: 'infrastructures', kind: 'Infrastructure' },
+      versions: [{ name: 'v1', served: true, storage: true, schema }],
+    },
+  })
+  await until('the new resource', () =>
+    createObjects(cluster, infrastructure('DualReplica')).then(
+      () => true,
+      () => false,
+    ),
+  )
+  await cluster.kubectl(['label', 'nodes', '--all', 'node.openshift.io/os_id=rhcos'])
+  const settings = clusterOfEntry(
+    { name: 'doctor', kubernetes: { kubeconfig: cluster.kubeconfig } },
+    { env: {}, subjectOf: String, origin: 'flags' },
+  )
+  const signal = new AbortController().signal
+  const options = { clock: systemClock, signal, measuresLoad: false, recognize: distributionFacts }
+  expect(await surveyCluster(settings, options)).toMatchObject({
+    distribution: 'openshift',
+    isFenced: true,
+    storage: { quotaBytes: 8 * 1024 ** 3 },
+  })
 })
