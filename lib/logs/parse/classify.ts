@@ -10,11 +10,7 @@ import { detailsOf, maxDetails, maxStartDetails, scrub, withoutQuoted } from './
 const text = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined)
 const number = (value: unknown) => (/^\d{1,15}$/.test(text(value) ?? JSON.stringify(value)) ? Number(value) : undefined)
 const memberId = (value: unknown) => text(value)?.match(/^[0-9a-f]{1,16}$/)?.[0]
-/** Raft prints the IDs of a configuration in decimal. */
-const decimalIds = (value: unknown) =>
-  text(value)
-    ?.match(/\d+/g)
-    ?.map((id) => BigInt(id).toString(16))
+const idList = (value: unknown) => text(value)?.match(/\w+/g) ?? undefined
 
 /** Each field's parser and its names in etcd's JSON (zap) logs. Capture groups in messages.ts use the field name. */
 const readers: { [Name in keyof LogFields]: [read: (value: unknown) => LogFields[Name], ...zapNames: string[]] } = {
@@ -28,8 +24,8 @@ const readers: { [Name in keyof LogFields]: [read: (value: unknown) => LogFields
   bytes: [number, 'bytes', 'total-bytes'],
   revision: [(value) => number(value)?.toString(), 'compact-revision'],
   term: [number],
-  voters: [decimalIds],
-  learners: [decimalIds],
+  voters: [idList],
+  learners: [idList],
   role: [text],
   signal: [text, 'signal'],
   alarm: [text, 'alarm'],
@@ -48,6 +44,7 @@ export function classify(record: LogRecord, isSurvey = false): { kind: LogKind; 
   if (isSurvey && readRequest !== undefined) return { kind: known.kind, message: '', fields: {} }
   const fields = typedFields(known.groups, zap ?? {})
   if (known.kind === 'starting') fields.name = text(zap?.name)
+  if (known.kind === 'configuration') Object.assign(fields, inHex(fields, message))
   // These IDs also stay among the details, where earlier releases stored them.
   if (known.kind === 'member-added') fields.peer ??= memberId(zap?.['added-peer-id'])
   if (known.kind === 'peer-removed') fields.peer ??= memberId(zap?.['removed-remote-peer-id'])
@@ -65,6 +62,14 @@ export function classify(record: LogRecord, isSurvey = false): { kind: LogKind; 
   const systemError = errorRules.find(([, pattern]) => pattern.test(errorText))?.[0]
   const kind = record.level === 'fatal' ? 'fatal' : known.kind === 'other' ? (systemError ?? 'other') : known.kind
   return { kind, message: stored, fields: defined(fields) }
+}
+
+/** Raft prints the IDs of a configuration in hex from etcd 3.7 on, and in decimal before. */
+function inHex({ voters, learners }: LogFields, message: string): LogFields {
+  // A hex ID can consist of digits alone, so it is also compared with the member's own ID, which starts the line.
+  const isHex = [voters ?? [], learners ?? []].flat().some((id) => /[a-f]/.test(id) || message.startsWith(`${id} `))
+  const convert = (id: string) => (isHex ? id : BigInt(id).toString(16))
+  return { voters: voters?.map(convert), learners: learners?.map(convert) }
 }
 
 function match(message: string): { kind: LogKind; groups: JsonObject } {

@@ -13,8 +13,8 @@ const placeholders: Readonly<Record<string, string>> = {
   memberId: '[0-9a-f]{1,16}',
   term: String.raw`\d{1,15}`,
   revision: String.raw`\d{1,19}`,
-  voters: String.raw`[\d ]{0,400}`,
-  learners: String.raw`[\d ]{0,400}`,
+  voters: '[0-9a-f ]{0,400}',
+  learners: '[0-9a-f ]{0,400}',
   error: '.*',
   remote: '[^"]{0,100}',
 }

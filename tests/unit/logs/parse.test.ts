@@ -48,6 +48,32 @@ describe.each(formats)('the log of real etcd %s', (format) => {
   })
 })
 
+describe('the log of real etcd 3.7', () => {
+  const { entries, unrecognized } = parseLog(recordedLog('3.7-m0'))
+  const last = (kind: string) => entries.findLast((entry) => entry.kind === kind)
+
+  it('has no unrecognized line, and keeps no password or value', () => {
+    expect(unrecognized).toBe(0)
+    expect(JSON.stringify(entries)).not.toMatch(secrets)
+  })
+
+  it('yields the typed fields of known messages', () => {
+    expect(last('starting').fields).toMatchObject({ version: '3.7.1', name: 'm0' })
+    expect(last('configuration').fields.voters).toEqual(['33dfc3586cc93287', '3e02e228a84ba447', '8aa2134a41136923'])
+    expect(last('compaction').fields.revision).toBe('5')
+    expect(last('defrag-finished').fields.tookMs).toBeCloseTo(426, 0)
+    expect(last('auth-failed').fields.user).toBe('root')
+    expect(last('apply-failed').fields).toMatchObject({ operation: 'auth_user_delete', user: 'root' })
+    expect(last('signal').fields.signal).toBe('terminated')
+  })
+
+  it('has the list that was one response, and none of the streamed ones', () => {
+    expect(
+      entries.filter(({ kind, fields }) => kind === 'slow-call' && fields.operation?.startsWith('range')),
+    ).toMatchObject([{ fields: { prefix: '/app/pods/', responseCount: 3_000 } }])
+  })
+})
+
 describe('messages', () => {
   const text = (message: string) => `2026-12-26 16:00:00.123456 W | etcdserver: ${message}`
   it.each([
@@ -109,6 +135,21 @@ describe('messages', () => {
       '2026-12-26T16:00:00.123456Z\tinfo\traft\tv3@v3.6.0/raft.go:970\tab became leader at term 7',
       'role-changed',
       { role: 'leader', term: 7 },
+    ],
+    [
+      zapLine(at, '8e9e05c52164694d switched to configuration voters=(10276657743932975437) learners=(4096)'),
+      'configuration',
+      { voters: ['8e9e05c52164694d'], learners: ['1000'] },
+    ],
+    [
+      zapLine(at, '8e9e05c52164694d switched to configuration voters=(8e9e05c52164694d) learners=(4096)'),
+      'configuration',
+      { voters: ['8e9e05c52164694d'], learners: ['4096'] },
+    ],
+    [
+      zapLine(at, '1234567890123456 switched to configuration voters=(1234567890123456)'),
+      'configuration',
+      { voters: ['1234567890123456'] },
     ],
   ])('reads %s', (line, kind, fields) => {
     expect(entryOf(line)).toMatchObject({ atMs: at, kind, fields })
