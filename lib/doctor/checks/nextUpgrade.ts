@@ -15,11 +15,21 @@ import {
 import type { MemberFacts } from '../facts'
 import { flagOfVariable } from '../settings'
 
+interface Upgrade {
+  readonly from: string
+  readonly to: string
+  readonly minimum: string
+  readonly removedFlags: RegExp | null
+  /** The version has no release and no upgrade guide yet. The flags are those whose removal etcd has announced. */
+  readonly isAnnounced?: boolean
+}
+
 /** The requirements in etcd's upgrade guides, by the minor version that a cluster runs. */
-const upgrades = [
+const upgrades: readonly Upgrade[] = [
   { from: '3.4', to: '3.5', minimum: '3.4.0', removedFlags: null },
   { from: '3.5', to: '3.6', minimum: '3.5.32', removedFlags: /^(enable-v2$|experimental-enable-v2v3$|proxy(-|$))/ },
-  { from: '3.6', to: '3.7', minimum: '3.6.11', removedFlags: /^experimental-/ },
+  { from: '3.6', to: '3.7', minimum: '3.6.11', removedFlags: /^(experimental-|discovery(-proxy)?$)/ },
+  { from: '3.7', to: '3.8', minimum: '3.7.0', removedFlags: /^(max-snapshots|v2-deprecation)$/, isAnnounced: true },
 ]
 
 const v2Advice =
@@ -36,7 +46,7 @@ export const nextUpgrade: Check = {
     if (oldest === undefined) return unknown(lackOfMetrics(facts))
     const upgrade = upgrades.find(({ from }) => from === minorVersion(oldest))
     if (upgrade === undefined) return unknown(`The requirements for an upgrade from ${oldest} are not known.`)
-    const { from, to, minimum, removedFlags } = upgrade
+    const { from, to, minimum, removedFlags, isAnnounced } = upgrade
     const members = startedOf(facts).filter(({ version = '' }) => minorVersion(version) === from)
     const outdated = byValue(members, ({ version = '' }) =>
       compareVersions(version, minimum) < 0 ? version : undefined,
@@ -50,21 +60,25 @@ export const nextUpgrade: Check = {
     const flags = uses((member) => member.flags?.filter(isRemoved) ?? [])
     // etcd refuses to start with an unknown flag, but only warns about an unknown variable.
     const variables = uses((member) => member.variables?.filter((name) => isRemoved(flagOfVariable(name))) ?? [])
+    const [removes, ignores] = isAnnounced
+      ? ['is expected to remove', 'is expected to ignore']
+      : ['has removed', 'will ignore']
+    const advice = isAnnounced
+      ? `Remove these settings before an upgrade to ${to}.`
+      : `Replace these settings as the upgrade guide of ${to} describes.`
     const details = [
       ...outdated.map(
         ({ value, members: on }) =>
           `An upgrade to ${to} needs ${minimum} or later, but ${value} runs on ${namesOf(on)}.`,
       ),
-      ...flags.map(({ name, on }) => `${to} has removed --${name}, which is set on ${on}.`),
-      ...variables.map(({ name, on }) => `${to} will ignore ${name}, which is set on ${on}.`),
+      ...flags.map(({ name, on }) => `${to} ${removes} --${name}, which is set on ${on}.`),
+      ...variables.map(({ name, on }) => `${to} ${ignores} ${name}, which is set on ${on}.`),
     ]
     if (details.length > 0)
       return warning(
         [...details, ...hiddenSettings(facts)],
         ...(outdated.length > 0 ? [`Before the upgrade, update every member to ${minimum} or later.`] : []),
-        ...(flags.length + variables.length > 0
-          ? [`Replace these settings as the upgrade guide of ${to} describes.`]
-          : []),
+        ...(flags.length + variables.length > 0 ? [advice] : []),
         ...(to === '3.6' ? [v2Advice] : []),
       )
     if (removedFlags === null) return unknown(`It is not known whether ${to} accepts the flags of ${from}.`)
@@ -73,7 +87,9 @@ export const nextUpgrade: Check = {
       facts,
       isSeen,
       lackOfSettings(facts),
-      `No version or setting blocks an upgrade to ${to}.`,
+      isAnnounced
+        ? `No member has a setting that ${to} is expected to remove. Read the upgrade guide of ${to} for its final requirements.`
+        : `No version or setting blocks an upgrade to ${to}.`,
     )
     // The v2 data is not visible, so even members without an obstacle need this advice.
     const isUnblocked = startedOf(facts).every((member) => isSeen(member) || member.version === undefined)
