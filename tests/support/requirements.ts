@@ -12,7 +12,7 @@ const conda = (folder: string, packages: string) => `micromamba create -p ./.cac
 type Requirement = [tag: string, needs: string, isMet: boolean, enable: string]
 
 const requirements = (): Requirement[] => [
-  ['etcd', 'etcd 3.4, 3.5 or 3.6 and etcdctl', installedEtcd().size > 0, install('etcd-server etcd-client', 'etcd')],
+  ['etcd', 'etcd 3.4 to 3.7 and etcdctl', installedEtcd().size > 0, install('etcd-server etcd-client', 'etcd')],
   ...supportedEtcdVersions.map(
     (version): Requirement => [
       etcdTag(version),

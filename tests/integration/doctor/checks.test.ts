@@ -7,10 +7,11 @@ import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
 import { surveyCluster } from '@/lib/collector/survey/surveyCluster'
 import { systemClock } from '@/lib/core/clock'
+import { minorVersion } from '@/lib/core/cluster/serverVersion'
 import { runChecks } from '@/lib/doctor/runChecks'
 import { distributionFacts } from '@/lib/query/members/distributionFacts'
 import { createCollectorHarness } from '../../support/collector/collectorHarness'
-import { etcdBinary } from '../../support/etcd/etcdBinaries'
+import { etcdBinary, installedEtcd } from '../../support/etcd/etcdBinaries'
 import { EtcdMember } from '../../support/etcd/etcdMember'
 import { type EtcdCluster, type StartEtcdOptions, startEtcd } from '../../support/etcd/etcdServer'
 import { clusterSettings } from '../../support/etcd/etcdSettings'
@@ -57,13 +58,21 @@ const addLearner = (etcd: EtcdCluster, url: string, via = etcd.endpoints[0]) =>
     etcd.etcdctl(`--endpoints=${via}`, 'member', 'add', 'new', '--learner', `--peer-urls=${url}`).catch(() => null),
   )
 
+/** A flag that the next minor version does not have, and what `doctor` says about it. */
+const lastFlags = {
+  '3.5': ['--enable-v2', '3.6 has removed --enable-v2'],
+  '3.6': ['--discovery-proxy=http://127.0.0.1:1', '3.7 has removed --discovery-proxy'],
+  '3.7': ['--max-snapshots=5', '3.8 is expected to remove --max-snapshots'],
+}
+
 it('finds unequal and unsafe settings from one endpoint, directly and in the logs', async () => {
+  const [lastFlag, removal] = lastFlags[minorVersion((await etcdBinary('3.5')).version)]
   const etcd = await started({
     members: 3,
     args: ['--initial-cluster-token=SECRET-TOKEN'],
     memberArgs: [
       ['--unsafe-no-fsync', '--election-timeout', '1000'],
-      ['--election-timeout=2000', '--enable-v2'],
+      ['--election-timeout=2000', lastFlag],
       [`--quota-backend-bytes=${9 * 1024 ** 3}`],
     ],
   })
@@ -78,7 +87,7 @@ it('finds unequal and unsafe settings from one endpoint, directly and in the log
   ])
   expect(checks['election-timeout'].text).toMatch(/^A member started less than ten minutes ago/)
   expect(checks.quota.text).toBe('The quota is 9 GiB on m3.')
-  expect(checks['next-upgrade'].details).toContain('3.6 has removed --enable-v2, which is set on m2.')
+  expect(checks['next-upgrade'].details).toContain(`${removal}, which is set on m2.`)
   expect(idsWith(report, 'passed')).toEqual(expect.arrayContaining(['health', 'voters', 'member-lists']))
   // Every port is on loopback, so there is nothing to judge.
   expect(checks).not.toHaveProperty('exposure')
@@ -137,7 +146,7 @@ it('finds a member that is cut off with another list, a learner that never start
 })
 
 it('finds a forgotten learner, two voters and an unfinished upgrade', { tags: ['etcd-3-4'] }, async () => {
-  const etcd = await started({ version: '3.4' })
+  const etcd = await started({ binaries: installedEtcd().get('3.4') })
   const [clientUrl, peerUrl] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`)
   await addLearner(etcd, peerUrl)
   await fix((await examine(etcd.endpoints)).checks.learners, etcd)
@@ -147,7 +156,7 @@ it('finds a forgotten learner, two voters and an unfinished upgrade', { tags: ['
   expect(alone.checks['end-of-life'].text).toBe(`etcd ${etcd.version} on m1 is no longer supported.`)
 
   await addLearner(etcd, peerUrl)
-  const { etcd: binary, version } = await etcdBinary('3.5')
+  const { etcd: binary, version } = installedEtcd().get('3.5')
   const cluster = `m1=${etcd.members[0].peerUrl},new=${peerUrl}`
   const args = [`--initial-cluster=${cluster}`, '--initial-cluster-state=existing']
   const addresses = { endpoint: clientUrl, peerUrl, peerUrlForOthers: peerUrl }

@@ -3,6 +3,7 @@
 import { Etcd3, type ICompare, type IRequestOp } from 'etcd3'
 import { expect, it } from 'vitest'
 import { systemClock } from '../../../lib/core/clock'
+import { compareVersions } from '../../../lib/core/cluster/serverVersion'
 import { startSimulatedEtcd } from '../../../lib/simulation'
 import { startEtcd } from '../../support/etcd/etcdServer'
 import { clusterSettings } from '../../support/etcd/etcdSettings'
@@ -102,12 +103,15 @@ function seededCalls(seed: number, count: number): { readonly what: string; read
 }
 
 /** Returns the response without the fields that identify the server, or the error text. */
-async function responseOf(client: Etcd3, call: Call): Promise<unknown> {
+async function responseOf(client: Etcd3, call: Call, version: string): Promise<unknown> {
+  // The simulator follows etcd 3.5. From 3.7 on, a read of only the keys can leave out their leases.
+  const omitsLeases = compareVersions(version, '3.7') >= 0
   try {
     return JSON.parse(
-      JSON.stringify(await call(client), (name, value) =>
-        name === 'cluster_id' || name === 'member_id' || name === 'raft_term' ? undefined : value,
-      ),
+      JSON.stringify(await call(client), (name, value) => {
+        if (omitsLeases && name === 'kvs') return value.map((kv) => (kv.value.length > 0 ? kv : { ...kv, lease: '0' }))
+        return name === 'cluster_id' || name === 'member_id' || name === 'raft_term' ? undefined : value
+      }),
     )
   } catch (error) {
     return String(error)
@@ -124,7 +128,7 @@ it('returns the same responses and watch events as a real etcd', async () => {
     if (one === undefined || other === undefined) return
     let revision = 0n
     for (const [i, { what, call }] of seededCalls(7, 500).entries()) {
-      const [expected, actual] = await Promise.all([responseOf(one, call), responseOf(other, call)])
+      const [expected, actual] = await Promise.all(clients.map((client) => responseOf(client, call, real.version)))
       expect(actual, `call ${i}, ${what}`).toEqual(expected)
     }
     revision = BigInt((await one.kv.range({ key: everything })).header.revision)

@@ -2,7 +2,9 @@
 
 import path from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { compareVersions } from '../../../lib/core/cluster/serverVersion'
 import { type MemberWatching, watchMembers } from '../../support/collector/memberWatching'
+import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
@@ -10,9 +12,12 @@ import { until } from '../../support/until'
 
 let cluster: EtcdCluster
 let watching: MemberWatching
+let isBefore36: boolean
 
 beforeAll(async () => {
-  cluster = await startEtcd({ version: '3.5', members: 3, args: ['--experimental-corrupt-check-time', '2s'] })
+  isBefore36 = compareVersions((await etcdBinary('3.5')).version, '3.6') < 0
+  const flag = isBefore36 ? '--experimental-corrupt-check-time' : '--corrupt-check-time'
+  cluster = await startEtcd({ version: '3.5', members: 3, args: [flag, '2s'] })
   const saved = (name: string) => path.join(cluster.folder, name)
   const save = (name: string) => cluster.etcdctl(`--endpoints=${cluster.endpoints[0]}`, 'snapshot', 'save', saved(name))
   for (let i = 0; i < 3; i++) await cluster.etcdctl('put', `k${i}`, 'old')
@@ -39,7 +44,7 @@ it("identifies the divergent member by its revision, and reports etcd's CORRUPT 
     await cluster.etcdctl(`--endpoints=${leading?.endpoint}`, 'move-leader', watching.member('m1').id)
   }
   // etcd 3.6 names a member that differs from the leader, whereas 3.5 raises the alarm for the whole cluster.
-  const named = cluster.version.startsWith('3.6.') ? ['m2', 'm3'].map((name) => watching.member(name).id) : ['0']
+  const named = isBefore36 ? ['0'] : ['m2', 'm3'].map((name) => watching.member(name).id)
   await until('the alarm', () => watching.view().alarms.length > 0)
   const [{ memberId }] = watching.view().alarms
   expect(named).toContain(memberId)

@@ -179,13 +179,17 @@ describe('unreachable endpoints', () => {
   })
 })
 
-describe('a read-only user on an etcd that restricts Status to root', () => {
+describe('a read-only user, to whom some versions of etcd deny Status', () => {
   it('reports members, the leader and leader changes, and does not retry Status', async () => {
     const restricted = await startEtcd({ version: '3.5', members: 3, auth: { password: 'secret' } })
     await restricted.etcdctl('role', 'add', 'reader')
     await restricted.etcdctl('role', 'grant-permission', 'reader', 'read', '', '--from-key')
     await restricted.etcdctl('user', 'add', 'watcher:watching')
     await restricted.etcdctl('user', 'grant-role', 'watcher', 'reader')
+    const isDenied = await restricted.etcdctl('--user=watcher:watching', 'endpoint', 'status').then(
+      () => false,
+      () => true,
+    )
     const own = watchMembers(restricted, { auth: { user: 'watcher', password: 'watching' } })
     try {
       await own.settled()
@@ -193,8 +197,9 @@ describe('a read-only user on an etcd that restricts Status to root', () => {
         own.view().members.every((m) => m.version !== null && m.dbSizeBytes !== null),
       )
       const before = own.view()
-      expect(before).toMatchObject({ healthy: true, error: null, alarmsKnown: false })
-      expect(before.restrictions.map(({ remedy }) => remedy)).toContain('etcdctl user grant-role watcher root')
+      expect(before).toMatchObject({ healthy: true, error: null, alarmsKnown: !isDenied })
+      if (isDenied)
+        expect(before.restrictions.map(({ remedy }) => remedy)).toContain('etcdctl user grant-role watcher root')
       for (const member of before.members) {
         expect(member).toMatchObject({ healthy: true, raftTerm: before.raftTerm?.toString() })
         expect(member.dbSizeBytes).toBeGreaterThan(0)

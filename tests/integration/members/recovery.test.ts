@@ -6,6 +6,7 @@ import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import type { RecoveryPlan } from '@/lib/contract'
 import { testClusterName } from '../../support/collector/collectorHarness'
+import { etcdVersions } from '../../support/etcd/describeEachEtcd'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { serverTlsArgs } from '../../support/etcd/etcdServer'
 import { freePorts } from '../../support/network/freePorts'
@@ -144,7 +145,7 @@ it('leaves out three lost hosts of five that all crashed', async () => {
   expect(plan.options[0].steps.at(-1).text).toContain(pointer)
 })
 
-it.each(['3.4', '3.5'] as const)('adds a third voter with the commands of the manual on etcd %s', async (version) => {
+it.each(etcdVersions())('adds a third voter with the commands of the manual on etcd %s', async (version) => {
   const { etcd, operator, etcdctl, planWhen } = await startRecorded({ version, members: 2 })
   const { summary } = await planWhen('the two voters', (one) => one.summary.includes('two voters'))
   const [, heading, file] = /under "(.*)" in the manual \((.*)\)/.exec(summary)
@@ -198,7 +199,7 @@ it.each(['3.4', '3.5'] as const)('adds a third voter with the commands of the ma
   expect(plan.summary).toBe('The cluster has a quorum, so it needs no rebuild or restore.')
 })
 
-it.each(['3.4', '3.5'] as const)('restores a backup as the only option on etcd %s', async (version) => {
+it.each(etcdVersions())('restores a backup as the only option on etcd %s', async (version) => {
   const { etcd, operator, cli, write, keys, planWhen, applyLost } = await startRecorded({ version })
   const backup = path.join(etcd.folder, "nightly 'backup'.db")
   await etcd.etcdctl(`--endpoints=${etcd.endpoints[0]}`, 'snapshot', 'save', backup)

@@ -3,7 +3,7 @@
 import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
 import { createCollectorHarness, testClusterName } from '../../support/collector/collectorHarness'
-import { installedEtcd } from '../../support/etcd/etcdBinaries'
+import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { headRevision } from '../../support/etcd/etcdOracle'
 import { startEtcd } from '../../support/etcd/etcdServer'
 import { analyzedQueries } from '../../support/history/analyzedQueries'
@@ -62,7 +62,7 @@ it('reports the deletion of all keys but not the end of a lease, and its command
   )
 
   const env = { DATABASE_URL: harness.databaseUrl, ETCDCTL_ENDPOINTS: etcd.endpoints.join() }
-  const results = followAdvice(incident.causes[0].nextStep, [installedEtcd().get('3.5').etcdctl], env)
+  const results = followAdvice(incident.causes[0].nextStep, [(await etcdBinary('3.5')).etcdctl], env)
   expect(results).toMatchObject([{ status: 0 }, { status: 0 }])
   expect(await etcd.etcdctl('get', '--prefix', '/')).toBe(before)
 })

@@ -18,12 +18,13 @@ import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { until } from '../../support/until'
 
 describeEachEtcd('plain keys on etcd %s', (version) => {
+  const hasV2Api = version === '3.4' || version === '3.5'
   let etcd: EtcdCluster
   let client: Etcd3
   let harness: CollectorHarness
 
   beforeAll(async () => {
-    etcd = await startEtcd({ version, args: version === '3.6' ? [] : ['--enable-v2'] })
+    etcd = await startEtcd({ version, args: hasV2Api ? ['--enable-v2'] : [] })
     client = new Etcd3({ hosts: [...etcd.endpoints] })
     harness = await createCollectorHarness(etcd)
     await harness.start()
@@ -117,8 +118,7 @@ describeEachEtcd('plain keys on etcd %s', (version) => {
     expect(await client.getAll().prefix('c/').strings()).toEqual(before)
   })
 
-  // etcd 3.6 has no v2 API.
-  if (version === '3.6') return
+  if (!hasV2Api) return
   it('logs that the v2 API is in use only after a v2 request', async () => {
     const isLogged = () => harness.log.some((line) => line.includes('v2 API'))
     expect(isLogged()).toBe(false)

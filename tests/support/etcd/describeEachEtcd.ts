@@ -7,21 +7,21 @@ const expected: EtcdVersion[] = ['3.4', '3.5']
 
 /** Defines a suite once for each version of etcd. The version replaces `%s` in the name. */
 export function describeEachEtcd(name: string, define: (version: EtcdVersion) => void): void {
-  describeVersions(allVersions(), name, define)
+  describeVersions(etcdVersions(), name, define)
 }
 
 /** Defines a slow suite. The short run uses the newest installed etcd, and `npm run test:acceptance` all of them. */
 export function describeNewestEtcd(name: string, define: (version: EtcdVersion) => void): void {
   const newest =
-    allVersions()
+    etcdVersions()
       .filter((version) => installedEtcd().has(version))
       .sort()
       .at(-1) ?? '3.5'
-  describeVersions(shortOrLong([newest], allVersions()), name, define)
+  describeVersions(shortOrLong([newest], etcdVersions()), name, define)
 }
 
 /** With ETCD_BIN, every test runs that binary, which is the first installed one. */
-const allVersions = () =>
+export const etcdVersions = () =>
   process.env.ETCD_BIN
     ? [...installedEtcd().keys()].slice(0, 1)
     : [...new Set([...expected, ...installedEtcd().keys()])]

@@ -2,7 +2,7 @@ import path from 'node:path'
 import { isExecutable } from '../../../lib/core/system/findProgram.ts'
 import { findAll, outputOf } from '../processes/programs.ts'
 
-export const supportedEtcdVersions = ['3.4', '3.5', '3.6'] as const
+export const supportedEtcdVersions = ['3.4', '3.5', '3.6', '3.7'] as const
 export type EtcdVersion = (typeof supportedEtcdVersions)[number]
 
 export interface EtcdBinaries {
@@ -19,14 +19,21 @@ let installed: Map<EtcdVersion, EtcdBinaries> | undefined
 /** Returns one installation for each supported minor version that is present. ETCD_BIN takes precedence. */
 export function installedEtcd(): ReadonlyMap<EtcdVersion, EtcdBinaries> {
   if (installed) return installed
-  installed = new Map()
-  for (const etcd of [process.env.ETCD_BIN ? path.resolve(process.env.ETCD_BIN) : [], findAll('etcd')].flat()) {
+  const found = new Map<EtcdVersion, EtcdBinaries>()
+  const chosen = process.env.ETCD_BIN ? [path.resolve(process.env.ETCD_BIN)] : []
+  for (const etcd of [...chosen, ...findAll('etcd')]) {
     const version = outputOf(etcd, '--version')?.match(/etcd Version: (\S+)/)?.[1] ?? ''
     const minor = supportedEtcdVersions.find((one) => version.startsWith(`${one}.`))
     const [etcdctl, etcdutl] = [path.join(etcd, '../etcdctl'), path.join(etcd, '../etcdutl')]
-    if (minor === undefined || installed.has(minor) || !isExecutable(etcdctl)) continue
-    installed.set(minor, { etcd, etcdctl, etcdutl: isExecutable(etcdutl) ? etcdutl : etcdctl, version })
+    if (minor === undefined || !isExecutable(etcdctl)) {
+      // Otherwise the tests would pass on another version than the one that was asked for.
+      if (chosen.includes(etcd))
+        throw new Error(`ETCD_BIN must be etcd ${supportedEtcdVersions.join(', ')}, with etcdctl next to it: ${etcd}`)
+    } else if (!found.has(minor)) {
+      found.set(minor, { etcd, etcdctl, etcdutl: isExecutable(etcdutl) ? etcdutl : etcdctl, version })
+    }
   }
+  installed = found
   return installed
 }
 

@@ -17,6 +17,8 @@ const cheapPasswordHashes = ['--bcrypt-cost', '4']
 
 export interface StartEtcdOptions {
   readonly version: EtcdVersion
+  /** Runs these programs even if ETCD_BIN names others, for a test of one particular version. */
+  readonly binaries?: EtcdBinaries
   readonly members?: 1 | 3 | 5
   /** The names of the members. They default to m1, m2 and so on. */
   readonly names?: readonly string[]
@@ -59,7 +61,7 @@ export interface EtcdCluster {
 }
 
 export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster> {
-  const binaries = await etcdBinary(options.version)
+  const binaries = options.binaries ?? (await etcdBinary(options.version))
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-etcd-'))
   const certificates = options.tls ? await makeCertificates(folder, options.certificateDays) : null
   const count = options.members ?? 1
