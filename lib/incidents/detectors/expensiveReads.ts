@@ -15,10 +15,11 @@ const busyCpu = 0.15
 const manyKeys = 5_000
 const manyBytesPerS = 2_000_000
 const manyReadsPerS = 500
+const busyWatches = 'watches that receive many events'
 
 export const expensiveReads: Detector = {
   kind: 'expensive-reads',
-  rivals: ['watches that receive many events', "etcd's log lists large reads with their prefix and client."],
+  rivals: [busyWatches, "etcd's log lists large reads with their prefix and client."],
   slowsClients: 'often',
   electionCause: 'expensive-reads',
   explains: [],
@@ -107,6 +108,7 @@ function suspicionOf(timeline: Timeline, episode: Episode, logged: readonly Time
       (sent.during >= 5_000_000 || ranges.during >= 1_000 || largest !== undefined) && isHarmful(timeline, episode),
     ),
     isConfirmed: largest !== undefined || isFrequent,
+    ...(isUnlogged && { rivals: [busyWatches, "The API server's audit log shows each list with its client."] }),
     title: `Expensive reads through ${names}`,
     summary: `${client ? `The client ${client} reads` : 'Clients read'} ${prefix ?? 'much more than usual'} through ${names}: ${isLarge || !isFrequent ? `responses amount to ${sent.text}` : `there are ${ranges.text}`}.`,
     nextStep: `${client ? 'Make that client' : `Find the client in ${where}. Make it`} read in pages, or watch for changes instead of listing repeatedly.`,

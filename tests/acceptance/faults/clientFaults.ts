@@ -1,5 +1,6 @@
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { compareVersions } from '../../../lib/core/cluster/serverVersion'
 import type { Node } from './faultCluster'
 import type { Scenario } from './scenario'
 
@@ -23,7 +24,10 @@ export const clientFaults: readonly Scenario[] = [
     kinds: ['expensive-reads'],
     prepare: ({ target, pick }) => putKeys(target, '/app/pods/', pick('keys', 3_000, 5_000), 'x'.repeat(10_000)),
     inject({ cluster, target, repeat }) {
-      const list = () => once(cluster.etcdctl(target, ['get', '--prefix', '/app/pods/', '-w', 'protobuf']), 'exit')
+      // Like Kubernetes, the client receives a list as a stream if etcd can send one.
+      const stream = compareVersions(cluster.binaries.version, '3.7') < 0 ? [] : ['--stream']
+      const get = ['get', '--prefix', '/app/pods/', '-w', 'protobuf', ...stream]
+      const list = () => once(cluster.etcdctl(target, get), 'exit')
       return repeat(2_000, () => Promise.all([list(), list(), list()]))
     },
   },

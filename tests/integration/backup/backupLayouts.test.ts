@@ -148,3 +148,13 @@ it.each([
     snapshot: { version: '3.6', hasChecksum },
   })
 })
+
+// The revision and the number of keys are those that etcd 3.7.1 reported.
+it('reads etcd-3.7', async () => {
+  expect(await checkBytes(fixture('etcd-3.7'))).toMatchObject({
+    verdict: 'good',
+    revision: '80',
+    keys: 42,
+    snapshot: { version: '3.7', hasChecksum: true },
+  })
+})

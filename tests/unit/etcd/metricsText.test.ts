@@ -7,72 +7,79 @@ import { parseMetricsText } from '@/lib/etcd/metrics/metricsText'
 const fixture = (name: string) =>
   gunzipSync(readFileSync(path.resolve(import.meta.dirname, `../../fixtures/metrics/${name}.txt.gz`))).toString('utf8')
 
-describe.each(['etcd-3.4.23', 'etcd-3.5.30-extensive-member1', 'etcd-3.6.13-member1'])('metrics of %s', (name) => {
-  const text = fixture(name)
-  const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'))
+describe.each(['etcd-3.4.23', 'etcd-3.5.30-extensive-member1', 'etcd-3.6.13-member1', 'etcd-3.7.1-member1'])(
+  'metrics of %s',
+  (name) => {
+    const text = fixture(name)
+    const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'))
 
-  it('assigns every sample to a family', () => {
-    const counted = parseMetricsText(text, null).reduce(
-      (sum, family) =>
-        sum +
-        family.series.reduce((n, one) => {
-          const besides = Number.isNaN(one.value) && family.type === 'summary' ? 0 : 1
-          return n + besides + (one.histogram ? one.histogram.bounds.length + 1 : 0)
-        }, 0),
-      0,
-    )
-    // A summary's `_sum` and `_count` lines are parsed into one series, so the `_sum` lines are not counted.
-    const summarySums = lines.filter((line) => /^go_gc_duration_seconds_sum/.test(line)).length
-    expect(counted).toBe(lines.length - summarySums)
-  })
+    it('assigns every sample to a family', () => {
+      const counted = parseMetricsText(text, null).reduce(
+        (sum, family) =>
+          sum +
+          family.series.reduce((n, one) => {
+            const besides = Number.isNaN(one.value) && family.type === 'summary' ? 0 : 1
+            return n + besides + (one.histogram ? one.histogram.bounds.length + 1 : 0)
+          }, 0),
+        0,
+      )
+      // A summary's `_sum` and `_count` lines are parsed into one series, so the `_sum` lines are not counted.
+      const summarySums = lines.filter((line) => /^go_gc_duration_seconds_sum/.test(line)).length
+      expect(counted).toBe(lines.length - summarySums)
+    })
 
-  it('returns the same values as a search for the line', () => {
-    for (const metric of ['etcd_server_has_leader', 'etcd_mvcc_db_total_size_in_bytes', 'process_start_time_seconds']) {
-      const line = lines.find((candidate) => candidate.startsWith(`${metric} `)) ?? ''
-      const [family, ...others] = parseMetricsText(text, new Set([metric]))
-      expect(others).toEqual([])
-      expect(family?.series).toEqual([{ labels: {}, value: Number(line.split(' ')[1]) }])
-    }
-  })
+    it('returns the same values as a search for the line', () => {
+      for (const metric of [
+        'etcd_server_has_leader',
+        'etcd_mvcc_db_total_size_in_bytes',
+        'process_start_time_seconds',
+      ]) {
+        const line = lines.find((candidate) => candidate.startsWith(`${metric} `)) ?? ''
+        const [family, ...others] = parseMetricsText(text, new Set([metric]))
+        expect(others).toEqual([])
+        expect(family?.series).toEqual([{ labels: {}, value: Number(line.split(' ')[1]) }])
+      }
+    })
 
-  it('assembles a histogram from its lines', () => {
-    const metric = 'etcd_disk_wal_fsync_duration_seconds'
-    const [family] = parseMetricsText(text, new Set([metric]))
-    const buckets = lines
-      .filter((line) => line.startsWith(`${metric}_bucket`))
-      .map((line) => Number(line.split(' ')[1]))
-    const histogram = family?.series[0]?.histogram
-    expect(family?.type).toBe('histogram')
-    expect(histogram?.cumulative).toEqual(buckets)
-    expect(histogram?.bounds.slice(0, 2)).toEqual([0.001, 0.002])
-    expect(histogram?.bounds.at(-1)).toBe(Number.POSITIVE_INFINITY)
-    expect(family?.series[0]?.value).toBe(histogram?.cumulative.at(-1))
-    expect(histogram?.sum).toBe(Number(lines.find((line) => line.startsWith(`${metric}_sum`))?.split(' ')[1]))
-  })
+    it('assembles a histogram from its lines', () => {
+      const metric = 'etcd_disk_wal_fsync_duration_seconds'
+      const [family] = parseMetricsText(text, new Set([metric]))
+      const buckets = lines
+        .filter((line) => line.startsWith(`${metric}_bucket`))
+        .map((line) => Number(line.split(' ')[1]))
+      const histogram = family?.series[0]?.histogram
+      expect(family?.type).toBe('histogram')
+      expect(histogram?.cumulative).toEqual(buckets)
+      expect(histogram?.bounds.slice(0, 2)).toEqual([0.001, 0.002])
+      expect(histogram?.bounds.at(-1)).toBe(Number.POSITIVE_INFINITY)
+      expect(family?.series[0]?.value).toBe(histogram?.cumulative.at(-1))
+      expect(histogram?.sum).toBe(Number(lines.find((line) => line.startsWith(`${metric}_sum`))?.split(' ')[1]))
+    })
 
-  it('gives the same result when unwanted families are skipped', () => {
-    const all = parseMetricsText(text, null)
-    const wanted = new Set(all.filter((_, at) => at % 3 === 0).map((family) => family.name))
-    expect(parseMetricsText(text, wanted)).toEqual(all.filter((family) => wanted.has(family.name)))
-  })
+    it('gives the same result when unwanted families are skipped', () => {
+      const all = parseMetricsText(text, null)
+      const wanted = new Set(all.filter((_, at) => at % 3 === 0).map((family) => family.name))
+      expect(parseMetricsText(text, wanted)).toEqual(all.filter((family) => wanted.has(family.name)))
+    })
 
-  it('omits zero series of sparse families', () => {
-    const wanted = new Set(['grpc_server_handled_total', 'etcd_server_is_leader'])
-    const [isLeader, handled] = parseMetricsText(text, wanted, new Set(['grpc_server_handled_total']))
-    const used = lines.filter((line) => /^grpc_server_handled_total\{.*\} (?!0$)/.test(line))
-    expect(handled?.series).toHaveLength(used.length)
-    expect(used.length).toBeGreaterThan(0)
-    expect(isLeader?.series).toHaveLength(1)
-  })
+    it('omits zero series of sparse families', () => {
+      const wanted = new Set(['grpc_server_handled_total', 'etcd_server_is_leader'])
+      const [isLeader, handled] = parseMetricsText(text, wanted, new Set(['grpc_server_handled_total']))
+      const used = lines.filter((line) => /^grpc_server_handled_total\{.*\} (?!0$)/.test(line))
+      expect(handled?.series).toHaveLength(used.length)
+      expect(used.length).toBeGreaterThan(0)
+      expect(isLeader?.series).toHaveLength(1)
+    })
 
-  it('distinguishes the series of a family by their labels', () => {
-    const metric = 'grpc_server_handled_total'
-    const [family] = parseMetricsText(text, new Set([metric]))
-    expect(family?.series).toHaveLength(lines.filter((line) => line.startsWith(`${metric}{`)).length)
-    const watchOk = family?.series.find((one) => one.labels.grpc_method === 'Range' && one.labels.grpc_code === 'OK')
-    expect(watchOk?.labels.grpc_service).toBe('etcdserverpb.KV')
-  })
-})
+    it('distinguishes the series of a family by their labels', () => {
+      const metric = 'grpc_server_handled_total'
+      const [family] = parseMetricsText(text, new Set([metric]))
+      expect(family?.series).toHaveLength(lines.filter((line) => line.startsWith(`${metric}{`)).length)
+      const watchOk = family?.series.find((one) => one.labels.grpc_method === 'Range' && one.labels.grpc_code === 'OK')
+      expect(watchOk?.labels.grpc_service).toBe('etcdserverpb.KV')
+    })
+  },
+)
 
 describe('the text format', () => {
   it.each<[string, string, unknown]>([
