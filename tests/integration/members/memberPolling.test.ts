@@ -186,10 +186,6 @@ describe('a read-only user, to whom some versions of etcd deny Status', () => {
     await restricted.etcdctl('role', 'grant-permission', 'reader', 'read', '', '--from-key')
     await restricted.etcdctl('user', 'add', 'watcher:watching')
     await restricted.etcdctl('user', 'grant-role', 'watcher', 'reader')
-    const isDenied = await restricted.etcdctl('--user=watcher:watching', 'endpoint', 'status').then(
-      () => false,
-      () => true,
-    )
     const own = watchMembers(restricted, { auth: { user: 'watcher', password: 'watching' } })
     try {
       await own.settled()
@@ -197,9 +193,7 @@ describe('a read-only user, to whom some versions of etcd deny Status', () => {
         own.view().members.every((m) => m.version !== null && m.dbSizeBytes !== null),
       )
       const before = own.view()
-      expect(before).toMatchObject({ healthy: true, error: null, alarmsKnown: !isDenied })
-      if (isDenied)
-        expect(before.restrictions.map(({ remedy }) => remedy)).toContain('etcdctl user grant-role watcher root')
+      expect(before).toMatchObject({ healthy: true, error: null })
       for (const member of before.members) {
         expect(member).toMatchObject({ healthy: true, raftTerm: before.raftTerm?.toString() })
         expect(member.dbSizeBytes).toBeGreaterThan(0)
@@ -223,6 +217,16 @@ describe('a read-only user, to whom some versions of etcd deny Status', () => {
         const denied = calls('Status').filter((line) => line.includes('PermissionDenied'))
         expect(denied.map((line) => Number(line.split(' ').at(-1))).reduce((a, b) => a + b, 0)).toBeLessThanOrEqual(1)
       }
+      // This call comes last, because etcd counts its denial too.
+      const isDenied = await restricted
+        .etcdctl(`--endpoints=${others[0].endpoint}`, '--user=watcher:watching', 'endpoint', 'status')
+        .then(
+          () => false,
+          () => true,
+        )
+      expect(before.alarmsKnown).toBe(!isDenied)
+      if (isDenied)
+        expect(before.restrictions.map(({ remedy }) => remedy)).toContain('etcdctl user grant-role watcher root')
     } finally {
       await own.watch.stop()
       await restricted.stop()
