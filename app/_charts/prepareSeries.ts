@@ -1,3 +1,4 @@
+import { dayMs } from '@/lib/core/time/lengths'
 import type { XScale } from './xScale'
 
 /**
@@ -163,5 +164,5 @@ const roundStepsMs = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7
 
 /** Returns the smallest round query step that gives at most `points` points. A chart needs 300 to 600. */
 export function stepForSpan(spanMs: number, points = 300): number {
-  return roundStepsMs.find((step) => spanMs / step <= points) ?? 86_400_000
+  return roundStepsMs.find((step) => spanMs / step <= points) ?? dayMs
 }

@@ -6,6 +6,7 @@
 
 import type { Cluster } from '@/lib/contract'
 import { readDuration } from '@/lib/core/parse/quantity'
+import { dayMs } from '@/lib/core/time/lengths'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
 import { dateTimeField, readDateTimeField } from './format'
 
@@ -45,7 +46,7 @@ function shortDuration(text: string): string | null {
 }
 
 const shortUnits = [
-  ['d', 86_400_000],
+  ['d', dayMs],
   ['h', 3_600_000],
   ['m', 60_000],
 ] as const
@@ -163,7 +164,7 @@ export const offeredDurations = ['5m', '15m', '1h', '6h', '24h', '7d', '30d'] as
 
 /** Returns the shortest of `offeredDurations` that covers `ms`. If none does, returns a number of days, like `45d`. */
 export function durationCovering(ms: number): string {
-  return offeredDurations.find((duration) => (durationMs(duration) ?? 0) >= ms) ?? `${Math.ceil(ms / 86_400_000)}d`
+  return offeredDurations.find((duration) => (durationMs(duration) ?? 0) >= ms) ?? `${Math.ceil(ms / dayMs)}d`
 }
 
 const DEFAULT_RANGE_MS = 6 * 3_600_000

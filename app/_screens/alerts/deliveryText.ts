@@ -1,5 +1,6 @@
 import { formatCount, formatTimestamp } from '@/app/_client/format'
 import type { Alert } from '@/lib/contract'
+import { dayMs } from '@/lib/core/time/lengths'
 
 type Unsent = NonNullable<Alert['unsent']>[number]
 
@@ -38,7 +39,7 @@ export function deliveryText(alert: Alert, nowMs: number): string {
   if (parts.length > 0) return parts.join('. ')
   if (alert.state === 'pending') return 'Not sent while pending'
   // Notification records are deleted after a week. For an older alert, it is unknown whether one was ever sent.
-  return nowMs - Date.parse(alert.startsAt) > 7 * 86_400_000 ? 'Not sent in the last 7 days' : 'Not sent'
+  return nowMs - Date.parse(alert.startsAt) > 7 * dayMs ? 'Not sent in the last 7 days' : 'Not sent'
 }
 
 /** Returns the delivery status that all alerts share, or else "1 of 3 sent, next notification at 07:00:00". */

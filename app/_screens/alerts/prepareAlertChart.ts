@@ -1,11 +1,12 @@
 import { type ChartSeries, seriesAppearance } from '@/app/_charts/prepareSeries'
 import type { Alert, BacktestInput, BacktestResponse } from '@/lib/contract'
+import { dayMs } from '@/lib/core/time/lengths'
 import type { TimeSpan } from '@/lib/core/time/timeSpan'
 
 /** Prepares an alert's chart, which is a backtest of its rule over the time before and during the alert. */
 
 const MIN_SPAN_MS = 30 * 60_000
-const MAX_SPAN_MS = 7 * 86_400_000
+const MAX_SPAN_MS = 7 * dayMs
 /** The share of the chart that precedes the alert. */
 const LEAD_IN_SHARE = 0.6
 const POINTS = 120

@@ -6,6 +6,7 @@ import { stepForSpan } from '@/app/_charts/prepareSeries'
 import { useBacktest } from '@/app/_client/queries'
 import { useRange } from '@/app/_client/range'
 import { queryState } from '@/app/_ui/States'
+import { dayMs } from '@/lib/core/time/lengths'
 import { missingMetricsNote } from '../alerts/rules/prepareBacktest'
 import type { NamedMember } from '../members/memberNames'
 import { labelledSeries } from './prepareMetrics'
@@ -23,7 +24,7 @@ interface PromqlChartProps {
 /** Charts a PromQL expression. It gets the values by backtesting an alert rule that never fires. */
 export function PromqlChart({ cluster, members, expr }: PromqlChartProps) {
   const { span } = useRange()
-  const intervalMs = Math.min(86_400_000, Math.max(MIN_STEP_MS, stepForSpan(span.toMs - span.fromMs)))
+  const intervalMs = Math.min(dayMs, Math.max(MIN_STEP_MS, stepForSpan(span.toMs - span.fromMs)))
   const aligned = (ms: number) => String(ms - (ms % intervalMs))
   const query = useBacktest({
     rule: {

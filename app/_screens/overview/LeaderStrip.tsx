@@ -4,9 +4,9 @@ import { formatClock, plural } from '@/app/_client/format'
 import { Panel } from '@/app/_ui/Panel'
 import type { Cluster, LeaderChange } from '@/lib/contract'
 import { hasMemberData, screenHref } from '@/lib/contract/plain'
+import { dayMs } from '@/lib/core/time/lengths'
 import { leaderMoveText } from '@/lib/format/leaderMove'
 
-const DAY_MS = 86_400_000
 /** With more clusters than this, only those whose leader changed are listed. */
 const MAX_CLUSTERS_LISTED = 8
 
@@ -51,7 +51,7 @@ export function LeaderStrip({ clusters, changesOf, nowMs }: LeaderStripProps) {
   }))
   return (
     <Panel title="Leader changes" note={'24 h'}>
-      <EventStrip rows={rows} span={{ fromMs: nowMs - DAY_MS, toMs: nowMs }} isLive />
+      <EventStrip rows={rows} span={{ fromMs: nowMs - dayMs, toMs: nowMs }} isLive />
       {omittedCount > 0 && (
         <p className="dim text-xs">
           No leader change is recorded for {plural(omittedCount, rows.length === 0 ? 'cluster' : 'other cluster')}

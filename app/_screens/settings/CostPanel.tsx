@@ -8,8 +8,8 @@ import { Panel } from '@/app/_ui/Panel'
 import { ShareBar } from '@/app/_ui/QuotaBar'
 import { queryState } from '@/app/_ui/States'
 import { screenHref } from '@/lib/contract/plain'
+import { dayMs } from '@/lib/core/time/lengths'
 
-const DAY_MS = 86_400_000
 const MAX_RESOURCES = 8
 
 /** Shows the daily growth of the history: by resource for this cluster, and in total for the others. */
@@ -26,7 +26,7 @@ export function CostPanel({ cluster }: { cluster: string }) {
       note={
         own === undefined
           ? undefined
-          : own.overMs < DAY_MS
+          : own.overMs < dayMs
             ? `per day, based on the last ${formatSpan(own.overMs)}`
             : 'a day'
       }

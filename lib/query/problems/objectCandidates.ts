@@ -1,4 +1,5 @@
 import { hasNoneAvailable } from '../../core/cluster/workloadOrder'
+import { dayMs } from '../../core/time/lengths'
 import { releasePrefix } from '../../explain/rules/release'
 import type { TrackedRow } from '../../store/interfaces/workloads'
 import { releaseStatusOf } from '../delivery/releases'
@@ -9,7 +10,6 @@ import { isIdleService } from './idleService'
 
 /** Selects the objects that may have a problem. The cost of these reads does not grow with the number of Pods. */
 
-const dayMs = 86_400_000
 /** A workload that has been progressing for less than this is assumed to be in a normal rollout. */
 const rolloutMs = 30_000
 /** A Service that has had no endpoints for longer than this is assumed to be unused. */

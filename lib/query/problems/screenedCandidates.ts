@@ -1,5 +1,6 @@
 import type { ProblemSymptom } from '../../contract'
 import { bytesOfText } from '../../core/text/keyBytes'
+import { dayMs } from '../../core/time/lengths'
 import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
 import { failureIn } from '../../explain/rules/autoscaler'
 import { dependenciesOf } from '../../explain/rules/dependencies'
@@ -17,7 +18,7 @@ import type { ChangeTails, Tail } from './changeTails'
 const reuseMsPerObject = 200
 /** Provisioning a volume or deleting a namespace normally takes less time than this. */
 const patienceMs = 120_000
-const weekMs = 7 * 86_400_000
+const weekMs = 7 * dayMs
 /** A screening is repeated after this time even without a change, because retention and purges alter objects too. */
 const maxReuseMs = 300_000
 

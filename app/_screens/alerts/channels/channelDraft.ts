@@ -2,6 +2,7 @@ import type { Input } from '@/app/_client/api'
 import type { Channel, ChannelInput, ChannelKind, LabelMatcher, Severity } from '@/lib/contract'
 import { channelKinds, fieldsOf } from '@/lib/contract/plain'
 import { readDuration } from '@/lib/core/parse/quantity'
+import { dayMs } from '@/lib/core/time/lengths'
 
 export type QuietHours = ChannelInput['quietHours'][number]
 
@@ -111,7 +112,7 @@ function listOf(text: string): string[] {
 }
 
 const units = [
-  ['d', 86_400_000],
+  ['d', dayMs],
   ['h', 3_600_000],
   ['min', 60_000],
   ['s', 1_000],

@@ -13,6 +13,7 @@ import { errorForField } from '@/app/_ui/FormParts'
 import { Segmented } from '@/app/_ui/Segmented'
 import { EmptyState, queryState, StaleNote } from '@/app/_ui/States'
 import type { AlertRuleInput, LeaderChange } from '@/lib/contract'
+import { dayMs } from '@/lib/core/time/lengths'
 import { FiringsTable } from './FiringsTable'
 import { OtherThresholds } from './OtherThresholds'
 import {
@@ -118,7 +119,7 @@ export function BacktestPanel({ cluster, rule, unit, onUnit, onExpressionError, 
             rows={result.atThresholds}
             currentValue={rule.thresholds[0]?.value ?? null}
             unit={unit}
-            days={(span.toMs - span.fromMs) / 86_400_000}
+            days={(span.toMs - span.fromMs) / dayMs}
             onChoose={onThreshold === null ? null : (value) => onThreshold(0, value)}
           />
         </div>

@@ -11,6 +11,7 @@ import {
   alertStates,
   changeGroupNames,
 } from '@/lib/contract/plain'
+import { dayMs } from '@/lib/core/time/lengths'
 import { MatcherFields } from '../MatcherFields'
 import { listOf } from './draft'
 import { type FieldProps, InlineText } from './fields'
@@ -24,9 +25,9 @@ const kinds = [
   { value: 'expression', label: 'Expression' },
 ] as const
 
-const windows = [60_000, 120_000, 300_000, 600_000, 900_000, 1_800_000, 3_600_000, 14_400_000, 86_400_000, 604_800_000]
+const windows = [60_000, 120_000, 300_000, 600_000, 900_000, 1_800_000, 3_600_000, 14_400_000, dayMs, 604_800_000]
 const minutes = (ms: number) =>
-  ms < 3_600_000 ? `${ms / 60_000} min` : ms < 86_400_000 ? `${ms / 3_600_000} h` : `${ms / 86_400_000} d`
+  ms < 3_600_000 ? `${ms / 60_000} min` : ms < dayMs ? `${ms / 3_600_000} h` : `${ms / dayMs} d`
 
 type MeasureOf<K extends AlertMeasure['kind']> = Extract<AlertMeasure, { kind: K }>
 type SetMeasure = (next: AlertMeasure) => void

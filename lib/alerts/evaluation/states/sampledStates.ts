@@ -1,3 +1,4 @@
+import { dayMs } from '@/lib/core/time/lengths'
 import { formatSpan } from '@/lib/format/units'
 import { overloadedStaleAfterMs } from '@/lib/query/common/recordedSnapshot'
 import { fromLatestPoll, membershipOf } from '../currentMembers'
@@ -51,7 +52,6 @@ function labelsOf(series: SampleSeries, names: readonly string[]): Readonly<Reco
 }
 
 const asIs = (value: number) => value
-const dayMs = 86_400_000
 
 /** Leaves out removed members, and learners, which are expected to lag while they catch up. */
 function votersOnly(state: SampledState): SampledState {
