@@ -79,6 +79,9 @@ beforeAll(async () => {
       async () => (await get(`/clusters/${name}/workloads?limit=1`)).healthCounts?.Healthy === 500,
     )
   await roll('replace', ['stuck'], 2, 1)
+  // The oldest rollout ranks first, and a recorder that is behind would give all of them the same time.
+  for (const { name } of clusters)
+    await until('the stuck rollout', async () => (await get(`/clusters/${name}/workload-lanes`)).items?.length === 1)
   await roll('replace', names.slice(0, 20), 2, 1)
   await roll('replace', names.slice(0, 10), 2, 3)
   browser = await launchBrowser()

@@ -95,7 +95,7 @@ it('follows a real Patroni through a switchover, a bad configuration and a crash
   const page = await browser.newPage({ viewport: { width: 1440, height: 1200 } })
   const errors = watchErrors(page)
   await page.goto(product.address)
-  await page.locator('.overview-applications', { hasText: 'orders' }).waitFor()
+  await page.locator('.overview-lanes', { hasText: 'orders' }).waitFor()
   await page.goto(`${product.address}/c/default/members/leases`)
   await page.getByRole('row', { name: /alder → birch.*Switchover/ }).waitFor()
   await page

@@ -124,7 +124,8 @@ it('advises replacing a member that lost its data, and lists only its successful
     line(63, 'm2', 'fatal', { error }),
   ])
   const [{ causes }] = (await incidents({ ...scope, reader }, rangeOf(cluster))).items
-  expect(causes[0]).toMatchObject({ kind: 'data-loss', title: 'The data of m2 is missing' })
+  // No earlier start is known, so a changed data directory is not ruled out.
+  expect(causes[0]).toMatchObject({ kind: 'data-loss', title: 'Suspected: the data of m2 is missing' })
   expect(causes[0].nextStep).toContain('etcdscope recover')
   expect((await operations({ ...scope, reader }, rangeOf(cluster))).items).toMatchObject([
     { from: '2027-01-05T12:02:00.000Z', summary: 'm2 started after failed attempts.' },

@@ -126,7 +126,7 @@ const gauge = (metric: string, member: string, from: number, to: number) =>
 
 it.each([
   [60, []],
-  [70, ['m2 was defragmented for at least 10 s. A member serves no requests during that time.']],
+  [70, ['m2 ran a defragmentation for at least 10 s, and no end of it was seen. A member serves no requests during that time.']],
 ])('a defragmentation that scrapes see from 60 s to %i s claims only the time between them', async (to, summaries) => {
   const cluster = await db.addModel(() => undefined)
   await db.writer.importSamples(cluster, gauge('etcd_disk_defrag_inflight', 'm2', 60, to))
