@@ -48,8 +48,9 @@ export function immutableFieldsRemark(recorded: JsonObject, live: JsonObject): s
 function recreateAdvice(kind: string): string {
   if (kind === 'StatefulSet') return 'delete it with --cascade=orphan to keep its Pods, then run kubectl create'
   if (kind === 'PersistentVolumeClaim') return 'keep the claim as it is, because re-creating it could delete its data'
-  if (kind === 'Job' || kind === 'Pod') return 'kubectl replace --force re-creates it, and it runs again'
-  return 'kubectl replace --force re-creates it'
+  // `kubectl replace --force` would delete every object in the file, including a Namespace with all its contents.
+  const advice = 'delete only this object, then run kubectl create'
+  return kind === 'Job' || kind === 'Pod' ? `${advice}, and it runs again` : advice
 }
 
 function comparableValueAt(object: JsonObject, path: Path): unknown {

@@ -1,6 +1,7 @@
 import type { InputOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
 import { type KeyBounds, prefixOf, prefixRange } from '../../core/text/keyBytes'
+import { immutableFieldsRemark } from '../../kubernetes/restore/immutableFields'
 import { restoreRank } from '../../kubernetes/restore/restoreOrder'
 import type { ChangeRow, ClusterRow, ValueRow } from '../../store/store'
 import { comment, restorePart } from '../changes/exportLines'
@@ -10,6 +11,7 @@ import { deletionOf } from '../restore/deleteCommand'
 import { latestStateOf } from '../restore/exportTarget'
 import { type RollbackPlan, type RollbackWrite, requireWithinLimits } from '../restore/plainRollback'
 import { prefixOfInstances } from '../restore/prerequisites'
+import { recordedObject } from '../restore/recordedObject'
 import { waitCommandOf } from '../restore/restoreFile'
 import { txnFile, txnScript } from '../restore/txnFile'
 import { type LostChange, lostChanges, lostPlainKeys, requireCaughtUp } from './lostChanges'
@@ -31,7 +33,7 @@ export async function exportLost(scope: Scope, cluster: ClusterRow, input: Input
   const range = prefixRange(prefixOf(input))
   const heading = [
     `etcdscope ${scope.version}: the writes that cluster ${cluster.name} lost at the end of epoch ${point.before.epoch}. Review them before use.`,
-    ...limitsOf(point, range),
+    ...(await limitsOf(scope, point, range)),
     ...remarksOf(scope, point),
   ]
   const stem = `${cluster.name}-lost-e${point.before.epoch}`
@@ -76,6 +78,11 @@ async function transactionPlan(scope: Scope, point: RestorePoint, range: KeyBoun
   return { plan: { from: point.now, to: point.before, writes, leftOut }, automatic }
 }
 
+function immutableRemarkOf({ earlier, now }: LostChange): string | null {
+  const [recorded, live] = [earlier && recordedObject(earlier), now && recordedObject(now)]
+  return recorded && live && immutableFieldsRemark(recorded, live)
+}
+
 /** Values are read again as they are written, so that a lost cluster is never in memory as a whole. */
 async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, heading: readonly string[]) {
   const { cluster } = point
@@ -86,6 +93,8 @@ async function* manifest(scope: Scope, point: RestorePoint, range: KeyBounds, he
   for await (const lost of lostChanges(scope, point, range)) {
     const { change, outcome, reason, isKubernetes, earlier } = lost
     const name = nameOf(change)
+    const immutable = outcome === 'revert' && isKubernetes && immutableRemarkOf(lost)
+    if (immutable) exceptions.push(`needs a step of yours: ${name}: ${immutable}`)
     if (outcome === 'automatic') automatic.push(automaticLine(lost))
     else if (outcome === 'conflict') exceptions.push(`conflict, left alone: ${name}: ${reason}`)
     else if (outcome === 'unavailable') exceptions.push(`cannot come back: ${name}: ${reason}`)

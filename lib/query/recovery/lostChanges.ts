@@ -38,7 +38,7 @@ export function requireCaughtUp({ cluster, now }: RestorePoint, nowMs: number): 
 
 /** Lists what a restore lost in a range of keys, in key order. Keys that changed only afterwards are left out. */
 export async function* lostChanges(scope: Scope, point: RestorePoint, range: KeyBounds): AsyncGenerator<LostChange> {
-  const factsOf = keyFactsReader(scope, point)
+  const factsOf = await keyFactsReader(scope, point)
   for await (const rows of differences(scope, point, range))
     for (const found of await mapInBatches(rows, (row) => classify(scope, point, row, factsOf(row))))
       if (found) yield found
@@ -46,7 +46,7 @@ export async function* lostChanges(scope: Scope, point: RestorePoint, range: Key
 
 /** Yields one row for each lost key of no Kubernetes object and no known application. It reads no value, so it is quick. */
 export async function* lostPlainKeys(scope: Scope, point: RestorePoint, range: KeyBounds): AsyncGenerator<ChangeRow> {
-  const factsOf = keyFactsReader(scope, point)
+  const factsOf = await keyFactsReader(scope, point)
   for await (const rows of differences(scope, point, range))
     yield* rows
       .filter((row) => decideByKey(factsOf(row)) === null)
@@ -76,8 +76,23 @@ const existing = <Row extends ChangeRow>(row: Row | null | undefined) => (row &&
 const isRestored = (point: RestorePoint, { after }: DifferenceRow) =>
   after !== null && after.revision <= restoredThrough(point)
 
-function keyFactsReader(scope: Scope, point: RestorePoint): (row: DifferenceRow) => KeyFacts {
+/** Lists the resources that came with the restore, but of which the old epoch has no object. Their lists may have failed. */
+export async function unrecordedResources(scope: Scope, point: RestorePoint): Promise<string[]> {
+  const { cluster, before, now } = point
+  if (cluster.source === 'etcd') return []
+  const between = { by: 'resource', epoch: now.epoch, from: restoredThrough(point), to: now.revision } as const
+  const restored = (await scope.reader.growth(cluster, between)).filter(({ keysBefore }) => keysBefore > 0)
+  const unrecorded = await mapInBatches(restored, async ({ label }) => {
+    const filter = { epoch: before.epoch, resources: [label] }
+    const found = await scope.reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })
+    return found.length === 0 ? [label] : []
+  })
+  return unrecorded.flat().sort()
+}
+
+async function keyFactsReader(scope: Scope, point: RestorePoint): Promise<(row: DifferenceRow) => KeyFacts> {
   const { cluster, before, now, kept } = point
+  const unrecorded = new Set<string | null>(await unrecordedResources(scope, point))
   const prefixes = kubernetesPrefixesOf(scope, cluster)
   const [wasRecorded, isRecorded] = [
     recordedIn(scope, cluster, [before.epoch]),
@@ -89,9 +104,10 @@ function keyFactsReader(scope: Scope, point: RestorePoint): (row: DifferenceRow)
   return (row) => {
     const change = changeOf(row)
     const { key } = change
+    const wasAbsent = () =>
+      isOlderBackup && isRestored(point, row) && wasRecorded(key) && !unrecorded.has(change.resource)
     return {
-      changedAfterBackup:
-        row.before === null ? isOlderBackup && isRestored(point, row) && wasRecorded(key) : row.before.revision > kept,
+      changedAfterBackup: row.before === null ? wasAbsent() : row.before.revision > kept,
       isInScope: wasRecorded(key) && isRecorded(key),
       isPruned: row.unknown === true,
       isControlPlaneState:

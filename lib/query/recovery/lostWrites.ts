@@ -1,7 +1,8 @@
-import { type InputOf, type LostOutcome, type LostWrites, lostOutcomes } from '../../contract'
+import { type InputOf, isClusterProblem, type LostOutcome, type LostWrites, lostOutcomes } from '../../contract'
 import { isKubernetesObject } from '../../core/cluster/resourceLabel'
 import { AppError } from '../../core/errors'
 import { type KeyBounds, keyFieldsOf, prefixRange } from '../../core/text/keyBytes'
+import { listText } from '../../core/text/listText'
 import { timeOf } from '../../core/time/instant'
 import { dayMs } from '../../core/time/lengths'
 import type { ChangeRow } from '../../store/store'
@@ -9,7 +10,7 @@ import { lastSeenMs, withGapsOf } from '../common/coverage'
 import { scopeNotice } from '../common/recordedScope'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
-import { firstReadOf, lostChanges, requireCaughtUp } from './lostChanges'
+import { firstReadOf, lostChanges, requireCaughtUp, unrecordedResources } from './lostChanges'
 import { endedByRestore, type RestorePoint, restorePointOf } from './restorePoint'
 
 const maxKeys = 100_000
@@ -43,7 +44,7 @@ export async function lostWrites(scope: Scope, input: InputOf<'lostWrites'>): Pr
     if (isExported(outcome)) formats.add(isKubernetes ? 'yaml' : 'txn-script')
   }
   const limits = [
-    ...limitsOf(point, range),
+    ...(await limitsOf(scope, point, range)),
     ...(total > maxKeys ? ['Only the first 100,000 keys are counted. Choose a prefix to see the others.'] : []),
   ]
   return {
@@ -69,7 +70,10 @@ export function nameOf(change: ChangeRow): string {
 }
 
 /** Says why more can be lost than is listed. A gap that was followed by a full read hides no key's last state. */
-export function limitsOf({ cluster, before, kept }: RestorePoint, range: KeyBounds): string[] {
+export async function limitsOf(scope: Scope, point: RestorePoint, range: KeyBounds): Promise<string[]> {
+  const { cluster, before, kept } = point
+  const unreadable = snapshotOf(cluster, scope.nowMs)?.document.unreadable?.filter(isClusterProblem) ?? []
+  const unknown = new Set([...(await unrecordedResources(scope, point)), ...unreadable.map(({ resource }) => resource)])
   const gaps = withGapsOf(cluster, range).gaps.filter(
     ({ epoch, fromRevision, toRevision }) => epoch === before.epoch && fromRevision > 1n && toRevision > kept,
   )
@@ -79,6 +83,11 @@ export function limitsOf({ cluster, before, kept }: RestorePoint, range: KeyBoun
         `Revisions ${fromRevision} to ${toRevision} are not recorded. Of their writes, only the resulting state is known.`,
     ),
     ...[scopeNotice(cluster, before.epoch) ?? []].flat(),
+    ...(unknown.size === 0
+      ? []
+      : [
+          `The lost writes to ${listText([...unknown])} are unknown, because these were not read both before and after the restore. Review their objects yourself, including deleted ones that have returned.`,
+        ]),
   ]
 }
 

@@ -37,6 +37,7 @@ export interface StartEtcdOptions {
 }
 
 interface RestoreOptions {
+  readonly bump?: number
   readonly token?: string
   /** A different snapshot file for the first member, so that its data diverges from that of the other members. */
   readonly first?: string
@@ -130,7 +131,7 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
     const token = restore.token ?? 'etcd-cluster'
     for (const member of members) {
       const own = member === members[0] ? (restore.first ?? file) : file
-      await restoreMember(binaries, member, own, initialCluster, token)
+      await restoreMember(binaries, member, own, initialCluster, token, restore.bump)
     }
     const flagsOf = (index: number) => ['--initial-cluster-token', token, ...(restore.memberArgs?.[index] ?? [])]
     await Promise.all(members.map((member, index) => member.start(flagsOf(index))))
@@ -144,6 +145,7 @@ async function restoreMember(
   file: string,
   initialCluster: string,
   token: string,
+  bump?: number,
 ): Promise<void> {
   await rm(member.dataDir, { recursive: true, force: true })
   const flags = [
@@ -152,6 +154,7 @@ async function restoreMember(
     `--initial-cluster=${initialCluster}`,
     `--initial-cluster-token=${token}`,
     `--initial-advertise-peer-urls=${member.peerUrlForOthers}`,
+    ...(bump === undefined ? [] : [`--bump-revision=${bump}`, '--mark-compacted']),
   ]
   await run(binaries.etcdutl, ['snapshot', 'restore', file, ...flags], { env: ctlEnv() })
 }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { immutableFieldsRemark } from '@/lib/kubernetes/restore/immutableFields'
 
 it.each<[string, object, object, RegExp | null]>([
-  ['RoleBinding', { roleRef: { name: 'view' } }, { roleRef: { name: 'edit' } }, /^roleRef cannot .*replace --force/],
+  ['RoleBinding', { roleRef: { name: 'view' } }, { roleRef: { name: 'edit' } }, /^roleRef cannot .*only this object/],
   [
     'StatefulSet',
     { spec: { volumeClaimTemplates: [1] } },
