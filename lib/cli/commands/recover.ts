@@ -28,6 +28,7 @@ export const recover = queryCommand(
       'and changes nothing. If the cluster has a quorum, it prints how to replace a failed member.',
     options: {
       option: { value: 'ID', help: 'print the steps of this option, such as rebuild, rebuild:m2 or backup' },
+      members: { value: 'NAMES', help: 'comma-separated names of all members, if etcdscope knows none' },
       gone: { value: 'NAMES', help: 'comma-separated members whose hosts are gone' },
       damaged: { value: 'NAMES', help: 'comma-separated members whose data is lost or damaged' },
       'new-address': {
@@ -55,6 +56,7 @@ export const recover = queryCommand(
     const all = String(option !== undefined || backup !== undefined)
     const plan = await source.request('recovery', {
       cluster: cluster.name,
+      members: flags.members,
       gone,
       damaged,
       newAddresses: flags['new-address'],
@@ -121,7 +123,7 @@ function planText(cluster: Cluster, plan: RecoveryPlan, chosen: RecoveryOption |
           ...options.map(optionText),
           heading(`Steps of ${chosen.id}: ${chosen.title}`),
           stepsText(chosen.steps),
-          '\nAdd --option ID for the steps of another option. Use --gone or --damaged for members that cannot start.\n',
+          '\nAdd --option ID for the steps of another option. Use --gone or --damaged for members whose data is lost.\n',
         ]),
   ].join('')
 }

@@ -8,6 +8,7 @@ const count = z.number().int().min(0)
 const memberList = z.string().max(2000).optional()
 
 export const recoveryQuery = z.object({
+  members: memberList.describe('Comma-separated names of all members. It is used only if etcdscope knows none.'),
   gone: memberList.describe('Comma-separated members whose hosts are gone. They are left out of a rebuilt cluster.'),
   damaged: memberList.describe('Comma-separated members whose data is unusable, besides those that are known.'),
   newAddresses: memberList.describe(

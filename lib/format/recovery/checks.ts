@@ -1,7 +1,7 @@
 import { type Addressed, etcdctlCommand, isReachedLocally } from '../etcdctl'
 import { type Argument, type Shell, sh } from '../shellQuote'
 import { formatBytes } from '../units'
-import { dataDirOf } from './copies'
+import { dataDirOf, mayHaveWalDir } from './copies'
 import type { Distribution, Host, Recovery, Source } from './distribution'
 import { namesOf, requires, type Step, step } from './step'
 
@@ -43,7 +43,7 @@ export function checkHosts(recovery: Recovery, programs: readonly string[], more
       ? [
           `${where} open a shell as root or as the user that owns etcd's data, in a directory outside that data. Set DATA_DIR to etcd's data directory.`,
           ...(hint === null ? [] : [hint]),
-          'If etcd has a separate --wal-dir, move that aside together with the old data, and add --wal-dir to the restore command.',
+          'If etcd has a separate --wal-dir, set WAL_DIR to that.',
         ]
       : [
           `${where} open a shell as root in its home directory. The commands assume that etcd's data is in ${distribution.dataDirectory}.`,
@@ -69,8 +69,9 @@ export function checkHosts(recovery: Recovery, programs: readonly string[], more
 export function checkData(recovery: Recovery, survivors: readonly Host[] = recovery.survivors): Step[] {
   if (survivors.length === 0) return []
   const dataDir = dataDirOf(recovery)
-  const text = `On ${namesOf(survivors)}, check that the data exists. If it does not, mark that member as damaged and print the plan again.`
-  return [step(text, sh`ls ${dataDir}/member/wal/*.wal ${dataDir}/member/snap/db`, requires('data'))]
+  const text = `On ${namesOf(survivors)}, check that the data exists. If it does not, check the paths. If the data is lost, mark that member as damaged and print the plan again.`
+  const walDir = mayHaveWalDir(recovery) ? sh`"\${WAL_DIR:-$DATA_DIR/member/wal}"` : sh`${dataDir}/member/wal`
+  return [step(text, sh`ls ${walDir}/*.wal ${dataDir}/member/snap/db`, requires('data'))]
 }
 
 /** Runs etcdctl against the members. If each is reached only from its own host, the step names those hosts. */

@@ -10,6 +10,9 @@ export const backupPath = requiredVariable('BACKUP')
 export const dataDirOf = ({ distribution }: Recovery): string | Shell =>
   distribution.dataDirectory ?? requiredVariable('DATA_DIR')
 
+/** The operator sets WAL_DIR only for a separate `--wal-dir`. A distribution with a fixed data directory has none. */
+export const mayHaveWalDir = ({ distribution }: Recovery) => distribution.dataDirectory === undefined
+
 export const dataOf = ({ distribution }: Pick<Recovery, 'distribution'>, host: Host) =>
   onHost(host, `${distribution.dataDirectory ?? 'DATA_DIR'}/member`)
 

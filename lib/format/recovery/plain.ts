@@ -8,6 +8,7 @@ import {
   copySurvivors,
   dataDirOf,
   dataOf,
+  mayHaveWalDir,
   replayLogs,
   sendSnapshot,
   snapshotOf,
@@ -125,7 +126,9 @@ export function restoreSteps(recovery: Recovery, source: Source): Step[] {
 
 function setAside(recovery: Recovery) {
   const dataDir = dataDirOf(recovery)
-  return sh`{ [ ! -e ${dataDir}/member ] || mv ${dataDir}/member ${dataDir}/"member.old-${timestamp}"; }`
+  const data = sh`{ [ ! -e ${dataDir}/member ] || mv ${dataDir}/member ${dataDir}/"member.old-${timestamp}"; }`
+  if (!mayHaveWalDir(recovery)) return data
+  return sh`${data} && { [ ! -e "\${WAL_DIR:-}" ] || mv "$WAL_DIR" "\${WAL_DIR%/}.old-${timestamp}"; }`
 }
 
 const movesAside = (recovery: Recovery) =>
@@ -138,9 +141,12 @@ const movesAside = (recovery: Recovery) =>
 export function putInPlace(recovery: Recovery, source: Source): Step {
   const [dataDir, restored] = [dataDirOf(recovery), restoredDirOf(recovery, source)]
   const own = sh`{ [ -O ${dataDir} ] || [ "$(id -u)" != 0 ] || chown -R --reference=${dataDir} ${restored}; }`
+  const placed = sh`ls -d ${restored}/member && ${own} && ${setAside(recovery)} && mv ${restored}/member ${dataDir}/member && rmdir ${restored}`
+  // WAL_DIR exists at this point only if it names the usual place inside the data directory.
+  const placeWal = sh`{ [ -z "\${WAL_DIR:-}" ] || [ -e "$WAL_DIR" ] || { mkdir -p "$(dirname "$WAL_DIR")" && mv ${dataDir}/member/wal "\${WAL_DIR%/}"; }; }`
   return step(
     `On ${namesOf(recovery.members)}, put the restored data in place. The old data is kept beside it.`,
-    sh`ls -d ${restored}/member && ${own} && ${setAside(recovery)} && mv ${restored}/member ${dataDir}/member && rmdir ${restored}`,
+    mayHaveWalDir(recovery) ? sh`${placed} && ${placeWal}` : placed,
     ...movesAside(recovery),
   )
 }

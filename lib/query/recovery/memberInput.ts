@@ -22,6 +22,9 @@ function unknownMember(members: readonly Named[], word: string, parameter: strin
 
 const entriesOf = (list = '') => list.split(',').flatMap((entry) => entry.trim() || [])
 
+/** Splits a list of members that are not known. Without a comma, spaces separate the names. */
+export const namesIn = (list = '') => [...new Set(entriesOf(list.includes(',') ? list : list.replace(/\s+/g, ',')))]
+
 /** Resolves a list of names or IDs. A space separates them too, unless it is part of a name. */
 export function named<One extends Named>(
   members: readonly One[],

@@ -13,6 +13,8 @@ import type { Candidate, Situation } from './situation'
 
 export const addMemberPointer = 'The commands are under "Add a member" in the manual (docs/guides/recovery.md).'
 
+export const nameMembers = 'For a plan with all members, give their names to `etcdscope recover --members`.'
+
 const checkHealth = ({ distribution }: Situation, members: readonly Candidate[], text: string) =>
   askMembers(members, distribution, text, (etcdctl) => etcdctl('endpoint', 'health'))
 
@@ -69,7 +71,7 @@ export function startSteps(situation: Situation): Step[] {
       : step(`Start etcd on ${member.name} with its data, if you can.`, situation.distribution.start?.(member), change)
   return [
     step(
-      'On each stopped member, check that the data directory still has member/wal and member/snap/db. Do not start a member that has lost them, because it can found another cluster.',
+      'On each stopped member, check that its WAL files and member/snap/db still exist. Do not start a member that has lost them, because it can found another cluster.',
       undefined,
       requires('data'),
     ),
@@ -136,14 +138,22 @@ function recoveryOf(situation: Situation): Recovery {
 
 const movedOf = (situation: Situation) => newMembersOf(situation).filter(({ isMoved }) => isMoved)
 
-const prepareHosts = (situation: Situation) =>
-  movedOf(situation).map(({ name, peerUrls, clientUrls }) =>
+const confirmOneMember = step(
+  `Do not continue unless etcd has only one member, because these steps would make a separate cluster of each. ${nameMembers}`,
+  undefined,
+  requires('settings'),
+)
+
+const prepareHosts = (situation: Situation) => [
+  ...(situation.isAssumed ? [confirmOneMember] : []),
+  ...movedOf(situation).map(({ name, peerUrls, clientUrls }) =>
     step(
       `Configure etcd for ${name} with the peer URL ${peerUrls[0] ?? 'of its new host'} and the client URL ${clientUrls[0] ?? 'of its new host'}, but do not start it. With TLS, its certificates must be valid for that address.`,
       undefined,
       requires('settings'),
     ),
-  )
+  ),
+]
 
 /** etcdscope accepts a new cluster only at an endpoint that it was given, and not at one that it discovered. */
 function pointClients(situation: Situation): Step[] {

@@ -12,7 +12,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { membersOf } from '../members/members'
 import { clusterItem } from '../service/clusters'
 import { type Installation, installationOf } from './installation'
-import { addMemberPointer, bumps, firstSteps } from './optionSteps'
+import { addMemberPointer, bumps, firstSteps, nameMembers } from './optionSteps'
 import { ago, recoveryOptions } from './recoveryOptions'
 import { canRebuild, canVote, majorityOf, newMembersOf } from './roles'
 import { type Situation, situationOf } from './situation'
@@ -32,7 +32,7 @@ export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promis
   const quorum = cluster.quorum.state
   const isPlanned = quorum !== 'available' || input.all === 'true'
   const canRestore = situation.members.length === 0 || newMembersOf(situation).length > 0
-  const planned = situation.members.length === 0 ? { ...situation, members: [placeholder] } : situation
+  const planned = situation.members.length === 0 ? { ...situation, members: [placeholder], isAssumed: true } : situation
   return {
     quorum,
     summary: summaryOf(situation),
@@ -115,6 +115,11 @@ function notesOf(scope: Scope, row: ClusterRow, situation: Situation, canRestore
     ...(members.length > 0 && usable.length < majorityOf(situation)
       ? [
           `Starting members cannot bring the quorum back. It needs ${plural(majorityOf(situation), 'voting member')} with data, and ${usable.length === 0 ? 'none is' : `only ${namesOf(usable)} ${usable.length === 1 ? 'is' : 'are'}`} left.`,
+        ]
+      : []),
+    ...(members.length === 0
+      ? [
+          `etcdscope knows no member, so it can only plan a restore for one, which it calls MEMBER. Starting the members or rebuilding from one of them loses less. ${nameMembers}`,
         ]
       : []),
     ...(cluster.quorum.isPartial ? ['The list of members can be incomplete. Compare it with your configuration.'] : []),

@@ -59,7 +59,10 @@ function startOption(situation: Situation): RecoveryOption {
       : missing === 1
         ? names.join(' or ')
         : `${missing} of ${namesOf(stopped)}`
-  const details = [`This needs ${plural(needed, 'voting member')} with intact data, of any age.`]
+  const details = [
+    `This needs ${plural(needed, 'voting member')} with intact data, of any age.`,
+    'If too few start, choose a rebuild. It can use the database of a member whose WAL is damaged.',
+  ]
   return { ...base, title: `Start ${which}`, details }
 }
 

@@ -10,13 +10,15 @@ import type { ClusterRow } from '../../store/store'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import type { Installation } from './installation'
-import { named, newAddressesOf } from './memberInput'
+import { named, namesIn, newAddressesOf } from './memberInput'
 import { restorePointOf } from './restorePoint'
 
 /** What is known about a cluster that may need recovery. */
 export interface Situation {
   readonly cluster: Cluster
   readonly members: readonly Candidate[]
+  /** True if no member is known, and `members` has one placeholder. */
+  readonly isAssumed?: boolean
   readonly distribution: Distribution
   readonly isKubernetes: boolean
   readonly kubernetesVersion: string | null
@@ -59,7 +61,9 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
       return candidateOf(known, member, flags, open)
     }),
   )
-  const listed = observed.length > 0 ? observed : installation.pods.map(candidateOfPod)
+  const pods =
+    installation.pods.length > 0 ? installation.pods : namesIn(input.members).map((node) => ({ node, flags: {} }))
+  const listed = observed.length > 0 ? observed : pods.map(candidateOfPod)
   // A page that was open during the recovery still names the members that were left out.
   const gone = named(listed, input.gone, 'gone', isPlanned)
   const damaged = named(listed, input.damaged, 'damaged', isPlanned)

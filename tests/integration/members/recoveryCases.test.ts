@@ -1,7 +1,8 @@
 // @module-tag etcd
-import { rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { distributions } from '@/lib/format/recovery/distributions'
 import { exportLost } from '@/lib/query/recovery/exportLost'
 import { newClusterSteps } from '@/lib/query/recovery/optionSteps'
@@ -117,6 +118,21 @@ it('rebuilds a member whose second voter was added and never started', async () 
   expect(plan.options[0].steps.map(({ text }) => text).join()).toContain('choose a rebuild instead')
   await operator.follow(steps(plan, `rebuild:${etcd.members[0].name}`))
   expect(await keys()).toEqual(before)
+})
+
+it('rebuilds a member that has a separate WAL directory, and keeps the old one', async () => {
+  const disk = await mkdtemp(path.join(tmpdir(), 'wal disk '))
+  onTestFinished(() => rm(disk, { recursive: true, force: true }))
+  const { etcd, operator, write, keys, planWhen } = await startRecorded({ members: 1, args: [`--wal-dir=${disk}/wal`] })
+  await write()
+  const before = await keys()
+  await kill(...etcd.members)
+  const plan = steps(await planWhen('the outage', isDown), `rebuild:${etcd.members[0].name}`)
+
+  await expect(operator.follow(plan)).rejects.toThrow('member/wal')
+  await operator.follow(plan, { variables: { WAL_DIR: `${disk}/wal/` } })
+  expect(await keys()).toEqual(before)
+  expect((await readdir(disk)).sort()).toEqual(['wal', expect.stringMatching(/^wal\.old-/)])
 })
 
 it('restores a compressed backup on new hosts with new addresses', async () => {

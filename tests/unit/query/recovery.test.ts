@@ -171,6 +171,18 @@ describe('the recovery plan', () => {
     await expect(planOf([], scraped, { damaged: 'm0' })).rejects.toThrow('use these addresses')
   })
 
+  it('stops the restore of an unknown number of members, and plans for all once they are named', async () => {
+    const assumed = await planOf([], [])
+    expect(optionOf(assumed, 'backup')).toMatch(/^Do not continue unless etcd has only one member.*--members/)
+
+    for (const members of ['a,b, c,a', 'a b c']) {
+      const plan = await planOf([], [], { members })
+      expect(plan.options.map(({ id }) => id)).toEqual(expect.arrayContaining(['start', 'rebuild', 'rebuild:c']))
+      expect(optionOf(plan, 'backup')).toMatch(/--initial-cluster=a="[^ ]*,b="[^ ]*,c="\$\{PEER_URL_OF_c:/)
+      expect(optionOf(plan, 'backup')).not.toContain('only one member')
+    }
+  })
+
   it('gives a member a new address, and no longer counts on its vote', async () => {
     const plan = await planOf([], hosts, { gone: 'cp1', newAddresses: 'cp1=[fd00::1], cp2=new.example:1:2' })
     expect(plan.options.map(({ id }) => id)).not.toContain('start')
