@@ -22,7 +22,7 @@ const produces: readonly (readonly [RegExp, readonly CauseKind[]])[] = [
   [/^max-(request|concurrent)/, ['rejected-requests', 'large-values', 'corruption']],
   [/-dir$/, ['failed-start', 'data-loss', 'corruption']],
   [/^peerAddress$/, [...peerFaults, 'failed-start']],
-  [/^clientAddress$/, ['member-down', 'member-stopped', 'client-tls', 'traffic-drop']],
+  [/^clientAddress$/, ['member-down', 'member-stopped', 'client-tls', 'traffic-drop', 'storage-failure']],
 ]
 
 /** A member takes on new values while it is away. During any other finding, a change is more likely a repair. */

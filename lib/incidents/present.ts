@@ -11,16 +11,19 @@ export const severityHoldMs = 30_000
 /** A fault that is still going on is seen again within this time. */
 const overAfterMs = 10_000
 
-/** Returns the part of an open incident that still lasts, if it is less severe than the whole. */
+type Held = TimeSpan & { readonly holdMs?: number }
+
+/** Returns the part of an open incident that still lasts, if it is less severe than the whole or has another cause. */
 export function remainderOf(group: IncidentGroup, observedMs: number): IncidentGroup | null {
-  return milderPartOf(group, ({ toMs, holdMs = 0 }) => toMs + holdMs > observedMs - severityHoldMs)
+  const lasts = ({ toMs, holdMs = 0 }: Held) => toMs + holdMs > observedMs - severityHoldMs
+  const causes = group.causes.filter(lasts)
+  const isSucceeded = causes[0] !== group.causes[0] && causes[0]?.opens === 'critical'
+  if (!isSucceeded) return milderPartOf(group, lasts)
+  return { ...group, causes, effects: group.effects.filter(lasts), symptoms: group.symptoms.filter(lasts) }
 }
 
 /** Returns the findings and symptoms of a critical incident that `keeps` selects, unless they are critical too. */
-export function milderPartOf<Group extends IncidentGroup>(
-  group: Group,
-  keeps: (one: TimeSpan & { readonly holdMs?: number }) => boolean,
-): Group | null {
+export function milderPartOf<Group extends IncidentGroup>(group: Group, keeps: (one: Held) => boolean): Group | null {
   const [causes, effects] = [group.causes.filter(keeps), group.effects.filter(keeps)]
   const symptoms = group.symptoms.filter(keeps)
   const opens = [...causes, ...effects, ...symptoms].map((one) => one.opens)

@@ -31,7 +31,14 @@ export function loggedChanges(members: readonly Omit<ObservedMember, 'scrapes'>[
       some.some((one) => kinds.includes(one.kind) && contains(recent, one.atMs))
     // A leader that keeps its role has not handed it over, even if it tried to.
     const planned = from !== peer && has(byTerm.get(term - 1), 'leader-transfer')
-    const isStopping = has(memberOf(from)?.lines, 'signal')
+    // A signal that the old leader logged after it had seen the new term cannot have caused that term.
+    const own = memberOf(from)?.lines ?? []
+    const deposedMs =
+      own.find((one) => one.kind === 'leader-elected' && one.term === term)?.atMs ?? Number.POSITIVE_INFINITY
+    const isStopping = has(
+      own.filter((one) => one.atMs <= deposedMs),
+      'signal',
+    )
     // Only the old and the new leader log a handover. Without it, the winner's own campaign proves an election.
     let transition: LeaderTransition = has(memberOf(peer)?.lines, 'election-started') ? 'timeout' : 'inconclusive'
     if (planned) transition = isStopping ? 'shutdown' : 'transfer'

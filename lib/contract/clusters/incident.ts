@@ -136,7 +136,7 @@ export const incident = diagnosed.extend({
   remainder: diagnosed
     .pick({ severity: true, title: true, impact: true, causes: true })
     .optional()
-    .describe('Present if the incident outlasted its critical part. It describes the rest.'),
+    .describe('Present if the incident outlasted its critical part or its first cause. It describes the rest.'),
   quietSince: time.optional().describe('Present if the trouble has ended, although the incident is still open.'),
 })
 export type Incident = z.infer<typeof incident>

@@ -134,6 +134,12 @@ function oldRevision(timeline: Timeline, episode: Episode) {
   }
 }
 
+/** An alarm outlives the member that raised it, so no member's size or alarm need explain it. */
+const noSpace = {
+  suspectedTitle: 'Writes fail, probably because of a NOSPACE alarm',
+  nextStep: 'Run `etcdctl alarm list`. If the databases are below their quota, run `etcdctl alarm disarm`.',
+}
+
 export const rejectedRequests: Detector = {
   kind: 'rejected-requests',
   rivals: ['other errors that share this code', "The client's log has the full error."],
@@ -165,6 +171,7 @@ export const rejectedRequests: Detector = {
           'Find the client that logs this error. Check what changed in its requests, its credentials or the limits of etcd.',
         clues: [metricClue(0.7, 'errors', errorsText(timeline, episode)), logClue(0, line)],
         ...peculiarity(timeline, episode, summary),
+        ...(line?.fields.error?.includes('no space') && noSpace),
         ...(code === 'OutOfRange' && method !== 'LeaseGrant' && oldRevision(timeline, episode)),
       }
     }),

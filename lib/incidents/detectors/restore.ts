@@ -13,6 +13,19 @@ const texts = {
   diverged: ['A member served a history that the others do not have', 'The majority has another history.'],
 } as const
 
+const otherEtcd = (fromRevision: number, toRevision: number) => ({
+  isConfirmed: false,
+  title: 'The API server uses another etcd',
+  suspectedTitle: 'The API server possibly uses another etcd',
+  summary: `The revision of the API server fell from ${fromRevision} to ${toRevision}, but the monitored members still have the old one. Their data is probably intact.`,
+  rivals: [
+    'a restore on other hosts, beside old members that still run',
+    'Read `--etcd-servers` of each API server.',
+  ] as const,
+  nextStep:
+    'If the API servers use the wrong etcd, point them back and restart them. Restore and apply nothing before that.',
+})
+
 export const restore: Detector = {
   kind: 'restore',
   rivals: null,
@@ -23,7 +36,7 @@ export const restore: Detector = {
   isClusterWide: true,
   unprobedImpact: () => 'Clients may have lost writes, and their watches may miss changes.',
   detect: (timeline) =>
-    timeline.restores.map(({ atMs, how, fromRevision, toRevision }) => {
+    timeline.restores.map(({ atMs, how, fromRevision, toRevision, hasOldMembers }) => {
       const [title, fact] = texts[how]
       const lost = fromRevision - toRevision
       const count = `${lost.toLocaleString('en-US')} ${lost === 1 ? 'revision' : 'revisions'}`
@@ -44,10 +57,11 @@ export const restore: Detector = {
         isConfirmed: true,
         title: lost > 0 && !isDiverged ? `${title}: at least ${count} lost` : title,
         summary: `${fact} ${isDiverged ? 'Writes that only that member applied are not in the cluster.' : loss}`,
-        nextStep: `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then run \`etcdscope export --lost\`, and review and apply the file that it prints. That brings back the lost writes up to revision ${fromRevision}, which the incident's page lists.`,
+        nextStep: `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}${how === 'replaced' ? 'If nobody restored or replaced etcd, check that its clients did not move to another one, and stop here. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then run \`etcdscope export --lost\`, and review and apply the file that it prints. That brings back the lost writes up to revision ${fromRevision}, which the incident's page lists.`,
         clues: [
           { weight: 0.99, source: 'history', text: `${fact} The recorded history ended at revision ${fromRevision}.` },
         ],
+        ...(hasOldMembers && otherEtcd(fromRevision, toRevision)),
       }
     }),
 }

@@ -12,13 +12,15 @@ export interface Restore {
   readonly fromRevision: number
   /** The lowest revision that was seen afterwards, or Infinity. It can include new writes. */
   readonly toRevision: number
+  /** True if the scraped members kept the old revision, while the API server answered with a lower one. */
+  readonly hasOldMembers: boolean
 }
 
 /** The members are polled and the keys are read again within this time of a new epoch. */
 const nearMs = 60_000
 
 export async function readRestores(reader: StoreReader, cluster: ClusterRef, span: TimeSpan): Promise<Restore[]> {
-  const { epochs = [], gaps = [] } = (await reader.cluster(cluster.name)) ?? {}
+  const { epochs = [], gaps = [], source } = (await reader.cluster(cluster.name)) ?? {}
   const restores: Restore[] = []
   for (const [index, { epoch, startedMs: atMs, reason, etcdClusterId }] of epochs.entries()) {
     const before = epochs[index - 1]
@@ -38,11 +40,20 @@ export async function readRestores(reader: StoreReader, cluster: ClusterRef, spa
       ),
     ]
     const isSameCluster = etcdClusterId === before.etcdClusterId
+    const [fromRevision, toRevision] = [
+      Number(before.storedRevision),
+      Math.min(...seen.map(Number).filter((revision) => revision > 0)),
+    ]
+    const scraped = series
+      .filter(({ metric }) => metric === metrics[1])
+      .flatMap(({ samples }) => samples.find((one) => one.atMs >= atMs) ?? [])
+    const keepsRevision = scraped.length > 0 && scraped.every(({ value }) => value >= fromRevision)
     restores.push({
       atMs,
       how: reason?.startsWith('recorded from a member') ? 'diverged' : isSameCluster ? 'restored' : 'replaced',
-      fromRevision: Number(before.storedRevision),
-      toRevision: Math.min(...seen.map(Number).filter((revision) => revision > 0)),
+      fromRevision,
+      toRevision,
+      hasOldMembers: source === 'apiserver' && toRevision < fromRevision && keepsRevision,
     })
   }
   return restores

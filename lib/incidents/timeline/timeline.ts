@@ -7,7 +7,7 @@ import { membershipKinds, readLine } from '../../members/readLine'
 import type { MemberStateInterval } from '../../store/interfaces/metricImport'
 import type { ClusterRef, LeaderChangeInput, StoreReader } from '../../store/store'
 import { type Blindness, blindnessOf } from './blindness'
-import { readLogLines, type TimelineLogLine } from './logLines'
+import { readLogLines, type TimelineLogLine, underMemberNames } from './logLines'
 import { type MemberHistory, memberHistory } from './memberHistory'
 import { type Restore, readRestores } from './restores'
 import { type SampleGrid, stepMs } from './sampleGrid'
@@ -64,7 +64,9 @@ export class Timeline {
   readonly #grid: SampleGrid
   readonly #values = new Map<Signal, { member: string; peer: string | undefined; values: Float64Array }[]>()
 
-  constructor(grid: SampleGrid, toMs: number, { states, leaderChanges, logLines, restores }: Recorded) {
+  constructor(grid: SampleGrid, toMs: number, recorded: Recorded) {
+    const { states, leaderChanges, restores } = recorded
+    const logLines = underMemberNames(recorded.logLines, states)
     const { fromMs } = grid.span
     this.#grid = grid
     this.span = { fromMs, toMs }

@@ -102,6 +102,24 @@ it('the impact of running out of file descriptors is unknown, even if an open co
   )
 })
 
+it.each([
+  ['id-m2', 'member-crash'],
+  ['id-other', 'member-down'],
+])('matches a log under another name by its member ID %s, and finds %s', async (memberId, kind) => {
+  const lanes: Lanes = {
+    m2: [
+      [0, 'follower'],
+      [60, 'down'],
+    ],
+  }
+  const cluster = await db.addModel((_, member, seconds) => (member === 'm2' && seconds > 60 ? null : undefined), {
+    lanes,
+  })
+  await logStore.appendLog(cluster, [line(1, 'etcd-c', 'ready', { memberId }), line(60, 'etcd-c', 'panic')])
+  const [{ causes }] = await listOf(cluster)
+  expect(causes[0]).toMatchObject({ kind, members: ['m2'] })
+})
+
 it('advises replacing a member that lost its data, and lists only its successful start as an operation', async () => {
   const cluster = await db.addModel((signal, member, seconds) =>
     signal === 'processStart' && member === 'm2' && seconds > 60 ? (seconds > 120 ? at(119) / 1000 : null) : undefined,

@@ -117,6 +117,24 @@ it.each([
   expect(/history.*new epoch since/.test(out)).toBe(title !== null)
 })
 
+it.each([
+  [3112, 'possible', /^The API server possibly uses another etcd/],
+  [10, 'confirmed', /restored or replaced: at least 3,102 revisions lost/],
+])('judges a new cluster ID whose members are at revision %i', async (value, confidence, title) => {
+  const cluster = await db.writer.ensureCluster(`moved-${value}`, 'apiserver', false)
+  const ownership = await db.writer.acquire(cluster, 'test', 60_000, Date.now())
+  await db.writer.setEpochClusterId(cluster, ownership, 'a')
+  await db.writer.append({ cluster, epoch: 1, ownership, changes: [], through: 3112n })
+  const reason = 'restored from a backup: the newest revision fell from 3112 to 10'
+  await db.writer.openEpoch(cluster, ownership, { etcdClusterId: 'b', reason, atMs: at(140) })
+  await db.writer.append({ cluster, epoch: 2, ownership, changes: [], through: 10n })
+  const metric = 'etcd_debugging_mvcc_current_revision'
+  const samples = [{ metric, labels: { member: 'm0', member_id: 'id-m0' }, kind: 'gauge', value, spanMs: 0 }]
+  await db.writer.importSamples(cluster, [{ atMs: at(145), samples }])
+  const [{ causes }] = await incidentsOf(cluster)
+  expect(causes[0]).toMatchObject({ confidence, title: expect.stringMatching(title) })
+})
+
 /** Returns a gauge's scrapes, one every 5 seconds of a period. */
 const gauge = (metric: string, member: string, from: number, to: number) =>
   Array.from({ length: (to - from) / 5 + 1 }, (_, index) => ({
@@ -126,7 +144,12 @@ const gauge = (metric: string, member: string, from: number, to: number) =>
 
 it.each([
   [60, []],
-  [70, ['m2 ran a defragmentation for at least 10 s, and no end of it was seen. A member serves no requests during that time.']],
+  [
+    70,
+    [
+      'm2 ran a defragmentation for at least 10 s, and no end of it was seen. A member serves no requests during that time.',
+    ],
+  ],
 ])('a defragmentation that scrapes see from 60 s to %i s claims only the time between them', async (to, summaries) => {
   const cluster = await db.addModel(() => undefined)
   await db.writer.importSamples(cluster, gauge('etcd_disk_defrag_inflight', 'm2', 60, to))

@@ -37,7 +37,8 @@ export async function explain(input: ExplainInput): Promise<string | null> {
     case 'database':
       return databaseUsage(input)
     case 'recording':
-      return cluster.error === null ? null : `Cause: ${cluster.error}`
+      // The error of a live cluster concerns single resources.
+      return cluster.error === null || cluster.state === 'live' ? null : `Cause: ${cluster.error}`
     default:
       return null
   }
@@ -56,13 +57,16 @@ async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
     return count === 0 ? [] : `${count} ${type === 'unknown' ? 'of unknown type' : type}`
   })
   const frequency = (kind: string) => causes.filter((one) => one.kind === kind).length
-  const [cause] = causes.toSorted((a, b) => frequency(b.kind) - frequency(a.kind))
+  const [commonest] = causes.toSorted((a, b) => frequency(b.kind) - frequency(a.kind))
+  // The cause of a few changes does not explain the others.
+  const cause = commonest && frequency(commonest.kind) >= candidates.length - causes.length ? commonest : undefined
+  const unknown = commonest ? 'The cause of most changes is unknown.' : 'The cause is unknown.'
   const elections = candidates.map((change, at) => {
     const own = causeOfEach[at]
     return `- ${describeLeaderChange(change)} ${own ? `${causeLabels[own.confidence]}: ${own.evidence}.` : 'The cause is unknown.'}`
   })
   const overall = [
-    cause === undefined ? 'The cause is unknown.' : `${causeLabels[cause.confidence]}: ${cause.evidence}.`,
+    cause === undefined ? unknown : `${causeLabels[cause.confidence]}: ${cause.evidence}.`,
     ...(cause?.check ? [cause.check.replaceAll('`', '')] : []),
     // The summary has the count from when the alert fired, which can be minutes before it is sent.
     `Changes by now (${utcTime(input.nowMs)}): ${counts.join(', ')}.`,

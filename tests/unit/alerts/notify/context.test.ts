@@ -222,6 +222,11 @@ describe('a notification', () => {
     expect(stopped.health).toContain(`Cannot connect to etcd: ${error}`)
   })
 
+  it('does not blame a gap on a resource that a live cluster cannot read', async () => {
+    const record = recordOf({ state: 'live', error: 'Not recorded: secrets (cannot be decrypted)' })
+    expect((await withContext({ rule: 'etcdscopeRecordingGap' }, record)).surroundings ?? '').not.toContain('Cause')
+  })
+
   it('lists only the member events near the start of the alert', async () => {
     const record = recordOf()
     record.memberStates.push({
