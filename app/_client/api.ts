@@ -61,6 +61,8 @@ export function endpointHref<N extends EndpointName>(name: N, input: Omit<Input<
   return query === '' ? path : `${path}?${query}`
 }
 
+const HANG_MS = 15_000
+
 /** Calls an endpoint. If the body is rejected, `ApiProblem.parameter` names the invalid field. */
 export async function request<N extends EndpointName>(
   name: N,
@@ -69,17 +71,21 @@ export async function request<N extends EndpointName>(
 ): Promise<ResponseOf<N>> {
   const { body, ...params } = input as Input<N> & { readonly body?: unknown }
   const route: Route = routes[name]
+  // A server that hangs fails no request. The clusters are polled and cheap, so their request stands for all.
+  const overdue = name === 'clusters' ? setTimeout(() => connectivity.markLostIfSilent(HANG_MS), HANG_MS) : undefined
   const response = await fetch(endpointHref(name, params as Omit<Input<N>, 'body'>), {
     method: route.method ?? 'GET',
     signal: signal ?? null,
     headers: { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': 'application/json' }) },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-  }).catch((error) => {
-    // The caller aborted the request, which is not a connection failure.
-    if (signal?.aborted === true) throw error
-    connectivity.markLost()
-    throw unreachable()
   })
+    .catch((error) => {
+      // The caller aborted the request, which is not a connection failure.
+      if (signal?.aborted === true) throw error
+      connectivity.markLost()
+      throw unreachable()
+    })
+    .finally(() => clearTimeout(overdue))
   if (!response.ok) {
     const problem = await problemOf(response)
     // UNREACHABLE can concern a single cluster, so it counts as a lost connection only for the `clusters` endpoint.

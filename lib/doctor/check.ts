@@ -11,7 +11,7 @@ export type Outcome = Pick<CheckResult, 'status' | 'details' | 'fix'>
 
 export interface Check extends Pick<CheckResult, 'id' | 'topic' | 'title' | 'why' | 'source'> {
   /** True if the API server's data can be enough. Other checks are not run while no member is known. */
-  readonly worksWithoutMembers?: true
+  readonly worksWithoutMembers?: true | ((facts: Facts) => boolean)
   /** Returns null if the check does not apply to this cluster. */
   run(facts: Facts): Outcome | null
 }

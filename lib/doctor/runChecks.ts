@@ -63,7 +63,8 @@ const lackOfMembers = {
 
 export function runChecks(facts: Facts): DoctorReport {
   const items = checks.flatMap(({ run, worksWithoutMembers, ...check }) => {
-    const outcome = facts.members.length > 0 || worksWithoutMembers ? run(facts) : unknown(lackOfMembers[facts.origin])
+    const canRun = facts.members.length > 0 || worksWithoutMembers === true || worksWithoutMembers?.(facts)
+    const outcome = canRun ? run(facts) : unknown(lackOfMembers[facts.origin])
     return outcome === null ? [] : { ...check, ...outcome }
   })
   return {

@@ -81,7 +81,10 @@ beforeAll(async () => {
   await roll('replace', ['stuck'], 2, 1)
   // The oldest rollout ranks first, and a recorder that is behind would give all of them the same time.
   for (const { name } of clusters)
-    await until('the stuck rollout', async () => (await get(`/clusters/${name}/workload-lanes`)).items?.length === 1)
+    await until('the stuck rollout', async () => {
+      const [first] = (await get(`/clusters/${name}/workload-lanes?from=-5m&to=now`)).items
+      return first?.name === 'stuck' && first.health === 'Progressing'
+    })
   await roll('replace', names.slice(0, 20), 2, 1)
   await roll('replace', names.slice(0, 10), 2, 3)
   browser = await launchBrowser()
@@ -150,6 +153,18 @@ it('puts a failed member first on the overview and on Members, and follows its r
   await members.getByRole('heading', { name: /^3 of 3 members healthy/ }).waitFor()
   await advice.getByText('Check m3').waitFor({ state: 'detached' })
   expect(await advice.innerText()).not.toMatch(/does not respond/)
+})
+
+it('updates the recent changes of an open overview, and greys it out while the server hangs', async () => {
+  const page = await open('direct/overview')
+  await page.getByText('Recent configuration changes').waitFor()
+  await page.locator('.lately-object').first().waitFor()
+  await plane.kubectl(['create', 'configmap', 'written-later'])
+  await page.locator('.lately-object', { hasText: 'written-later' }).waitFor()
+
+  await page.route('**/api/v1/**', () => undefined)
+  await page.getByText('etcdscope is not responding.').waitFor()
+  await page.close()
 })
 
 it('says that Kubernetes has stopped writing while etcd is healthy, and no longer after its return', async () => {

@@ -82,4 +82,6 @@ it('notifies when the API servers have lost etcd, but not for a Secret, one serv
   expect(Date.parse(snapshot.document.lastSeen[0].at)).toBeLessThan(Date.parse(outage.from))
   const plan = await runCli(['recover', '--cluster', 'balanced'], { env: { DATABASE_URL: product.databaseUrl } })
   expect(plan.out).toContain('The API server reports that it cannot read from etcd.')
+  const { items } = await get('/balanced/doctor')
+  expect(items.find(({ id }) => id === 'health').status).toBe('failed')
 }, 300_000)

@@ -33,6 +33,9 @@ export const connectivity = {
   markLost(): void {
     change({ asOfMs: current.asOfMs ?? lastResponseMs, nextTryAtMs })
   },
+  markLostIfSilent(forMs: number): void {
+    if (lastResponseMs > 0 && Date.now() - lastResponseMs >= forMs) connectivity.markLost()
+  },
   setNextAttempt(atMs: number): void {
     nextTryAtMs = atMs
     if (current.asOfMs !== null) change({ ...current, nextTryAtMs })

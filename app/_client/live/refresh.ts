@@ -3,7 +3,8 @@ import type { ChangedFrame, StreamTopic } from '@/lib/contract'
 /**
  * Decides which queries to refetch when `changed` frames arrive. LiveProvider executes the plan.
  *
- * A query key begins with `[topic, cluster]`, where the cluster `*` matches all. `meta.topics` lists additional topics.
+ * A query key begins with `[topic, cluster]`, where the cluster is a name, a list of names, or `*` for all.
+ * `meta.topics` lists additional topics.
  * `meta.everyMs` is the minimum interval between refetches, and `meta.everyMsByTopic` overrides it per topic.
  */
 
@@ -53,7 +54,7 @@ export function mergeFrames(frames: readonly ReceivedFrame[]): readonly Received
 
 export function affectsQuery(frame: ChangedFrame, query: Pick<WatchedQuery, 'key' | 'topics'>): boolean {
   const [topic, cluster] = query.key
-  if (cluster !== '*' && cluster !== frame.cluster) return false
+  if (cluster !== '*' && ![cluster].flat().includes(frame.cluster)) return false
   return topic === frame.topic || query.topics.includes(frame.topic)
 }
 

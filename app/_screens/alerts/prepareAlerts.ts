@@ -33,7 +33,7 @@ export function alertsSummary(input: {
   if (failing.length > 0) notes.push(`${failing.map(({ name }) => name).join(', ')} cannot be reached`)
   const worst = highestSeverity(active)
   return {
-    tone: worst === null ? 'ok' : severityTone[worst],
+    tone: worst !== null ? severityTone[worst] : pending > 0 ? 'info' : 'ok',
     sentence:
       active.length === 0
         ? `No alerts are firing on ${cluster}`

@@ -194,8 +194,8 @@ function Database({ member }: { member: MemberRow['member'] }) {
 }
 
 /** Shows whether a member's data matches the others: by hash if etcdscope has etcd's root role, or else by revision. */
-function Consistency({ member: { agrees, difference, hash } }: { member: MemberRow['member'] }) {
-  if (agrees === null) return <Missing label="not compared" />
+function Consistency({ member: { agrees, difference, hash, observed } }: { member: MemberRow['member'] }) {
+  if (agrees === null || (agrees && observed === false)) return <Missing label="not compared" />
   const title =
     hash === null ? 'same raft entries, same revision' : `hash ${hash.value}, compacted at ${hash.compactRevision}`
   return (

@@ -15,7 +15,10 @@ export function FreshnessNote({ cluster: name }: { readonly cluster: string }) {
   const time = formatTimestamp(asOfMs, nowMs)
   const isBehind = cluster.state === 'live' || cluster.state === 'backfilling'
   const [title, detail] = cluster.writesStopped
-    ? [`No Kubernetes writes since ${time}.`, 'Not even a Lease is renewed, so the API servers may be down. ']
+    ? [
+        `No Kubernetes writes since ${time}.`,
+        'Not even a Lease is renewed, so the API servers may be down or unable to write. ',
+      ]
     : [isBehind ? 'Recording is behind.' : 'The cluster is not being recorded.', '']
   return (
     <div className="contact-note" role="status">

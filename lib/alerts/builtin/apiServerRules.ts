@@ -80,13 +80,13 @@ export const apiServerRules: readonly BuiltInRule[] = [
     [['warning', limits.writeSilenceSeconds.warning, minute]],
     {
       summary: '{{ cluster }}: no Kubernetes write has been recorded for {{ value }}',
-      description: 'Not even a Lease is renewed, so the API servers may be down.',
+      description: 'Not even a Lease is renewed, so the API servers may be down or unable to write.',
       meaning:
         'etcdscope can read the cluster, but the writes of Kubernetes have stopped. This includes the Lease renewals that it used to record.',
       impact: 'Controllers and kubelets probably cannot act. The recorded state of the workloads may be outdated.',
       diagnosis: [
         'Run `kubectl get --raw /readyz` against each API server.',
-        'Read the logs of the API servers, and check that they can reach etcd.',
+        'Read the logs of the API servers, and check that they can reach etcd and that its database is not full.',
       ],
       mitigation: ['Start the API servers, or repair their connection to etcd.'],
     },

@@ -9,6 +9,7 @@ export const leaseHolder = z.object({
   name: z.string(),
   holder: z.string().nullable().describe('Null if the Lease was released and has no new holder.'),
   since: time.nullable().describe('Acquisition time reported by the holder.'),
+  expiresAt: time.optional().describe('When the Lease expires without a later renewal.'),
   transitions: z.number().nullable().describe('Total number of holder changes.'),
 })
 export type LeaseHolder = z.infer<typeof leaseHolder>

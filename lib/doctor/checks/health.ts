@@ -9,6 +9,7 @@ export const health: Check = {
   title: 'Health of the members',
   why: 'Each voter that is missing brings the cluster closer to losing its quorum. With an alarm, it rejects writes.',
   source: `${etcdDocs}/op-guide/failures/`,
+  worksWithoutMembers: ({ problems }) => problems.length > 0,
   run(facts) {
     const { members, problems, alarms = [], unreachable = [], origin, isComplete } = facts
     // The check of the learners reports those that never started.

@@ -17,6 +17,8 @@ import { spansWithin } from './spans'
 
 const applicationsLimit = 100
 const namesLimit = 100
+/** The recording of a renewal can be this late. */
+const expirySlackMs = 15_000
 
 /** Leaders, locks, instances and desired state of the applications in a cluster, Kubernetes Leases included. */
 export async function applications(scope: Scope, input: InputOf<'applications'>): Promise<ResponseOf<'applications'>> {
@@ -135,7 +137,10 @@ async function leaseItems(
   const elected = await electedLeases(scope, cluster, { epoch: source.epoch, revision: span.toRevision })
   if (elected.length === 0) return []
   const { leases, truncated } = await readLeaseChanges(scope.reader, cluster, range)
-  return elected.map(({ key = '', namespace, name, holder, since }): Application => {
+  // Retention removes older renewals, so only the newest version shows that a Lease has expired.
+  const newest = cluster.epochs.at(-1)
+  const isNewest = source.epoch === newest?.epoch && span.toRevision === newest.storedRevision
+  return elected.map(({ key = '', namespace, name, holder, since, expiresAt = '' }): Application => {
     const { steps = [], changes = [] } = leases.get(key) ?? {}
     const standing = (atMs: number, holder: string | null) => ({
       revision: 0n,
@@ -147,12 +152,21 @@ async function leaseItems(
     const [first] = steps
     const fromMs = first === undefined && since !== null ? Math.max(range.fromMs, Date.parse(since)) : range.fromMs
     const before = first === undefined ? shortHolder(holder) : first.from
+    const expiredMs = Math.max(range.fromMs, Date.parse(expiresAt))
+    const isExpired = isNewest && Date.parse(expiresAt) + expirySlackMs < span.toMs
     const standings = [
       ...(truncated ? [] : [standing(fromMs, before)]),
       ...steps.map(({ atMs, to }) => standing(atMs, to)),
+      ...(isExpired ? [standing(expiredMs, null)] : []),
     ]
     const terms = termsOf(standings, span.toMs)
-    const leadership = { kind: 'lease' as const, holder: shortHolder(holder), waiters: [], terms, changes }
+    const leadership = {
+      kind: 'lease' as const,
+      holder: isExpired ? null : shortHolder(holder),
+      waiters: [],
+      terms,
+      changes,
+    }
     return {
       prefix: key,
       name: `${namespace}/${name}`,

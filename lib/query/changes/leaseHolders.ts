@@ -73,7 +73,7 @@ function holderOf(row: ValueRow | null): LeaseHolder | null {
   if (row === null || row.value === null || row.namespace === null || row.name === null) return null
   const { object } = presentValue(row.key, row.value, row.revision)
   const spec = isJsonObject(object) && isJsonObject(object.spec) ? object.spec : {}
-  const { holderIdentity, leaseTransitions, acquireTime } = spec
+  const { holderIdentity, leaseTransitions, acquireTime, leaseDurationSeconds } = spec
   if (leaseTransitions === undefined && acquireTime === undefined) return null
   return {
     ...keyFieldsOf(row.key),
@@ -84,6 +84,8 @@ function holderOf(row: ValueRow | null): LeaseHolder | null {
       typeof acquireTime === 'string' && !Number.isNaN(Date.parse(acquireTime))
         ? timeOf(Date.parse(acquireTime))
         : null,
+    ...(typeof leaseDurationSeconds === 'number' &&
+      Math.abs(leaseDurationSeconds) < 2 ** 31 && { expiresAt: timeOf(row.atMs + leaseDurationSeconds * 1000) }),
     transitions: typeof leaseTransitions === 'number' ? leaseTransitions : null,
   }
 }

@@ -12,6 +12,7 @@ import {
 } from '../../doctor/facts'
 import { loadOf } from '../../doctor/load'
 import { settingsOfStartLine } from '../../doctor/settings'
+import { hasFailingStorage } from '../../format/clusterHealth'
 import { storagePrefix } from '../../kubernetes'
 import { keyPrefixes } from '../../kubernetes/decode/parseKey'
 import { isTemporaryData } from '../../logs/parse/temporaryEtcd'
@@ -64,7 +65,10 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
     nowMs,
     origin: row.source,
     members: await withMeasurements(reader, row, items.map(memberFacts), nowMs, 'in the last hour'),
-    problems: cluster.diverged.map(({ name }) => `The data of ${name} differs from the others.`),
+    problems: [
+      ...(isCurrent && hasFailingStorage(cluster) ? ['The API server reports that it cannot read from etcd.'] : []),
+      ...cluster.diverged.map(({ name }) => `The data of ${name} differs from the others.`),
+    ],
     alarms: isCurrent ? cluster.alarms.map(({ type }) => type) : undefined,
     notes: [],
     isComplete: items.length > 0 && !cluster.quorum.isPartial,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { applications } from '@/lib/query/applications/applications'
 import { leaseHolders } from '@/lib/query/changes/leaseHolders'
 import { etcdUsers, leases } from '@/lib/query/members/liveEtcd'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
@@ -53,6 +54,16 @@ describe('leaseHolders', () => {
     expect(items[0]?.holder).toBeNull()
     expect(changes).toMatchObject([{ from: 'a_1', to: null }])
   })
+})
+
+it.each([
+  [15, null, ['b', null]],
+  [600, 'b', ['b']],
+])('shows a Lease of %i seconds without a renewal as held by %s', async (leaseDurationSeconds, holder, terms) => {
+  const spec = { holderIdentity: 'b', leaseTransitions: 1, leaseDurationSeconds }
+  const scope = scopeOf([{ ...leaseRow('kube-system', 'kube-scheduler', 30, spec), atMs: 30_000 }])
+  const [{ leadership }] = (await applications(scope, { cluster: 'prod', from: '-90s', to: 'now' })).items
+  expect([leadership.holder, leadership.terms.map((term) => term.holder)]).toEqual([holder, terms])
 })
 
 describe('live etcd queries', () => {

@@ -20,6 +20,10 @@ describe('the alerts summary', () => {
     expect(summaryOf({})).toEqual({ tone: 'ok', sentence: 'No alerts are firing on prod', reasons: '' })
   })
 
+  it('is not green while an alert is pending', () => {
+    expect(summaryOf({ pending: 1 })).toMatchObject({ tone: 'info', reasons: '1 pending. ' })
+  })
+
   it('takes the tone of the most severe alert and counts each severity', () => {
     const summary = summaryOf({ firing: [alertOf(), alertOf({ id: 'a2', severity: 'critical' })] })
     expect(summary.tone).toBe('critical')

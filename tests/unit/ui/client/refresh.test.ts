@@ -33,6 +33,12 @@ describe('refresh on a change event', () => {
   ])('refreshes %s', (_, changed, expected) => {
     expect(planRefresh([changed], all, 1000).now).toEqual(expected)
   })
+
+  it('refreshes a query of several clusters for each of them', () => {
+    const several = query(['changes', ['a', 'b'], 'allChanges'])
+    const refreshed = ['a', 'b', 'c'].map((name) => planRefresh([frame('changes', name)], [several], 1000).now)
+    expect(refreshed).toEqual([[several], [several], []])
+  })
 })
 
 describe('throttled query', () => {
