@@ -74,15 +74,16 @@ beforeAll(async () => {
   writeFileSync(path.join(folder, 'etcdscope.yaml'), JSON.stringify({ clusters }))
   product = await startProduct({ ETCDSCOPE_CONFIG: path.join(folder, 'etcdscope.yaml') })
   for (const { name } of clusters)
-    await until(
-      'the workloads',
-      async () => (await get(`/clusters/${name}/workloads?limit=1`)).healthCounts?.Healthy === 500,
-    )
+    await until('the workloads', async () => {
+      const { healthCounts, provisional } = await get(`/clusters/${name}/workloads?limit=1`)
+      return healthCounts?.Healthy === 500 && !provisional && (await get(`/clusters/${name}`)).state === 'live'
+    })
   await roll('replace', ['stuck'], 2, 1)
   // The oldest rollout ranks first, and a recorder that is behind would give all of them the same time.
   for (const { name } of clusters)
     await until('the stuck rollout', async () => {
-      const [first] = (await get(`/clusters/${name}/workload-lanes?from=-5m&to=now`)).items
+      const lanes = await get(`/clusters/${name}/workload-lanes?from=-5m&to=now`)
+      const first = lanes.items[0]
       return first?.name === 'stuck' && first.health === 'Progressing'
     })
   await roll('replace', names.slice(0, 20), 2, 1)
