@@ -33,7 +33,7 @@ function currentFigureOf(subject: string): string {
 
 describe.each(trials)('the record $file', ({ file, text, subject, version, grades }) => {
   it('has a known subject, a version and the grades of its row in the index', () => {
-    expect(['Incidents', 'Explanations', 'Doctor', 'Recovery']).toContain(subject)
+    expect(['Incidents', 'Explanations', 'Doctor', 'Recovery', 'Dashboard']).toContain(subject)
     expect(version).toMatch(/^\d+\.\d+$/)
     expect(text).toContain(`| ${scale.join(' | ')} |`)
     expect(read('docs/development/unseen-faults.md')).toContain(`(trials/${file}) | ${grades.join(' | ')} |`)
