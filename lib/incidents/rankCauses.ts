@@ -25,6 +25,15 @@ export function isEffect(finding: DetectorFinding, all: readonly DetectorFinding
   )
 }
 
+/** A brief restart can bring the setting that causes a fault, but the stop does not explain what outlasts it. */
+const isPastRestart = ({ kind, opens, toMs }: DetectorFinding, all: readonly DetectorFinding[]) =>
+  kind === 'member-stopped' &&
+  opens === null &&
+  all.some(
+    (one) =>
+      one.score >= convincingScore && (one.opens === 'warning' || one.opens === 'critical') && one.toMs > toMs + 10_000,
+  )
+
 /**
  * Returns the best finding for each kind and set of members, most likely first. A cause comes before its effects and
  * lasts about as long as they do, so late and brief findings rank lower.
@@ -36,6 +45,7 @@ export function rankCauses(separate: readonly DetectorFinding[], incident: TimeS
   const losses = findings.filter(({ kind, score }) => kind === 'quorum-lost' && score >= convincingScore)
   const rankOf = (finding: DetectorFinding) => {
     if (finding.score < convincingScore) return finding.score - 1
+    if (isPastRestart(finding, findings)) return 0
     if (finding.score >= decisiveScore) return finding.score + 1
     const same = findings.filter((other) => keyOf(other) === keyOf(finding))
     const coveredMs = same.reduce((sum, one) => sum + Math.max(0, sharedMs(one, incident)), 0)

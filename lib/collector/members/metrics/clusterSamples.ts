@@ -1,7 +1,8 @@
 import { clusterWideMemberId } from '../../../contract'
 import type { SampleInput } from '../../../store'
-import type { ClusterAlarms, NamedAlarm } from '../alarms'
+import { type ClusterAlarms, type NamedAlarm, scrapedAlarms } from '../alarms'
 import { agreementOf, type ComparisonResults } from '../consistency/agreement'
+import type { ScrapedPoint } from '../memberTransport'
 import type { KnownMember } from '../polling/knownMembers'
 import { gauge } from './scrape'
 
@@ -34,4 +35,17 @@ export function clusterSamples(
       samples.push(...alarm(name === null ? {} : { member: name }, memberId, type))
   }
   return samples
+}
+
+/** Converts the alarms in the members' metrics. An alarm that no member reports is unknown, because a restart forgets it. */
+export function scrapedAlarmSamples(
+  members: readonly Pick<KnownMember, 'id' | 'name'>[],
+  series: readonly ScrapedPoint[],
+): SampleInput[] {
+  const raised = scrapedAlarms(series)
+  return scrapedAlarms(series.map((point) => ({ ...point, value: 1 }))).map(({ memberId, type }) => {
+    const name = members.find(({ id }) => id === memberId)?.name
+    const isRaised = raised.some((one) => one.memberId === memberId && one.type === type)
+    return gauge('etcdscope_alarm', isRaised, { ...(name && { member: name }), member_id: memberId, type })
+  })
 }

@@ -11,6 +11,7 @@ import { withLines } from '../../logs/readLines'
 import { scrapedFamilies } from '../etcdTransport'
 import type { MembersView } from '../membersView'
 import type { MemberWatch, MemberWatchOptions } from '../memberWatch'
+import { scrapedAlarmSamples } from '../metrics/clusterSamples'
 import { MetricsScraper } from '../metrics/metricsScraper'
 import type { NamedMetrics } from '../metrics/namedMetrics'
 import { memberQuorumSamples } from '../metrics/quorumSamples'
@@ -39,6 +40,8 @@ const catchUpMs = 20_000
 
 const firstMsOf = (members: ScrapedMembers['all']) =>
   Math.min(...members.flatMap(({ scrapes }) => scrapes[0]?.atMs ?? []))
+
+const alarmSeriesOf = ({ families }: ScrapeResult) => families.find(({ name }) => name === alarmsMetric)?.series ?? []
 
 /** Adds etcd's members to the view of an API server source, by scraping their metrics ports (ADR 0007). */
 export function withScrapedMembers(api: MemberWatch, context: Context): MemberWatch {
@@ -146,7 +149,7 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
     const state = JSON.stringify([
       isPartial,
       own.members.map(({ id, isLeader, isLearner, healthy }) => [id, isLeader, isLearner, healthy]),
-      results.map(({ families }) => families.find(({ name }) => name === alarmsMetric)?.series),
+      results.map(alarmSeriesOf),
     ])
     const isHealthy = own.members.every(({ healthy }) => healthy) && members.all.every((one) => one.slowScrapes === 0)
     const factor = settings.fixedIntervals?.includes('metrics') ? 1 : (context.overload?.intervalFactor() ?? 1)
@@ -161,6 +164,7 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
     const health = [
       ...own.members.flatMap((one) => (one.observed ? gauge('up', one.latencyMs !== null, labelsOf(one)) : [])),
       ...memberQuorumSamples(own.members, null, isPartial),
+      ...scrapedAlarmSamples(own.members, results.flatMap(alarmSeriesOf)),
     ]
     for (const timeMs of new Set([...results.map((one) => one.atMs), atMs])) {
       scraped = { atMs: timeMs, results: results.filter((one) => one.atMs === timeMs && one.latencyMs !== null) }
