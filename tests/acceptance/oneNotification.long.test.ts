@@ -42,7 +42,7 @@ async function installation(args: string[] = []) {
   return { etcd, cluster, list, post, healthy, handled, messages }
 }
 
-it('sends one notification for three killed leaders, and silences their alerts with the incident', async () => {
+it('sends only the incident and the own rule for three killed leaders, and silences all with the incident', async () => {
   const { etcd, cluster, list, post, healthy, handled, messages } = await installation()
   const measure = { kind: 'state', state: 'leader-changes', windowMs: 3_600_000 }
   await post('alert-rules', {
@@ -60,9 +60,10 @@ it('sends one notification for three killed leaders, and silences their alerts w
     await member.start()
   }
   await handled('etcdIncident', 'Churn', 'etcdUnexplainedLeaderChurn')
-  expect(messages().map(({ groupLabels }) => groupLabels.alertname)).toEqual(['etcdIncident'])
+  const groups = messages().map(({ groupLabels }) => groupLabels)
+  expect(groups.map(({ alertname }) => alertname).sort()).toEqual(['Churn', 'etcdIncident'])
 
-  const matchers = [{ name: 'incident', value: messages()[0].groupLabels.incident }]
+  const matchers = [{ name: 'incident', value: groups.find(({ alertname }) => alertname === 'etcdIncident').incident }]
   await post('silences', { matchers, author: 'ada', reason: 'Known', endsAt: '1h' })
   expect(await list('alerts?state=firing&silenced=false')).toEqual([])
   expect(await list('silences')).toMatchObject([{ matched: 3 }])
