@@ -4,7 +4,9 @@
 
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { createCollectorHarness } from '../support/collector/collectorHarness'
+import { limitedReader } from '@/lib/access/limitedReader'
+import { exportLost } from '@/lib/query/recovery/exportLost'
+import { createCollectorHarness, testClusterName } from '../support/collector/collectorHarness'
 import { startImperfectControlPlane } from '../support/kubernetes/imperfectControlPlane'
 import { runCli } from '../support/product/runCli'
 import { until } from '../support/until'
@@ -58,6 +60,17 @@ it('deletes no Secret that was unreadable before a restore, and names an object 
   expect(out.match(/kubectl delete .*/g), err).toEqual(['kubectl delete configmaps legacy -n default'])
   expect(out).toMatch(/^# The lost writes to secrets are unknown/m)
   expect(out).toMatch(/^# needs a step of yours: configmaps default\/frozen: .*delete only this object/m)
+
+  async function exportedTo(namespace: string) {
+    const reader = limitedReader(await collector.reader(), { role: 'viewer', clusters: null, namespaces: [namespace] })
+    const cluster = await reader.cluster(testClusterName)
+    const { pieces } = await exportLost({ reader, nowMs: Date.now() }, cluster, { format: 'yaml', at: 'now' })
+    let text = ''
+    for await (const piece of pieces) text += piece
+    return text
+  }
+  expect((await exportedTo('default')).match(/kubectl delete .*/g)).toEqual(out.match(/kubectl delete .*/g))
+  expect(await exportedTo('kube-public')).not.toMatch(/legacy|frozen|a-readable/)
 
   await plane.kubectl(['delete', 'configmap', 'frozen'])
   await plane.kubectl(['create', '--validate=false', '-f', '-'], out)

@@ -38,7 +38,7 @@ export function requireCaughtUp({ cluster, now }: RestorePoint, nowMs: number): 
 
 /** Lists what a restore lost in a range of keys, in key order. Keys that changed only afterwards are left out. */
 export async function* lostChanges(scope: Scope, point: RestorePoint, range: KeyBounds): AsyncGenerator<LostChange> {
-  const factsOf = await keyFactsReader(scope, point)
+  const factsOf = await keyFactsReader(scope, point, range)
   for await (const rows of differences(scope, point, range))
     for (const found of await mapInBatches(rows, (row) => classify(scope, point, row, factsOf(row))))
       if (found) yield found
@@ -46,7 +46,7 @@ export async function* lostChanges(scope: Scope, point: RestorePoint, range: Key
 
 /** Yields one row for each lost key of no Kubernetes object and no known application. It reads no value, so it is quick. */
 export async function* lostPlainKeys(scope: Scope, point: RestorePoint, range: KeyBounds): AsyncGenerator<ChangeRow> {
-  const factsOf = await keyFactsReader(scope, point)
+  const factsOf = await keyFactsReader(scope, point, range)
   for await (const rows of differences(scope, point, range))
     yield* rows
       .filter((row) => decideByKey(factsOf(row)) === null)
@@ -77,22 +77,28 @@ const isRestored = (point: RestorePoint, { after }: DifferenceRow) =>
   after !== null && after.revision <= restoredThrough(point)
 
 /** Lists the resources that came with the restore, but of which the old epoch has no object. Their lists may have failed. */
-export async function unrecordedResources(scope: Scope, point: RestorePoint): Promise<string[]> {
-  const { cluster, before, now } = point
+export async function unrecordedResources(scope: Scope, point: RestorePoint, range: KeyBounds): Promise<string[]> {
+  const { cluster, before } = point
   if (cluster.source === 'etcd') return []
-  const between = { by: 'resource', epoch: now.epoch, from: restoredThrough(point), to: now.revision } as const
-  const restored = (await scope.reader.growth(cluster, between)).filter(({ keysBefore }) => keysBefore > 0)
-  const unrecorded = await mapInBatches(restored, async ({ label }) => {
-    const filter = { epoch: before.epoch, resources: [label] }
+  const restored = new Set<string>()
+  for await (const rows of differences(scope, point, range))
+    for (const row of rows)
+      if (row.before === null && row.after?.resource && isRestored(point, row)) restored.add(row.after.resource)
+  const unrecorded = await mapInBatches([...restored], async (resource) => {
+    const filter = { epoch: before.epoch, resources: [resource] }
     const found = await scope.reader.changes(cluster, filter, { order: 'desc', limit: 1, after: null })
-    return found.length === 0 ? [label] : []
+    return found.length === 0 ? [resource] : []
   })
   return unrecorded.flat().sort()
 }
 
-async function keyFactsReader(scope: Scope, point: RestorePoint): Promise<(row: DifferenceRow) => KeyFacts> {
+async function keyFactsReader(
+  scope: Scope,
+  point: RestorePoint,
+  range: KeyBounds,
+): Promise<(row: DifferenceRow) => KeyFacts> {
   const { cluster, before, now, kept } = point
-  const unrecorded = new Set<string | null>(await unrecordedResources(scope, point))
+  const unrecorded = new Set<string | null>(await unrecordedResources(scope, point, range))
   const prefixes = kubernetesPrefixesOf(scope, cluster)
   const [wasRecorded, isRecorded] = [
     recordedIn(scope, cluster, [before.epoch]),

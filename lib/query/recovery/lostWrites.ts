@@ -73,7 +73,10 @@ export function nameOf(change: ChangeRow): string {
 export async function limitsOf(scope: Scope, point: RestorePoint, range: KeyBounds): Promise<string[]> {
   const { cluster, before, kept } = point
   const unreadable = snapshotOf(cluster, scope.nowMs)?.document.unreadable?.filter(isClusterProblem) ?? []
-  const unknown = new Set([...(await unrecordedResources(scope, point)), ...unreadable.map(({ resource }) => resource)])
+  const unknown = new Set([
+    ...(await unrecordedResources(scope, point, range)),
+    ...unreadable.map(({ resource }) => resource),
+  ])
   const gaps = withGapsOf(cluster, range).gaps.filter(
     ({ epoch, fromRevision, toRevision }) => epoch === before.epoch && fromRevision > 1n && toRevision > kept,
   )
