@@ -6,6 +6,8 @@ export interface PeerLinks {
   readonly urls: readonly string[]
   /** Isolates a member from all others in both directions. Null restores all links. */
   isolate(member: { readonly index: number; readonly id: string } | null): void
+  /** Delays all peer traffic in each direction. Lowering the delay could reorder data, so it can only be raised. */
+  delay(ms: number): void
   stop(): Promise<void>
 }
 
@@ -21,7 +23,13 @@ interface Link {
 export async function startPeerLinks(ports: readonly number[]): Promise<PeerLinks> {
   const links = new Set<Link>()
   let isolated: { readonly index: number; readonly id: string } | null = null
+  let delayMs = 0
 
+  const forward = (chunk: Buffer, from: Socket, to: Socket) => {
+    const write = () => to.write(chunk) || from.pause()
+    if (delayMs === 0) write()
+    else setTimeout(write, delayMs)
+  }
   const isCut = (link: Link) => isolated !== null && (link.from === isolated.id || link.to === isolated.index)
   const drop = (link: Link) => {
     links.delete(link)
@@ -40,10 +48,11 @@ export async function startPeerLinks(ports: readonly number[]): Promise<PeerLink
         client.on('data', (chunk: Buffer) => {
           link.from ??= /x-server-from: *([0-9a-f]+)/i.exec(chunk.toString('latin1'))?.[1] ?? null
           if (isCut(link)) return drop(link)
-          if (!link.server.write(chunk)) client.pause()
+          forward(chunk, client, link.server)
         })
         link.server.on('drain', () => client.resume())
-        link.server.pipe(client)
+        link.server.on('data', (chunk: Buffer) => forward(chunk, link.server, client))
+        client.on('drain', () => link.server.resume())
       })
       listener.once('error', reject)
       listener.listen(0, '127.0.0.1', () => resolve(listener))
@@ -55,6 +64,9 @@ export async function startPeerLinks(ports: readonly number[]): Promise<PeerLink
     isolate(member) {
       isolated = member
       for (const link of [...links]) if (isCut(link)) drop(link)
+    },
+    delay(ms) {
+      delayMs = Math.max(delayMs, ms)
     },
     async stop() {
       for (const link of [...links]) drop(link)

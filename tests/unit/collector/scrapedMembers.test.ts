@@ -42,3 +42,28 @@ it.each([
     expect(found.map((one) => one.planned)).toEqual(planned)
   },
 )
+
+const timeout = { atMs: 50_000, leaderlessMs: 1_500, term: 7n, elections: 1, planned: false, transition: 'timeout' }
+const fromA = { ...timeout, fromMemberId: 'a', toMemberId: 'b' }
+
+it.each([
+  ['a timeout with a call on the old leader', [fromA], 'a', ['transfer']],
+  ['an unresponsive leader that counted a call', [{ ...fromA, transition: 'unresponsive' }], 'a', ['transfer']],
+  ['a timeout with a call on another member', [fromA], 'b', []],
+  ['a timeout long before the call', [{ ...fromA, atMs: 30_000 }], 'a', []],
+  ['a crash', [{ ...fromA, transition: 'crash' }], 'a', []],
+  ['two elections', [{ ...fromA, elections: 2 }], 'a', []],
+  ['a leader that was elected again', [{ ...fromA, toMemberId: 'a' }], 'a', []],
+  [
+    'a timeout just after the transfer that the call explains',
+    [{ ...fromA, atMs: 46_000, term: 5n, planned: true, transition: 'transfer' }, fromA],
+    'a',
+    [],
+  ],
+])('corrects an apparent failure only if it was a transfer: %s', async (_case, changes, id, corrected) => {
+  const late = new LateHandovers({ id: 1, name: 'prod' }, undefined)
+  late.noteChanges(changes)
+  const labels = { grpc_method: 'MoveLeader', grpc_code: 'OK', member_id: id }
+  const found = await late.take([{ metric: 'grpc_server_handled_total', labels, value: 1, spanMs: 5_000 }], [], 53_000)
+  expect(found).toMatchObject(corrected.map((transition) => ({ planned: true, transition })))
+})

@@ -1,5 +1,6 @@
 import { classificationOf } from '@/lib/contract/clusters/leaderTransition'
 import { formatCount, plural } from '@/lib/format/units'
+import { mayBeSlowTransfer } from '@/lib/members/handovers'
 import { type RoleReport, scrapedChanges } from '@/lib/members/scrapedChanges'
 import type { ClusterRef, LeaderChangeInput, StoreReader } from '@/lib/store'
 import type { Measured } from '../measured'
@@ -20,6 +21,10 @@ const clockSlackMs = 2_000
 const stopLagMs = 15_000
 /** How long to wait for a new scrape of the old leader before a leader change counts as unplanned. */
 const unknownForMs = 30_000
+/** The old leader counts a `MoveLeader` call when it learns of its successor, which can be this much later than a poll. */
+const counterLagMs = 3_000
+/** The longest wait for that counter. It is short, because it also delays the alert for a real election. */
+const counterWaitMs = 15_000
 /** The longest usual scrape interval. */
 const maxScrapeIntervalMs = 60_000
 /** `crashLoopRestarts` restarts within this time are a crash loop. A rolling restart causes only one or two. */
@@ -120,7 +125,7 @@ function detailsOf(
 /** Whether a change is planned, or of unknown type for a harmless reason. */
 function isExcused(change: LeaderChangeInput, view: StateView): boolean {
   if (change.planned) return true
-  if (failures.has(change.transition)) return false
+  if (failures.has(change.transition)) return awaitsCounter(change, view)
   if (wasMissed(change, view)) return true
   const memberId = change.fromMemberId
   if (memberId === null) return false
@@ -137,6 +142,17 @@ function isExcused(change: LeaderChangeInput, view: StateView): boolean {
   // The same process was still running well after the change, so no restart explains it.
   if (starts.some(({ atMs }) => atMs > exitedByMs)) return false
   return view.nowMs - change.atMs < unknownForMs || ups.at(-1)?.value === 0
+}
+
+/** Whether the old leader's next scrapes can still show that an apparent failure was a slow transfer. */
+function awaitsCounter(change: LeaderChangeInput, view: StateView): boolean {
+  const { atMs, leaderlessMs, fromMemberId } = change
+  if (fromMemberId === null || !mayBeSlowTransfer(change) || view.nowMs - atMs >= counterWaitMs) return false
+  const wasDown = rowsOf(view, 'up', fromMemberId).some((row) => row.value === 0 && row.atMs >= atMs - leaderlessMs)
+  const scrapes = rowsOf(view, processStart, fromMemberId)
+  if (wasDown || scrapes.length === 0) return false
+  // A change is corrected just after the scrape with the counter is stored, so only the following scrape is safe.
+  return scrapes.filter((row) => row.atMs >= atMs + counterLagMs).length < 2
 }
 
 /** Whether the type of a change is unknown only because etcdscope was stopped, stalled or overloaded. */

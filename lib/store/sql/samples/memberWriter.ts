@@ -27,7 +27,8 @@ export function createMemberWriter(statements: Statements, counters: ChangeCount
     'leader_change',
     'cluster_id, at_ms, term, from_member_id, from_name, to_member_id, to_name, leaderless_ms, planned, elections, revision, transition',
     // Later evidence can show that a change was a handover.
-    `ON CONFLICT (cluster_id, term, to_member_id) DO UPDATE SET planned = excluded.planned
+    `ON CONFLICT (cluster_id, term, to_member_id) DO UPDATE
+     SET planned = excluded.planned, transition = excluded.transition
      WHERE leader_change.planned < excluded.planned AND leader_change.at_ms = excluded.at_ms`,
   )
   const newestChange = statements
