@@ -14,6 +14,7 @@ import { droppedConnections } from './droppedConnections'
 import { expensiveReads } from './expensiveReads'
 import { failedStart } from './failedStart'
 import { fdExhaustion } from './fdExhaustion'
+import { forcedCluster } from './forcedCluster'
 import { largeValues } from './largeValues'
 import { leaderPlacement } from './leaderPlacement'
 import { leaseExpiry } from './leaseExpiry'
@@ -98,6 +99,7 @@ export const detectorOf: Readonly<Record<Exclude<CauseKind, 'unknown'>, Detector
 /** The others find a cause of `detectorOf` by other evidence. */
 export const detectors: readonly Finder[] = [
   ...Object.values(detectorOf),
+  forcedCluster,
   lostTolerance,
   unstartedLearner,
   slowScrapes,

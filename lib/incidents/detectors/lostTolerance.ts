@@ -7,7 +7,7 @@ import { votersAt } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 
 /** An operator who replaces a member has normally added the new one within this time. */
-const replacedWithinMs = 5 * 60_000
+export const replacedWithinMs = 5 * 60_000
 
 /** Finds a removal that leaves no spare voter. No member is down afterwards, so no other cause or rule reports it. */
 export const lostTolerance: Finder = {

@@ -1,6 +1,7 @@
-import { hullOf, overlaps } from '../../core/time/timeSpan'
+import { hullOf, overlaps, widened } from '../../core/time/timeSpan'
 import { memberFailure } from '../explainedInputs'
-import type { Detector } from '../finding'
+import type { Detector, Suspicion } from '../finding'
+import { forcedClustersOf } from './forcedCluster'
 
 /** A restore takes no time, but its incident must stay open for long enough to notify and to be seen. */
 const openMs = 60_000
@@ -26,6 +27,20 @@ const otherEtcd = (fromRevision: number, toRevision: number) => ({
     'If the API servers use the wrong etcd, point them back and restart them. Restore and apply nothing before that.',
 })
 
+/** A follower that drops its peers can lack their newest writes. That loses history without any backup. */
+const forcedRollback = (
+  { title, summary, nextStep, isConfirmed = false, rivals }: Suspicion,
+  loss: string,
+  next: string,
+) => ({
+  isConfirmed,
+  ...(rivals && { rivals }),
+  title: `${title}, and writes were lost`,
+  suspectedTitle: `Writes were lost, possibly because ${title}`,
+  summary: `${summary} ${loss}`,
+  nextStep: `${nextStep} ${next}`,
+})
+
 export const restore: Detector = {
   kind: 'restore',
   rivals: null,
@@ -49,6 +64,10 @@ export const restore: Detector = {
         .flatMap((one) => one.outages)
         .filter((one) => overlaps(one, { fromMs: atMs - verifiedWithinMs, toMs: atMs }))
       const isDiverged = how === 'diverged'
+      const nextStep = `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}${how === 'replaced' ? 'If nobody restored or replaced etcd, check that its clients did not move to another one, and stop here. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then run \`etcdscope export --lost\`, and review and apply the file that it prints. That brings back the lost writes up to revision ${fromRevision}, which the incident's page lists.`
+      const forced = forcedClustersOf(timeline).find(
+        (one) => how === 'restored' && overlaps(one, widened({ fromMs: atMs, toMs: atMs }, verifiedWithinMs)),
+      )
       return {
         ...moment,
         fromMs: hullOf([moment, ...outages]).fromMs,
@@ -57,10 +76,11 @@ export const restore: Detector = {
         isConfirmed: true,
         title: lost > 0 && !isDiverged ? `${title}: at least ${count} lost` : title,
         summary: `${fact} ${isDiverged ? 'Writes that only that member applied are not in the cluster.' : loss}`,
-        nextStep: `${isDiverged ? 'Find the member with `etcdctl endpoint hashkv --cluster`, and keep clients away from it. ' : ''}${how === 'replaced' ? 'If nobody restored or replaced etcd, check that its clients did not move to another one, and stop here. ' : ''}Restart every client that watches or caches keys, such as the Kubernetes API servers and controllers. Then run \`etcdscope export --lost\`, and review and apply the file that it prints. That brings back the lost writes up to revision ${fromRevision}, which the incident's page lists.`,
+        nextStep,
         clues: [
           { weight: 0.99, source: 'history', text: `${fact} The recorded history ended at revision ${fromRevision}.` },
         ],
+        ...(forced && forcedRollback(forced, loss, nextStep)),
         ...(hasOldMembers && otherEtcd(fromRevision, toRevision)),
       }
     }),

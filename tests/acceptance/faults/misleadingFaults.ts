@@ -45,6 +45,17 @@ export const misleadingFaults: readonly Scenario[] = [
     },
   },
   {
+    name: 'forced-new-cluster',
+    kinds: ['membership-change'],
+    members: () => [],
+    role: 'follower',
+    async inject({ target: { etcd }, hold }) {
+      await etcd.stop()
+      etcd.spawn(['--force-new-cluster'])
+      await hold()
+    },
+  },
+  {
     name: 'clients-use-learner',
     kinds: ['rejected-requests'],
     members: () => [],

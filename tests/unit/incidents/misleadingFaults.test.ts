@@ -64,6 +64,56 @@ it('names the full disk of a failed defragmentation, and does not let the defrag
   expect(causes[0].nextStep).not.toContain('start etcd')
 })
 
+it('pages for a follower that drops the running members with --force-new-cluster, and names the flag first', async () => {
+  const { incidents } = await replay('forced-new-cluster')
+  expect(incidents).toMatchObject([
+    { severity: 'critical', title: expect.stringMatching(/^m\d formed a cluster of its own, and writes were lost$/) },
+  ])
+  expect(incidents[0].causes[0]).toMatchObject({
+    confidence: 'confirmed',
+    nextStep: expect.stringMatching(/^Remove `--force-new-cluster`.*export --lost/),
+  })
+})
+
+it('only suspects --force-new-cluster without the log', async () => {
+  const { incidents } = await replay('forced-new-cluster', { edit: () => '' })
+  expect(incidents).toMatchObject([
+    { severity: 'critical', title: expect.stringMatching(/^Writes were lost, possibly because m\d formed/) },
+  ])
+})
+
+it('reports no forced cluster if the member started without the flag', async () => {
+  const edit = (log: string) => log.replaceAll('"force-new-cluster":true', '"force-new-cluster":false')
+  const { causes } = await replay('forced-new-cluster', { edit })
+  expect(causes.map(({ title }) => title).join()).not.toContain('of its own')
+})
+
+it.each([
+  ['reports a restart that drops two running members', 100, true, true],
+  ['does not report a recovery that drops two members that were down', 30, true, false],
+  ['does not report two removals without a restart', 100, false, false],
+])('%s', async (_case, runningUntil, restarts, isReported) => {
+  const dropped = [[0, 'follower'], ...(runningUntil < 100 ? [[runningUntil, 'down']] : []), [100, 'removed']]
+  const m0 = [
+    [0, 'leader'],
+    ...(restarts
+      ? [
+          [92, 'down'],
+          [98, 'leader', 3],
+        ]
+      : []),
+  ]
+  const cluster = await db.addModel(
+    (signal, member, seconds) => {
+      if (member === 'm0') return signal === 'processStart' && restarts && seconds > 95 ? at(96) / 1000 : undefined
+      return seconds > (signal === 'voting' ? 100 : runningUntil) ? null : undefined
+    },
+    { lanes: { m0, m1: dropped, m2: dropped } },
+  )
+  const titles = (await incidentsOf(cluster)).flatMap(({ causes }) => causes.map(({ title }) => title))
+  expect(titles.includes('Suspected: m0 formed a cluster of its own')).toBe(isReported)
+})
+
 it('opens an incident for a learner that refuses its clients from its start', async () => {
   const { incidents } = await replay('clients-use-learner')
   const found = incidents.find(({ causes }) => causes[0].kind === 'rejected-requests')
