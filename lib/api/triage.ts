@@ -22,6 +22,7 @@ import { snapshotOf, stalenessMessage } from '../query/common/recordedSnapshot'
 import { clusterOf, type WriteScope } from '../query/common/scope'
 import { membersOf } from '../query/members/members'
 import { problems } from '../query/problems/problems'
+import { type StoppedController, stoppedControllers } from '../query/problems/stoppedControllers'
 
 /** All open incidents are listed. If there are fewer than this, ended incidents fill the remaining rows. */
 const minIncidents = 2
@@ -32,17 +33,20 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   const row = await clusterOf(scope, cluster)
   const range = parseRange(input, scope.nowMs)
   const seesIncidents = endpointDenialReason(routes.incidents, scope.caller) === null
-  const [open, recent, found, firing] = await Promise.all([
+  const snapshot = snapshotOf(row, scope.nowMs)
+  // While the keyspace is read again, one Lease can be much older than the others.
+  const isLive = snapshot?.fresh && snapshot.document.state === 'live'
+  const [open, recent, found, stopped, firing] = await Promise.all([
     seesIncidents ? openIncidents(scope, row) : [],
     seesIncidents ? findIncidents(scope, row, range, 50) : [],
     input.kubernetes === 'true'
       ? problems(scope, { cluster, at: 'now' })
       : { items: [], truncated: false, unfinished: false },
+    input.kubernetes === 'true' && isLive ? stoppedControllers(scope, row) : [],
     alerts(scope, { cluster, state: 'firing', silenced: 'false', limit: 1000 } as InputOf<'alerts'>),
   ])
   const ended = recent.filter(({ to, severity }) => to !== null && severity !== 'info')
   const toItem = (incident: Incident) => incidentItem(cluster, incident, scope.nowMs)
-  const snapshot = snapshotOf(row, scope.nowMs)
   const hasLostVoter = membersOf(snapshot, stalenessMessage(row, snapshot, scope.nowMs)).some(
     (member) => !member.isLearner && healthOf(member) === 'unhealthy',
   )
@@ -53,11 +57,12 @@ export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promi
   // The sort is stable. At equal severity, etcd comes first, because everything else depends on it.
   const items = [
     ...(hasLostVoter ? [] : open.map(toItem)),
+    ...stopped.map((one) => controllerItem(cluster, one)),
     ...rankProblems(cluster, found.items),
     ...alertItems(cluster, firing, recent),
     ...ended.slice(0, Math.max(0, minIncidents - open.length)).map(toItem),
   ].sort(bySeverity)
-  const otherProblems = found.items.filter(({ symptoms }) => symptoms[0]?.type !== 'workload').length
+  const otherProblems = found.items.filter(({ symptoms }) => symptoms[0]?.type !== 'workload').length + stopped.length
   return { ...found, items: [...first, ...items], otherProblems }
 }
 
@@ -81,6 +86,20 @@ function incidentItem(cluster: string, incident: Incident, nowMs: number): Triag
       cause && cause.kind !== 'unknown'
         ? { text: cause.summary, href, confirmed: cause.confidence === 'confirmed', ...advice }
         : null,
+    related: [],
+  }
+}
+
+function controllerItem(cluster: string, controller: StoppedController): TriageItem {
+  const { name, expiresAt, effect } = controller
+  return {
+    id: `controller ${name}`,
+    type: 'problem',
+    severity: 'critical',
+    since: expiresAt,
+    subject: { text: name, href: objectHref(cluster, controller, {}) },
+    symptom: `No instance renews its Lease. ${effect}`,
+    cause: null,
     related: [],
   }
 }

@@ -21,7 +21,9 @@ const causeStep = z.object({
 const triageItem = z.object({
   id: z.string(),
   type: z.enum(['incident', 'problem', 'alerts']),
-  severity: severity.describe('A problem is critical if a workload, Service or webhook has nothing available.'),
+  severity: severity.describe(
+    'A problem is critical if a workload, Service, webhook or controller has nothing available.',
+  ),
   since: time,
   ended: time.optional().describe('Present if this is an incident that has ended.'),
   subject: link,

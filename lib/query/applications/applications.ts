@@ -3,7 +3,7 @@ import type { Application, InputOf, ResponseOf } from '../../contract'
 import { parseRange } from '../../core/time/instant'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRow } from '../../store/store'
-import { electedLeases } from '../changes/leaseHolders'
+import { electedLeases, expirySlackMs } from '../changes/leaseHolders'
 import { prunedSince } from '../common/pruned'
 import { clusterOf, type Scope } from '../common/scope'
 import type { EpochSource } from './applicationKeys'
@@ -17,8 +17,6 @@ import { spansWithin } from './spans'
 
 const applicationsLimit = 100
 const namesLimit = 100
-/** The recording of a renewal can be this late. */
-const expirySlackMs = 15_000
 
 /** Leaders, locks, instances and desired state of the applications in a cluster, Kubernetes Leases included. */
 export async function applications(scope: Scope, input: InputOf<'applications'>): Promise<ResponseOf<'applications'>> {

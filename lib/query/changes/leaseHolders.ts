@@ -11,6 +11,8 @@ import { clusterOf, type Scope } from '../common/scope'
 
 const leasesLimit = 200
 const changesLimit = 1_000
+/** The recording of a renewal can be this late. */
+export const expirySlackMs = 15_000
 /** Each node renews its own Lease in this namespace. These Leases never change their holder. */
 const nodeLeaseNamespace = 'kube-node-lease'
 
@@ -44,26 +46,31 @@ export async function leaseHolders(scope: Scope, input: InputOf<'leaseHolders'>)
   return { items, changes, thinned: await prunedSince(scope, cluster, range) }
 }
 
-export async function electedLeases(
+export async function electedLeases(scope: Scope, cluster: ClusterRow, at: RevisionAt): Promise<LeaseHolder[]> {
+  const ranges = kubernetesPrefixesOf(scope, cluster).flatMap((prefix) => {
+    const all = prefixRange(`${prefix}/leases/`)
+    const nodes = prefixRange(`${prefix}/leases/${nodeLeaseNamespace}/`)
+    return [
+      { from: all.from, to: nodes.from },
+      { from: nodes.to, to: all.to },
+    ]
+  })
+  return leasesIn(scope, cluster, at, ranges)
+}
+
+export async function leasesIn(
   scope: Scope,
   cluster: ClusterRow,
   { epoch, revision }: RevisionAt,
+  ranges: readonly ReturnType<typeof prefixRange>[],
 ): Promise<LeaseHolder[]> {
-  const prefixes = kubernetesPrefixesOf(scope, cluster)
   const found: LeaseHolder[] = []
-  for (const prefix of prefixes) {
-    const all = prefixRange(`${prefix}/leases/`)
-    const nodes = prefixRange(`${prefix}/leases/${nodeLeaseNamespace}/`)
-    for (const range of [
-      { from: all.from, to: nodes.from },
-      { from: nodes.to, to: all.to },
-    ]) {
-      const keys = await scope.reader.keysAt(cluster, epoch, revision, range, { limit: leasesLimit, afterKey: null })
-      const rows = await Promise.all(
-        keys.map(({ key, modRevision }) => scope.reader.valueAt(cluster, epoch, key, modRevision)),
-      )
-      found.push(...rows.flatMap((row) => holderOf(row) ?? []))
-    }
+  for (const range of ranges) {
+    const keys = await scope.reader.keysAt(cluster, epoch, revision, range, { limit: leasesLimit, afterKey: null })
+    const rows = await Promise.all(
+      keys.map(({ key, modRevision }) => scope.reader.valueAt(cluster, epoch, key, modRevision)),
+    )
+    found.push(...rows.flatMap((row) => holderOf(row) ?? []))
   }
   return found
 }

@@ -26,6 +26,7 @@ export interface ControlPlane {
   restartApiserver(flags?: readonly string[], signal?: NodeJS.Signals): Promise<void>
   /** Kills the API servers and the controllers, and leaves etcd as it is. */
   stopComponents(): Promise<void>
+  killControllerManager(): Promise<void>
   startComponents(): Promise<void>
   stop(): Promise<void>
 }
@@ -200,6 +201,8 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
       }
     },
     stopComponents: async () => void (await Promise.all([...running].map((child) => end(child)))),
+    killControllerManager: () =>
+      end([...running].find(({ spawnfile }) => spawnfile === binaries.controllerManager) ?? null),
     startComponents,
     async stop() {
       await plane.stopComponents()

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { applications } from '@/lib/query/applications/applications'
 import { leaseHolders } from '@/lib/query/changes/leaseHolders'
 import { etcdUsers, leases } from '@/lib/query/members/liveEtcd'
+import { stoppedControllers } from '@/lib/query/problems/stoppedControllers'
 import { changeRow, clusterRow, emptyRecord, epochRow, fakeReader } from '../../support/fakes/fakeReader'
 import { eventsOf, recordPlain } from '../../support/history/plainHistory'
 
@@ -64,6 +65,20 @@ it.each([
   const scope = scopeOf([{ ...leaseRow('kube-system', 'kube-scheduler', 30, spec), atMs: 30_000 }])
   const [{ leadership }] = (await applications(scope, { cluster: 'prod', from: '-90s', to: 'now' })).items
   expect([leadership.holder, leadership.terms.map((term) => term.holder)]).toEqual([holder, terms])
+})
+
+it.each([
+  ['lists a scheduler whose Lease expired while a Node renews its own', 'kube-scheduler', 15, 80_000, 1],
+  ['does not list it if no Lease was recorded afterwards', 'kube-scheduler', 15, 50_000, 0],
+  ['does not list it while its Lease is valid', 'kube-scheduler', 600, 80_000, 0],
+  ['does not list the old Lease of an uninstalled operator', 'kube-vip', 15, 80_000, 0],
+])('stoppedControllers %s', async (_case, name, leaseDurationSeconds, nodeRenewedMs, count) => {
+  const spec = { holderIdentity: 'b', leaseTransitions: 1, leaseDurationSeconds }
+  const scope = scopeOf([
+    { ...leaseRow('kube-system', name, 30, spec), atMs: 30_000 },
+    { ...leaseRow('kube-node-lease', 'node-1', 50, { holderIdentity: 'node-1' }), atMs: nodeRenewedMs },
+  ])
+  expect(await stoppedControllers(scope, await scope.reader.cluster('prod'))).toHaveLength(count)
 })
 
 describe('live etcd queries', () => {

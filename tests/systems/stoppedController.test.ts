@@ -1,0 +1,41 @@
+// @module-tag etcd
+// @module-tag kubernetes
+
+import { writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { startControlPlane } from '../support/kubernetes/controlPlane'
+import { documentedAccount } from '../support/kubernetes/documentedAccount'
+import { startProduct } from '../support/product/product'
+import { until } from '../support/until'
+
+it('lists a killed controller manager as a problem, directly and through a kubeconfig', async () => {
+  const plane = await startControlPlane({ withScheduler: true, electsLeaders: true })
+  onTestFinished(() => plane.stop())
+  const clusters = [
+    { name: 'direct', endpoints: plane.etcd.endpoints, tls: { caFile: plane.etcd.certificates.caFile } },
+    { name: 'kube', kubernetes: { kubeconfig: await documentedAccount(plane) } },
+  ]
+  const config = path.join(plane.etcd.folder, 'etcdscope.yaml')
+  writeFileSync(config, JSON.stringify({ clusters }))
+  const product = await startProduct({ ETCDSCOPE_CONFIG: config })
+  onTestFinished(() => product.dispose())
+  const get = async (route: string) => (await fetch(`${product.address}/api/v1/clusters/${route}`)).json()
+  const problemOf = async (name: string) =>
+    (await get(`${name}/triage`)).items.find(({ subject }) => subject.text === 'kube-controller-manager')
+  for (const { name } of clusters) {
+    await until('a live recording', async () => (await get(name)).state === 'live')
+    expect(await problemOf(name)).toBeUndefined()
+  }
+
+  await plane.killControllerManager()
+  for (const { name } of clusters)
+    expect(await until('the problem', () => problemOf(name))).toMatchObject({
+      severity: 'critical',
+      symptom: expect.stringMatching(/^No instance renews its Lease/),
+    })
+
+  // Without a recording, it is unknown whether the controller manager has returned.
+  await plane.stopComponents()
+  await until('the problem to be withdrawn', async () => (await problemOf('kube')) === undefined)
+}, 400_000)
