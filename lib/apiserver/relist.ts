@@ -112,8 +112,11 @@ async function listOne(target: RelistTarget, batch: Batch, held: HeldResults): P
     onFailure: () => {
       isTracing = false
     },
-    wasCreated: (object: ListedObject) =>
-      (hasKnownStart && !stream.knows(object)) || (object.revision > completeThrough && stream.isCreatedLater(object)),
+    wasCreated(object: ListedObject) {
+      const isLater = object.revision > completeThrough && stream.isCreatedLater(object)
+      // A restart can repeat a first list. Its earlier attempt has then stored the creation of the known objects.
+      return stream.knows(object) ? isLater && !isNew : isLater || hasKnownStart
+    },
   }
   const alive = new Set<string>()
   for await (const page of isGone ? [] : listResource(stream.resource, pinned, batch)) {
