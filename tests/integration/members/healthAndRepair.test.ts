@@ -3,6 +3,7 @@ import { exec } from 'node:child_process'
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
+import { Etcd3 } from 'etcd3'
 import { expect, it, onTestFinished } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
@@ -125,13 +126,13 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
 describeNewestEtcd('maintenance on etcd %s', (version) => {
   it('blames live keys, and advises deleting them first, if they fill the quota', async () => {
     const { etcd, when, status } = await startMonitoredCluster({ version, args: ['--quota-backend-bytes=3000000'] })
-    let count = 0
-    await until('a rejected write', () =>
-      etcd.etcdctl('put', `/blobs/${count++}`, 'x'.repeat(100_000)).then(
-        () => false,
-        () => true,
-      ),
-    )
+    const client = new Etcd3({ hosts: [...etcd.endpoints] })
+    onTestFinished(() => client.close())
+    // The values are small, because rewriting the pages of large ones can leave half of the file free.
+    const fill = async () => {
+      for (let count = 0; count < 10_000; count++) await client.put(`/blobs/${count}`).value('x'.repeat(10_000))
+    }
+    await expect(fill()).rejects.toThrow('database space exceeded')
     await when('the alarm', (now) => now.alarms.length > 0 && now.storedRevision === now.revision)
     await expect
       .poll(async () => (await status()).out)
