@@ -39,7 +39,8 @@ it('brings back binary keys, empty values and large values, and clears the alarm
   await m3.stop()
   await etcdctl('del', '/filler')
   await etcdctl('compaction', '--physical', String(await settle()))
-  await etcdctl('defrag')
+  // With several endpoints, etcdctl can send its token to a member that has not applied the login yet.
+  for (const { endpoint } of [m1, m2]) await operator.shell(`etcdctl --endpoints=${endpoint} defrag`)
   await etcdctl('alarm', 'disarm')
   await etcdctl('put', '/app/empty', '')
   await put('/app/\\377\\001"\\n.', 10)
