@@ -5,6 +5,7 @@ import { z } from 'zod'
 import type { GroupGrant, OidcSettings } from '../config/settings'
 import type { Clock } from '../core/clock'
 import { AppError } from '../core/errors'
+import { shortenError } from '../core/text/shortenError'
 import { dayMs } from '../core/time/lengths'
 import type { AccessStore, OperatorWriter, UserRow } from '../store'
 import { clientAuthentication } from './clientAuthentication'
@@ -70,7 +71,7 @@ export function createProvider(options: {
     const { clientSecret: secret } = settings
     const masked =
       secret === null ? message : message.replaceAll(secret, '…').replaceAll(encodeURIComponent(secret), '…')
-    options.log(`sign-in: ${masked.replace(/[\p{Cc}\s]+/gu, ' ').slice(0, maxLogCharacters)}`)
+    options.log(`sign-in: ${shortenError(masked.replace(/[\p{Cc}\s]+/gu, ' '), maxLogCharacters)}`)
   }
 
   /** Logs the reason and throws a generic error, because a user who has not signed in must not see the details. */

@@ -9,6 +9,7 @@ import { type Clock, startTimer } from '../core/clock'
 import { AppError, systemErrorCode } from '../core/errors'
 import { isJsonObject, type JsonObject } from '../core/json/jsonObject'
 import { logLine } from '../core/log'
+import { shortenError } from '../core/text/shortenError'
 import type { ApiLimits } from './limits'
 
 /** A credential plugin of a kubeconfig, as used by cloud providers and single sign-on. */
@@ -70,8 +71,9 @@ export async function runPlugin(plugin: Plugin, context: PluginContext): Promise
         .trim()
         .split(/[\r\n]+/)
         .at(-1) ?? '',
-    ).slice(0, 200)
-    const outcome = code === null ? 'was stopped' : `failed: exit code ${code}${lastLine && `, "${lastLine}"`}`
+    )
+    const outcome =
+      code === null ? 'was stopped' : `failed: exit code ${code}${lastLine && `, "${shortenError(lastLine)}"`}`
     const uncached = context.terminal ? '' : ' If it asks every time, stop etcdscope and run etcdscope connect again.'
     throw pluginError(plugin, `${outcome}. If it needs a sign-in, run kubectl with the same context.${uncached}`)
   }

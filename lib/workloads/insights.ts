@@ -1,4 +1,5 @@
 import { median } from '../core/median'
+import { shortenError } from '../core/text/shortenError'
 import { isTimeZoneKnown, timeZoneWarning } from '../kubernetes/kinds/cronJob'
 import { isTimeZone, nextRunMs } from '../kubernetes/kinds/cronSchedule'
 import type { CronFacts } from '../kubernetes/kinds/kind'
@@ -149,7 +150,7 @@ function refusalInsights({ facts: { desired, status } }: Entry): StoredInsight[]
 function scriptInsights({ facts: { health } }: Entry): StoredInsight[] {
   if (!health.isScripted || health.health === 'Healthy' || health.message === null) return []
   const kind = health.reason === 'HealthCheckFailed' ? health.reason : 'HealthCheck'
-  return [{ ...insight(kind, '', []), detail: shortened(health.message, maxScriptMessageLength) }]
+  return [{ ...insight(kind, '', []), detail: shortenError(health.message, maxScriptMessageLength) }]
 }
 
 function autoscalerInsights(workload: Entry, model: WorkloadModel): StoredInsight[] {
@@ -266,8 +267,6 @@ function namesOf(entries: readonly Entry[]): string {
   return entries.map(({ name }) => name).join(', ')
 }
 
-const shortened = (text: string, length: number) => (text.length > length ? `${text.slice(0, length - 1)}…` : text)
-
 function insight(
   kind: StoredInsight['kind'],
   detail: string,
@@ -279,7 +278,7 @@ function insight(
     fromMs,
     untilMs: null,
     count: about.length,
-    detail: shortened(detail, maxDetailLength),
+    detail: shortenError(detail, maxDetailLength),
     keyIds: about.slice(0, maxKeyIds).map(({ keyId }) => keyId),
   }
 }

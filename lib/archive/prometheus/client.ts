@@ -7,6 +7,7 @@ import { systemClock } from '../../core/clock'
 import { AppError, errorMessage, systemErrorCode } from '../../core/errors'
 import { ProxyFailure, proxyFor } from '../../core/outbound/proxyFor'
 import { sendRequest } from '../../core/outbound/sendRequest'
+import { shortenError } from '../../core/text/shortenError'
 
 /** Sends instant queries to Prometheus. A query such as `up[5m]` returns the raw samples with their scrape times. */
 
@@ -81,7 +82,8 @@ export function queryClient(settings: PrometheusSettings, signal: AbortSignal): 
       }
       throw failed(deadline.aborted ? `did not respond within ${timeoutMs / 1000} s` : connectionProblem(error))
     })
-    const quote = (text: string) => withoutCredentials(text, authorization).slice(0, maxQuoteChars).replace(/\.$/, '')
+    const quote = (text: string) =>
+      shortenError(withoutCredentials(text, authorization), maxQuoteChars).replace(/\.$/, '')
     if (status !== 200) {
       const stated = failure.safeParse(body).data?.error
       const redirect = status >= 300 && status < 400 ? 'Redirects are not followed, so set the final URL' : undefined

@@ -2,6 +2,7 @@ import { readText } from '../../config/environment'
 import { type Cluster, maxBackupFindings, maxBackupTextLength, type RestorePreview } from '../../contract'
 import { externalHref } from '../../core/basePath'
 import { AppError, errorMessage } from '../../core/errors'
+import { shortenError } from '../../core/text/shortenError'
 import { restoreCompareHref } from '../../format/restorePreview'
 import { option, sh } from '../../format/shellQuote'
 import { dashboardUrl } from '../../runtime/connect/runningInstance'
@@ -58,8 +59,7 @@ export async function runCheck(file: string, flags: Flags, context: CommandConte
     const result = await checkFile(file, { source, cluster, fingerprintKey, progress }, options)
     let isReported = false
     if (server && flags.isReported) {
-      const cut = (text: string) =>
-        text.length > maxBackupTextLength ? `${text.slice(0, maxBackupTextLength - 1)}…` : text
+      const cut = (text: string) => shortenError(text, maxBackupTextLength)
       const [problems = [], notes = []] = [result.problems, result.notes].map((all) =>
         all.slice(0, maxBackupFindings).map(cut),
       )

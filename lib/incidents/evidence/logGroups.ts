@@ -1,5 +1,6 @@
 import type { LogGroup } from '../../contract'
 import { groupBy } from '../../core/groupBy'
+import { shortenError } from '../../core/text/shortenError'
 import { timeOf } from '../../core/time/instant'
 import { lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import { logFacts } from '../../format/logLine'
@@ -109,9 +110,7 @@ function describe(
   // The key, user and client differ from line to line, and a report could not recognize them to mask them.
   const { key, isKeyHidden, remote, user, peer, error, ...fields } = sample.fields
   const facts = rootErrorOf(sample) === null || isLarge(sample) ? logFacts({ message: sample.message, fields }) : ''
-  const whole = facts === '' ? textOf(sample) : `${textOf(sample)} [${facts}]`
-  // Cutting at a space keeps addresses whole, so that a report can still recognize and mask them.
-  const quote = whole.length > maxQuoteLength ? `${whole.slice(0, maxQuoteLength).replace(/ \S*$/, '')} …` : whole
+  const quote = shortenError(facts === '' ? textOf(sample) : `${textOf(sample)} [${facts}]`, maxQuoteLength)
   const peers = [...new Set(lines.flatMap(({ fields }) => fields.peer ?? []))]
   return {
     text: quote.replace(/\b[0-9a-f]{12,16}\b/g, named),

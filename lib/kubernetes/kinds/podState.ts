@@ -1,4 +1,5 @@
 import type { InsightKind, PodPhase } from '../../contract'
+import { shortenError } from '../../core/text/shortenError'
 import type { JsonObject } from '../decode/decodeObject'
 import { type Condition, integerAt, objectAt, objectsAt, textAt } from '../decode/fields'
 import { metadataOf, timeAt } from '../decode/identity'
@@ -255,6 +256,5 @@ function exitCodeText(code: number | null): string {
 
 function problem(kind: InsightKind, reason: string, detail: string, fromMs: number | null): PodProblem {
   const line = detail.replace(/\s+/g, ' ').trim()
-  const shortened = line.length > maxDetailLength ? `${line.slice(0, maxDetailLength - 1)}…` : line
-  return { kind, reason, detail: shortened, fromMs }
+  return { kind, reason, detail: shortenError(line, maxDetailLength), fromMs }
 }

@@ -5,7 +5,7 @@ import { classify } from './classify'
 import { type LogRecord, recordAfterPrefix, recordOf } from './formats'
 import { usualLevel } from './messages'
 import { embedsEtcd, isEtcd, isEtcdExit, isEtcdTool, isFromClient, isFromServer, isRke2 } from './programs'
-import { maxDetails, scrub, withoutQuoted } from './scrub'
+import { maxDetails, scrub, startOf, withoutQuoted } from './scrub'
 import { flagErrorOf, rejectedConfiguration, withoutValues } from './startErrors'
 import { trackTemporaryEtcd } from './temporaryEtcd'
 import type { LogTimeContext } from './times'
@@ -184,7 +184,9 @@ function identifying(kind: LogEntry['kind'], fields: LogFields): LogFields {
 function digestOf(member: string, stamp: string, message: string, fields: LogFields): number {
   // A reader may not be allowed to see the key, user or client host. A digest of them could confirm a guess.
   const stored = Object.assign({}, fields, { key: undefined, prefix: undefined, user: undefined, remote: undefined })
-  const identity = JSON.stringify([member, stamp, message, stored, fields.remote?.split(':').at(-1)])
+  // Earlier releases stored only the start of a long text, and their lines must be recognized again.
+  if (stored.error !== undefined) stored.error = startOf(stored.error)
+  const identity = JSON.stringify([member, stamp, startOf(message), stored, fields.remote?.split(':').at(-1)])
   return Number.parseInt(hash('sha256', identity).slice(0, 12), 16)
 }
 

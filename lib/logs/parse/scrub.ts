@@ -1,8 +1,13 @@
 import type { JsonObject } from '../../core/json/jsonObject'
+import { endOf } from '../../core/text/shortenError'
 
 /** Keeps tokens, passwords, values and keys out of the text that is stored. Keys are stored only in their own field. */
 
-export const maxTextLength = 600
+/** A long text keeps this much of its start, and its end, where Go puts the reason for an error. */
+const startLength = 600
+const endLength = 200
+/** The end of a longer text is dropped, because it is not searched for secrets. */
+const maxSearchedLength = 4_800
 const maxDetailLength = 200
 export const maxDetails = 24
 /** The line that a member logs at its start lists its settings. */
@@ -29,12 +34,14 @@ const replacements: readonly (readonly [RegExp, string])[] = [
   [/\b(deleting token|Bearer|Basic) \S+/g, '$1 …'],
   // etcd's simple tokens, and JSON Web Tokens.
   [/\b[A-Za-z]{16}\.\d+\b|\beyJ[\w.-]{10,}/g, '…'],
-  [/(:\/\/)[^\s/]{1,1200}@/g, '$1…@'],
+  [/(:\/\/)[^\s/]{1,4800}@/g, '$1…@'],
   // biome-ignore lint/suspicious/noControlCharactersInRegex: PostgreSQL rejects NUL, and terminals act on the others.
   [/[\u0000-\u001f\u007f-\u009f]/g, ' '],
 ]
 
 const cutUrl = /(:\/\/)[^\s/]*$/
+
+export const startOf = (text: string) => (text.length > startLength ? `${text.slice(0, startLength)}…` : text)
 
 /** Most messages, errors and IDs repeat on line after line. */
 const recent = new Map<string, string>()
@@ -43,14 +50,15 @@ const maxRecent = 100
 /** `message` is the message of the line, if `text` is one of its fields. */
 export function scrub(text: string, message = ''): string {
   // A URL at the cut is shortened, because the `@` that marks its password may be beyond the cut.
-  let result = text.length > 2 * maxTextLength ? text.slice(0, 2 * maxTextLength).replace(cutUrl, '$1…') : text
+  let result = text.length > maxSearchedLength ? `${text.slice(0, maxSearchedLength).replace(cutUrl, '$1')}…` : text
   // The path of a discovery URL is the token that lets a member join the cluster.
   if (/discovery/i.test(result) || /discovery/i.test(message))
     result = result.replace(/(:\/\/[^\s/"]{1,300}\/|\/_etcd\/registry\/)[^\s")]+/g, '$1…')
   const known = recent.get(result)
   if (known !== undefined) return known
   const whole = replacements.reduce((rest, [pattern, replacement]) => rest.replace(pattern, replacement), result)
-  const safe = (whole.length > maxTextLength ? `${whole.slice(0, maxTextLength)}…` : whole)
+  const end = whole.endsWith('…') ? '' : ` ${endOf(whole, endLength - 2)}`
+  const safe = (whole.length > startLength + endLength ? `${startOf(whole)}${end}` : whole)
     .trim()
     .replace(/\p{Cs}/gu, '')
   if (recent.size >= maxRecent) recent.clear()
@@ -62,16 +70,15 @@ export function scrub(text: string, message = ''): string {
 export function rescrub(text: string, message?: string): string {
   const isCutInPassword = text.length === maxDetailLength && /:\/\/[^\s/:@[]*:(?!\d*(,|$))[^\s/@]*$/.test(text)
   const result = scrub(isCutInPassword ? text.replace(cutUrl, '$1…') : text, message)
-  // `scrub` also shortens long text, which alone is no reason to change it.
-  const isSame = result === text.trim() || (result.length > maxTextLength && text.startsWith(result.slice(0, -1)))
-  return isSame ? text : result
+  return result === text.trim() ? text : result
 }
 
 /** Removes quoted text, except addresses, from an unknown message, because Go logs keys and values in quotes. */
 export const withoutQuoted = (text: string): string =>
-  text
-    .slice(0, 2 * maxTextLength)
-    .replace(/"(?:[^"\\]|\\.?)*(?:"|$)/gs, (quoted) => (/^"(https?:\/\/|[\d.]+:\d+"$)/.test(quoted) ? quoted : '"…"'))
+  (text.length > maxSearchedLength ? `${text.slice(0, maxSearchedLength)}…` : text).replace(
+    /"(?:[^"\\]|\\.?)*(?:"|$)/gs,
+    (quoted) => (/^"(https?:\/\/|[\d.]+:\d+"$)/.test(quoted) ? quoted : '"…"'),
+  )
 
 /** The names of zap fields whose text describes etcd itself. The text of any other field is not stored. */
 const harmlessName =
