@@ -57,13 +57,14 @@ function send<K extends ChannelKind>(
 
 /** Escapes the fields that receivers display as text. Labels identify an alert, so they stay exact. */
 function withoutBidi({ notification, ...delivery }: Delivery): Delivery {
-  const alerts = notification.alerts.map(({ health, surroundings, ...alert }) => ({
+  const alerts = notification.alerts.map(({ health, surroundings, earlierCause, ...alert }) => ({
     ...alert,
     rule: escapeBidi(alert.rule),
     summary: escapeBidi(alert.summary),
     annotations: Object.fromEntries(Object.entries(alert.annotations).map(([name, text]) => [name, escapeBidi(text)])),
     ...(health !== undefined && { health: escapeBidi(health) }),
     ...(surroundings !== undefined && { surroundings: escapeBidi(surroundings) }),
+    ...(earlierCause !== undefined && { earlierCause: escapeBidi(earlierCause) }),
   }))
   return { ...delivery, notification: { ...notification, alerts } }
 }

@@ -33,6 +33,8 @@ export const notifiedAlert = z.object({
   health: z.string().optional(),
   /** The likely cause or related events. Payloads and channel templates also call this field `surroundings`. */
   surroundings: z.string().optional(),
+  /** In a correction, the title of the cause that the previous message gave. */
+  earlierCause: z.string().optional(),
   /** True if the cluster has lost its quorum or has a damaged member. The message then links to the recovery plan. */
   needsRecovery: z.boolean().optional(),
   acknowledged: z.object({ by: z.string(), note: z.string(), atMs: z.number() }).nullable(),
@@ -42,7 +44,7 @@ export type NotifiedAlert = z.infer<typeof notifiedAlert>
 /**
  * - `firing`: at least one alert is new. Others may have ended.
  * - `changed`: some alerts ended, and others are still firing.
- * - `updated`: the cause of an incident was found after a message had called it unknown.
+ * - `updated`: an incident has a better cause than the last message gave. This correction must not page.
  * - `repeat`: nothing has changed.
  * - `resolved`: no alert is firing any more.
  * - `acknowledged`: all firing alerts were acknowledged.
@@ -58,6 +60,8 @@ export const notification = z.object({
   stillFiring: z.boolean(),
   /** The severities of the alerts that were sent to the channel and are still firing. */
   firingSeverities: z.array(severity).default([]),
+  /** How often an incident became critical again while the receiver still had it as critical. Each time must page. */
+  relapses: z.number().optional(),
   /** The firing alerts and those that ended since the last message. */
   alerts: z.array(notifiedAlert).min(1),
 })
@@ -91,12 +95,14 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
 }
 
 /** Current health, likely cause and the rule's description, in the order in which a reader needs them. */
-export function detailLines({ health, surroundings, annotations, firing, rule, labels }: NotifiedAlert): string[] {
+export function detailLines(alert: NotifiedAlert): string[] {
+  const { health, surroundings, earlierCause, annotations, firing, rule, labels } = alert
   // A resolved alert omits a built-in description, because that describes the problem as ongoing.
   const description = firing || runbookOf(rule) === null ? annotations.description : undefined
   // For a Kubernetes object, its cause matters more than the health of etcd.
   const context = labels.kind === undefined ? [health, surroundings] : [surroundings, health]
-  return [...context, description].flatMap((line) => (line ? [line] : []))
+  const correction = earlierCause && `This corrects an earlier message, which said “${earlierCause}”.`
+  return [correction, ...context, description].flatMap((line) => (line ? [line] : []))
 }
 
 /**

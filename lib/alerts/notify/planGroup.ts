@@ -2,6 +2,17 @@ import { z } from 'zod'
 import { severityRank } from '../../format/severity'
 import { runbookOf } from '../builtin'
 import { incidentRule } from '../builtin/memberRules'
+import {
+  asStated,
+  type CurrentCause,
+  causeCheckMs,
+  compared,
+  isCorrectionDue,
+  isSameCause,
+  maxCorrections,
+  statedCause,
+  unknownCause,
+} from './incidents/corrections'
 import { type Notification, type NotificationReason, notifiedAlert } from './notification'
 
 /**
@@ -18,21 +29,32 @@ const member = z.object({
   toldAcknowledged: z.boolean(),
   /** True if the channel was notified of the resolution. With `keepAlive`, the resolution is resent for a while. */
   endTold: z.boolean().default(false),
-  /** True if the channel was notified of this incident while its cause was unknown, and has not learned it since. */
-  awaitsCause: z.boolean().default(false),
+  /** The cause that the channel was last given for this alert's incident. If absent, the next one seen is assumed. */
+  stated: statedCause.optional().catch(undefined),
   /** The ID of the more severe alert of the same series that inhibits this one. */
   supersededBy: z.string().nullable(),
 })
 export type GroupMember = z.infer<typeof member>
 
+/** Earlier releases stored only whether the message had called the cause unknown. */
+const storedMember = member
+  .extend({ awaitsCause: z.boolean().optional() })
+  .transform(({ awaitsCause, ...one }): GroupMember => (awaitsCause ? { ...one, stated: unknownCause } : one))
+
 export const groupDocument = z.object({
-  members: z.array(member),
+  members: z.array(storedMember),
   /** When the group first had unsent changes, or null if it has none. */
   newsSinceMs: z.number().nullable(),
-  /** When the last message was queued. */
+  /** When the last message was queued. A correction does not count, so that it delays no other message. */
   lastMs: z.number().nullable(),
   /** The highest severity in the last message, including its resolved alerts. */
   lastSeverity: notifiedAlert.shape.severity.optional(),
+  /** The `firingSeverities` of the last message. */
+  firingSeverities: z.array(notifiedAlert.shape.severity).optional(),
+  /** See `Notification.relapses`. */
+  relapses: z.number().optional(),
+  /** The number of corrections that were sent, by the ID of the incident. */
+  corrections: z.record(z.string(), z.number()).optional(),
 })
 export type GroupDocument = z.infer<typeof groupDocument>
 
@@ -56,8 +78,8 @@ export interface GroupRules {
 export interface GroupContext {
   readonly nowMs: number
   readonly muteOf: (member: GroupMember) => Mute | null
-  /** The incidents whose cause is known, by the ID of their alert. The other incidents have an unknown cause. */
-  readonly explained?: ReadonlySet<string> | undefined
+  /** The first cause of each incident that could be read, by the ID of its alert. */
+  readonly causes?: ReadonlyMap<string, CurrentCause> | undefined
   /** True if a message of this group is still in the outbox, which makes a repeat redundant. */
   readonly waiting: boolean
   /** True if the channel's outbox is full. Nothing is queued, and the changes are sent together later. */
@@ -69,18 +91,16 @@ export interface GroupPlan {
   readonly group: GroupDocument | null
   /** When to plan the group again. If null, it is planned when one of its alerts changes. */
   readonly dueMs: number | null
-  readonly message: Pick<Notification, 'reason' | 'alerts' | 'stillFiring' | 'firingSeverities'> | null
+  readonly message: Pick<Notification, 'reason' | 'alerts' | 'stillFiring' | 'firingSeverities' | 'relapses'> | null
 }
 
 const resendResolvedForMs = 15 * 60_000
 /** How soon to plan again when the outbox prevents a message. */
 const outboxRetryMs = 5_000
-/** How often an unknown cause is checked again. No transition marks that a cause was found. */
-const causeCheckMs = 5_000
 
 export function planGroup(stored: GroupDocument, rules: GroupRules, context: GroupContext): GroupPlan {
   const { nowMs } = context
-  const group = clampTimes(stored, nowMs)
+  const group = withCausesCompared(clampTimes(stored, nowMs), context)
   const muted = new Map<GroupMember, Mute>()
   const members = group.members.filter((one) => {
     const mute = context.muteOf(one)
@@ -103,16 +123,86 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
 
   if (flushMs !== null && flushMs <= nowMs && !context.full)
     return planMessage(next, reasonOf(unsent, members), muted, rules, context)
-  // A cause does not wait for the group interval, because it is sent only once.
-  if (unmuted.some((one) => isAwaiting(one) && context.explained?.has(one.alert.id)) && !context.full)
-    return planMessage(next, unsent.some((one) => one.alert.firing) ? 'firing' : 'updated', muted, rules, context)
   const acknowledged = rules.sendAcknowledged && unsent.length === 0 && isNewlyAcknowledged(unmuted)
   if (acknowledged && !context.full) return planMessage(next, 'acknowledged', muted, rules, context)
   const repeatMs = repeatTime(next, unmuted, rules)
   if (repeatMs !== null && repeatMs <= nowMs && !context.waiting && !context.full && unsent.length === 0) {
     return planMessage(next, 'repeat', muted, rules, context)
   }
-  return planWait(next, [flushMs, repeatMs, acknowledged ? nowMs : null], muted, rules, nowMs)
+  // A correction does not page, so it must never overtake and replace a message that is still in the outbox.
+  const correction = context.waiting || context.full ? null : planCorrection(next, unmuted, context)
+  const times = [flushMs, repeatMs, acknowledged ? nowMs : null]
+  return { ...planWait(correction?.group ?? next, times, muted, rules, nowMs), message: correction?.message ?? null }
+}
+
+const incidentOf = ({ alert }: GroupMember) => alert.labels.incident ?? ''
+const correctionsOf = ({ corrections }: GroupDocument, one: GroupMember) => corrections?.[incidentOf(one)] ?? 0
+
+function withCausesCompared(group: GroupDocument, { causes, nowMs }: GroupContext): GroupDocument {
+  const members = group.members.map((one) => {
+    const current = causes?.get(one.alert.id)
+    // While a more severe alert stands for the incident, the first cause is that alert's.
+    if (current === undefined || !one.told || one.supersededBy !== null) return one
+    return { ...one, stated: compared(one.stated ?? current, current, correctionsOf(group, one), nowMs) }
+  })
+  return { ...group, members }
+}
+
+/**
+ * Plans the message that replaces outdated causes, if one is due. It ignores the group interval. It has no new alert
+ * and no resolution, because either could open an incident at the receiver. Those keep their own schedule.
+ */
+function planCorrection(
+  group: GroupDocument,
+  unmuted: readonly GroupMember[],
+  { causes, nowMs }: GroupContext,
+): Pick<GroupPlan, 'group' | 'message'> | null {
+  const told = unmuted.filter((one) => one.told && one.alert.firing)
+  const due = told.filter(({ alert, stated }) => stated && causes?.has(alert.id) && isCorrectionDue(stated, nowMs))
+  if (due.length === 0) return null
+  const counts = group.members
+    .filter((one) => one.stated !== undefined || correctionsOf(group, one) > 0)
+    .map((one) => [one, due.some((other) => incidentOf(other) === incidentOf(one))] as const)
+    .map(([one, isCorrected]) => [incidentOf(one), correctionsOf(group, one) + Number(isCorrected)])
+  const withEarlierCause = ({ alert, stated }: GroupMember) => {
+    const current = causes?.get(alert.id)
+    const wasWrong = stated && current && stated.kind !== 'unknown' && !isSameCause(stated, current)
+    return wasWrong ? { ...alert, earlierCause: stated.title } : alert
+  }
+  const open = group.members.filter((one) => one.told && !one.endTold).map(({ alert }) => alert.severity)
+  return {
+    group: {
+      ...group,
+      members: withCausesStated(group.members, told, causes),
+      corrections: Object.fromEntries(counts),
+    },
+    message: {
+      reason: 'updated',
+      stillFiring: true,
+      firingSeverities: group.firingSeverities ?? [...new Set(open)],
+      relapses: group.relapses,
+      alerts: [...due, ...told.filter((one) => !due.includes(one))].map(withEarlierCause),
+    },
+  }
+}
+
+/** Notes the causes that a message with the `included` alerts states. */
+function withCausesStated(
+  members: readonly GroupMember[],
+  included: readonly GroupMember[],
+  causes: GroupContext['causes'],
+): GroupMember[] {
+  return members.map((one) => {
+    const current = causes?.get(one.alert.id)
+    if (!included.includes(one)) {
+      // The severities of one incident are separate alerts, and a message about either one replaces the earlier cause.
+      const isReplaced = included.some((other) => causes?.has(other.alert.id) && incidentOf(other) === incidentOf(one))
+      return isReplaced ? { ...one, stated: undefined } : one
+    }
+    if (current !== undefined) return { ...one, stated: asStated(current) }
+    // A message about an incident that cannot be read has no cause.
+    return one.alert.rule === incidentRule && !one.told ? { ...one, stated: unknownCause } : one
+  })
 }
 
 /**
@@ -134,7 +224,8 @@ export function isKnownProblem({ alert, told }: GroupMember, members: readonly G
   return !told && members.some(covers)
 }
 
-const isAwaiting = ({ awaitsCause, alert }: GroupMember) => awaitsCause && alert.firing
+const isCriticalIncident = ({ alert }: GroupMember) =>
+  alert.firing && alert.rule === incidentRule && alert.severity === 'critical'
 
 /** Clamps the stored times to now, so that a clock that was set back does not delay messages. */
 function clampTimes(group: GroupDocument, nowMs: number): GroupDocument {
@@ -158,8 +249,7 @@ export function flushTime(group: GroupDocument, unsent: readonly GroupMember[], 
 function isEscalation(unsent: readonly GroupMember[], { members, lastSeverity = 'info' }: GroupDocument): boolean {
   const rankOf = ({ alert }: GroupMember) => severityRank[alert.severity]
   // An incident becomes critical again only after it had recovered, and the channel may not know of that yet.
-  if (unsent.some(({ alert }) => alert.firing && alert.rule === incidentRule && alert.severity === 'critical'))
-    return true
+  if (unsent.some(isCriticalIncident)) return true
   const notifiedRanks = members.filter((one) => one.told && !one.endTold).map(rankOf)
   const newRanks = unsent.filter((one) => one.alert.firing).map(rankOf)
   const knownRank = notifiedRanks.length > 0 ? Math.max(...notifiedRanks) : severityRank[lastSeverity]
@@ -189,43 +279,43 @@ function planMessage(
   reason: NotificationReason,
   muted: ReadonlyMap<GroupMember, Mute>,
   rules: GroupRules,
-  { nowMs, explained }: GroupContext,
+  { nowMs, causes }: GroupContext,
 ): GroupPlan {
   const kept = (one: GroupMember) => rules.keepAlive && one.told && one.alert.firing
   // Like Prometheus, resends a resolution for a while, in case the receiver was down.
   const resendsResolution = ({ alert }: GroupMember) =>
     rules.keepAlive && !alert.firing && nowMs - (alert.endsMs ?? 0) < resendResolvedForMs
   const included = group.members.filter((one) => !muted.has(one) || kept(one))
-  // The severities of one incident are separate alerts, and a message about either one states the cause.
-  const awaitsCause = ({ alert, told, awaitsCause }: GroupMember) =>
-    alert.rule === incidentRule &&
-    (awaitsCause || !told) &&
-    !included.some((one) => one.alert.labels.incident === alert.labels.incident && explained?.has(one.alert.id))
-  const remaining = group.members
-    .filter((one) => muted.has(one) || one.alert.firing || resendsResolution(one))
+  const mutedIds = new Set([...muted.keys()].map(({ alert }) => alert.id))
+  const remaining = withCausesStated(group.members, included, causes)
+    .filter((one) => mutedIds.has(one.alert.id) || one.alert.firing || resendsResolution(one))
     .map((one) =>
-      muted.has(one)
-        ? { ...one, awaitsCause: one.told && awaitsCause(one) }
+      mutedIds.has(one.alert.id)
+        ? one
         : {
             ...one,
             told: true,
-            awaitsCause: awaitsCause(one),
             endTold: !one.alert.firing,
             toldAcknowledged: reason === 'acknowledged' ? true : one.toldAcknowledged,
           },
     )
   const [lastSeverity] = included.map(({ alert }) => alert.severity).sort((a, b) => severityRank[b] - severityRank[a])
-  const next = { ...group, members: remaining, newsSinceMs: null, lastMs: nowMs, lastSeverity }
-  const mutedIds = new Set([...muted.keys()].map(({ alert }) => alert.id))
+  const stillFiring = remaining.filter((one) => one.told && one.alert.firing)
+  const firingSeverities = [...new Set(stillFiring.map(({ alert }) => alert.severity))]
+  const wasCritical = group.firingSeverities?.includes('critical') ?? group.lastSeverity === 'critical'
+  const isRelapse = wasCritical && included.some((one) => !one.told && isCriticalIncident(one))
+  const relapses = isRelapse ? (group.relapses ?? 0) + 1 : group.relapses
+  const sent = { lastMs: nowMs, lastSeverity, firingSeverities, relapses }
+  const next = { ...group, ...sent, members: remaining, newsSinceMs: null }
   const unmuted = remaining.filter(({ alert }) => !mutedIds.has(alert.id))
   const planned = planWait(next, [repeatTime(next, unmuted, rules)], muted, rules, nowMs)
-  const stillFiring = remaining.filter((one) => one.told && one.alert.firing)
   return {
     ...planned,
     message: {
       reason,
       stillFiring: stillFiring.length > 0,
-      firingSeverities: [...new Set(stillFiring.map(({ alert }) => alert.severity))],
+      firingSeverities,
+      relapses,
       // Firing alerts come first, then an incident, then higher severities.
       alerts: included
         .map((one) => asSent(one, rules))
@@ -254,10 +344,12 @@ function planWait(
 ): GroupPlan {
   const forgetMs = group.lastMs === null ? nowMs : group.lastMs + rules.groupIntervalMs
   if (group.members.length === 0 && forgetMs <= nowMs) return { group: null, dueMs: null, message: null }
+  const mayBeCorrected = (one: GroupMember) =>
+    one.alert.firing && one.stated !== undefined && correctionsOf(group, one) < maxCorrections
   const due = [
     ...times.filter((timeMs) => timeMs !== null).map((timeMs) => (timeMs <= nowMs ? nowMs + outboxRetryMs : timeMs)),
     ...[...muted.values()].map((mute) => mute.untilMs),
-    ...(group.members.some(isAwaiting) ? [nowMs + causeCheckMs] : []),
+    ...(group.members.some(mayBeCorrected) ? [nowMs + causeCheckMs] : []),
     // An empty group is kept until its group interval has passed, because the interval still delays the next message.
     ...(group.members.length === 0 ? [forgetMs] : []),
   ]

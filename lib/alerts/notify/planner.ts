@@ -3,6 +3,7 @@ import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, Sto
 import { incidentRule } from '../builtin/memberRules'
 import { firingAlerts } from '../handlers/firingAlerts'
 import type { DecryptedChannel } from './channels/decryptedChannel'
+import type { CurrentCause } from './incidents/corrections'
 import { type IncidentAlerts, incidentAlertsAt, type recentIncidents } from './incidents/incidentAlerts'
 import type { WithContext } from './message/withContext'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
@@ -49,8 +50,8 @@ interface TouchedGroup {
   document: GroupDocument
   /** The alerts that an incident mutes in this cycle, by ID. */
   incidentMutes?: Map<string, Mute>
-  /** The IDs of the alerts of incidents whose cause is known in this cycle. */
-  explained?: ReadonlySet<string>
+  /** The first cause of each incident in this cycle, by the ID of its alert. */
+  causes?: ReadonlyMap<string, CurrentCause>
 }
 
 export class Planner {
@@ -95,7 +96,7 @@ export class Planner {
     const incidents = incidentAlertsAt(reader, this.#silencing, nowMs, this.#options.readIncidents)
     for (const group of touched.values()) await this.#applyIncidents(touched, group, incidents, nowMs)
     for (const group of touched.values())
-      group.explained = await incidents.explainedOf(group.document.members.map(({ alert }) => alert))
+      group.causes = await incidents.causesOf(group.document.members.map(({ alert }) => alert))
     const through = transitions.at(-1)?.seq ?? cursor
     const planned = await this.#commit(touched, { fromCursor: cursor, cursor: through, nowMs, ownership })
     // The revision is saved last, so that a failed cycle reconciles again.
@@ -240,7 +241,7 @@ export class Planner {
       const { group, dueMs, message } = planGroup(document, rules, {
         nowMs,
         muteOf: (member) => one.incidentMutes?.get(member.alert.id) ?? this.#muteOf(member, channel, nowMs),
-        explained: one.explained,
+        causes: one.causes,
         waiting: outbox.groups.has(groupKey),
         full: outbox.notifications >= outboxLimit,
       })
@@ -292,7 +293,7 @@ function merge(group: TouchedGroup, alert: GroupMember['alert'], supersededBy: s
     alert: known !== undefined && !known.alert.firing ? known.alert : alert,
     told: known?.told ?? false,
     toldAcknowledged: known?.toldAcknowledged ?? false,
-    awaitsCause: known?.awaitsCause ?? false,
+    stated: known?.stated,
     endTold: known?.endTold ?? false,
     supersededBy: alert.firing ? supersededBy : (supersededBy ?? known?.supersededBy ?? null),
   }

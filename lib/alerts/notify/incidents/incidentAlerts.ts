@@ -11,6 +11,7 @@ import { labelsOf, type NotifiedAlert } from '../notification'
 import { isQuiet } from '../quietHours'
 import type { ChannelRoute } from '../routes'
 import type { Silencing } from '../silencing'
+import { type CurrentCause, currentCauseOf } from './corrections'
 import { countsLeaderChanges, explains } from './explains'
 
 /** The longest time that an alert waits for the notification of an incident that explains it. */
@@ -93,15 +94,15 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
   }
 
   return {
-    /** Returns the IDs of the firing alerts that stand for an incident with a known cause. */
-    async explainedOf(alerts: readonly NotifiedAlert[]): Promise<Set<string>> {
-      const ids = new Set<string>()
-      for (const { id, rule, firing, labels, cluster: name } of alerts) {
-        const cluster = rule === incidentRule && firing ? await reader.cluster(name) : null
+    /** Returns the first cause of each firing alert that stands for an incident, by the ID of the alert. */
+    async causesOf(alerts: readonly NotifiedAlert[]): Promise<Map<string, CurrentCause>> {
+      const causes = new Map<string, CurrentCause>()
+      for (const { id, firing, labels, cluster: name } of alerts) {
+        const cluster = labels.incident !== undefined && firing ? await reader.cluster(name) : null
         const incident = cluster && (await incidentsOf(cluster)).find((one) => one.id === labels.incident)
-        if (incident && incident.causes[0]?.kind !== 'unknown') ids.add(id)
+        if (incident) causes.set(id, currentCauseOf(incident))
       }
-      return ids
+      return causes
     },
 
     /** Returns the silence of an incident that explains the alert. */

@@ -54,7 +54,9 @@ export function messageText(channel: DecryptedChannel, { notification, externalU
     fillTemplate(text, { plain: templateValues(alert, alerts.length, externalUrl), labels: alert.labels })
   const isTest = reason === 'test'
   const subject = isTest ? first?.summary : subjectOf(alerts)
-  const rawTitle = title === undefined || first === undefined ? `[${state}] ${subject}` : filled(title, first)
+  // A correction is marked even with a template, because it would otherwise look like a second page.
+  const mark = reason === 'updated' ? `[${state}] ` : ''
+  const rawTitle = title === undefined || first === undefined ? `[${state}] ${subject}` : mark + filled(title, first)
   // Line breaks would end an e-mail header.
   const line = truncate(
     escapeBidi(rawTitle)

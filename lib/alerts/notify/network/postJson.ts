@@ -20,6 +20,7 @@ export interface Network {
 
 export interface PostRequest {
   readonly url: string
+  readonly method?: 'POST' | 'PUT'
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
 }
@@ -32,10 +33,11 @@ const quotedCharacters = 200
 const permanentFailureStatuses = new Set([400, 413, 414, 422])
 
 /**
- * Sends one POST to a target that the address rules allow. Redirects are not followed, and the time and the response
+ * Sends one request to a target that the address rules allow. Redirects are not followed, and the time and the response
  * size are limited. Never throws. The outcome names only the host, because the rest of a URL may be a secret.
  */
-export async function postJson({ url, headers, body }: PostRequest, network: Network): Promise<SendOutcome> {
+export async function postJson(request: PostRequest, network: Network): Promise<SendOutcome> {
+  const { url, method = 'POST', headers, body } = request
   const target = new URL(url)
   const timeout = AbortSignal.timeout(network.timeoutMs)
   let receiver = target.hostname
@@ -52,7 +54,7 @@ export async function postJson({ url, headers, body }: PostRequest, network: Net
         ? checkedAddresses(target.hostname, network.check, network.resolve).then(pinnedLookup)
         : checkProxiedTarget(target, network.check, network.resolve).then(() => undefined)
     const response = await sendRequest(target, {
-      method: 'POST',
+      method,
       agent: false,
       lookup: await Promise.race([checked, timedOut]),
       proxy,

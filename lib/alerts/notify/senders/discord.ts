@@ -7,6 +7,8 @@ import { notSent } from '../sendOutcome'
 const embedsLimit = 10
 const charactersLimit = 5_500
 const titleLimit = 256
+/** The message flag SUPPRESS_NOTIFICATIONS. */
+const silentFlag = 1 << 12
 const colours = { info: 0x1565c0, warning: 0xb26a00, critical: 0xb3261e, resolved: 0x2e7d32 }
 
 /** Posts a title and one embed per alert to an incoming webhook. Alert text cannot create mentions or links. */
@@ -39,6 +41,7 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
         content: omitted === 0 ? escapeMarkdown(title) : `${escapeMarkdown(title)} (and ${omitted} more)`,
         embeds,
         allowed_mentions: { parse: [] },
+        ...(delivery.notification.reason === 'updated' && { flags: silentFlag }),
       }),
     },
     network,

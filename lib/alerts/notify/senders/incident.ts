@@ -5,10 +5,10 @@ import type { Notification } from '../notification'
 /**
  * A request to PagerDuty or Opsgenie. A group's firing alerts form one incident there, with their highest severity. If
  * the severity changes, a new incident replaces the old one. An acknowledged incident would otherwise not page again
- * when the severity rises.
+ * when the severity rises. A correction addresses only the incident that is open.
  */
 export interface IncidentStep {
-  readonly action: 'trigger' | 'acknowledge' | 'resolve'
+  readonly action: 'trigger' | 'update' | 'acknowledge' | 'resolve'
   readonly severity: Severity
   /** The deduplication key of a group and severity. It has at most 50 characters. */
   readonly key: string
@@ -18,17 +18,19 @@ const severities = ['critical', 'warning', 'info'] as const
 
 /** Lists the requests in sending order. A new incident opens before the old one is resolved, to leave no gap. */
 export function incidentSteps(notification: Notification): IncidentStep[] {
-  const { reason, groupKey } = notification
-  const step = (action: IncidentStep['action'], severity: Severity) => ({
+  const { reason, groupKey, relapses = 0 } = notification
+  const step = (action: IncidentStep['action'], severity: Severity, relapse = relapses) => ({
     action,
     severity,
-    key: keyOf(groupKey, severity),
+    key: keyOf(groupKey, severity, relapse),
   })
+  const beforeRelapse = relapses > 0 ? [step('resolve', 'critical', relapses - 1)] : []
   const highest = highestFiringSeverity(notification)
-  if (highest === null) return severities.map((severity) => step('resolve', severity))
+  if (highest === null) return [...severities.map((severity) => step('resolve', severity)), ...beforeRelapse]
   if (reason === 'acknowledged') return [step('acknowledge', highest)]
+  if (reason === 'updated') return [step('update', highest)]
   const others = severities.filter((severity) => severity !== highest)
-  return [step('trigger', highest), ...others.map((severity) => step('resolve', severity))]
+  return [step('trigger', highest), ...others.map((severity) => step('resolve', severity)), ...beforeRelapse]
 }
 
 /** Returns the highest severity that is firing at the receiver, including muted alerts, or null if none is. */
@@ -39,8 +41,9 @@ function highestFiringSeverity({ stillFiring, firingSeverities, alerts }: Notifi
   return severities.find((severity) => known.includes(severity)) ?? 'info'
 }
 
-function keyOf(groupKey: string, severity: Severity): string {
+function keyOf(groupKey: string, severity: Severity, relapse: number): string {
   // The critical key has no severity suffix, for compatibility with incidents that earlier versions opened.
-  const identity = severity === 'critical' ? groupKey : `${groupKey}\n${severity}`
+  const critical = relapse === 0 ? groupKey : `${groupKey}\ncritical\n${relapse}`
+  const identity = severity === 'critical' ? critical : `${groupKey}\n${severity}`
   return `etcdscope-${createHash('sha256').update(identity).digest('hex').slice(0, 40)}`
 }

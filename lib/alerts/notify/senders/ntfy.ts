@@ -6,6 +6,8 @@ const serverUrl = 'https://ntfy.sh'
 /** ntfy turns a longer message into an attachment. */
 const messageBytes = 4_000
 const priorities = { critical: 5, warning: 4, info: 3 } as const
+/** At this priority, a phone neither sounds nor vibrates. */
+const asCorrection = { priority: 2, tags: ['memo'] }
 
 /** Publishes as JSON. Tapping the notification opens the alert. */
 export const sendNtfy: Sender<'ntfy'> = async (channel, delivery, network) => {
@@ -25,6 +27,7 @@ export const sendNtfy: Sender<'ntfy'> = async (channel, delivery, network) => {
         message: truncateToBytes(message, messageBytes),
         priority: firing.length === 0 ? priorities.info : priorities[highest ?? 'info'],
         tags: [firing.length === 0 ? 'white_check_mark' : 'rotating_light'],
+        ...(delivery.notification.reason === 'updated' && asCorrection),
         ...(first === undefined ? {} : { click: alertUrl(delivery.externalUrl, first) }),
       }),
     },

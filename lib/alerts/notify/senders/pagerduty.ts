@@ -25,10 +25,12 @@ export const sendPagerduty: Sender<'pagerduty'> = async (channel, delivery, netw
   if (routingKey === undefined) return notSent('The routing key is not set.')
   let outcome: SendOutcome = sent(null, 'Nothing to send.')
   for (const step of incidentSteps(delivery.notification)) {
-    const event = { routing_key: routingKey, event_action: step.action, dedup_key: step.key }
-    const body = step.action === 'trigger' ? triggerBody(event, step, channel, delivery) : JSON.stringify(event)
+    // PagerDuty adds a trigger with the key of an open alert to that alert's log, and notifies nobody.
+    const action = step.action === 'update' ? 'trigger' : step.action
+    const event = { routing_key: routingKey, event_action: action, dedup_key: step.key }
+    const body = action === 'trigger' ? triggerBody(event, step, channel, delivery) : JSON.stringify(event)
     outcome = await postJson(
-      { url: url ?? eventsUrl, headers: { 'idempotency-key': `${delivery.key}-${step.severity}` }, body },
+      { url: url ?? eventsUrl, headers: { 'idempotency-key': `${delivery.key}-${step.key}` }, body },
       network,
     )
     if (!outcome.ok) return outcome
@@ -76,6 +78,7 @@ function triggerBody(
           alerts: shown.map((alert) => ({
             status: alert.firing ? 'firing' : 'resolved',
             summary: alert.summary,
+            earlierCause: alert.earlierCause,
             health: alert.health,
             surroundings: alert.surroundings,
             labels: alert.labels,

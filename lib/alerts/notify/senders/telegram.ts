@@ -21,6 +21,7 @@ export const sendTelegram: Sender<'telegram'> = async (channel, delivery, networ
         ...(topic !== undefined && { message_thread_id: Number(topic) }),
         text: truncate([title, ...parts, ...rest].join('\n\n'), textLimit),
         link_preview_options: { is_disabled: true },
+        ...(delivery.notification.reason === 'updated' && { disable_notification: true }),
       }),
     },
     network,

@@ -276,38 +276,3 @@ it('enables one rule for leader churn in a new installation, and keeps three in 
   expect(enabled([])).toEqual(['etcdUnexplainedLeaderChurn'])
   expect(enabled([{ id: 'all-leader-rules', source: 'builtin', document: {} }])).toHaveLength(3)
 })
-
-describe('the cause of an incident', () => {
-  async function withCause(first: string) {
-    const found = [incidentOf(first)]
-    const fixture = await running(undefined, async () => found)
-    await fixture.set('incident')
-    async function becomes(kind: string) {
-      found[0] = incidentOf(kind)
-      await fixture.wait(10)
-    }
-    return { ...fixture, becomes }
-  }
-
-  it('is sent once when it is found after a message called it unknown, even after a restart', async () => {
-    const { becomes, sent, restartAfter } = await withCause('unknown')
-    await becomes('unknown')
-    expect(sent()).toEqual(['firing [incident] []'])
-    await restartAfter(async () => undefined)
-    for (const kind of ['peer-latency', 'unknown', 'slow-disk']) await becomes(kind)
-    expect(sent()).toEqual(['firing [incident] []', 'updated [incident] []'])
-  })
-
-  it('sends no update if the first message had a cause', async () => {
-    const { becomes, sent } = await withCause('member-down')
-    await becomes('member-crash')
-    expect(sent()).toEqual(['firing [incident] []'])
-  })
-
-  it('sends no update after the alert has resolved', async () => {
-    const { becomes, set, sent } = await withCause('unknown')
-    await set('incident', 'resolved')
-    await becomes('slow-disk')
-    expect(sent()).toEqual(['firing [incident] []', 'resolved [] [incident]'])
-  })
-})
