@@ -1,5 +1,5 @@
 import type { Operation } from '../contract'
-import { lengthOf, type TimeSpan } from '../core/time/timeSpan'
+import { lengthOf, overlaps, type TimeSpan } from '../core/time/timeSpan'
 import { formatCount, formatDuration } from '../format/units'
 import type { LeaderChangeInput } from '../store/store'
 import type { MassDeletion } from './deletions/deletionTracker'
@@ -11,6 +11,7 @@ import { massExpiriesOf } from './detectors/leaseExpiry'
 import { snapshotsOf } from './detectors/snapshotTransfer'
 import { storageObservedMs } from './detectors/storageFailure'
 import { withDifferences } from './differences'
+import { type Fact, factsOf } from './facts/factsOf'
 import { type DetectorFinding, findingOf } from './finding'
 import { type Symptom, symptomsOf } from './symptoms'
 import { changesOf } from './timeline/clusterChanges'
@@ -21,6 +22,7 @@ type TimedOperation = TimeSpan & Pick<Operation, 'kind' | 'summary'> & { readonl
 
 /** The results of all detectors for a period. The results are small, so they are cached instead of the samples. */
 export interface Analysis {
+  readonly facts: readonly Fact[]
   readonly findings: readonly DetectorFinding[]
   readonly symptoms: readonly Symptom[]
   /** Errors that etcd has begun to log repeatedly. They say nothing about clients. */
@@ -49,10 +51,12 @@ export function analyze(timeline: Timeline, { logSurges = [], deletions = [] }: 
     ...timeline.blindness.map(({ toMs }) => toMs),
   )
   const isProbed = members.some((member) => timeline.values('readProbes', member).some((rate) => rate > 0))
+  const findings = detectors.flatMap((detector) =>
+    detector.detect(timeline, deletions).map((one) => withDifferences(timeline, findingOf(detector, one))),
+  )
   return {
-    findings: detectors.flatMap((detector) =>
-      detector.detect(timeline, deletions).map((one) => withDifferences(timeline, findingOf(detector, one))),
-    ),
+    facts: factsOf(timeline, deletions),
+    findings: findings.map((one) => ({ ...one, isOnLeader: one.members.some((name) => hasLed(timeline, name, one)) })),
     symptoms: symptomsOf(timeline),
     logSurges,
     operations: operationsOf(timeline),
@@ -60,6 +64,10 @@ export function analyze(timeline: Timeline, { logSurges = [], deletions = [] }: 
     observed: members.length === 0 && storageMs === null ? [] : [{ fromMs: span.fromMs, toMs, members, isProbed }],
   }
 }
+
+/** A fault can cost a member its leadership before the first scrape that shows the fault. */
+const hasLed = (timeline: Timeline, member: string, span: TimeSpan) =>
+  timeline.historyOf(member)?.states.some((one) => one.state === 'leader' && overlaps(one, span, 10_000)) ?? false
 
 function operationsOf(timeline: Timeline): TimedOperation[] {
   const operation = (

@@ -60,6 +60,7 @@ export class Analyzer {
     const parts = past.flatMap(({ fromMs }) => this.#past.get(fromMs) ?? [])
     if (range.toMs >= presentMs) parts.push(await this.#presentOf(presentMs, nowMs))
     return {
+      facts: parts.flatMap((one) => one.facts),
       findings: parts.flatMap((one) => one.findings),
       symptoms: parts.flatMap((one) => one.symptoms),
       logSurges: parts.flatMap((one) => one.logSurges),
@@ -149,9 +150,10 @@ export function chunksOf(span: TimeSpan): TimeSpan[] {
 }
 
 function partOf(analysis: Analysis, chunk: TimeSpan): Analysis {
-  const { findings, symptoms, logSurges, operations, leaderChanges, observed } = analysis
+  const { facts, findings, symptoms, logSurges, operations, leaderChanges, observed } = analysis
   const isInside = (atMs: number) => atMs >= chunk.fromMs && atMs < chunk.toMs
   return {
+    facts: facts.filter((one) => overlaps(one, chunk)),
     findings: findings.filter((one) => overlaps(widened(one, 0, one.holdMs ?? 0), chunk)),
     symptoms: symptoms.filter((one) => overlaps(one, chunk)),
     logSurges: logSurges.filter((one) => overlaps(one, chunk)),

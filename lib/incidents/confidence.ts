@@ -1,16 +1,61 @@
-import type { IncidentCause } from '../contract'
-import { chained, hullOf, intersect, lengthOf, type TimeSpan, widened } from '../core/time/timeSpan'
+import type { CauseKind, IncidentCause } from '../contract'
+import { contains, overlaps, widened } from '../core/time/timeSpan'
 import { detectorOf } from './detectors'
-import type { DetectorFinding } from './finding'
+import type { Election } from './elections/election'
+import type { Fact } from './facts/factsOf'
+import { listFacts } from './facts/listFacts'
+import { convincingScore, type DetectorFinding } from './finding'
 import type { IncidentGroup } from './groupIncidents'
-import { sumOf } from './timeline/timeline'
+import type { Symptom } from './symptoms'
 
-/** A detector can confirm that a condition existed. This file decides whether it also caused the incident (ADR 0034). */
+/** Only this file confirms a cause. A stored fact must state it, and it must leave nothing unexplained (ADR 0075). */
 
 /** Scrapes can show a cause and its effect this far apart. */
 const lagMs = 15_000
 
-const isSlowing = ({ kind }: DetectorFinding) => detectorOf[kind].slowsClients === 'often'
+/** Returns the fact that states a cause on these members. It is given the facts of the cause's time. */
+type Statement = (facts: readonly Fact[], members: readonly string[]) => Fact | undefined
+
+const anywhere =
+  (kind: Fact['kind']): Statement =>
+  (facts) =>
+    facts.find((one) => one.kind === kind)
+
+const onEachMember =
+  (...kinds: readonly Fact['kind'][]): Statement =>
+  (facts, members) => {
+    const found = members.map((name) => facts.find((one) => kinds.includes(one.kind) && one.members.includes(name)))
+    return found.includes(undefined) ? undefined : found[0]
+  }
+
+/** Such a fact does not say which member is at fault, so it states no cause that blames one. */
+const withoutBlame =
+  (kind: Fact['kind']): Statement =>
+  (facts, members) =>
+    members.length === 0 ? anywhere(kind)(facts, members) : undefined
+
+const statedBy: Partial<Record<CauseKind, Statement>> = {
+  'failed-start': onEachMember('fatal-line'),
+  'member-crash': onEachMember('fatal-line'),
+  'member-stopped': onEachMember('signal'),
+  'quota-exceeded': anywhere('nospace-alarm'),
+  corruption: withoutBlame('corrupt-alarm'),
+  // Silence alone also fits a fault between etcdscope and the cluster.
+  'quorum-lost': (...given) =>
+    onEachMember('no-response', 'no-leader')(...given) &&
+    (anywhere('no-leader')(...given) ?? onEachMember('signal', 'fatal-line')(...given)),
+  'membership-change': onEachMember('member-unstarted', 'member-removed'),
+  'cluster-mismatch': withoutBlame('other-cluster-id'),
+  'certificate-expired': anywhere('certificate-expired'),
+  'mass-deletion': anywhere('keys-deleted'),
+  'storage-failure': anywhere('storage-check-failed'),
+}
+
+/** A detector cannot confirm its finding, but its doubts count. */
+const isDoubted = ({ score, suspectedTitle, evidence }: DetectorFinding) =>
+  score < convincingScore || suspectedTitle !== undefined || evidence.some(({ supports }) => !supports)
+
+export const rivalsOf = ({ kind, rivals = detectorOf[kind].rivals }: DetectorFinding) => rivals
 
 const uncapitalized = ({ title, members }: DetectorFinding) =>
   members.some((name) => title.startsWith(name)) ? title : title.charAt(0).toLowerCase() + title.slice(1)
@@ -19,36 +64,54 @@ const uncapitalized = ({ title, members }: DetectorFinding) =>
 export function assess(
   cause: DetectorFinding,
   incident: IncidentGroup,
-): Pick<IncidentCause, 'confidence' | 'check' | 'title' | 'summary' | 'damagedMemberIds'> {
-  const { title, summary, suspectedTitle, isConfirmed, damagedMemberIds = [] } = cause
-  // Damage is a fact even if it did not cause this incident.
+  facts: readonly Fact[],
+): Pick<IncidentCause, 'confidence' | 'check' | 'fact' | 'unexplained' | 'title' | 'summary' | 'damagedMemberIds'> {
+  const { kind, members, title, summary, suspectedTitle, damagedMemberIds = [] } = cause
+  const near = facts.filter((one) => overlaps(one, cause, lagMs))
+  const stated = isDoubted(cause) ? undefined : statedBy[kind]?.(near, members)
+  const [fact] = listFacts(stated ? [stated] : []).facts
+  const unexplained = unexplainedBy(cause, incident)
+  // Damage does not depend on whether it caused this incident.
   const damage = damagedMemberIds.length > 0 && { damagedMemberIds: [...damagedMemberIds] }
-  const [alternatives = 'other causes', check = "Read the members' logs for that time."] =
-    cause.rivals ?? detectorOf[cause.kind].rivals ?? []
-  const doubt = isConfirmed ? coincidence(cause, incident) : `The evidence also fits ${alternatives}.`
-  if (doubt === null) return { confidence: 'confirmed', check: null, title, summary, ...damage }
+  const common = { ...(fact && { fact }), unexplained, ...damage }
+  if (fact && unexplained.length === 0) return { confidence: 'confirmed', check: null, title, summary, ...common }
+  const [alternatives, check = 'Check whether the problem ends when this condition alone has ended.'] =
+    (fact ? null : rivalsOf(cause)) ?? []
   return {
     confidence: 'possible',
-    check: isConfirmed ? 'Check whether clients recover when this condition alone has ended.' : check,
-    title: (!isConfirmed && suspectedTitle) || `Suspected: ${uncapitalized(cause)}`,
-    summary: `${summary} ${doubt}`,
-    ...damage,
+    check,
+    title: suspectedTitle ?? `Suspected: ${uncapitalized(cause)}`,
+    summary: alternatives ? `${summary} The evidence also fits ${alternatives}.` : summary,
+    ...common,
   }
 }
 
-function coincidence(cause: DetectorFinding, { causes, symptoms }: IncidentGroup): string | null {
-  const harm = symptoms.filter(({ kind, opens }) => opens !== null && kind !== 'election')
-  if (detectorOf[cause.kind].slowsClients === 'never' && harm.some(({ kind }) => kind === 'reads'))
-    return 'This does not explain the slow or failed reads.'
-  const spans = chained(harm, 0).map(hullOf)
-  const explainedMs = (span: TimeSpan) => Math.max(0, lengthOf(intersect(span, widened(cause, lagMs))))
-  if (2 * sumOf(spans.map(explainedMs)) < sumOf(spans.map(lengthOf)))
-    return 'Clients were also affected for a long time without it.'
-  const [first = cause] = causes
-  if (2 * lengthOf(widened(cause, 0, lagMs)) < lengthOf(first))
-    return 'It lasted for only a small part of the incident.'
-  const rival = causes.find(
-    (one) => one.kind !== cause.kind && isSlowing(one) && one.score >= Math.max(0.5, cause.score - 0.2),
-  )
-  return rival && isSlowing(cause) ? `Another cause also fits: ${uncapitalized(rival)}.` : null
+/** Returns the symptoms, and the other findings that opened the incident, outside a cause's time or members. */
+function unexplainedBy(cause: DetectorFinding, { causes, symptoms }: IncidentGroup) {
+  const { slowsClients, measuredBy } = detectorOf[cause.kind]
+  const time = widened(cause, lagMs, lagMs + (cause.holdMs ?? 0))
+  const isEverywhere = cause.detector.isClusterWide === true || cause.members.length === 0
+  const covers = ({ fromMs, toMs, members }: DetectorFinding | Symptom, spreads: boolean) =>
+    contains(time, fromMs) &&
+    contains(time, toMs) &&
+    (isEverywhere || spreads || members.every((name) => cause.members.includes(name)))
+  // The leader's trouble and the load of writes reach the clients of every member, but they stop no other member.
+  const reachesAll = cause.isOnLeader === true || measuredBy !== undefined
+  const explains = (one: Symptom) =>
+    !(slowsClients === 'never' && one.kind === 'reads') && covers(one, reachesAll && one.kind !== 'outage')
+  return [
+    ...symptoms.filter((one) => !explains(one)),
+    ...causes
+      .filter((one) => one !== cause && one.opens !== null && !covers(one, false))
+      .map((one) => ({ ...one, text: `${one.suspectedTitle ?? `Suspected: ${uncapitalized(one)}`}.` })),
+  ].map(({ kind, members, text }) => ({ kind, members: [...members], text }))
+}
+
+/** Of the causes of a leader change, only a logged handover is confirmed. */
+export function assessElection(
+  { kind, check }: { readonly kind: string; readonly check: string },
+  { transfer, signal }: Election,
+): Pick<IncidentCause, 'confidence' | 'check' | 'fact'> {
+  const fact = kind === 'planned-move' || (kind === 'graceful-stop' && signal) ? transfer : undefined
+  return fact ? { confidence: 'confirmed', check: null, fact } : { confidence: 'possible', check }
 }

@@ -7,8 +7,11 @@ import type { Analysis } from './analyze'
 import { assess } from './confidence'
 import { ledByDifferences } from './differences'
 import { leaderChangeItem } from './elections/leaderChangeItem'
+import type { Fact } from './facts/factsOf'
+import { factsAround, listFacts } from './facts/listFacts'
 import { convincingScore, type DetectorFinding } from './finding'
 import type { IncidentGroup } from './groupIncidents'
+import { isExplainedBy } from './rankCauses'
 import type { Symptom } from './symptoms'
 import { stepMs } from './timeline/sampleGrid'
 import { withWriter } from './withWriter'
@@ -40,17 +43,20 @@ function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {
     ({ score, detector }) => score >= convincingScore && !repeatsSymptom.includes(detector.kind),
   )
   const observations = [...symptoms.map(({ text }) => text), ...effects.map(effectText)].slice(0, maxObservations)
-  const causes = incident.causes.filter(({ score }) => score >= minScore).map((one) => causeOf(one, incident))
+  const facts = factsAround(incident, analysis.facts)
+  const causes = incident.causes
+    .filter(({ score }) => score >= minScore)
+    .map((one) => causeOf(one, { ...incident, symptoms }, facts))
   const precededBy = changesBefore(incident, analysis)
-  const isExplained = (causes[0]?.score ?? 0) >= convincingScore
   const impact = impactOf(incident, symptoms, analysis)
-  const ranked = isExplained
+  const ranked = isExplainedBy(incident.causes)
     ? causes.filter(({ score }) => score >= convincingScore)
     : [unknownCause(unknownTitle(incident, impact.members), precededBy), ...causes]
   return {
     severity: incident.severity,
     title: ranked[0]?.title ?? '',
     impact,
+    ...listFacts(facts),
     causes: ranked,
     observations,
     precededBy,
@@ -62,7 +68,7 @@ function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {
 }
 
 const effectText = ({ title, evidence }: DetectorFinding) =>
-  `Probably part of the same fault: ${title}. ${evidence[0]?.text ?? ''}`.trim()
+  `At the same time: ${title}. ${evidence[0]?.text ?? ''}`.trim()
 
 /** Keeps the longest symptom of each kind and set of members. */
 function strongest(symptoms: readonly Symptom[]): Symptom[] {
@@ -77,10 +83,10 @@ function strongest(symptoms: readonly Symptom[]): Symptom[] {
     )
 }
 
-function causeOf(finding: DetectorFinding, incident: IncidentGroup): IncidentCause {
+function causeOf(finding: DetectorFinding, incident: IncidentGroup, facts: readonly Fact[]): IncidentCause {
   const { kind, score, members, prefix, client, evidence, nextStep } = finding
   const names = { members: [...members], prefix: prefix ?? null, client: client ?? null }
-  return { kind, score, ...assess(finding, incident), ...names, evidence: [...evidence], nextStep }
+  return { kind, score, ...assess(finding, incident, facts), ...names, evidence: [...evidence], nextStep }
 }
 
 function changesBefore(

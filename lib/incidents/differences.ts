@@ -104,7 +104,6 @@ export function withDifferences(timeline: Timeline, finding: DetectorFinding): D
     ...finding,
     differences,
     members: [member],
-    isConfirmed: false,
     suspectedTitle: `${member} has a new peer address, and the others possibly dial the old one`,
     summary: `Peer connections to ${member} fail. The others dial the address in the member list, which a restart does not change.`,
     rivals: ['a firewall that blocks the new address', '`etcdctl member list` shows the address that the others dial.'],

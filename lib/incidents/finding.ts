@@ -33,12 +33,10 @@ export interface Suspicion extends TimeSpan {
   readonly nextStep: string
   /** Clues that do not apply are false. */
   readonly clues: readonly (Clue | false)[]
-  /** True if the clues rule out the detector's `rivals`. A clue against the cause overrides it. */
-  readonly isConfirmed?: boolean
-  /** The title while the cause is not confirmed. By default, `title` is marked as suspected. */
-  readonly suspectedTitle?: string
+  /** Replaces `title` if that would say too much even as a suspicion. No fact confirms such a finding. */
+  readonly suspectedTitle?: string | undefined
   /** Replaces the detector's `rivals`. */
-  readonly rivals?: Rivals
+  readonly rivals?: Rivals | null
   /** The kind to report, if the evidence points away from the detector's own kind. */
   readonly kind?: FoundKind
   /** The number of writes or bytes that the finding claims. A prefix is named only if it accounts for half of them. */
@@ -83,7 +81,7 @@ export interface Finder {
 
 /** Everything about one cause, with the main way to find it. */
 export interface Detector extends Finder {
-  /** Null if the cause is observed directly, as an alarm or a logged error is. */
+  /** Null if no particular other cause is known to produce the same evidence. */
   readonly rivals: Rivals | null
   /**
    * If several causes that `often` slow clients occur together, any of them may be a coincidence. One that `never` does
@@ -113,6 +111,10 @@ export interface DetectorFinding extends Omit<Suspicion, 'clues'> {
   readonly score: number
   readonly evidence: readonly CauseEvidence[]
   readonly differences?: readonly Difference[]
+  /** True if one of its members was the leader, whose trouble can reach the clients of every member. */
+  readonly isOnLeader?: boolean
+  /** True if it opens nothing and covers less than half of its incident. It is then never the first cause. */
+  readonly isIncidental?: boolean
 }
 
 export function findingOf(detector: Finder, { clues, ...suspicion }: Suspicion): DetectorFinding {
@@ -120,13 +122,10 @@ export function findingOf(detector: Finder, { clues, ...suspicion }: Suspicion):
   const total = found.reduce((sum, { weight }) => sum + weight, 0)
   const score = Math.round(Math.min(0.99, Math.max(0, total)) * 100) / 100
   const evidence = found.map(({ weight, ...fact }) => ({ ...fact, supports: weight >= 0 }))
-  const isConfirmed =
-    suspicion.isConfirmed === true && score >= convincingScore && evidence.every(({ supports }) => supports)
   return {
     kind: detector.kind,
     ...suspicion,
     detector,
-    isConfirmed,
     score,
     evidence,
     opens: score >= convincingScore ? suspicion.opens : null,

@@ -65,9 +65,8 @@ export function withLastSeconds(timeline: Timeline, exits: readonly MemberOutage
     shared: undefined,
     prefix,
     client,
-    isConfirmed: kill !== undefined,
     title: `Large reads exhaust the memory of ${member}`,
-    suspectedTitle: `${suspicion.title}, possibly because large reads exhaust its memory`,
+    suspectedTitle: kill ? undefined : `${suspicion.title}, possibly because large reads exhaust its memory`,
     summary: `${text} ${memory}.`,
     rivals: [
       'a kill for another reason',

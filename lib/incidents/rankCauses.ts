@@ -25,15 +25,6 @@ export function isEffect(finding: DetectorFinding, all: readonly DetectorFinding
   )
 }
 
-/** A brief restart can bring the setting that causes a fault, but the stop does not explain what outlasts it. */
-const isPastRestart = ({ kind, opens, toMs }: DetectorFinding, all: readonly DetectorFinding[]) =>
-  kind === 'member-stopped' &&
-  opens === null &&
-  all.some(
-    (one) =>
-      one.score >= convincingScore && (one.opens === 'warning' || one.opens === 'critical') && one.toMs > toMs + 10_000,
-  )
-
 /**
  * Returns the best finding for each kind and set of members, most likely first. A cause comes before its effects and
  * lasts about as long as they do, so late and brief findings rank lower.
@@ -43,13 +34,20 @@ export function rankCauses(separate: readonly DetectorFinding[], incident: TimeS
   const keyOf = ({ detector, kind, members }: DetectorFinding) =>
     detector.combine && kind === detector.kind ? kind : `${kind} ${members}`
   const losses = findings.filter(({ kind, score }) => kind === 'quorum-lost' && score >= convincingScore)
-  const rankOf = (finding: DetectorFinding) => {
-    if (finding.score < convincingScore) return finding.score - 1
-    if (isPastRestart(finding, findings)) return 0
-    if (finding.score >= decisiveScore) return finding.score + 1
-    const same = findings.filter((other) => keyOf(other) === keyOf(finding))
+  const sameAs = (finding: DetectorFinding) => findings.filter((other) => keyOf(other) === keyOf(finding))
+  const coverageOf = (same: readonly DetectorFinding[]) => {
     const coveredMs = same.reduce((sum, one) => sum + Math.max(0, sharedMs(one, incident)), 0)
-    const coverage = Math.min(1, (coveredMs + 10_000) / (lengthOf(incident) + 10_000))
+    return Math.min(1, (coveredMs + 10_000) / (lengthOf(incident) + 10_000))
+  }
+  // Routine work, such as a restart or a removal, can bring a fault, but it does not explain what outlasts it.
+  const isIncidental = (same: readonly DetectorFinding[]) =>
+    same.every(({ opens }) => opens === null) && coverageOf(same) < 0.5
+  const rankOf = (finding: DetectorFinding) => {
+    const same = sameAs(finding)
+    if (finding.score < convincingScore) return finding.score - 1
+    if (isIncidental(same)) return 0
+    if (finding.score >= decisiveScore) return finding.score + 1
+    const coverage = coverageOf(same)
     const isLate = same.every(({ fromMs }) => fromMs > incident.fromMs + effectLagMs / 2)
     // A cause that was absent while the quorum was lost explains only the lesser part of the incident.
     const isLesser =
@@ -66,8 +64,13 @@ export function rankCauses(separate: readonly DetectorFinding[], incident: TimeS
       // A long condition is found once per analyzed period. Only the first finding has a healthy baseline.
       const chain = chained(all, 0).find((one) => one.includes(longest))
       const best = chain?.find(({ score }) => score === longest.score) ?? longest
-      return { finding: { ...best, ...hullOf(all), ...best.detector.combine?.(all) }, rank: rankOf(best) }
+      const finding = { ...best, ...hullOf(all), ...best.detector.combine?.(all) }
+      return { finding: { ...finding, isIncidental: isIncidental(sameAs(best)) }, rank: rankOf(best) }
     })
     .sort((a, b) => b.rank - a.rank)
     .map(({ finding }) => finding)
 }
+
+/** Whether ranked causes explain their incident. Otherwise, its cause is unknown. */
+export const isExplainedBy = ([first]: readonly DetectorFinding[]) =>
+  first !== undefined && first.score >= convincingScore && !first.isIncidental

@@ -25,7 +25,7 @@ export function withSharedFaults(findings: readonly DetectorFinding[]): Detector
       ...finding,
       ...finding.shared?.describe(listText(members)),
       members,
-      isConfirmed: group.every(({ isConfirmed }) => isConfirmed),
+      ...(group.every(({ suspectedTitle }) => suspectedTitle === undefined) && { suspectedTitle: undefined }),
       damagedMemberIds: [...new Set(group.flatMap((one) => one.damagedMemberIds ?? []))].sort(),
       evidence: uniqueBy(
         group.flatMap((one) => one.evidence),

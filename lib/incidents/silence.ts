@@ -25,7 +25,7 @@ export function networkOutage(timeline: Timeline, member: string, silences: read
   const silent = `${member} did not respond ${durationsText(silences)}.`
   return {
     kind: 'member-isolated' as const,
-    isConfirmed: true,
+    suspectedTitle: undefined,
     title: `${member} ${silences.length > 1 ? 'keeps losing' : 'lost'} its network`,
     summary: `${silent} ${text}`,
     nextStep: `Check the network interface, the switch port, the routes and the firewall of the host of ${member}.`,

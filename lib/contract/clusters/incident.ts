@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { time } from '../api/common'
+import { incidentFact } from './incidentFact'
 import { logLevels } from './logKinds'
 import { causeConfidence, leaderChange } from './member'
 
@@ -76,6 +77,10 @@ const incidentCause = z.object({
   client: z.string().nullable().describe('The address or user of the client involved, if it is known.'),
   summary: z.string(),
   evidence: z.array(evidence),
+  unexplained: z
+    .array(z.object({ kind: z.string(), members: memberNames, text: z.string() }))
+    .optional()
+    .describe('The symptoms and other causes of the incident that are outside the time or the members of this cause.'),
   nextStep: z.string(),
 })
 export type IncidentCause = z.infer<typeof incidentCause>
@@ -123,8 +128,17 @@ const diagnosed = z.object({
     members: memberNames.describe('Names of the members whose clients were affected.'),
     summary: z.string(),
   }),
+  facts: z
+    .array(incidentFact)
+    .optional()
+    .describe(
+      'What was observed, whatever the causes are. Oldest first. Absent if version 1.3 or earlier stored the incident.',
+    ),
+  omittedFacts: z.number().int().optional().describe('Present if there were too many facts to list.'),
   causes: z.array(incidentCause).describe('Most likely first. With weak evidence, the first kind is "unknown".'),
-  observations: z.array(z.string()).describe('What was unusual, including effects of the cause.'),
+  observations: z
+    .array(z.string())
+    .describe('Symptoms, and what detectors found at the same time. Unlike `facts`, these can be inferred.'),
   precededBy: z.array(precedingChange).describe('What changed in the cluster just before. Oldest first.'),
   leaderChanges: z.array(leaderChange.omit({ causes: true })).describe('Oldest first.'),
 })

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { withoutUserInfo } from '../../core/text/withoutUserInfo'
 import { hexId, int64, time } from '../api/common'
+import { incidentFact } from './incidentFact'
 import { leaderClassifications } from './leaderTransition'
 
 /** A status document of an earlier release can have a password in a URL. */
@@ -99,7 +100,10 @@ export type MemberState = z.infer<typeof memberState>
 export const causeConfidence = {
   confidence: z
     .enum(['confirmed', 'possible'])
-    .describe('`confirmed` only if the evidence rules out the other causes that have the same symptoms.'),
+    .describe(
+      '`confirmed` if `fact` states the cause and it leaves nothing unexplained. Without `fact`, the value comes from version 1.3 or earlier, and is only a suspicion.',
+    ),
+  fact: incidentFact.optional().describe('The stored fact that states this cause, if there is one.'),
   check: z.string().nullable().describe('What would decide between a possible cause and its alternatives.'),
 }
 

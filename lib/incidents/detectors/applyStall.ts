@@ -56,7 +56,6 @@ export const applyStall: Detector = {
           return {
             ...episode,
             opens: 'warning' as const,
-            isConfirmed: committed > 0,
             title: `${member} is running but applies nothing`,
             summary: `${member} applied no entries for ${formatDuration(lengthOf(episode))}, although it kept receiving Raft messages. Its writes and linearizable reads time out, and its watches are stale.`,
             nextStep: `Keep clients away from ${member}. Check whether its log still grows, because etcd blocks if nothing reads its log pipe, and whether its disk responds. Otherwise send it SIGQUIT, which prints what it waits for, and start it again.`,

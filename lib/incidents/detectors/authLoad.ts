@@ -32,7 +32,6 @@ export const authLoad: Detector = {
         ...episode,
         client: heaviest(lines, remoteHostOf) ?? heaviest(lines, ({ fields }) => fields.user),
         opens: isCostly ? severityOfLoad(episode, cpu.during >= 0.25 && isHarmful(timeline, episode)) : null,
-        isConfirmed: isCostly,
         title: `Frequent logins on ${names}`,
         summary: `Clients log in to ${names} at ${logins.text}. Each password check is expensive by design.`,
         nextStep: 'Make the client reuse its connection and token, or authenticate it with a client certificate.',

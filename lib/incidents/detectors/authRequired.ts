@@ -64,7 +64,6 @@ export const authRequired: Detector = {
           ...span,
           members: [],
           opens: !harmsClients ? 'info' : drop ? 'critical' : 'warning',
-          isConfirmed: enabled !== null || line !== undefined,
           title: `${enabled === null ? 'Authentication is required' : 'Authentication was enabled'}, and ${harmsClients ? 'clients have' : 'etcdscope has'} no valid user`,
           summary: facts.join(' '),
           ...(harmsClients && {

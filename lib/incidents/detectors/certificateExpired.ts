@@ -64,7 +64,6 @@ export const certificateExpired: Detector = {
           ...span,
           members,
           opens: isTotal ? 'critical' : 'warning',
-          isConfirmed: true,
           title,
           summary: `${title}. ${texts[use].effect}`,
           nextStep: texts[use].nextStep,

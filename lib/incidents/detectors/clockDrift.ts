@@ -54,7 +54,6 @@ export const clockDrift: Detector = {
         members,
         opens: offset !== undefined || lengthOf(span) >= sustainedMs ? 'warning' : 'info',
         holdMs: episode === undefined ? repeatMs : 0,
-        isConfirmed: offset !== undefined,
         title: `Clock drift on ${names}`,
         summary: `The clock of ${names} differs from the others by about ${formatDuration(driftMs)}. Raft does not depend on it, but certificates, tokens and timestamps do.`,
         nextStep: `Check time synchronization on ${names}, for example with \`chronyc tracking\`.`,

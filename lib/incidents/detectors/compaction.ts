@@ -40,7 +40,6 @@ export const compaction: Detector = {
       return {
         ...episode,
         opens: pauseMs >= 2_000 || revisions >= 100_000 ? ('info' as const) : null,
-        isConfirmed: pauseMs >= 2_000,
         title: 'Large compaction',
         summary: `A compaction removed ${revisions > 0 ? `about ${formatCount(revisions)}` : 'old'} revisions${pauseMs > 0 ? ` and blocked writes for ${formatDuration(pauseMs)} in total` : ''}.`,
         nextStep:

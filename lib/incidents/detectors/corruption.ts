@@ -33,7 +33,6 @@ function divergences(timeline: Timeline): Suspicion[] {
       ...episode,
       members,
       opens: hasAlarm ? 'critical' : 'warning',
-      isConfirmed: true,
       damagedMemberIds: timeline.idsAt(minority, episode.fromMs),
       title: members.length > 0 ? `Data of ${names} differs` : 'Data corruption',
       summary: `The members do not have the same data${members.length > 0 ? `: ${names} differs${differs ? '' : ' from the leader, but either can have the wrong data'}` : ''}. ${hasAlarm ? 'etcd rejects requests until the CORRUPT alarm is disarmed.' : 'Clients get different results from different members.'}`,

@@ -119,11 +119,10 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
   )
   // The member times its heartbeats with its own clock, so the network cannot make them late. A slow disk can.
   const wasLate = heartbeats.during > 0 && !(heartbeats.before > 0) && slowFsyncs.during < 0.3
-  const isConfirmed = !wasHeard && (isPressed || steal.during >= 0.1 || (isLogSilent && hasLogResumed) || wasLate)
+  const isOnHost = !wasHeard && (isPressed || steal.during >= 0.1 || (isLogSilent && hasLogResumed) || wasLate)
   return {
     ...episode,
-    isConfirmed,
-    suspectedTitle: `Late responses from ${names}: possibly a lack of CPU or the network`,
+    suspectedTitle: isOnHost ? undefined : `Late responses from ${names}: possibly a lack of CPU or the network`,
     opens:
       episode.activeMs >= Math.max(sustainedMs, lengthOf(episode) / 3) || pauses.length >= 3
         ? 'warning'
@@ -133,7 +132,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
     // The next pause is recognized only after it has ended and the member has been scraped again.
     holdMs: pauses.length > 0 ? 3 * repeatMs : 0,
     title: `${names} paused or short of CPU`,
-    summary: `The etcd process on ${names} ${isConfirmed ? 'was' : 'may have been'} paused or short of CPU time. ${
+    summary: `The etcd process on ${names} ${isOnHost ? 'was' : 'may have been'} paused or short of CPU time. ${
       pauses.length > 0
         ? `It did not respond ${durationsText(pauses)}, and continued without a restart.`
         : isSlow
@@ -167,7 +166,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
         !(cpu.during <= 0.7 * cpu.before) &&
         !(inbound >= 0.03 && inbound > 2 * outbound) &&
         metricClue(-0.5, 'statusLatency', 'The delay is constant, as on a slow network.'),
-      !isConfirmed &&
+      !isOnHost &&
         pauses.length === 0 &&
         cpu.during > 0.7 * cpu.before &&
         isSlowForPeers &&
@@ -185,7 +184,7 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
         ),
       wasHeard && metricClue(-0.5, 'peerBytes', `The other members kept receiving messages from ${member}.`),
     ],
-    ...(!isConfirmed &&
+    ...(!isOnHost &&
       longestMs >= 3_000 &&
       (isLogSilent ? unloggedPause(episode.members) : networkOrPause(episode.members, pauses))),
     ...networkOutage(timeline, member, pauses),

@@ -73,7 +73,6 @@ export const defragmentation: Detector = {
       return {
         ...episode,
         opens: blockedMs >= 2_000 ? 'info' : null,
-        isConfirmed: blockedMs >= 1_000,
         title: `Defragmentation of ${member}`,
         summary: `${member} ${Number.isNaN(tookMs) ? `ran a defragmentation for ${duration}, and no end of it was seen` : `was defragmented for ${duration}`}. A member serves no requests during that time.`,
         nextStep:

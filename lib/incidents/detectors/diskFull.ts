@@ -23,7 +23,6 @@ export const diskFull: Detector = {
           ...episode,
           ...hullOf([episode, ...outages]),
           opens: 'warning',
-          isConfirmed: true,
           title: `Disk full on ${names}`,
           summary:
             `The file system of ${names} has no space left, so etcd cannot write its data. ${lines[0] ? quoteOf(lines[0]) : ''}`.trim(),

@@ -107,7 +107,6 @@ function suspicionOf(timeline: Timeline, episode: Episode, logged: readonly Time
       episode,
       (sent.during >= 5_000_000 || ranges.during >= 1_000 || largest !== undefined) && isHarmful(timeline, episode),
     ),
-    isConfirmed: largest !== undefined || isFrequent,
     ...(isUnlogged && { rivals: [busyWatches, "The API server's audit log shows each list with its client."] }),
     title: `Expensive reads through ${names}`,
     summary: `${client ? `The client ${client} reads` : 'Clients read'} ${prefix ?? 'much more than usual'} through ${names}: ${isLarge || !isFrequent ? `responses amount to ${sent.text}` : `there are ${ranges.text}`}.`,

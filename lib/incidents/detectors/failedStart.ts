@@ -67,7 +67,6 @@ export const failedStart: Detector = {
       return {
         ...outage,
         opens: 'warning' as const,
-        isConfirmed: true,
         title: `${member} fails to start`,
         summary: `${member} exits with an error while it starts: ${textOf(last).slice(0, 200).replace(/\.$/, '')}.`,
         nextStep: stepFor(member, isStartError(last.message)),
@@ -106,7 +105,6 @@ function hangingStart(timeline: Timeline, outage: MemberOutage): Suspicion[] {
       summary: `${text} It may be unable to reach its peers.`,
       nextStep: `Compare the peer URLs and the cluster of ${member} with \`etcdctl member list\`, and check DNS and the firewall.`,
       ...(ignored && {
-        isConfirmed: true,
         title: `${member} belongs to a different cluster`,
         summary: `${text} Its peers ignore it, because its cluster ID differs from theirs.`,
         nextStep: `Check whether ${member} started with the wrong data directory, or with an empty one and \`--initial-cluster-state=new\`. If its data is gone, run \`${sh`etcdscope recover ${option('--damaged', member)}`}\`.`,

@@ -69,7 +69,6 @@ export const fdExhaustion: Detector = {
         ...episode,
         ...hullOf([episode, ...outages]),
         opens: episode.activeMs >= 2 * stepMs || outages.length > 0 ? 'warning' : null,
-        isConfirmed: open >= limit - reservedFiles || errors.some(({ atMs }) => contains(episode, atMs)),
         title: `${names} out of file descriptors`,
         summary: `${names} has used up nearly all file descriptors, so new connections wait or fail.${usage ? ` ${usage}` : ''}`,
         nextStep: `Find the client with the most connections to ${names} with \`ss -tn\`, and raise the limit with \`LimitNOFILE\`.`,

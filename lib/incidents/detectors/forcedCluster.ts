@@ -52,7 +52,6 @@ export function forcedClustersOf(timeline: Timeline): Suspicion[] {
       toMs: span.toMs,
       members: [member, ...dropped],
       opens: hasFlag ? 'critical' : 'warning',
-      isConfirmed: hasFlag,
       rivals: ['a deliberate removal', `Check whether ${member} was started with \`--force-new-cluster\`.`],
       holdMs: replacedWithinMs,
       title: `${member} formed a cluster of its own`,

@@ -51,17 +51,12 @@ export const largeValues: Detector = {
       )
       const [line] = lines
       const excess = ((received.during - (received.before || 0)) * members.length * episode.activeMs) / 1000
-      const size = compareWithBaseline(timeline, 'dbInUse', episode)
-      const hasGrown = size.during - size.before >= excess / 4
       return {
         ...episode,
         members,
         prefix: heaviest(lines, ({ fields }) => fields.prefix),
         client: heaviest(lines, remoteHostOf),
         opens: severityOfLoad(episode, received.during >= 500_000 && isHarmful(timeline, episode)),
-        isConfirmed:
-          (line !== undefined || hasGrown) &&
-          !members.some((member) => timeline.mean('errors', member, episode) >= 0.5),
         excess,
         title: 'Large values',
         summary: `Clients write large values through ${listText(members)}: they send ${received.text}.`,

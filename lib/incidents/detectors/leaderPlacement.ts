@@ -46,8 +46,6 @@ export const leaderPlacement: Detector = {
         ...episode,
         fromMs: atMs,
         opens: severityOfLoad(episode, readS >= 0.1),
-        // The network is unchanged if the new leader was just as far away when it was a follower.
-        isConfirmed: timeline.usual('readLatency', leader, atMs) >= readS / 2,
         title: `The new leader ${leader} is far from the majority`,
         summary: `Clients became slow when ${leader} became the leader. ${distance}`,
         nextStep: `Move the leadership back to ${old} with \`etcdctl move-leader\`.`,

@@ -57,7 +57,6 @@ export const leaseExpiry: Detector = {
         ...episode,
         excess: keys,
         opens: count >= 5 * minLeases ? 'warning' : 'info',
-        isConfirmed: true,
         title: 'Mass lease expiry',
         summary: `About ${formatCount(count)} leases expired within ${formatDuration(lengthOf(episode))}. etcd removed their keys, and no client deleted them.`,
         nextStep:

@@ -25,11 +25,7 @@ export const linkCut: Detector = {
   detect: (timeline) =>
     [...cutsFromLeader(timeline), ...oneWayCuts(timeline), ...cutsBetweenFollowers(timeline)].map((cut) => {
       const line = networkErrorOf(timeline, cut, cut.members)
-      return {
-        ...cut,
-        isConfirmed: line !== undefined && cut.isConfirmed !== false,
-        clues: [...cut.clues, logClue(0.02, line)],
-      }
+      return { ...cut, clues: [...cut.clues, logClue(0.02, line)] }
     }),
 }
 
@@ -39,9 +35,8 @@ const textsOf = (a: string, b: string) => ({
   nextStep: `Check the firewall and routes between ${a} and ${b} on the peer port, in both directions. Restarting a member does not repair the link.`,
 })
 
-/** A wrong address or a rejected certificate also fails in only one direction, so such a cut is never confirmed. */
+/** A wrong address or a rejected certificate also fails in only one direction. */
 const oneWay = (from: string, to: string) => ({
-  isConfirmed: false,
   suspectedTitle: `${from} possibly cannot reach ${to}`,
   nextStep: `Compare the peer URL of ${to} with \`etcdctl member list\`. Then check the firewall and routes from ${from} to the peer port of ${to}.`,
 })

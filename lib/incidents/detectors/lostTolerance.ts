@@ -29,7 +29,6 @@ export const lostTolerance: Finder = {
       return {
         ...episode,
         opens: 'warning' as const,
-        isConfirmed: true,
         title: `No failure is tolerated since ${member} was removed`,
         summary: `${member} was removed and has not been replaced. Only ${voters} vote, so one more failure stops all writes.`,
         nextStep:

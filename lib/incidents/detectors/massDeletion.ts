@@ -42,7 +42,6 @@ function suspicionOf(deletion: MassDeletion): Suspicion {
     ...(opens !== 'info' && { holdMs }),
     members: [],
     opens,
-    isConfirmed: true,
     title: `Deletion of ${what}`,
     summary: `${summary} ${extent}`,
     nextStep: `If this was not intended, ${isKubernetes ? undoObjects(deletion) : undoKeys(deletion)}`,

@@ -47,7 +47,6 @@ export const memberCrash: Detector = {
       return withLastSeconds(timeline, [outage], {
         ...outage,
         opens: 'warning' as const,
-        isConfirmed: fatalLine !== undefined || isUnannounced || outage.end === 'restarted',
         title: `${member} crashed`,
         summary: `The etcd process on ${member} ended without shutting down. ${fatalLine ? `It logged: ${textOf(fatalLine).slice(0, 200).replace(/\.$/, '')}.` : isUnannounced ? 'It logged no error, so it was probably killed or its host failed.' : 'Its log would show whether it exited with an error or was killed.'}`,
         nextStep:
@@ -78,7 +77,6 @@ export const memberCrash: Detector = {
     )
     return {
       members: [...byMember.keys()].sort(),
-      isConfirmed: crashes.every(({ isConfirmed }) => isConfirmed),
       title: `${crashes.length} crashes: ${counts}`,
       summary: `An etcd process ended ${crashes.length} times without shutting down: ${counts}.`,
       nextStep: nextStepFor('each member'),

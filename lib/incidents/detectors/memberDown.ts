@@ -46,7 +46,7 @@ function tlsFailure(member: string, expired: Certificate['use'] | undefined) {
   return {
     ...describe(member),
     kind: 'client-tls' as const,
-    isConfirmed: expired !== undefined,
+    ...(expired !== undefined && { suspectedTitle: undefined }),
     rivals: [
       'an invalid client certificate of etcdscope',
       "Run `etcdctl endpoint health` with another client's certificate.",

@@ -70,10 +70,10 @@ export const memberIsolated: Detector = {
         const received = middle(timeline.within('peerBytes', member, widened(exclusion, -stepMs), leader))
         const mismatch = linesIn(timeline, exclusion, 'cluster-mismatch')[0]
         const line = mismatch ?? networkErrorOf(timeline, exclusion, [member])
+        const isCutOff = line !== undefined && isMeasured && (receivers.length === 0 || mismatch !== undefined)
         return {
           ...where,
-          isConfirmed: line !== undefined && isMeasured && (receivers.length === 0 || mismatch !== undefined),
-          suspectedTitle: `${member} has no leader, possibly because of its peer network`,
+          suspectedTitle: isCutOff ? undefined : `${member} has no leader, possibly because of its peer network`,
           title: `${member} is cut off from its peers`,
           summary: `${member} is running but ${receivers.length === 0 ? 'cannot reach' : 'receives nothing from'} the other members. It fails writes and linearizable reads, and serves stale watches. The others keep the quorum.`,
           nextStep: mismatch

@@ -48,17 +48,17 @@ export const memberStopped: Detector = {
       .map((outage) => {
         const { member, stopLine, transition } = outage
         const duration = formatDuration(lengthOf(outage))
+        // The stop explains the whole outage only if the member was not started long before it responded again.
+        const mayFailToStart =
+          lengthOf(outage) >= sustainedMs &&
+          (stopLine === undefined ||
+            linesIn(timeline, { ...outage, ...widened(outage, 2_000, -sustainedMs) }, 'starting').length > 0 ||
+            linesIn(timeline, { ...outage, fromMs: outage.fromMs + sustainedMs }, 'fatal', 'panic', 'process-exited')
+              .length > 0)
         return {
           ...outage,
           opens: severityOfOutage(timeline, outage),
-          // The stop explains the whole outage only if the member was not started long before it responded again.
-          isConfirmed:
-            lengthOf(outage) < sustainedMs ||
-            (stopLine !== undefined &&
-              linesIn(timeline, { ...outage, ...widened(outage, 2_000, -sustainedMs) }, 'starting').length === 0 &&
-              linesIn(timeline, { ...outage, fromMs: outage.fromMs + sustainedMs }, 'fatal', 'panic', 'process-exited')
-                .length === 0),
-          suspectedTitle: `${member} was stopped, and possibly fails to start`,
+          suspectedTitle: !mayFailToStart ? undefined : `${member} was stopped, and possibly fails to start`,
           title: `${member} was stopped`,
           summary: `${member} was stopped from outside and shut down cleanly.${lengthOf(outage) > 0 ? ` It did not respond for ${duration}.` : ''}`,
           nextStep: `If this was not planned, find out what stopped ${member}: systemd, the kubelet after a failed liveness probe, or a drain. If it should be running again, read its exit status and its standard error.`,

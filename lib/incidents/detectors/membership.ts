@@ -34,7 +34,6 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
         ...episode,
         kind: 'cluster-mismatch',
         opens: episode.activeMs >= sustainedMs ? 'warning' : null,
-        isConfirmed: true,
         title: 'An added member has another cluster ID',
         summary: `Member ${id} cannot join, because the process at its peer URL belongs to another cluster.`,
         nextStep:
@@ -45,7 +44,6 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
     return {
       ...episode,
       opens: episode.activeMs >= startWithinMs ? 'warning' : episode.activeMs >= sustainedMs ? 'info' : null,
-      isConfirmed: true,
       title: isLost ? 'Quorum lost: an added member has not started' : 'An added member has not started',
       summary: `Member ${id} was added as a voter but has not joined. It counts towards the quorum like a failed member.`,
       nextStep: `Start it with the peer URL under which it was added, and start any member that is down. ${isLost ? 'If that is not possible, run `etcdscope recover`.' : `While the cluster has a quorum, \`etcdctl member remove ${id}\` undoes the change.`}`,
@@ -75,7 +73,6 @@ function removals(timeline: Timeline): Suspicion[] {
         return {
           ...where,
           opens: null,
-          isConfirmed: line !== undefined,
           title: `${member} was removed from the cluster`,
           summary: `${member} was removed from the member list. A removed member exits without transferring leadership.`,
           nextStep: `Take ${member} out of the clients' endpoints. To bring it back, add it again with an empty data directory.`,
@@ -102,7 +99,6 @@ export const clusterMismatch: Detector = {
         ...episode,
         members: [],
         opens: episode.activeMs >= sustainedMs ? 'critical' : null,
-        isConfirmed: true,
         title: 'An endpoint belongs to another cluster',
         summary: `${endpoint} responds with another cluster ID. Its clients read and write different data.`,
         nextStep:

@@ -2,7 +2,6 @@ import { groupBy } from '../../core/groupBy'
 import { listText } from '../../core/text/listText'
 import { lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
-import { quorumSize } from '../../members/quorum'
 import { lostLeader, memberFailure } from '../explainedInputs'
 import { type Detector, logClue } from '../finding'
 import { episodesOfLines } from '../timeline/episodes'
@@ -81,7 +80,8 @@ function failedPeers(timeline: Timeline, span: TimeSpan) {
 /** The members of a new cluster are often started by hand, one after another. */
 const formedLate = {
   opens: 'info',
-  isConfirmed: true,
+  suspectedTitle: undefined,
+  rivals: null,
   title: 'The new cluster waited for a majority of its members',
   nextStep: 'Nothing needs to be done, because the cluster has since elected a leader.',
 } as const
@@ -97,8 +97,6 @@ export const neverFormed: Detector = {
   detect: (timeline) =>
     firstElections(timeline).map(({ lines, members, ...span }) => {
       const peers = failedPeers(timeline, span)
-      const size = new Set([...members, ...peers.map(({ name }) => name), ...configuredOf(timeline, span).values()])
-        .size
       const steps = new Set(peers.flatMap(({ error }) => remedies.find(([text]) => text.test(error))?.[1] ?? []))
       const unreached = peers.length > 0 ? `: no connection to ${listText(peers.map(({ name }) => name))}` : ''
       const waited = `A new cluster waited ${formatDuration(lengthOf(span))} for its first leader, as logged by ${listText(members)}.`
@@ -106,8 +104,6 @@ export const neverFormed: Detector = {
         ...span,
         members: [...new Set([...members, ...peers.map(({ name }) => name)])].sort(),
         opens: 'critical',
-        // The others can form the cluster only if they are a majority.
-        isConfirmed: size > 1 && size - members.length < quorumSize(size),
         title: `The cluster never formed${unreached}`,
         suspectedTitle: `The cluster probably never formed${unreached}`,
         summary: [waited, ...peers.map(({ text }) => text)].join(' '),

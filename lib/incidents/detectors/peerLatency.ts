@@ -197,9 +197,6 @@ function suspicionOf(timeline: Timeline, links: readonly Link[], wait: Episode |
           : 'info'
         : null,
     holdMs: wait === undefined ? reportIntervalMs : 0,
-    isConfirmed:
-      reports >= 2 &&
-      members.every((member) => timeline.mean('statusLatency', member, span) < Math.min(0.03, slowestS / 4)),
     title: `Slow or lossy network ${where}`,
     summary: `Peer messages ${where} are ${slowest === undefined && loss ? 'lost' : 'slow'}: ${trip ?? loss ?? `reads take ${reads?.text}`}.`,
     nextStep: `Measure latency and packet loss ${where} with \`ping\` or \`mtr\`, and check whether the link is saturated.`,

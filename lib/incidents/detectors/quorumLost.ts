@@ -67,7 +67,6 @@ export const quorumLost: Detector = {
         ...span,
         members,
         opens: 'critical' as const,
-        isConfirmed: isCertain && (!isSilent || signs.length > 1),
         title: 'Quorum lost',
         summary: `${isMajorityDown ? `${listText(down)} did not respond` : `${listText(leaderless)} ${leaderless.length === 1 ? 'is' : 'are'} running but cannot elect a leader`}. A quorum needs ${needed} of ${size} voting members${absent.length > 0 ? `, and ${absent.length} of them ${absent.length === 1 ? 'was' : 'were'} never observed` : ''}.${reasons.map((one) => ` ${one}`).join('')}`,
         nextStep: isMajorityDown

@@ -44,7 +44,6 @@ export const quotaExceeded: Detector = {
         ...episode,
         members,
         opens: 'critical',
-        isConfirmed: hasAlarm,
         // Only the last minutes are sampled, so a prefix need not account for the whole database.
         excess: size / 5,
         title: 'Database quota exceeded',

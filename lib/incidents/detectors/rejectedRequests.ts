@@ -89,7 +89,6 @@ function peculiarity(timeline: Timeline, episode: Episode, facts: string) {
   if (timeline.othersThan(...members).length === 0) return null
   if (areLearners(timeline, episode))
     return {
-      isConfirmed: false,
       suspectedTitle: `Clients send requests to the learner ${names}, which refuses them`,
       summary: `${names} is a learner, and a learner serves only serializable reads. ${facts}`,
       nextStep: `Promote ${names} with \`etcdctl member promote\`, or take it out of the clients' endpoints.`,
@@ -100,7 +99,6 @@ function peculiarity(timeline: Timeline, episode: Episode, facts: string) {
       ?.outages.some((one) => one.end === 'restarted' && Math.abs(fromMs - one.toMs) < afterStartMs)
   if (!members.every(hasJustStarted)) return null
   return {
-    isConfirmed: false,
     suspectedTitle: `${names} has refused requests since its restart`,
     summary: `The errors began when ${names} restarted, and the other members do not have them. ${facts}`,
     rivals: ['a client that keeps an old token', "The client's log has the full error."] as const,
@@ -163,9 +161,8 @@ export const rejectedRequests: Detector = {
       return {
         ...episode,
         opens: severityOfLoad(episode, true),
-        isConfirmed: unambiguous.includes(code),
         title,
-        suspectedTitle: `${title}, possibly because of the client`,
+        suspectedTitle: unambiguous.includes(code) ? undefined : `${title}, possibly because of the client`,
         summary,
         nextStep:
           'Find the client that logs this error. Check what changed in its requests, its credentials or the limits of etcd.',

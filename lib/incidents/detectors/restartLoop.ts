@@ -66,8 +66,8 @@ export const restartLoop: Detector = {
           holdMs: intervalMs,
           shared: sharedLoop,
           title: `${member} keeps restarting`,
-          isConfirmed: isStopped || fatalLine !== undefined,
-          suspectedTitle: `${member} keeps restarting, possibly because it is killed`,
+          suspectedTitle:
+            isStopped || fatalLine ? undefined : `${member} keeps restarting, possibly because it is killed`,
           summary: `${member} went down ${outages.length} times, about every ${formatDuration(Math.round(intervalMs / 1000) * 1000)}.${isStopped ? ' It shut down cleanly, so something outside etcd stops it.' : fatalLine ? '' : ' It may have been killed.'}`,
           nextStep: isStopped
             ? `Find what stops ${member}: a failing liveness probe, a watchdog, a timer or a changing static Pod manifest.`

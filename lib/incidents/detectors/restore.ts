@@ -15,7 +15,6 @@ const texts = {
 } as const
 
 const otherEtcd = (fromRevision: number, toRevision: number) => ({
-  isConfirmed: false,
   title: 'The API server uses another etcd',
   suspectedTitle: 'The API server possibly uses another etcd',
   summary: `The revision of the API server fell from ${fromRevision} to ${toRevision}, but the monitored members still have the old one. Their data is probably intact.`,
@@ -28,12 +27,7 @@ const otherEtcd = (fromRevision: number, toRevision: number) => ({
 })
 
 /** A follower that drops its peers can lack their newest writes. That loses history without any backup. */
-const forcedRollback = (
-  { title, summary, nextStep, isConfirmed = false, rivals }: Suspicion,
-  loss: string,
-  next: string,
-) => ({
-  isConfirmed,
+const forcedRollback = ({ title, summary, nextStep, rivals }: Suspicion, loss: string, next: string) => ({
   ...(rivals && { rivals }),
   title: `${title}, and writes were lost`,
   suspectedTitle: `Writes were lost, possibly because ${title}`,
@@ -73,7 +67,6 @@ export const restore: Detector = {
         fromMs: hullOf([moment, ...outages]).fromMs,
         members: [],
         opens: 'critical',
-        isConfirmed: true,
         title: lost > 0 && !isDiverged ? `${title}: at least ${count} lost` : title,
         summary: `${fact} ${isDiverged ? 'Writes that only that member applied are not in the cluster.' : loss}`,
         nextStep,

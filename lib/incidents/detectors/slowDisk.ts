@@ -89,9 +89,8 @@ function hangOf(timeline: Timeline, episode: Episode, hungMs: number): Suspicion
   return {
     ...episode,
     opens: episode.activeMs >= sustainedMs ? 'warning' : null,
-    isConfirmed: isMeasured,
     title: `The disk of ${names} hung`,
-    suspectedTitle: `The disk of ${names} possibly hangs`,
+    suspectedTitle: isMeasured ? undefined : `The disk of ${names} possibly hangs`,
     summary: isMeasured ? `The disk of ${names} hung. ${stall}` : `The disk of ${names} may hang. ${stall}`,
     rivals: ['a log pipe that nothing reads', 'A disk that hangs has requests in `iostat -x 1`, but completes none.'],
     nextStep: `Keep clients away from ${names}. Check the volume and its storage backend, and look for I/O errors with \`journalctl -k\`.`,
@@ -128,8 +127,6 @@ function suspicionOf(timeline: Timeline, episode: Episode): Suspicion {
       isHarmful && episode.activeMs >= sustainedMs
         ? 'warning'
         : severityOfLoad(episode, fsync.during >= harmfulFsyncS / 2),
-    isConfirmed:
-      !isCommitOnly && (status.during < 0.05 || (isHarmful && share.during >= 0.7) || disk.during >= saturatedShare),
     title: `Slow disk on ${names}`,
     summary: `The disk of ${names} is slow: ${fact}.`,
     nextStep:

@@ -28,7 +28,6 @@ export const storageFailure: Detector = {
         ...span,
         members: [],
         opens: 'critical',
-        isConfirmed: true,
         title: storageFailureTitle,
         summary: `The API server reported that its check of etcd fails, and no read succeeded for ${formatDuration(lengthOf(span))}. ${leader === undefined ? 'Either etcd is down or has no quorum, or the API server cannot reach it.' : `${leader} still reported itself as the leader.`}`,
         nextStep: leader === undefined ? unobserved : misconnected,

@@ -72,7 +72,6 @@ export const peerTls: Detector = {
         return {
           ...episode,
           members,
-          isConfirmed: affected !== undefined,
           title: `Peer TLS fails for ${listText(members)}`,
           summary: `Peer connections of ${listText(members)} fail in the TLS handshake: ${error}.`,
           nextStep: `Check the expiry date, the CA and the names of every member's peer certificate with \`openssl x509 -text\`, starting with ${listText(members)}. Do not restart another member before that. Open connections outlive an invalid certificate, so a restart can cost the quorum.`,
@@ -103,7 +102,6 @@ export const clientTls: Detector = {
           ...(drop && { ...hullOf([episode, drop]), opens: 'critical' as const }),
           client,
           holdMs: 30_000,
-          isConfirmed: true,
           title: `Client TLS fails on ${listText(episode.members)}`,
           summary: `At least ${plural(lines.length, 'client connection')} to ${listText(episode.members)} failed in the TLS handshake${client ? `, mostly from ${client}` : ''}: ${error}.`,
           nextStep:

@@ -30,8 +30,8 @@ export const unreachable: Detector = {
         toMs,
         members: [],
         opens: isOngoing && lengthMs >= notifiedAfterMs ? 'critical' : lengthMs >= sustainedMs ? 'info' : null,
-        isConfirmed: keptWorking,
         ...(keptWorking && {
+          rivals: null,
           impact: {
             level,
             members: [],
@@ -39,7 +39,7 @@ export const unreachable: Detector = {
           },
         }),
         title: 'etcdscope lost contact, while etcd kept working',
-        suspectedTitle: `etcdscope ${isOngoing ? 'cannot' : 'could not'} reach the cluster`,
+        suspectedTitle: keptWorking ? undefined : `etcdscope ${isOngoing ? 'cannot' : 'could not'} reach the cluster`,
         summary: keptWorking
           ? `${silent} The fault was between etcdscope and the cluster.`
           : `${silent} ${hasSameTerm === false ? 'An election took place meanwhile.' : "The fault may be in etcdscope's own network."}`,

@@ -14,7 +14,6 @@ export const unstartedLearner: Finder = {
       .map(({ id, ...episode }) => ({
         ...episode,
         opens: 'info',
-        isConfirmed: true,
         title: 'An added learner has not started',
         summary: `Member ${id} was added as a learner, but has never joined.`,
         nextStep: `Start it with the peer URL under which it was added and \`--initial-cluster-state=existing\`, or run \`etcdctl member remove ${id}\`. By default, etcd accepts no other learner until then.`,

@@ -40,7 +40,6 @@ export function unusableData(timeline: Timeline, kinds: readonly DataFault['kind
       ...outage,
       ...describe(outage.member),
       opens: 'warning' as const,
-      isConfirmed: fault.isCertain,
       rivals,
       damagedMemberIds: fault.isCurrent && fault.isCertain ? timeline.idsAt(outage.members, outage.fromMs) : [],
       shared: { fault: `${fault.kind} ${fault.isCertain}`, describe },

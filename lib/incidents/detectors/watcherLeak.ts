@@ -41,7 +41,6 @@ export const watcherLeak: Detector = {
           ...episode,
           opens: last - first >= 4 * minGrowth ? 'warning' : 'info',
           holdMs: 10_000,
-          isConfirmed: hasFewStreams,
           title: `Watchers accumulate on ${member}`,
           summary: `Clients of ${member} open more watches than they cancel. Their number rose ${growth}.`,
           nextStep: `Find the client among the connections of ${member}, for example with \`ss -tnp\`. Restarting it releases the watchers until its code is fixed.`,

@@ -68,7 +68,7 @@ function isFullnessUnmeasured(timeline: Timeline, { atMs }: TimelineLogLine): bo
   )
 }
 
-const alarm = { opens: 'critical', isConfirmed: true, members: [] } as const
+const alarm = { opens: 'critical', members: [] } as const
 
 export const withoutMetrics: readonly Finder[] = [
   logged(

@@ -51,7 +51,6 @@ export const writeFlood: Detector = {
         ...episode,
         members,
         opens: severityOfLoad(episode, rate.during >= 20 * rate.before && isHarmful(timeline, episode)),
-        isConfirmed: rate !== proposals,
         excess: ((rate.during - (rate.before || 0)) * episode.activeMs) / 1000,
         title: 'Write flood',
         summary: `Clients write much more than usual through ${listText(members)}: ${rate.text}.`,

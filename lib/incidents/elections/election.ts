@@ -1,6 +1,9 @@
+import type { IncidentFact } from '../../contract'
 import { overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import type { ClusterRef, LeaderChangeInput } from '../../store/store'
 import type { AnalysisScope, Analyzer } from '../analyzer'
+import { transferFact } from '../facts/factsOf'
+import { listFacts } from '../facts/listFacts'
 import type { DetectorFinding } from '../finding'
 import { isEffect, rankCauses } from '../rankCauses'
 import { membershipOf } from '../timeline/clusterChanges'
@@ -31,8 +34,10 @@ export interface Election {
   /** The findings around the change that are not effects of others, most likely first. */
   readonly findings: readonly DetectorFinding[]
   readonly hasMetrics: boolean
-  /** True if only metrics showed the change, and the new leader logged that it was asked to take over. */
-  readonly isTransferLogged: boolean
+  /** The new leader's line that says that the old one asked it to take over. */
+  readonly transfer: IncidentFact | undefined
+  /** The old leader's line that says that it received a signal before the change. */
+  readonly signal: IncidentFact | undefined
 }
 
 export function leaderOf({ members, change }: Election): Voter | null {
@@ -51,9 +56,15 @@ export async function readElection(
   const grid = new SampleGrid(around, ['processStart', 'clockOffset', 'voting', 'cpu'])
   const timeline = await readTimeline(scope.reader, cluster, grid, scope.nowMs)
   const onset = widened(leaderless, scrapeLagMs, stepMs)
-  const { findings } = await analyzer.analysisOf(onset, scope.nowMs)
+  const { findings, facts } = await analyzer.analysisOf(onset, scope.nowMs)
   return {
-    isTransferLogged: await isTransferLogged(scope, cluster, change, leaderless),
+    transfer: await loggedTransfer(scope, cluster, change, leaderless),
+    signal: listFacts(
+      facts.filter(
+        (one) =>
+          one.kind === 'signal' && one.members[0] === change.fromName && overlaps(one, widened(leaderless, stepMs, 0)),
+      ),
+    ).facts[0],
     change,
     lastLedMs,
     members: votersOf(timeline, change),
@@ -67,21 +78,21 @@ export async function readElection(
   }
 }
 
-/** Leader changes that earlier releases stored are not marked as planned, even if the log shows a handover. */
-async function isTransferLogged(
+async function loggedTransfer(
   { reader }: AnalysisScope,
   cluster: ClusterRef,
   change: LeaderChangeInput,
   span: TimeSpan,
 ) {
-  if (change.planned || change.term > 0n || change.elections > 1) return false
+  if (change.elections > 1) return undefined
   const lines = await reader.logEntries(cluster, {
     ...widened(span, stepMs),
     kinds: ['leader-transfer'],
     limit: 10,
     order: 'desc',
   })
-  return lines.some(({ fields }) => fields.memberId === change.toMemberId && fields.peer === change.fromMemberId)
+  const line = lines.find(({ fields }) => fields.memberId === change.toMemberId && fields.peer === change.fromMemberId)
+  return line && listFacts([transferFact(change, line.atMs)]).facts[0]
 }
 
 function votersOf(timeline: Timeline, { atMs, leaderlessMs, fromMemberId }: LeaderChangeInput): Voter[] {

@@ -3,7 +3,7 @@ import { listText } from '../../core/text/listText'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatCount, formatDuration } from '../../format/units'
 import { quorumLoss, quorumSize } from '../../members/quorum'
-import { convincingScore } from '../finding'
+import { convincingScore, type DetectorFinding } from '../finding'
 import { type Election, leaderOf, rollingRestartWindowMs, type Voter } from './election'
 
 /**
@@ -14,8 +14,8 @@ interface EventRule {
   readonly kind: string
   /** If true, the rule applies only to planned leader changes. If false, it applies only to the others. */
   readonly planned: boolean
-  /** Returns what would tell this cause from its alternatives, or null if the events already do. */
-  readonly check?: (election: Election) => string | null
+  /** Returns what would tell this cause from its alternatives. */
+  readonly check: (election: Election) => string
   readonly find: (election: Election) => { readonly score: number; readonly evidence: string } | null
 }
 
@@ -29,9 +29,13 @@ const clockSlackMs = 2_000
 const readLog = (election: Election) =>
   `The log of ${nameOf(election)} shows whether it was stopped, crashed, paused, waited for its disk or lost its network.`
 
+const readHandover = (election: Election) =>
+  `The log of ${nameOf(election)} shows whether it received a signal, and whether it transferred its leadership.`
+
 export const eventRules: readonly EventRule[] = [
   {
     kind: 'rolling-restart',
+    check: () => 'Check whether a rollout or an upgrade was in progress.',
     planned: true,
     find: (election) => {
       const { change, members } = election
@@ -46,6 +50,7 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'graceful-stop',
+    check: readHandover,
     planned: true,
     find: (election) => {
       const { transition, toName } = election.change
@@ -56,6 +61,7 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'planned-move',
+    check: readHandover,
     planned: true,
     find: (election) => {
       const { transition, toName } = election.change
@@ -68,18 +74,17 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'planned-move',
+    check: readHandover,
     planned: false,
     find: (election) => {
       const evidence = `etcd's log shows that ${nameOf(election)} transferred leadership to ${election.change.toName}`
-      return election.isTransferLogged ? { score: 1, evidence } : null
+      // Earlier releases did not mark a change from metrics as planned, even if the log showed a handover.
+      return election.transfer && election.change.term === 0n ? { score: 1, evidence } : null
     },
   },
   {
     kind: 'quorum-lost',
-    check: ({ findings }) =>
-      findings.some(({ kind, isConfirmed }) => kind === 'quorum-lost' && isConfirmed)
-        ? null
-        : "The members' logs show whether they were down, or only unreachable for etcdscope.",
+    check: () => "The members' logs show whether they were down, or only unreachable for etcdscope.",
     planned: false,
     find: ({ members, lastLedMs, change, findings }) => {
       const times = [lastLedMs, ...members.flatMap(({ down }) => down.map(({ fromMs }) => fromMs))]
@@ -103,28 +108,28 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'member-removed',
-    check: (election) => (isConfirmed(election, 'membership-change') ? null : readLog(election)),
+    check: readLog,
     planned: false,
     find: (election) => {
       if (!leaderOf(election)?.wasRemoved || election.change.transition === 'unobserved') return null
       // A removed leader exits as abruptly as one that crashes, so only its log can show that a crash came first.
-      const score = isConfirmed(election, 'member-crash') ? 0.9 : 0.98
+      const score = isFoundInLog(election, 'member-crash') ? 0.9 : 0.98
       return { score, evidence: `${nameOf(election)} was removed from the cluster at the time of the change` }
     },
   },
   {
     kind: 'crash',
-    check: (election) =>
-      restartOf(election) !== null || isConfirmed(election, 'member-crash') ? null : readLog(election),
+    check: readLog,
     planned: false,
     find: (election) => {
-      if (!hasCrashed(election) || isConfirmed(election, 'membership-change')) return null
+      if (!hasCrashed(election) || isFoundInLog(election, 'membership-change')) return null
       const evidence = `${nameOf(election)} dropped its connections without transferring leadership${restartText(election)}`
       return { score: 0.97, evidence }
     },
   },
   {
     kind: 'shutdown-without-handover',
+    check: (election) => `The log of ${nameOf(election)} shows whether the signal came before the election.`,
     planned: false,
     find: (election) => {
       if (election.change.transition !== 'stopped') return null
@@ -144,17 +149,17 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'freeze',
-    check: (election) => (isConfirmed(election, 'cpu-starvation') ? null : readLog(election)),
+    check: readLog,
     planned: false,
     find: (election) => {
       if (
         !wasUnresponsive(election) ||
         !hasSameProcess(election) ||
         isFound(election, 'defragmentation') ||
-        isConfirmed(election, 'member-isolated')
+        isFoundInLog(election, 'member-isolated')
       )
         return null
-      const evidence = `${nameOf(election)} stopped responding and returned without a restart. ${isConfirmed(election, 'cpu-starvation') ? 'Its process was paused or short of CPU' : 'Its process or host was paused, overloaded or disconnected'}`
+      const evidence = `${nameOf(election)} stopped responding and returned without a restart. ${isFound(election, 'cpu-starvation', ({ suspectedTitle }) => !suspectedTitle) ? 'Its process was paused or short of CPU' : 'Its process or host was paused, overloaded or disconnected'}`
       return { score: 0.95, evidence }
     },
   },
@@ -177,12 +182,11 @@ export const eventRules: readonly EventRule[] = [
   },
   {
     kind: 'partition',
-    check: (election) =>
-      isConfirmed(election, 'member-isolated') || isConfirmed(election, 'link-cut') ? null : readLog(election),
+    check: readLog,
     planned: false,
     find: (election) => {
       const { change } = election
-      if (wasUnresponsive(election) && isConfirmed(election, 'member-isolated'))
+      if (wasUnresponsive(election) && isFoundInLog(election, 'member-isolated'))
         return { score: 0.98, evidence: `${nameOf(election)} kept running but could not reach its peers` }
       if (wasUnresponsive(election) || restartOf(election) !== null) return null
       const isCut = isFound(election, 'member-isolated') || isFound(election, 'link-cut')
@@ -264,14 +268,15 @@ function restartsNear({ members, change }: Election): { name: string; atMs: numb
 }
 
 /** Whether a detector found this cause on the old leader. */
-function isFound({ change, findings }: Election, kind: CauseKind): boolean {
+function isFound({ change, findings }: Election, kind: CauseKind, fits = (_: DetectorFinding) => true): boolean {
   return findings.some(
-    (one) => one.kind === kind && one.score >= convincingScore && one.members.includes(change.fromName ?? ''),
+    (one) =>
+      one.kind === kind && one.score >= convincingScore && one.members.includes(change.fromName ?? '') && fits(one),
   )
 }
 
-const isConfirmed = (election: Election, kind: CauseKind) =>
-  isFound({ ...election, findings: election.findings.filter((one) => one.isConfirmed) }, kind)
+const isFoundInLog = (election: Election, kind: CauseKind) =>
+  isFound(election, kind, ({ evidence }) => evidence.some(({ source, supports }) => source === 'log' && supports))
 
 const nameOf = ({ change }: Election) => change.fromName ?? `Member ${change.fromMemberId ?? 'unknown'}`
 

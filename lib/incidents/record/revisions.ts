@@ -2,6 +2,7 @@ import type { IncidentCause } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { severitiesDescending } from '../../format/severity'
 import type { IncidentRecord } from '../../store'
+import { mergedFacts } from '../facts/listFacts'
 import type { Sighting } from './sightings'
 
 /** The rules by which a stored incident may change. */
@@ -16,8 +17,7 @@ export const isWorse = (a: Pick<Diagnosis, 'severity'>, b: Pick<Diagnosis, 'seve
   severitiesDescending.indexOf(a.severity) < severitiesDescending.indexOf(b.severity)
 
 const beliefOf = ([first]: readonly IncidentCause[]) => `${first?.kind} ${first?.members} ${first?.confidence}`
-const strengthOf = ([first]: readonly IncidentCause[]) =>
-  (first?.score ?? 0) + Number(first?.confidence === 'confirmed')
+const strengthOf = ([first]: readonly IncidentCause[]) => first?.score ?? 0
 export const logEvidenceOf = (causes: readonly IncidentCause[]) =>
   causes.flatMap(({ evidence }) => evidence.flatMap(({ source, text }) => (source === 'log' ? text : [])))
 
@@ -46,6 +46,7 @@ export function developed(record: IncidentRecord, sighting: Sighting, found: Dia
     ...(isBetter ? found : known),
     severity: (isWorse(found, known) ? found : known).severity,
     ...(known.remainder && { remainder: known.remainder }),
+    ...mergedFacts(known, found, start === sighting && end === sighting),
     precededBy: (start === sighting ? found : known).precededBy,
     leaderChanges: [...changes.values()].sort((a, b) => a.at.localeCompare(b.at)).slice(0, maxLeaderChanges),
   }
@@ -73,10 +74,15 @@ export function reassessed(
   const quoted = new Set(assessments.flatMap(({ causes }) => logEvidenceOf(causes)))
   const hasNewLog = logEvidenceOf(found.causes).some((text) => !quoted.has(text))
   const isAsStrong = strengthOf(found.causes) >= strengthOf(known.causes)
-  if (!hasNewLog && !(hasRawSamples && isAsStrong && beliefOf(found.causes) !== beliefOf(known.causes))) return record
+  const withFacts = { ...known, ...mergedFacts(known, found, false) }
+  if (!hasNewLog && !(hasRawSamples && isAsStrong && beliefOf(found.causes) !== beliefOf(known.causes)))
+    // A log that arrives late can add a fact that no detector quotes.
+    return (withFacts.facts?.length ?? 0) > (known.facts?.length ?? Infinity)
+      ? { ...record, diagnosis: withFacts }
+      : record
   return {
     ...record,
-    diagnosis: hasRawSamples || isAsStrong ? { ...known, title: found.title, causes: found.causes } : known,
+    diagnosis: hasRawSamples || isAsStrong ? { ...withFacts, title: found.title, causes: found.causes } : withFacts,
     assessments: appended(assessments, found, 'later-evidence', nowMs),
   }
 }

@@ -3,8 +3,8 @@ import { contains, hullOf, overlaps, type TimeSpan, widened } from '../../core/t
 import type { IncidentRecord } from '../../store'
 import { chunkMs } from '../../store/interfaces/incidents'
 import type { Analyzer } from '../analyzer'
-import { convincingScore } from '../finding'
 import { groupIncidents, type IncidentGroup, recurrenceMs } from '../groupIncidents'
+import { isExplainedBy } from '../rankCauses'
 
 /** A sighting is an incident as one run of the detectors sees it. It may be only a part of a long incident. */
 export type Sighting = IncidentGroup & Pick<IncidentRecord, 'isOpen' | 'hasStart' | 'hasEnd'>
@@ -51,7 +51,7 @@ export function withObservedEnds(sighting: Sighting, observed: readonly TimeSpan
   }
 }
 
-export const isUnexplained = ({ causes: [first] }: Sighting) => (first?.score ?? 0) < convincingScore
+export const isUnexplained = ({ causes }: Sighting) => !isExplainedBy(causes)
 
 /** A deletion never continues, absorbs or replaces another incident. */
 export const isDeletion = ({ causes }: { readonly causes: readonly { kind: CauseKind }[] }) =>
