@@ -1,8 +1,9 @@
-import { getPriority } from 'node:os'
+import { availableParallelism } from 'node:os'
 import { defineConfig, type TestUserConfig } from 'vitest/config'
 import { prepareEnvironment } from './tests/support/environment.ts'
 import { FileOrder } from './tests/support/fileOrder.ts'
 import { requirementTags } from './tests/support/requirements.ts'
+import { waitLimitMs } from './tests/support/until.ts'
 
 prepareEnvironment(process.env)
 
@@ -24,13 +25,13 @@ const suite = (name: string, options: TestUserConfig) => ({
 
 /** These suites are bound by CPU. */
 const inProcess = { maxWorkers: '100%', sequence: { groupOrder: 1 } }
-/** Their servers and browsers keep a core busy for each file. More workers would only keep more of them running. */
-const withBusyProcesses = { maxWorkers: '100%', sequence: { groupOrder: 2 } }
-/** These suites often wait for other processes, so they use more workers than there are cores. */
-const withProcesses = { maxWorkers: 4, sequence: { groupOrder: 3 } }
+/**
+ * The product measures slowness in real time, so these suites run after the others, with at most one file for each core.
+ * tests/support/network/freePorts.ts has port ranges for eight workers.
+ */
+const withPrograms = { maxWorkers: Math.min(8, availableParallelism()), sequence: { groupOrder: 2 } }
 
-/** The complete run lowers the priority of the in-process tests, which then get a small share of a busy core. */
-const timeoutMs = getPriority() > 10 ? 1_800_000 : 300_000
+const timeoutMs = 300_000
 
 /** Like the tag of a program, each of these keeps a file out of `npm test`. */
 const tierTags = [
@@ -43,6 +44,7 @@ export default defineConfig({
     tags: [...tierTags, ...requirementTags()],
     // A worker keeps its modules, because loading them takes longer than many files run.
     isolate: false,
+    setupFiles: ['tests/support/eachFile.ts'],
     sequence: { sequencer: FileOrder },
     // Vite's module runner reads every import through a getter, which slows CPU-bound tests down by about a sixth.
     experimental: { viteModuleRunner: false, nodeLoader: false },
@@ -51,16 +53,16 @@ export default defineConfig({
     // A timeout only stops a test that hangs. It must not fail a test on a slow or busy machine.
     testTimeout: timeoutMs,
     hookTimeout: timeoutMs,
-    expect: { poll: { timeout: 30_000 } },
+    expect: { poll: { timeout: waitLimitMs } },
     projects: [
       suite('smoke', inProcess),
       suite('unit', inProcess),
       suite('simulation', inProcess),
-      suite('postgresql', { ...withBusyProcesses, globalSetup: 'tests/postgresql/globalSetup.mjs' }),
-      suite('integration', withProcesses),
-      suite('e2e', withBusyProcesses),
-      suite('systems', withBusyProcesses),
-      suite('acceptance', isLongRun ? { fileParallelism: false } : withProcesses),
+      suite('postgresql', { ...withPrograms, globalSetup: 'tests/postgresql/globalSetup.mjs' }),
+      suite('integration', withPrograms),
+      suite('e2e', withPrograms),
+      suite('systems', withPrograms),
+      suite('acceptance', isLongRun ? { fileParallelism: false } : withPrograms),
     ],
   },
 })

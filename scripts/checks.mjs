@@ -1,3 +1,4 @@
+import { recordFailure } from './failures.mjs'
 import { bin, projectDir } from './project.mjs'
 import { printLine, runStep, seconds } from './runStep.mjs'
 
@@ -24,6 +25,9 @@ export const checks = {
 export async function runCheck({ name, args }) {
   const { code, output, ms } = await runStep(process.execPath, args, { cwd: projectDir, quiet: true })
   printLine(`${code === 0 ? 'ok    ' : 'FAILED'} ${name}: ${seconds(ms)}`)
-  if (code !== 0) process.stderr.write(output)
+  if (code !== 0) {
+    process.stderr.write(output)
+    recordFailure({ name, isSetup: false })
+  }
   return { passed: Number(code === 0), failed: Number(code !== 0), skipped: [], files: [] }
 }

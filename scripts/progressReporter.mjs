@@ -2,8 +2,6 @@ import { MinimalReporter } from 'vitest/node'
 import { printLine, seconds } from './runStep.mjs'
 
 const progressIntervalMs = 30_000
-/** Several runs can print their progress at the same time. */
-const prefix = process.env.ETCDSCOPE_TEST_RUN ? `${process.env.ETCDSCOPE_TEST_RUN}: ` : ''
 
 /** A Vitest reporter that prints only progress and failures. scripts/test.mjs prints the totals of all runs. */
 export default class ProgressReporter extends MinimalReporter {
@@ -29,7 +27,7 @@ export default class ProgressReporter extends MinimalReporter {
     const elapsedMs = performance.now()
     if (++this.#finished < this.#files && elapsedMs < this.#printedMs + progressIntervalMs) return
     this.#printedMs = elapsedMs
-    printLine(`  ${prefix}${this.#finished} of ${this.#files} files: ${seconds(elapsedMs)}`)
+    printLine(`  ${this.#finished} of ${this.#files} files: ${seconds(elapsedMs)}`)
   }
 
   reportTestSummary() {}

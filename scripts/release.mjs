@@ -29,7 +29,7 @@ async function runAndRecord(suite, checkout) {
   const log = `.cache/release/${name}.log`
   printLine(`Running ${name}. Its log is ${log}.`)
   const startedMs = performance.now()
-  const { passed, failed } = await runReleaseSuite(command, at(log))
+  const { passed, failed, failures } = await runReleaseSuite(command, at(log))
   const ms = performance.now() - startedMs
   if (readCheckout().source !== checkout.source)
     throw new ScriptError(`The source changed while ${name} ran, so its result was not recorded.`)
@@ -41,9 +41,11 @@ async function runAndRecord(suite, checkout) {
     seconds: Math.round(ms / 1000),
     passed,
     failed,
+    ...(failures.length > 0 && { failures }),
     command,
   })
   printLine(`  ${passed} passed, ${failed} failed in ${seconds(ms)}`)
+  for (const failure of failures) printLine(`  ${failure}`)
   if (failed > 0) throw new ScriptError(`The suite ${name} failed. Read ${log}.`)
 }
 
@@ -68,6 +70,7 @@ function printTable(checkout) {
       columns.push(last.commit.slice(0, 8), last.date.slice(0, 10), counts)
     }
     process.stdout.write(`${columns.join('  ').trimEnd()}\n`)
+    for (const failure of last?.failures ?? []) process.stdout.write(`  ${failure}\n`)
   }
 }
 

@@ -7,7 +7,7 @@ import { ScriptError } from './runStep.mjs'
 /**
  * @typedef {{ name: string, command: string }} Suite
  * @typedef {{ commit: string, source: string }} Checkout `source` is the hash of the files that go into a release.
- * @typedef {Checkout & { result: 'pass' | 'fail', date: string, seconds: number, passed: number, failed: number, command: string }} Result
+ * @typedef {Checkout & { result: 'pass' | 'fail', date: string, seconds: number, passed: number, failed: number, failures?: string[], command: string }} Result
  */
 
 export const resultsFile = '.ci/release-results.json'

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { dirname } from 'node:path'
+import { clearFailures, failureLine, readFailures } from './failures.mjs'
 import { projectDir } from './project.mjs'
 
 /** These variables shorten a test, select its seeds or replace its programs, so a release check must not inherit them. */
@@ -10,12 +11,13 @@ const changesTests = /^(ETCDSCOPE_TEST_|ACCEPTANCE_|SIMULATION_|ETCD_BIN$)/
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP']
 
 /**
- * Runs the shell command of a suite, writes its output to a file and counts its tests.
+ * Runs the shell command of a suite, writes its output to a file, counts its tests and names its failures.
  *
  * @param {string} command
  * @param {string} logFile
  */
 export async function runReleaseSuite(command, logFile) {
+  clearFailures()
   mkdirSync(dirname(logFile), { recursive: true })
   const log = openSync(logFile, 'w')
   const inherited = Object.entries(process.env).filter(([name]) => !changesTests.test(name))
@@ -30,7 +32,7 @@ export async function runReleaseSuite(command, logFile) {
   for (const signal of signals) process.on(signal, stop)
   const [code] = await once(child, 'close')
   for (const signal of signals) process.off(signal, stop)
-  return countTests(readFileSync(logFile, 'utf8'), code)
+  return { ...countTests(readFileSync(logFile, 'utf8'), code), failures: readFailures().map(failureLine) }
 }
 
 /**

@@ -1,5 +1,5 @@
 import { spawn, spawnSync } from 'node:child_process'
-import { constants, getPriority, setPriority } from 'node:os'
+import { constants } from 'node:os'
 
 // Runs the commands of the npm scripts. It imports only Node.js modules, because it runs before `npm install`.
 
@@ -71,13 +71,13 @@ export const quietEnv = {
 /**
  * @param {string} command
  * @param {string[]} args
- * @param {{ cwd?: string, env?: NodeJS.ProcessEnv, quiet?: boolean, shell?: boolean, nice?: number }} [options]
- *   `quiet` captures the output instead of printing it. `nice` lowers the command's CPU priority.
+ * @param {{ cwd?: string, env?: NodeJS.ProcessEnv, quiet?: boolean, shell?: boolean }} [options]
+ *   `quiet` captures the output instead of printing it.
  * @returns {Promise<{ code: number, output: string, ms: number }>}
  */
 export function runStep(command, args, options = {}) {
   forwardSignals()
-  const { quiet = false, env = quietEnv, cwd, shell = false, nice } = options
+  const { quiet = false, env = quietEnv, cwd, shell = false } = options
   const startedMs = performance.now()
   return new Promise((resolve) => {
     const child = spawn(command, args, {
@@ -87,7 +87,6 @@ export function runStep(command, args, options = {}) {
       stdio: ['ignore', quiet ? 'pipe' : 'inherit', quiet ? 'pipe' : 'inherit'],
     })
     running.add(child)
-    if (nice !== undefined && child.pid !== undefined) setPriority(child.pid, Math.max(nice, getPriority()))
     const chunks = []
     child.stdout?.on('data', (chunk) => chunks.push(chunk))
     child.stderr?.on('data', (chunk) => chunks.push(chunk))

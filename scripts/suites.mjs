@@ -1,4 +1,5 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { createMemoryFolder } from './memoryFolder.mjs'
 import { at, bin, projectDir } from './project.mjs'
 import { printLine, quietEnv, runStep } from './runStep.mjs'
@@ -9,7 +10,6 @@ import { countResults } from './testResults.mjs'
  * @property {string} [name] The name of the run in its progress and its report.
  * @property {string[]} [args]
  * @property {Record<string, string>} [env]
- * @property {number} [nice]
  * @property {boolean} [isLong] Runs the long versions. They use the disk, because they measure it and inject its faults.
  */
 
@@ -19,7 +19,7 @@ import { countResults } from './testResults.mjs'
  * @param {string[]} projects
  * @param {Options} [options]
  */
-export async function runSuites(projects, { name = projects.join('+'), args = [], env = {}, nice, isLong } = {}) {
+export async function runSuites(projects, { name = projects.join('+'), args = [], env = {}, isLong } = {}) {
   const report = at('.cache/test-results', `${name}.json`)
   mkdirSync(at('.cache/test-results'), { recursive: true })
   rmSync(report, { force: true })
@@ -27,16 +27,16 @@ export async function runSuites(projects, { name = projects.join('+'), args = []
     ...projects.map((project) => `--project=${project}`),
     `--reporter=${at('scripts/webUiReporter.mjs')}`,
     `--reporter=${at('scripts/progressReporter.mjs')}`,
+    `--reporter=${at('scripts/failureReporter.mjs')}`,
     '--reporter=json',
     `--outputFile.json=${report}`,
   ]
   const folder = isLong ? null : createMemoryFolder()
   const settings = { ...(isLong && { ETCDSCOPE_TEST_LONG: '1' }), ...(folder && { TMPDIR: folder }) }
-  printLine(`Running tests: ${name.replaceAll('+', ', ')} …`)
+  printLine(`Running tests: ${name.replaceAll('+', ', ')}, with temporary files in ${folder ?? tmpdir()} …`)
   const { code } = await runStep(process.execPath, [bin('vitest/vitest.mjs'), 'run', ...flags, ...args], {
     cwd: projectDir,
     env: { ...quietEnv, CI: 'true', ...settings, ...env },
-    nice,
   })
   return countResults(existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')).testResults : [], code)
 }
@@ -50,8 +50,7 @@ export async function runSuites(projects, { name = projects.join('+'), args = []
  */
 export async function runFiles(name, files, { stopAtFailure = false, ...options } = {}) {
   const args = [...(stopAtFailure ? ['--bail=1'] : []), ...files.map(({ path }) => path)]
-  const env = { ...options.env, ETCDSCOPE_TEST_RUN: name }
-  const results = await runSuites([...new Set(files.map(({ suite }) => suite))], { ...options, name, args, env })
+  const results = await runSuites([...new Set(files.map(({ suite }) => suite))], { ...options, name, args })
   // Vitest reports the tests that it cancelled as skipped.
   return stopAtFailure && results.failed > 0 ? { ...results, skipped: [] } : results
 }

@@ -1,17 +1,20 @@
+import { availableParallelism } from 'node:os'
 import { affectedTests } from './affectedTests.mjs'
+import { withBusyCores } from './busyCores.mjs'
 import { changedFiles } from './changedFiles.mjs'
 import { checks, runCheck } from './checks.mjs'
+import { clearFailures, failureLine, readFailures } from './failures.mjs'
 import { prepare } from './prepare.mjs'
 import { main, printLine, seconds } from './runStep.mjs'
 import { runFiles, runSuites } from './suites.mjs'
-import { allSuites, inProcessSuites, isQuick, listTestFiles } from './testFiles.mjs'
+import { allSuites, isQuick, listTestFiles, programSuites } from './testFiles.mjs'
 import { summarize } from './testResults.mjs'
 
 /** @typedef {import('./testResults.mjs').Results} Results */
 
 /** Runs the npm script that the first argument names. Further arguments go to Vitest. */
 const [script = 'test', ...args] = process.argv.slice(2)
-/** What a run did not test. These lines are printed above the totals. */
+/** What a run did not test, and what failed. These lines are printed above the totals. */
 const notes = []
 
 const hasFailed = (/** @type {Results[]} */ results) => results.some(({ failed }) => failed > 0)
@@ -40,29 +43,11 @@ async function runQuickTier() {
   return [await runFiles('quick', files.filter(isQuick))]
 }
 
-/**
- * Browsers and servers often wait, so the in-process tests run beside them at a lower priority than their nice 10.
- * The replays do not depend on real time, and can take what is left.
- */
-function runEverything() {
-  const files = listTestFiles()
-  const laneOf = ({ suite, tags }) =>
-    tags.includes('replay') ? 'replays' : inProcessSuites.includes(suite) ? 'in-process' : 'programs'
-  const oneWorker = (portRange) => ({ VITEST_MAX_WORKERS: '1', ETCDSCOPE_TEST_PORT_RANGE: portRange })
-  const lanes = {
-    programs: {},
-    'in-process': { env: oneWorker('6'), nice: 13 },
-    replays: { env: oneWorker('7'), nice: 16 },
-  }
-  return Promise.all(
-    Object.entries(lanes).map(([name, options]) =>
-      runFiles(
-        name,
-        files.filter((file) => laneOf(file) === name),
-        options,
-      ),
-    ),
-  )
+/** Runs the suites with real programs on a machine that is overloaded on purpose. It does not gate a release. */
+async function runUnderLoad() {
+  await prepare({ webUi: true })
+  const env = { VITEST_MAX_WORKERS: String(Math.min(8, 2 * availableParallelism())) }
+  return [await withBusyCores(() => runSuites(programSuites, { args, env }))]
 }
 
 /** Stops at the first failure. The tests that are nearest to the change run even before the static checks. */
@@ -93,10 +78,12 @@ const scripts = {
   unit: async () => [await runSuites(['unit'], { args })],
   verify: () => afterChecks(runChecks, scripts.unit),
   changed: runChanged,
+  load: runUnderLoad,
   systems: async () => [await runSuites(['systems'], { args })],
   acceptance: async () => [await runSuites(allSuites, { args, isLong: true })],
   async test() {
-    if (args.join() === '--all') return afterChecks(checkAndBuild, runEverything)
+    if (args.join() === '--all')
+      return afterChecks(checkAndBuild, async () => [await runSuites(allSuites, { name: 'all' })])
     if (args.length > 0) return [await runSuites(allSuites, { args })]
     return afterChecks(checkAndBuild, runQuickTier)
   },
@@ -107,7 +94,10 @@ await main(async () => {
   if (run === undefined) throw new Error(`There is no test script named ${script}.`)
   await prepare({ webUi: false })
   const failOnSkip = process.env.ETCDSCOPE_TEST_NO_SKIP === '1'
-  const { lines, failed } = summarize(await run(), { failOnSkip, slowest: process.env.CI ? 20 : 3, notes })
+  clearFailures()
+  const results = await run()
+  notes.push(...readFailures().map(failureLine))
+  const { lines, failed } = summarize(results, { failOnSkip, slowest: process.env.CI ? 20 : 3, notes })
   printLine(`Finished in ${seconds(performance.now())}.`)
   process.stdout.write(`${lines.join('\n')}\n`)
   process.exitCode = failed === 0 ? 0 : 1

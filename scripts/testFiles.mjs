@@ -6,7 +6,9 @@ import { at } from './project.mjs'
 export const inProcessSuites = ['unit', 'simulation']
 /** The suites that `npm test` takes its files from. */
 export const quickSuites = ['smoke', ...inProcessSuites]
-export const allSuites = [...quickSuites, 'postgresql', 'integration', 'e2e', 'acceptance', 'systems']
+/** These suites run against real programs. */
+export const programSuites = ['postgresql', 'integration', 'e2e', 'acceptance', 'systems']
+export const allSuites = [...quickSuites, ...programSuites]
 
 /** @typedef {{ path: string, suite: string, tags: string[] }} TestFile `path` is relative to the project. */
 

@@ -47,6 +47,12 @@ jobs:
       # The installation test clones the checkout, which belongs to another user.
       - run: git config --global --add safe.directory '*'
       - run: bash .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: test-results
+          include-hidden-files: true
+          path: .cache/test-results
 
   audit:
     name: Audit runtime dependencies

@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
  * port between its allocation and its use, or while the member that owns it is down.
  */
 const portsPerWorker = 2_500
-/** Each Vitest process numbers its workers from 1, so scripts/test.mjs assigns the ranges of additional processes. */
+/** Each Vitest process numbers its workers from 1, so a second run on the same machine needs the variable. */
 const range = Number(process.env.ETCDSCOPE_TEST_PORT_RANGE ?? process.env.VITEST_POOL_ID ?? 0)
 const firstPort = 10_000 + (range % 8) * portsPerWorker
 let next = Math.floor(Math.random() * portsPerWorker)

@@ -105,6 +105,17 @@ describe('release:check', () => {
     expect(check()).toMatchObject({ status: 0, ran: names })
   })
 
+  it('records and prints the names of the failures', () => {
+    const record = "(await import('./scripts/failures.mjs')).recordFailure({ name: 'a.test.ts > b', isSetup: true })"
+    const second = `node --input-type=module -e "${record}"; echo "2 passed, 1 failed"; exit 1`
+    const { check, status, results } = createRepository({ second })
+    check()
+    expect(results().second.failures).toEqual(['Setup failed: a.test.ts > b'])
+    expect(status().stdout).toContain('\n  Setup failed: a.test.ts > b\n')
+    check(['last'])
+    expect(results().last).not.toHaveProperty('failures')
+  })
+
   it('runs a named suite alone, even if it has passed', () => {
     const { check } = createRepository()
     expect(check(['last'])).toMatchObject({ status: 0, ran: ['last'] })
