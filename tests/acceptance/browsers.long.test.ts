@@ -58,7 +58,7 @@ for (const { name, tag, start } of browsers) {
         return link !== undefined`)
 
     async function expectScreen(text: RegExp, shape?: string) {
-      await expect.poll(mainText, { timeout: 120_000, interval: 250 }).toMatch(text)
+      await expect.poll(mainText, { interval: 250 }).toMatch(text)
       await until('the screen to load', async () => !(await has('[role="status"][aria-label="Loading"]')))
       if (shape) await until(shape, () => has(shape))
       expect(await pageErrors()).toEqual([])

@@ -9,7 +9,7 @@ import { until } from '../support/until'
 /** Runs a new installation with default settings, and a webhook that is added through the API. */
 async function installation(args: string[] = []) {
   const receiver = await startHttpReceiver()
-  const etcd = await startEtcd({ members: 3, args })
+  const etcd = await startEtcd({ members: 3, failover: true, args })
   onTestFinished(() => etcd.stop())
   const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints.join(',') })
   onTestFinished(() => product.dispose())
@@ -36,7 +36,7 @@ async function installation(args: string[] = []) {
   const isHandled = ({ notified, unsent }) => notified[0]?.state === 'sent' || unsent?.[0]?.reason === 'known-problem'
   const handled = async (...rules: string[]) => {
     const names = async () => (await list('alerts?state=firing')).filter(isHandled).map(({ rule }) => rule)
-    await expect.poll(names, { timeout: 120_000, interval: 1_000 }).toEqual(expect.arrayContaining(rules))
+    await expect.poll(names, { interval: 1_000 }).toEqual(expect.arrayContaining(rules))
   }
   const messages = () => receiver.requests.map(({ body }) => JSON.parse(body))
   return { etcd, cluster, list, post, healthy, handled, messages }

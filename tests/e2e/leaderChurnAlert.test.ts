@@ -19,7 +19,7 @@ import { until } from '../support/until'
 it('notifies a webhook and Alertmanager of leader churn, and links to the changes', async () => {
   const receiver = await startHttpReceiver()
   // The long election timeout keeps a busy machine from causing elections in addition to the transfers.
-  const etcd = await startEtcd({ members: 3, args: ['--election-timeout=3000'] })
+  const etcd = await startEtcd({ members: 3 })
   onTestFinished(() => etcd.stop())
   const [alertmanagerPort = 0, port = 0] = await freePorts(2)
   const alertmanager = await startPrometheusProgram('prometheus-alertmanager', alertmanagerPort, etcd.folder, {

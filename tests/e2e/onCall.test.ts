@@ -22,7 +22,7 @@ let product: Product
 let browser: Browser
 
 beforeAll(async () => {
-  etcd = await startEtcd({ version: '3.5', members: 3 })
+  etcd = await startEtcd({ version: '3.5', members: 3, failover: true })
   product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints.join(','), ETCDSCOPE_ALLOW_PRIVATE_TARGETS: '1' })
   browser = await launchBrowser()
 })

@@ -17,7 +17,7 @@ import { until } from '../support/until'
 
 it('leads from the notification of an outage to a recovered cluster with its lost writes', async () => {
   const receiver = await startHttpReceiver()
-  const etcd = await startEtcd({ version: '3.5', members: 3 })
+  const etcd = await startEtcd({ version: '3.5', members: 3, failover: true })
   onTestFinished(() => etcd.stop())
   const [m1, m2, m3] = etcd.members
   const config = path.join(etcd.folder, 'etcdscope.yaml')

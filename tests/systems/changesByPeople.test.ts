@@ -200,9 +200,7 @@ it("lists a person's deletion of an owned object, which is a status update", asy
   for (const cluster of clusters) {
     const listed = async () =>
       jsonLines((await cli('changes', '--people', '-r', 'rs', '--cluster', cluster, '-o', 'json')).out)
-    await expect
-      .poll(listed, { timeout: 120_000, interval: 1_000 })
-      .toMatchObject([{ op: 'delete', by: { user: ada } }])
+    await expect.poll(listed, { interval: 1_000 }).toMatchObject([{ op: 'delete', by: { user: ada } }])
   }
 })
 

@@ -64,6 +64,8 @@ async function roll(verb: string, names: string[], generation: number, updated: 
 
 beforeAll(async () => {
   plane = await startImperfectControlPlane({ members: 3, broken: ['undecryptableSecret', 'unusualNames'] })
+  // A test kills the last member, which must cause no election.
+  await plane.etcd.makeLeader(plane.etcd.members[0])
   const names = Array.from({ length: 499 }, (_, index) => `app-${index}`)
   await roll('create', [...names, 'stuck'], 1, 3)
   const { endpoints, certificates, folder } = plane.etcd

@@ -63,7 +63,7 @@ async function differencesSince(revision: bigint, keys: RegExp) {
     expect(stored.size).toBe(rows.length)
     return { witnessed, inGap, lost: missing.filter((one) => !inGap.includes(one)) }
   }
-  await expect.poll(async () => (await compare()).lost, { timeout: 120_000, interval: 1_000 }).toEqual([])
+  await expect.poll(async () => (await compare()).lost, { interval: 1_000 }).toEqual([])
   return compare()
 }
 

@@ -19,7 +19,7 @@ const certificateDays = 110
 export async function startInstallation(seed: number, startMs: number) {
   // Frequent snapshots let a member restart quickly.
   const args = ['--snapshot-count=1000', '--unsafe-no-fsync']
-  const etcd = await startEtcd({ version: '3.5', members: 3, tls: 'mutual', args })
+  const etcd = await startEtcd({ version: '3.5', members: 3, failover: true, tls: 'mutual', args })
   onTestFinished(() => etcd.stop())
   const file = (name: string) => path.join(etcd.folder, name)
   const run = (command: string) => {

@@ -58,6 +58,7 @@ beforeAll(async () => {
   cluster = await startEtcd({
     version: '3.4',
     members: 3,
+    failover: true,
     peerLinks: true,
     // Without pre-vote, a member that starts slowly causes a real, unplanned election.
     args: ['--quota-backend-bytes', String(quotaBytes), '--pre-vote'],

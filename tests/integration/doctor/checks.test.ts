@@ -69,6 +69,7 @@ it('finds unequal and unsafe settings from one endpoint, directly and in the log
   const [lastFlag, removal] = lastFlags[minorVersion((await etcdBinary('3.5')).version)]
   const etcd = await started({
     members: 3,
+    failover: true,
     args: ['--initial-cluster-token=SECRET-TOKEN'],
     memberArgs: [
       ['--unsafe-no-fsync', '--election-timeout', '1000'],

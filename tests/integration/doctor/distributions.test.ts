@@ -75,7 +75,7 @@ it('ignores the temporary etcd in a journal of k3s, but not a forced start of th
 })
 
 it('passes two voters only on OpenShift with fencing', async () => {
-  const etcd = await started({ members: 3 })
+  const etcd = await started({ members: 3, failover: true })
   const [kept] = etcd.endpoints
   const { members } = JSON.parse(
     (await etcd.etcdctl('member', 'list', '-w', 'json')).replace(/"ID":(\d+)/g, '"ID":"$1"'),

@@ -30,7 +30,7 @@ const putOne = (c: EtcdCluster, n: number) => c.etcdctl('put', 'failover/key', S
 describe('member failure', () => {
   describeNewestEtcd('etcd %s', (version) => {
     it('continues the watch on another member when the watched leader is killed', async () => {
-      cluster = await startEtcd({ version, members: 3 })
+      cluster = await startEtcd({ version, members: 3, failover: true })
       const { members } = cluster
       // The watch prefers the first endpoint, so the leader is listed first.
       const leader = await leaderOf(cluster)
@@ -53,7 +53,7 @@ describe('member failure', () => {
 
   it('skips a member that has lost quorum, although the member still responds to Status', async () => {
     cluster = await startEtcd({ version: '3.5' })
-    const noQuorumCluster = await startEtcd({ version: '3.5', members: 3 })
+    const noQuorumCluster = await startEtcd({ version: '3.5', members: 3, failover: true })
     cleanups.push(() => noQuorumCluster.stop())
     const [stranded, ...peers] = noQuorumCluster.members
     // With two of three members down, the third responds to Status but has no leader.

@@ -77,7 +77,7 @@ describe('an API server with the captured cluster', () => {
 
     // The check is polled, because a changed role takes effect only shortly after it is applied.
     const expectOutput = (kubeconfig: string, expected: RegExp) =>
-      expect.poll(() => check(kubeconfig), { timeout: 60_000, interval: 500 }).toMatch(expected)
+      expect.poll(() => check(kubeconfig), { interval: 500 }).toMatch(expected)
     const kubeconfig = await documentedAccount(plane, () => false)
     await expectOutput(kubeconfig, /^1 [^✗]*✗ Permission .*cannot list/)
     const grant = (verbs: string[]) => {
@@ -102,11 +102,10 @@ describe('an API server with the captured cluster', () => {
     const errors = watchErrors(page)
     const [main, navigation] = [page.locator('main'), page.getByRole('navigation', { name: 'Main' })]
     const figure = (text: RegExp) => main.locator('.key-figure', { hasText: text }).waitFor()
-    const expectNoEmptyPanel = () =>
-      expect.poll(() => main.locator('.state').allInnerTexts(), { timeout: 120_000 }).toEqual([])
+    const expectNoEmptyPanel = () => expect.poll(() => main.locator('.state').allInnerTexts()).toEqual([])
 
     const cluster = async () => (await fetch(`${product.address}/api/v1/clusters/default`)).json()
-    await expect.poll(async () => (await cluster()).state, { timeout: 120_000 }).toBe('live')
+    await expect.poll(async () => (await cluster()).state).toBe('live')
     await page.goto(product.address)
     await main.getByText('grant get on the non-resource URL /metrics').waitFor()
     await documentedAccount(plane)
@@ -132,7 +131,7 @@ describe('an API server with the captured cluster', () => {
     await main.getByRole('row', { name: /ip-10-20-1-11\S+ NotReady/ }).waitFor()
     await navigation.getByRole('link', { name: 'Metrics' }).click()
     const cardsOf = (name: string) => main.getByRole('region', { name, exact: true }).locator('.metric-card')
-    await expect.poll(() => cardsOf('Storage').count(), { timeout: 120_000 }).toBe(5)
+    await expect.poll(() => cardsOf('Storage').count()).toBe(5)
     await cardsOf('What loads etcd').getByText('etcd time by resource').first().waitFor()
     await expectNoEmptyPanel()
     await navigation.getByRole('link', { name: 'Incidents' }).click()
@@ -144,9 +143,12 @@ describe('an API server with the captured cluster', () => {
     await main.getByText('/metrics is readable').waitFor()
     expect(errors).toEqual([])
 
-    const { dbSizeBytes } = await cluster()
-    const [{ Status }] = JSON.parse(await plane.etcd.etcdctl('endpoint', 'status', '-w', 'json'))
-    expect(dbSizeBytes / Status.dbSize).toBeCloseTo(1, 1)
+    // The file can have grown since the last sample.
+    const sizeRatio = async () => {
+      const [{ Status }] = JSON.parse(await plane.etcd.etcdctl('endpoint', 'status', '-w', 'json'))
+      return (await cluster()).dbSizeBytes / Status.dbSize
+    }
+    await expect.poll(sizeRatio, { interval: 1_000 }).toBeCloseTo(1, 1)
   })
 })
 

@@ -16,7 +16,7 @@ import { startWatch } from '../../support/etcd/watchSession'
 import { until } from '../../support/until'
 
 async function watchedCluster(version: EtcdVersion) {
-  const cluster = await startEtcd({ version, members: 3 })
+  const cluster = await startEtcd({ version, members: 3, failover: true })
   onTestFinished(() => cluster.stop())
   const members = watchMembers(cluster)
   onTestFinished(() => members.watch.stop())
@@ -44,7 +44,7 @@ describeEachEtcd('shutdown of an etcd %s member', (version) => {
     await expect.poll(() => onResponse).toHaveBeenCalled()
     const onExit = vi.fn()
     void follower.stop().then(onExit)
-    await expect.poll(() => onExit, { timeout: 90_000 }).toHaveBeenCalled()
+    await expect.poll(() => onExit).toHaveBeenCalled()
   })
 
   it('moves the watch to another member without losing a change', async () => {

@@ -19,6 +19,7 @@ import { describeNewestEtcd } from '../../support/etcd/describeEachEtcd'
 import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { type StartEtcdOptions, startEtcd } from '../../support/etcd/etcdServer'
 import { runCli } from '../../support/product/runCli'
+import { precondition } from '../../support/setup'
 import { until } from '../../support/until'
 
 /** Tests the API, `status` and the built-in rules on a real etcd, which is repaired with the suggested commands. */
@@ -64,6 +65,7 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
   const { etcd, when, status, advice, shell, memberList, expectRule } = await startMonitoredCluster({
     version: '3.5',
     members: 3,
+    failover: true,
     args: ['--strict-reconfig-check=false'],
   })
   const [m1, m2, m3] = etcd.members
@@ -133,6 +135,8 @@ describeNewestEtcd('maintenance on etcd %s', (version) => {
       for (let count = 0; count < 10_000; count++) await client.put(`/blobs/${count}`).value('x'.repeat(10_000))
     }
     await expect(fill()).rejects.toThrow('database space exceeded')
+    const [{ Status }] = JSON.parse(await etcd.etcdctl('endpoint', 'status', '-w', 'json'))
+    precondition(Status.dbSizeInUse > Status.dbSize / 2, `Half of the database is free: ${JSON.stringify(Status)}`)
     await when('the alarm', (now) => now.alarms.length > 0 && now.storedRevision === now.revision)
     await expect
       .poll(async () => (await status()).out)

@@ -28,7 +28,7 @@ const statesOf = (name: string) =>
   watching.writer.polls.map((poll) => poll.states.find((s) => s.name === name)?.state ?? 'none')
 
 async function startWatchedCluster(version: EtcdVersion) {
-  cluster = await startEtcd({ version, members: 3 })
+  cluster = await startEtcd({ version, members: 3, failover: true })
   watchedFromMs = Date.now()
   watching = watchMembers(cluster)
   await watching.settled()

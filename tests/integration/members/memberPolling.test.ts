@@ -181,7 +181,7 @@ describe('unreachable endpoints', () => {
 
 describe('a read-only user, to whom some versions of etcd deny Status', () => {
   it('reports members, the leader and leader changes, and does not retry Status', async () => {
-    const restricted = await startEtcd({ version: '3.5', members: 3, auth: { password: 'secret' } })
+    const restricted = await startEtcd({ version: '3.5', members: 3, failover: true, auth: { password: 'secret' } })
     await restricted.etcdctl('role', 'add', 'reader')
     await restricted.etcdctl('role', 'grant-permission', 'reader', 'read', '', '--from-key')
     await restricted.etcdctl('user', 'add', 'watcher:watching')

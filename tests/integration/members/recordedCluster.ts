@@ -10,7 +10,7 @@ import { clientTls } from '../../support/etcd/etcdSettings'
 import { freePorts } from '../../support/network/freePorts'
 import { createOperator } from '../../support/product/operator'
 import { runCli } from '../../support/product/runCli'
-import { until } from '../../support/until'
+import { until, untilValue } from '../../support/until'
 
 /** A recorded cluster for the tests of `recover`. It has mutual TLS, a password, and names that need quoting. */
 
@@ -20,7 +20,7 @@ const auth = { user: 'root', password: `pass "word" $1` }
 export const patienceMs = 45_000
 
 export async function startRecorded(options: Partial<StartEtcdOptions> = {}, withLogs = false) {
-  const etcd = await startEtcd({ version: '3.5', members: 3, names, tls: 'mutual', auth, ...options })
+  const etcd = await startEtcd({ version: '3.5', members: 3, failover: true, names, tls: 'mutual', auth, ...options })
   const collector = await createCollectorHarness(etcd)
   onTestFinished(async () => {
     await collector.dispose()
@@ -45,12 +45,10 @@ export async function startRecorded(options: Partial<StartEtcdOptions> = {}, wit
     etcd.etcdctl(`--endpoints=${running().map(({ endpoint }) => endpoint)}`, ...args)
   const revision = async () => JSON.parse(await etcdctl('get', 'none', '-w', 'json')).header.revision as number
   const planWhen = (what: string, test: (plan: RecoveryPlan) => boolean, ...flags: string[]) =>
-    until(
+    untilValue<RecoveryPlan>(
       what,
-      async () => {
-        const plan: RecoveryPlan | null = await json('recover', ...flags)
-        return plan !== null && test(plan) && plan
-      },
+      () => json('recover', ...flags),
+      (plan) => plan !== null && test(plan),
       patienceMs,
     )
   /** Waits until the history has every write, and every running member has reported the newest revision. */

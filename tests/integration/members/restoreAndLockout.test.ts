@@ -13,7 +13,7 @@ it('stores the new leader after a restore that uses the same term again', async 
   const timeout = (isWinner: boolean) => [`--election-timeout=${isWinner ? 500 : 30_000}`]
   const args = ['--initial-election-tick-advance=false']
   const memberArgs = [timeout(true), timeout(false), timeout(false)]
-  const cluster = await startEtcd({ version: '3.5', members: 3, args, memberArgs })
+  const cluster = await startEtcd({ version: '3.5', members: 3, failover: true, args, memberArgs })
   onTestFinished(() => cluster.stop())
   const watching = watchMembers(cluster)
   onTestFinished(() => watching.watch.stop())

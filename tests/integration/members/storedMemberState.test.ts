@@ -14,7 +14,7 @@ let harness: CollectorHarness
 let reader: StoreReader
 
 beforeAll(async () => {
-  cluster = await startEtcd({ version: '3.4', members: 3 })
+  cluster = await startEtcd({ version: '3.4', members: 3, failover: true })
   harness = await createCollectorHarness(cluster)
   await harness.start()
   reader = await harness.reader()

@@ -57,7 +57,7 @@ let alerts: RunningAlerts
 let prometheus: RunningProgram
 
 beforeAll(async () => {
-  cluster = await startEtcd({ version: '3.5', members: 3 })
+  cluster = await startEtcd({ version: '3.5', members: 3, failover: true })
   harness = await createCollectorHarness(cluster)
   await harness.start({ metricsIntervalMs: 500 })
   const reader = await harness.reader()

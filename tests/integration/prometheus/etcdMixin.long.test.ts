@@ -43,7 +43,7 @@ it.skipIf(!existsSync(ruleFile))(
     for (const rule of rules) checkRule(rule)
 
     const args = ['--quota-backend-bytes', String(8 * 2 ** 20), '--metrics', 'extensive']
-    const cluster = await startEtcd({ version: '3.5', members: 3, args })
+    const cluster = await startEtcd({ version: '3.5', members: 3, failover: true, args })
     onTestFinished(() => cluster.stop())
     const harness = await createCollectorHarness(cluster)
     onTestFinished(() => harness.dispose())

@@ -91,7 +91,10 @@ async function moveLeader(old: EtcdMember) {
 }
 
 beforeAll(async () => {
-  ;[etcd, other] = await Promise.all([startEtcd({ version: '3.5', members: 3 }), startEtcd({ version: '3.5' })])
+  ;[etcd, other] = await Promise.all([
+    startEtcd({ version: '3.5', members: 3, failover: true }),
+    startEtcd({ version: '3.5' }),
+  ])
   const [port, exporterPort, ...metricsPorts] = await freePorts(5)
   for (const [index, member] of etcd.members.entries()) {
     instances.set(member.name, `127.0.0.1:${metricsPorts[index]}`)
@@ -176,7 +179,7 @@ it('finds the members and their hosts in the connection check', async () => {
 it('lists the leader changes from before etcdscope was installed', async () => {
   expect(await backfilled()).toMatchObject({ error: null })
   await expect
-    .poll(leaderChanges, { timeout: 120_000 })
+    .poll(leaderChanges)
     .toMatchObject(
       elections.map(({ from, to }) => ({ fromName: from, toName: to, imported: { source: 'prometheus' } })),
     )
@@ -260,7 +263,7 @@ it('keeps reading metrics from Prometheus if the members cannot be scraped', asy
       const { series } = await api('/series?metric=etcd_mvcc_put_total&agg=sum&from=-15m', unscraped)
       return series.map(({ points }) => points.reduce((sum, [, value]) => sum + (value ?? 0), 0))
     }
-    await expect.poll(puts, { timeout: 120_000 }).toEqual([7, 7, 7])
+    await expect.poll(puts).toEqual([7, 7, 7])
     await expect.poll(() => api('', unscraped)).toMatchObject({ restrictions: [], quotaBytes: 2 ** 31 })
   } finally {
     await unscraped.dispose()

@@ -22,7 +22,7 @@ import { freePorts } from '../../support/network/freePorts'
 import { until } from '../../support/until'
 
 const openssl = async (...args: string[]) => (await promisify(execFile)('openssl', args)).stdout
-const eventually = <T>(read: () => T) => expect.poll(read, { timeout: 120_000 })
+const eventually = <T>(read: () => T) => expect.poll(read)
 
 function present<T>(value: T | null | undefined): T {
   if (value == null) throw new Error('The test setup is incomplete.')
@@ -102,7 +102,7 @@ it('keeps recording after every configured member is replaced, also across a res
 })
 
 it('never records from a wiped member, but follows a restore to a single member', async () => {
-  const { etcd, harness, first, snapshot, epochs } = await setUp({ members: 3 })
+  const { etcd, harness, first, snapshot, epochs } = await setUp({ members: 3, failover: true })
   const others = etcd.members.slice(1)
   const killAll = () => Promise.all(etcd.members.map((member) => member.kill('SIGKILL')))
   const atFirst = (...args: string[]) => etcd.etcdctl(`--endpoints=${first.endpoint}`, ...args)

@@ -83,7 +83,7 @@ describe('a snapshot restore with the same cluster ID while the collector is sto
 })
 
 it('starts no epoch for restarts, a member failure, or compactions at or past the last stored revision', async () => {
-  etcd = await startEtcd({ version: '3.5', members: 3 })
+  etcd = await startEtcd({ version: '3.5', members: 3, failover: true })
   harness = await createCollectorHarness(etcd)
   await write(etcd, 'first', 5)
   await harness.start()

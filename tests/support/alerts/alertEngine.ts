@@ -6,7 +6,7 @@ import { systemClock } from '../../../lib/core/clock'
 import { ownerName } from '../../../lib/core/system/ownerName'
 import { type AlertTransitionRow, openAlertStore, openReader } from '../../../lib/store'
 import { testClusterName } from '../collector/collectorHarness'
-import { until } from '../until'
+import { untilValue } from '../until'
 
 /** An alert engine that runs in the test process on a collector's database. It is wired up as in the product. */
 export interface RunningAlerts {
@@ -52,7 +52,7 @@ export async function startAlerts(
       const matches = (one: AlertTransitionRow) =>
         one.alert.rule === rule && one.kind === kind && one.atMs >= fromMs && matchesAlert(one.alert)
       const what = `${rule} to be ${kind} (${log.slice(-2).join('; ')})`
-      return until(what, async () => (await steps()).find(matches))
+      return untilValue(what, steps, (all) => all.some(matches)).then((all) => all.find(matches))
     },
     async stop() {
       abort.abort()

@@ -14,7 +14,8 @@ import { systemClock } from '../../../lib/core/clock'
 import { FailureLog } from '../../../lib/core/failureLog'
 import { type ClusterRef, openReader, openWriter, type StoreReader, type StoreWriter } from '../../../lib/store'
 import { clusterSettings, testClusterName } from '../collector/collectorHarness'
-import { until } from '../until'
+import { keepOutputOf } from '../evidence'
+import { untilValue } from '../until'
 
 /** Records one API server into a temporary store, with the same components that the collector uses. */
 export interface ApiRecording {
@@ -94,6 +95,7 @@ export async function createApiRecording(
   const ownership = await writer.acquire(cluster, 'test', 3_600_000, systemClock.nowMs())
   if (ownership === null) throw new Error('the fresh lease was refused')
   const log: string[] = []
+  keepOutputOf('collector', () => log.join('\n'))
   const view = createApiView()
   const status = createCollectorStatus(
     () => systemClock.nowMs(),
@@ -137,9 +139,10 @@ export async function createApiRecording(
       running = null
     },
     async recorded(revision) {
-      await until(
-        `revision ${revision} to be recorded (${log.slice(-3).join('; ')})`,
-        async () => ((await reader.cluster(testClusterName))?.epochs.at(-1)?.storedRevision ?? -1n) >= revision,
+      await untilValue(
+        `revision ${revision} to be recorded`,
+        async () => (await reader.cluster(testClusterName))?.epochs.at(-1),
+        (epoch) => (epoch?.storedRevision ?? -1n) >= revision,
       )
     },
     async dispose() {

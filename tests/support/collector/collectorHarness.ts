@@ -6,7 +6,8 @@ import type { ClusterSettings } from '../../../lib/config/settings'
 import { systemClock } from '../../../lib/core/clock'
 import { openAuditStore, openReader, openWriter, type StoreReader } from '../../../lib/store'
 import type { EtcdCluster } from '../etcd/etcdServer'
-import { until } from '../until'
+import { keepOutputOf } from '../evidence'
+import { untilValue } from '../until'
 
 export const testClusterName = 'under-test'
 
@@ -47,6 +48,7 @@ export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoin
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-record-'))
   const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
   const log: string[] = []
+  keepOutputOf('collector', () => log.join('\n'))
   let running: { collector: Collector; close: () => Promise<void> } | null = null
   let reader: StoreReader | null = null
 
@@ -85,12 +87,10 @@ export async function createCollectorHarness(cluster: Pick<EtcdCluster, 'endpoin
     },
     async recorded(revision, deadlineMs) {
       const from = await openedReader()
-      await until(
-        `revision ${revision} to be recorded (${log.slice(-3).join('; ')})`,
-        async () => {
-          const row = await from.cluster(testClusterName)
-          return (row?.epochs.at(-1)?.storedRevision ?? -1n) >= revision
-        },
+      await untilValue(
+        `revision ${revision} to be recorded`,
+        async () => (await from.cluster(testClusterName))?.epochs.at(-1),
+        (epoch) => (epoch?.storedRevision ?? -1n) >= revision,
         deadlineMs,
       )
     },

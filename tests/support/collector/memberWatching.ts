@@ -4,7 +4,7 @@ import type { Member } from '../../../lib/contract'
 import { systemClock } from '../../../lib/core/clock'
 import type { EtcdCluster } from '../etcd/etcdServer'
 import { createFakeWriter, type FakeWriter } from '../fakes/fakeWriter'
-import { until } from '../until'
+import { untilValue } from '../until'
 
 /** Member polling on a real cluster, with an in-memory writer. */
 export interface MemberWatching {
@@ -57,10 +57,11 @@ export function watchMembers(
     return found
   }
   const settled = async () => {
-    await until('a leader and all members healthy', () => {
-      const now = watch.view()
-      return now !== null && now.leader !== null && now.healthy === true && now.members.every((m) => m.healthy)
-    })
+    await untilValue(
+      'a leader and all members healthy',
+      () => watch.view(),
+      (now) => now !== null && now.leader !== null && now.healthy === true && now.members.every((m) => m.healthy),
+    )
   }
   return { watch, writer, views, logs, view, member, settled }
 }

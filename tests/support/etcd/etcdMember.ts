@@ -36,6 +36,7 @@ export class EtcdMember {
   readonly #options: EtcdMemberOptions
   #child: ChildProcess | null = null
   #extraArgs: readonly string[] = []
+  #wasSignalled = false
   readonly #killAtExit = () => this.#child?.kill('SIGKILL')
 
   constructor(options: EtcdMemberOptions) {
@@ -51,6 +52,11 @@ export class EtcdMember {
   /** Null while the member is down. */
   get pid(): number | null {
     return this.#child?.pid ?? null
+  }
+
+  /** True while the first process runs, and `kill` has sent it no signal. */
+  get isUndisturbed(): boolean {
+    return this.#child !== null && this.logOffsets.length === 1 && !this.#wasSignalled
   }
 
   /** Starts the process and waits until it is healthy. */
@@ -107,6 +113,7 @@ export class EtcdMember {
     if (!child) return
     const ends = signal === 'SIGKILL' || signal === 'SIGTERM' || signal === 'SIGINT'
     const exited = ends ? new Promise((resolve) => child.once('exit', resolve)) : null
+    this.#wasSignalled = true
     child.kill(signal)
     await exited
   }
@@ -126,7 +133,8 @@ export class EtcdMember {
     const request = tls && !httpUrl ? httpsRequest : httpRequest
     return new Promise((resolve) => {
       const healthRequest = request(
-        `${httpUrl ?? endpoint}/health`,
+        // A cluster that a test corrupts on purpose can raise its alarm before the first check.
+        `${httpUrl ?? endpoint}/health?exclude=CORRUPT`,
         { ...tls, timeout: 1000, agent: false },
         (response) => {
           response.resume()

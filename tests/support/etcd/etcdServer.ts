@@ -3,8 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
+import { keepLogsOf } from '../evidence'
 import { type Certificates, makeCertificates } from '../network/certificates'
 import { freePorts } from '../network/freePorts'
+import { arrange, precondition } from '../setup'
+import { calmElections, unplannedTerms } from './elections'
 import { type EtcdBinaries, type EtcdVersion, etcdBinary } from './etcdBinaries'
 import { EtcdMember } from './etcdMember'
 import { type PeerLinks, startPeerLinks } from './peerLinks'
@@ -14,12 +17,19 @@ import { type PeerLinks, startPeerLinks } from './peerLinks'
 const run = promisify(execFile)
 /** Lowers the bcrypt cost, because every etcdctl call logs in and the default cost takes 64 times as much CPU. */
 const cheapPasswordHashes = ['--bcrypt-cost', '4']
+/** A member that has not applied a login or a change of users yet rejects the request, so repeating it is safe. */
+const rejectedBeforeApply = /invalid auth token|revision of auth store is old/
 
 export interface StartEtcdOptions {
   readonly version: EtcdVersion
   /** Runs these programs even if ETCD_BIN names others, for a test of one particular version. */
   readonly binaries?: EtcdBinaries
   readonly members?: 1 | 3 | 5
+  /**
+   * Keeps etcd's election timeout of one second, for a test that fails a leader or needs etcd's default timing. Otherwise
+   * the timeout is ten seconds, and `stop` fails if the members held an election although the test disturbed none.
+   */
+  readonly failover?: boolean
   /** The names of the members. They default to m1, m2 and so on. */
   readonly names?: readonly string[]
   /** Creates user `root` with this password and enables auth. */
@@ -56,6 +66,8 @@ export interface EtcdCluster {
   readonly folder: string
   /** Runs the cluster's own etcdctl and returns its stdout. It uses all members unless `--endpoints` is given. */
   etcdctl(...args: readonly string[]): Promise<string>
+  /** Transfers the leadership to a member of a healthy cluster, unless it leads already. */
+  makeLeader(member: EtcdMember): Promise<void>
   /** Restores every member from the snapshot. A new token changes the cluster ID. */
   restoreSnapshot(file: string, options?: RestoreOptions): Promise<void>
   stop(): Promise<void>
@@ -64,8 +76,10 @@ export interface EtcdCluster {
 export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster> {
   const binaries = options.binaries ?? (await etcdBinary(options.version))
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-etcd-'))
+  const saveLogs = keepLogsOf('etcd', folder)
   const certificates = options.tls ? await makeCertificates(folder, options.certificateDays) : null
   const count = options.members ?? 1
+  const isCalm = count > 1 && !options.failover
   const ports = await freePorts(count * 2)
   const scheme = certificates ? 'https' : 'http'
   const peerPorts = ports.filter((_, i) => i % 2 === 1)
@@ -91,6 +105,7 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
           initialCluster,
           ...tlsArgs,
           ...cheapPasswordHashes,
+          ...(isCalm ? calmElections : []),
           ...(options.args ?? []),
           ...(options.memberArgs?.[index] ?? []),
         ],
@@ -103,16 +118,25 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
       ? []
       : [`--endpoints=${endpoints.join(',')}`]
     const flags = [...defaultEndpoints, ...clientTlsFlags(certificates), ...authFlags]
-    const { stdout } = await run(binaries.etcdctl, [...flags, ...args], { env: ctlEnv(), maxBuffer: 1 << 28 })
-    return stdout
+    const call = () => run(binaries.etcdctl, [...flags, ...args], { env: ctlEnv(), maxBuffer: 1 << 28 })
+    return (await arrange('run etcdctl', call, rejectedBeforeApply)).stdout
   }
-  const stop = async () => {
+  const remove = async () => {
     await Promise.all(members.map((member) => member.kill('SIGKILL')))
     await links?.stop()
+    saveLogs()
     await rm(folder, { recursive: true, force: true })
   }
+  const stop = async () => {
+    const terms = isCalm && members.every(({ isUndisturbed }) => isUndisturbed) ? unplannedTerms(members) : []
+    await remove()
+    precondition(
+      terms.length === 0,
+      `etcd held an election that the test did not ask for, in term ${terms.join(', ')}.`,
+    )
+  }
   try {
-    await Promise.all(members.map((member) => member.start()))
+    await arrange('start etcd', () => Promise.all(members.map((member) => member.start())))
     if (options.auth) {
       await etcdctl('user', 'add', `root:${options.auth.password}`)
       await etcdctl('user', 'grant-role', 'root', 'root').catch(async () => {
@@ -123,7 +147,7 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
       authFlags = [`--user=root:${options.auth.password}`]
     }
   } catch (error) {
-    await stop()
+    await remove()
     throw error
   }
   const restoreSnapshot = async (file: string, restore: RestoreOptions = {}) => {
@@ -136,7 +160,30 @@ export async function startEtcd(options: StartEtcdOptions): Promise<EtcdCluster>
     const flagsOf = (index: number) => ['--initial-cluster-token', token, ...(restore.memberArgs?.[index] ?? [])]
     await Promise.all(members.map((member, index) => member.start(flagsOf(index))))
   }
-  return { version: binaries.version, endpoints, members, certificates, links, folder, etcdctl, restoreSnapshot, stop }
+  const makeLeader = async (member: EtcdMember) => {
+    const statusOf = async ({ endpoint }: EtcdMember) => {
+      const fields = await etcdctl(`--endpoints=${endpoint}`, 'endpoint', 'status', '-w', 'fields')
+      const idOf = (field: string) => BigInt(new RegExp(`"${field}" : (\\d+)`).exec(fields)?.[1] ?? 0).toString(16)
+      return { endpoint, id: idOf('MemberID'), leader: idOf('Leader') }
+    }
+    const target = await statusOf(member)
+    if (target.leader === target.id) return
+    const leader = (await Promise.all(members.map(statusOf))).find(({ id }) => id === target.leader)
+    precondition(leader !== undefined, `${member.name} reports no leader.`)
+    await etcdctl(`--endpoints=${leader.endpoint}`, 'move-leader', target.id)
+  }
+  return {
+    makeLeader,
+    version: binaries.version,
+    endpoints,
+    members,
+    certificates,
+    links,
+    folder,
+    etcdctl,
+    restoreSnapshot,
+    stop,
+  }
 }
 
 async function restoreMember(
@@ -156,7 +203,9 @@ async function restoreMember(
     `--initial-advertise-peer-urls=${member.peerUrlForOthers}`,
     ...(bump === undefined ? [] : [`--bump-revision=${bump}`, '--mark-compacted']),
   ]
-  await run(binaries.etcdutl, ['snapshot', 'restore', file, ...flags], { env: ctlEnv() })
+  await arrange('restore a snapshot', () =>
+    run(binaries.etcdutl, ['snapshot', 'restore', file, ...flags], { env: ctlEnv() }),
+  )
 }
 
 /** Returns the environment without the caller's ETCDCTL_* settings. */

@@ -7,6 +7,7 @@ import { type EtcdCluster, startEtcd } from '../etcd/etcdServer'
 import { freePorts } from '../network/freePorts'
 import { type BalancerOptions, type Haproxy, readyPath, startHaproxy } from '../network/haproxy'
 import { program } from '../processes/programs'
+import { arrange } from '../setup'
 import { until } from '../until'
 
 /** A real API server and controller manager with their own etcd, on loopback. There is no node or kubelet. */
@@ -238,8 +239,10 @@ export async function startControlPlane(options: ControlPlaneOptions = {}): Prom
     await until('the controllers to run', () => responds('/api/v1/namespaces/default/serviceaccounts/default'))
   }
   try {
-    if (options.balancer) balancer = await startHaproxy(certificates, port, backendPorts, options.balancer)
-    await startComponents()
+    await arrange('start the control plane', async () => {
+      if (options.balancer) balancer = await startHaproxy(certificates, port, backendPorts, options.balancer)
+      await startComponents()
+    })
   } catch (error) {
     await plane.stop()
     throw error

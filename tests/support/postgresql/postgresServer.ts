@@ -6,9 +6,11 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import postgres from 'postgres'
+import { keepLogsOf } from '../evidence'
 import { freePorts } from '../network/freePorts'
 import { childrenOf } from '../processes/processTable'
 import { program } from '../processes/programs'
+import { arrange } from '../setup'
 import { until } from '../until'
 
 /** Runs the installed PostgreSQL in a temporary folder, on a free loopback port. */
@@ -128,10 +130,12 @@ async function startServer(primary: PostgresServer | null, settings: readonly st
     async dispose() {
       await end('SIGINT')
       process.off('exit', killAtExit)
+      saveLogs()
       await rm(folder, { recursive: true, force: true })
     },
   }
-  await server.start()
+  const saveLogs = keepLogsOf('postgresql', folder)
+  await arrange('start PostgreSQL', () => server.start())
   return server
 }
 

@@ -3,6 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
+import { keepOutputOf } from '../evidence'
 import { childrenOf } from '../processes/processTable'
 import { until } from '../until'
 
@@ -31,6 +32,7 @@ export async function startProduct(
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-product-'))
   const databaseUrl = `file:${path.join(folder, 'etcdscope.db')}`
   const output: string[] = []
+  keepOutputOf('etcdscope', () => output.join('\n'))
   let child: ChildProcess | null = null
   let [scheme, port] = ['http:', '0']
 

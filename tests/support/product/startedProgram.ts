@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from 'node:child_process'
+import { keepOutputOf } from '../evidence'
 import { until } from '../until'
 import type { UnprivilegedUser } from './unprivilegedUser'
 
@@ -43,6 +44,7 @@ export async function startProgram(command: readonly string[], options: StartOpt
     if (!hasEnded()) process.kill(-(child.pid ?? 0), signal)
   }
   let output = ''
+  keepOutputOf('etcdscope', () => output)
   for (const stream of [child.stdout, child.stderr]) {
     stream?.on('data', (chunk: Buffer) => {
       output += chunk.toString('utf8')

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
+import { keepLogsOf } from '../evidence'
 import { program } from '../processes/programs'
 import { until } from '../until'
 
@@ -35,10 +36,12 @@ export async function startPrometheusProgram(
   const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
   const killAtExit = () => child.kill('SIGKILL')
   process.on('exit', killAtExit)
+  const saveLogs = keepLogsOf(name, folder)
   const stop = async () => {
     process.off('exit', killAtExit)
     child.kill('SIGTERM')
     await exited
+    saveLogs()
   }
   try {
     await until(`${name} to be ready`, async () => {

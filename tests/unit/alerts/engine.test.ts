@@ -209,7 +209,7 @@ describe('the engine', () => {
       thresholds: [{ severity: 'info', value: 0 }],
     })
     h.start({ builtins: [rule(), onChange] })
-    await expect.poll(() => h.evaluations.events, { timeout: 60_000 }).toBeGreaterThan(0)
+    await expect.poll(() => h.evaluations.events).toBeGreaterThan(0)
     await h.clock.advance(1_000)
     const measuredBefore = h.evaluations.measures
     h.changed = [{ labels: {}, value: 1 }]

@@ -60,7 +60,7 @@ it('derives the same workloads from the batch in memory as from the database', a
   }))
   const batch = batchOf(events)
   await live.ingest.append(live.target, batch)
-  await expect.poll(() => live.database.writer.underived(), { timeout: 30_000 }).toEqual([])
+  await expect.poll(() => live.database.writer.underived()).toEqual([])
   await live.stop()
   expect(sources.memory).toBeGreaterThan(100)
   expect(sources.database).toBe(0)
