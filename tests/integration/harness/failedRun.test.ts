@@ -18,7 +18,7 @@ const files = {
   'fails.test.ts': `
     it('finds a bug', async () => {
       const etcd = await startEtcd({ version: '3.5' })
-      const product = await startProduct({ ETCD_ENDPOINTS: etcd.endpoints[0] }, { checkout: ${JSON.stringify(projectDir)} })
+      const product = await startProduct({ ETCDCTL_ENDPOINTS: etcd.endpoints[0] }, { checkout: ${JSON.stringify(projectDir)} })
       onTestFinished(() => product.dispose().then(etcd.stop))
       await untilValue('a fact', () => ({ revision: 1 }), ({ revision }) => revision > 1, 0)
     })

@@ -20,7 +20,7 @@ import { etcdBinary } from '../../support/etcd/etcdBinaries'
 import { type StartEtcdOptions, startEtcd } from '../../support/etcd/etcdServer'
 import { runCli } from '../../support/product/runCli'
 import { precondition } from '../../support/setup'
-import { until } from '../../support/until'
+import { until, untilValue } from '../../support/until'
 
 /** Tests the API, `status` and the built-in rules on a real etcd, which is repaired with the suggested commands. */
 
@@ -43,8 +43,7 @@ async function startMonitoredCluster(options: StartEtcdOptions) {
     memberList,
     status: () => runCli(['status', '--check'], { env: { DATABASE_URL: collector.databaseUrl } }),
     shell: (command: string) => promisify(exec)(command, { cwd: etcd.folder, env: { PATH, NODE_ENV: 'test' } }),
-    when: (what: string, test: (now: Cluster) => boolean) =>
-      until(what, () => cluster(scope(), input).then((now) => (test(now) ? now : null))),
+    when: (what: string, test: (now: Cluster) => boolean) => untilValue(what, () => cluster(scope(), input), test),
     async advice() {
       const [first] = maintenanceProcedures(await cluster(scope(), input), await memberList())
       return first?.steps.flatMap(({ command }) => command ?? []) ?? []

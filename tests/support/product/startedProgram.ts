@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { keepOutputOf } from '../evidence'
-import { until } from '../until'
+import { until, untilValue } from '../until'
 import type { UnprivilegedUser } from './unprivilegedUser'
 
 /** An etcdscope instance that was started with an arbitrary command, as from a terminal. */
@@ -90,10 +90,11 @@ interface Cluster {
   readonly firstTime: string | null
 }
 
-export function liveCluster(address: string, name: string): Promise<Cluster> {
-  return until(`${name} to be live with a leader`, async () => {
+export async function liveCluster(address: string, name: string): Promise<Cluster> {
+  const read = async () => {
     const response = await fetch(`${address}/api/v1/clusters`)
     const { items } = (await response.json()) as { items: Cluster[] }
-    return items.find((item) => item.name === name && item.state === 'live' && item.leader !== null)
-  })
+    return items.find((item) => item.name === name)
+  }
+  return untilValue(`${name} to be live with a leader`, read, (one) => one?.state === 'live' && one.leader !== null)
 }
