@@ -14,7 +14,8 @@ import {
 import { groupBy } from '../core/groupBy'
 import { parseRange } from '../core/time/instant'
 import { objectName, stepAuthor, stepText } from '../format/explanation'
-import { impactLabels, incidentDuration } from '../format/incident'
+import { impactLabels, incidentDuration, isStatedByFact, unexplainedText } from '../format/incident'
+import { mainFacts } from '../format/incidentFacts'
 import { oncePerChangeRule, severityRank, unsuppressed } from '../format/severity'
 import { plural } from '../format/units'
 import { findIncidents, openIncidents } from '../incidents/findIncidents'
@@ -26,6 +27,7 @@ import { type StoppedController, stoppedControllers } from '../query/problems/st
 
 /** All open incidents are listed. If there are fewer than this, ended incidents fill the remaining rows. */
 const minIncidents = 2
+const maxFacts = 2
 
 /** Ranks a cluster's incidents, Kubernetes problems and firing alerts in one list. */
 export async function triage(scope: WriteScope, input: InputOf<'triage'>): Promise<ResponseOf<'triage'>> {
@@ -70,10 +72,13 @@ const bySeverity = <T extends Pick<TriageItem, 'severity'>>(a: T, b: T) =>
   severityRank[b.severity] - severityRank[a.severity]
 
 function incidentItem(cluster: string, incident: Incident, nowMs: number): TriageItem {
-  const { id, title, severity, impact, from, to } = incident
+  const { id, title, severity, impact, from, to, facts: all, omittedFacts = 0 } = incident
   const [cause] = incident.causes
   const href = incidentHref(cluster, id)
   const advice = to === null && { nextStep: cause?.nextStep }
+  const facts = all && mainFacts(all, maxFacts)
+  const omitted = omittedFacts + Math.max(0, (all?.length ?? 0) - maxFacts)
+  const unexplained = cause && unexplainedText(cause, 1)
   return {
     id,
     type: 'incident',
@@ -82,9 +87,17 @@ function incidentItem(cluster: string, incident: Incident, nowMs: number): Triag
     ...(to !== null && { ended: to }),
     subject: { text: title, href },
     symptom: `${to === null ? 'Open' : 'Ended'} incident: ${impactLabels[impact.level]}, ${incidentDuration(incident, nowMs)}`,
+    ...(facts && { facts }),
+    ...(omitted > 0 && { omittedFacts: omitted }),
     cause:
       cause && cause.kind !== 'unknown'
-        ? { text: cause.summary, href, confirmed: cause.confidence === 'confirmed', ...advice }
+        ? {
+            text: cause.summary,
+            href,
+            confirmed: isStatedByFact(cause),
+            ...(unexplained && { unexplained }),
+            ...advice,
+          }
         : null,
     related: [],
   }
@@ -148,10 +161,10 @@ function rankProblems(cluster: string, found: readonly KubernetesProblem[]): Tri
   })
 }
 
-/** The name of the rule for leader changes calls them unexplained, even if the list has their cause. */
+/** The name of the rule for leader changes calls them unexplained, even if the list has their likely cause. */
 function alertText({ rule, leaderChangeTerm }: Alert, incidents: readonly Incident[]): string {
   const incident = incidents.find(({ leaderChanges }) => leaderChanges.some(({ term }) => term === leaderChangeTerm))
-  return incident?.causes[0]?.confidence === 'confirmed' ? `${rule} (incident: ${incident.title})` : rule
+  return incident && incident.causes[0]?.kind !== 'unknown' ? `${rule} (incident: ${incident.title})` : rule
 }
 
 /** All firing alerts share one item, because most of them repeat an incident or a problem. */

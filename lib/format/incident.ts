@@ -16,12 +16,28 @@ export const basisLabels: Readonly<Record<IncidentDetail['assessments'][number][
   'later-evidence': 'With later evidence',
 }
 
-export function causeLabel({ kind, confidence }: IncidentCause): string {
-  return kind === 'unknown' ? 'Unknown cause' : confidence === 'confirmed' ? 'Confirmed cause' : 'Possible cause'
-}
+/** Whatever its confidence, a cause is only likely. In text, "confirmed" is a person's verdict (ADR 0075). */
+export const likelyCauseLabel = 'Likely cause'
+export const unexplainedLabel = 'Not explained by this'
+export const symptomsHeading = 'Symptoms and other findings'
 
-/** Returns "Possible cause: slow disk on m2". The label already says that the cause is a suspicion. */
-export const causeHeading = (cause: IncidentCause) => `${causeLabel(cause)}: ${cause.title.replace(/^Suspected: /, '')}`
+/** `rank` is the index of the cause among those of its incident. */
+export const causeLabel = ({ kind }: IncidentCause, rank: number) =>
+  kind === 'unknown' ? 'Unknown cause' : rank === 0 ? likelyCauseLabel : 'Other possible cause'
+
+/** Returns a title for use after a label that already says that the cause is a suspicion. */
+export const unhedgedTitle = ({ title }: Pick<IncidentCause, 'title'>) => title.replace(/^Suspected: /, '')
+
+/** Versions up to 1.3 stored inferences as `confirmed` too, and they have no fact. */
+export const isStatedByFact = (cause: Pick<IncidentCause, 'confidence' | 'fact'> | undefined) =>
+  cause?.confidence === 'confirmed' && cause.fact !== undefined
+
+/** Lists what a cause does not explain, and says so if some of it is left out. */
+export function unexplainedText({ unexplained = [] }: IncidentCause, limit = unexplained.length): string {
+  const omitted = unexplained.length - limit
+  const texts = unexplained.slice(0, limit).map(({ text }) => text)
+  return [...texts, ...(omitted > 0 ? [`The incident lists ${omitted} more.`] : [])].join(' ')
+}
 
 /** Returns a heading such as "ada corrected the cause: A failing switch". */
 export function noteHeading({ by, verdict, cause }: IncidentNote): string {

@@ -87,16 +87,19 @@ export function assess(
 }
 
 /** Returns the symptoms, and the other findings that opened the incident, outside a cause's time or members. */
-function unexplainedBy(cause: DetectorFinding, { causes, symptoms }: IncidentGroup) {
+function unexplainedBy(cause: DetectorFinding, { causes, effects, symptoms }: IncidentGroup) {
   const { slowsClients, measuredBy } = detectorOf[cause.kind]
   const time = widened(cause, lagMs, lagMs + (cause.holdMs ?? 0))
+  const costsQuorum = effects.some(
+    ({ kind, detector }) => kind === 'quorum-lost' && detector.effectOf?.includes(cause.kind),
+  )
   const isEverywhere = cause.detector.isClusterWide === true || cause.members.length === 0
   const covers = ({ fromMs, toMs, members }: DetectorFinding | Symptom, spreads: boolean) =>
     contains(time, fromMs) &&
     contains(time, toMs) &&
     (isEverywhere || spreads || members.every((name) => cause.members.includes(name)))
-  // The leader's trouble and the load of writes reach the clients of every member, but they stop no other member.
-  const reachesAll = cause.isOnLeader === true || measuredBy !== undefined
+  // The leader's trouble, a lost quorum and writes reach the clients of every member, but stop no other member.
+  const reachesAll = cause.isOnLeader === true || costsQuorum || measuredBy !== undefined
   const explains = (one: Symptom) =>
     !(slowsClients === 'never' && one.kind === 'reads') && covers(one, reachesAll && one.kind !== 'outage')
   return [

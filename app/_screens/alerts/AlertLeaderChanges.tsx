@@ -13,7 +13,7 @@ import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
 import { leaderChangeHref, leaderChangeId } from '@/lib/contract/plain'
 import { leaderMoveText } from '@/lib/format/leaderMove'
-import { causeTitle } from '../members/leaderChanges/Causes'
+import { labelledCause } from '../members/leaderChanges/Causes'
 
 const SHOWN = 8
 
@@ -49,7 +49,7 @@ export function AlertLeaderChanges({ alert, windowMs }: { alert: Alert; windowMs
                 <div className="alert-head">
                   <b>
                     <a className="link" href={leaderChangeHref(alert.cluster, leaderChangeId(change))}>
-                      {leaderMoveText(change)}: {causeTitle(change.causes[0])}
+                      {leaderMoveText(change)}. {labelledCause(change.causes[0])}
                     </a>
                   </b>
                   <Time value={change.at} as="moment" nowMs={nowMs} />

@@ -1,23 +1,24 @@
-import { plural } from '@/app/_client/format'
 import { Panel } from '@/app/_ui/Panel'
 import { WithCode } from '@/app/_ui/WithCode'
 import type { Incident, IncidentCause } from '@/lib/contract'
-import { causeHeading, causeLabel } from '@/lib/format/incident'
+import { causeLabel, symptomsHeading, unexplainedLabel, unexplainedText, unhedgedTitle } from '@/lib/format/incident'
 import { unquotedLogGroups } from '@/lib/format/logGroup'
 import { LogGroups } from './LogGroups'
 
-/** Shows the most likely cause, its evidence and the next step. Observations start expanded if the cause is unknown. */
+/** Shows the most likely cause, its evidence and the next step. Symptoms start expanded if the cause is unknown. */
 export function IncidentCauses({ incident }: { incident: Incident }) {
   const { causes, observations } = incident
   const [first, ...others] = causes
   const isUnknown = first?.kind === 'unknown'
   return (
-    <Panel title={first === undefined ? 'Cause' : causeLabel(first)} className="incident-cause">
+    <Panel title={first === undefined ? 'Unknown cause' : causeLabel(first, 0)} className="incident-cause">
       {first !== undefined && <Cause cause={first} />}
       <LogGroups groups={unquotedLogGroups(incident)} />
       {observations.length > 0 && (
         <details open={isUnknown}>
-          <summary className="link">{plural(observations.length, 'observation')}</summary>
+          <summary className="link">
+            {symptomsHeading} ({observations.length})
+          </summary>
           <ul>
             {observations.map((text) => (
               <li key={text}>{text}</li>
@@ -25,9 +26,11 @@ export function IncidentCauses({ incident }: { incident: Incident }) {
           </ul>
         </details>
       )}
-      {others.map((cause) => (
+      {others.map((cause, index) => (
         <details key={`${cause.kind} ${cause.members}`}>
-          <summary className="link">{causeHeading(cause)}</summary>
+          <summary className="link">
+            {causeLabel(cause, index + 1)}: {unhedgedTitle(cause)}
+          </summary>
           <Cause cause={cause} />
         </details>
       ))}
@@ -35,7 +38,9 @@ export function IncidentCauses({ incident }: { incident: Incident }) {
   )
 }
 
-export function Cause({ cause: { summary, evidence, check, nextStep } }: { cause: IncidentCause }) {
+export function Cause({ cause }: { cause: IncidentCause }) {
+  const { summary, evidence, check, nextStep } = cause
+  const unexplained = unexplainedText(cause)
   return (
     <>
       <p>
@@ -50,6 +55,12 @@ export function Cause({ cause: { summary, evidence, check, nextStep } }: { cause
             </li>
           ))}
         </ul>
+      )}
+      {unexplained !== '' && (
+        <p className="text-sm">
+          <b>{unexplainedLabel}: </b>
+          {unexplained}
+        </p>
       )}
       {check !== null && (
         <p className="text-sm">

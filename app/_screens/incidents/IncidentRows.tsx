@@ -4,11 +4,15 @@ import { formatTimestamp } from '@/app/_client/format'
 import { useRange } from '@/app/_client/range'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import { WithCode } from '@/app/_ui/WithCode'
+import type { IncidentCause } from '@/lib/contract'
 import { incidentHref } from '@/lib/contract/plain'
-import { impactLabels, incidentDuration, noteHeading } from '@/lib/format/incident'
+import { impactLabels, incidentDuration, likelyCauseLabel, noteHeading } from '@/lib/format/incident'
 import { severityTone } from '@/lib/format/severity'
 import type { ReviewedIncident } from './prepareIncidentLanes'
 import './incidents.css'
+
+const causeText = ({ kind, summary }: IncidentCause) =>
+  kind === 'unknown' ? summary : `${likelyCauseLabel}: ${summary}`
 
 /** Lists incidents with their most likely cause. An open incident also shows the next step. */
 export function IncidentRows({ cluster, incidents }: { cluster: string; incidents: readonly ReviewedIncident[] }) {
@@ -24,7 +28,7 @@ export function IncidentRows({ cluster, incidents }: { cluster: string; incident
               <a className="link" href={incidentHref(cluster, incident.id)}>
                 {incident.title}
               </a>
-              <p>{incident.review ? noteHeading(incident.review) : cause?.summary}</p>
+              <p>{incident.review ? noteHeading(incident.review) : cause && causeText(cause)}</p>
               {incident.to === null && cause !== undefined && (
                 <p>
                   Next step: <WithCode text={cause.nextStep} />

@@ -23,6 +23,7 @@ import { StopsPanel } from '../members/log/StopsPanel'
 import { IncidentCauses } from './IncidentCauses'
 import { IncidentChanges } from './IncidentChanges'
 import { IncidentCharts } from './IncidentCharts'
+import { IncidentFacts } from './IncidentFacts'
 import { IncidentHistory } from './IncidentHistory'
 import { IncidentNotes } from './IncidentNotes'
 import { LostWritesPanel } from './LostWritesPanel'
@@ -75,7 +76,10 @@ function Incident({ cluster, incident }: { cluster: string; incident: IncidentDe
           .
         </p>
       )}
-      <IncidentCauses incident={incident} />
+      <div className="incident-diagnosis">
+        <IncidentCauses incident={incident} />
+        <IncidentFacts incident={incident} />
+      </div>
       {incident.causes.some(({ kind }) => kind === 'restore') && (
         <LostWritesPanel cluster={cluster} incident={incident} />
       )}

@@ -38,7 +38,7 @@ export function IncidentTimeline({ cluster, incidents, truncatedBefore, isBlind 
     <Panel
       title="Timeline"
       note={truncatedBefore === null ? 'by cause' : `by cause, only the newest ${incidents.length}`}
-      foot="Select a bar to open its incident. A hollow bar has no confirmed cause."
+      foot="Select a bar to open its incident. A hollow bar has a cause that is only suspected, or none."
     >
       <div className="incident-timeline">
         <ChartScope cluster={cluster} gaps={gaps}>

@@ -2,7 +2,7 @@ import type { XScale } from '@/app/_charts/xScale'
 import { formatTimestamp } from '@/app/_client/format'
 import type { Incident, IncidentNote } from '@/lib/contract'
 import { groupBy } from '@/lib/core/groupBy'
-import { incidentDuration } from '@/lib/format/incident'
+import { incidentDuration, isStatedByFact } from '@/lib/format/incident'
 
 /** Arranges incidents in one lane per kind of cause, so that repetition shows. */
 
@@ -13,6 +13,7 @@ interface IncidentBar {
   readonly from: number
   readonly width: number
   readonly severity: Incident['severity']
+  /** True if a person or a stored fact states the cause. */
   readonly isConfirmed: boolean
   /** The accessible name, with the title, severity, start and duration. */
   readonly label: string
@@ -77,7 +78,7 @@ function barOf(incident: ReviewedIncident, scale: XScale, nowMs: number): Incide
       from,
       width: to - from,
       severity,
-      isConfirmed: Boolean(review?.verdict) || causes[0]?.confidence === 'confirmed',
+      isConfirmed: Boolean(review?.verdict) || isStatedByFact(causes[0]),
       label: `${correctionOf(incident) ?? title} (${severity}), ${period}`,
     },
   ]

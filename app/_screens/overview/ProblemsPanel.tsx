@@ -10,6 +10,8 @@ import { WithCode } from '@/app/_ui/WithCode'
 import type { TriageItem } from '@/lib/contract'
 import { recoveryHref, screenHref } from '@/lib/contract/plain'
 import { revertedText } from '@/lib/format/explanation'
+import { likelyCauseLabel, unexplainedLabel } from '@/lib/format/incident'
+import { factsHeading } from '@/lib/format/incidentFacts'
 import { severityTone } from '@/lib/format/severity'
 import { formatSpan, plural } from '@/lib/format/units'
 
@@ -49,7 +51,9 @@ export function ProblemsPanel({ cluster, hasKubernetes }: { cluster: string; has
   )
 }
 
-function Row({ type, severity, subject, symptom, cause, related, since, cluster }: TriageItem & { cluster: string }) {
+function Row({ cluster, ...item }: TriageItem & { cluster: string }) {
+  const { type, severity, subject, symptom, facts = [], omittedFacts, cause, related, since } = item
+  const observed = facts.map(({ text }) => text).join(' ')
   const { nowMs } = useRange()
   const shared = useSharedSearch()
   // An incident's page chooses its own range.
@@ -77,10 +81,25 @@ function Row({ type, severity, subject, symptom, cause, related, since, cluster 
         <p className="mid line-clamp-2" title={symptom}>
           {symptom}
         </p>
+        {facts.length > 0 && (
+          <p className="mid">
+            {factsHeading}: {observed}{' '}
+            {omittedFacts && (
+              <a className="link" href={subject.href}>
+                {plural(omittedFacts, 'more fact')}
+              </a>
+            )}
+          </p>
+        )}
         {related.length > 0 && <small>Also affected: {links}</small>}
       </div>
       <p className="problems-cause">
         {cause ? <Cause {...cause} href={withRange(cause.href)} /> : 'No cause was found.'}
+        {cause?.unexplained && (
+          <small>
+            {unexplainedLabel}: {cause.unexplained}
+          </small>
+        )}
         {cause?.nextStep && (
           <small>
             Next step: <WithCode text={cause.nextStep} />{' '}
@@ -99,12 +118,11 @@ function Row({ type, severity, subject, symptom, cause, related, since, cluster 
 
 /** A change comes first. Its object and author have their own line, so that a long change cannot hide them. */
 function Cause({ text, href, confirmed, step }: NonNullable<TriageItem['cause']>) {
-  // The summary of an incident says itself whether it is a suspicion.
+  // Only the cause of a Kubernetes problem has a step.
   if (step === undefined)
     return (
       <span className="line-clamp-2" title={text}>
-        {confirmed && 'Root cause: '}
-        <WithCode text={text} />
+        {likelyCauseLabel}: <WithCode text={text} />
       </span>
     )
   const label = confirmed ? 'Root cause' : 'Possibly related'

@@ -7,7 +7,10 @@ import {
   impactLabels,
   incidentDuration,
   noteHeading,
+  symptomsHeading,
+  unexplainedLabel,
 } from '../../format/incident'
+import { factLines, factsHeading } from '../../format/incidentFacts'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { formatTimestamp } from '../../format/units'
 import { timeHead } from '../changeColumns'
@@ -64,22 +67,32 @@ const columns: readonly TerminalColumn<Incident>[] = [
   { head: 'CAUSE', text: ({ title }) => title, minWidth: 20 },
 ]
 
+const section = (name: string, texts: readonly string[]) =>
+  texts.length === 0 ? [] : ['', `${name}:`, ...texts.map((text) => `   ${text}`)]
+
 function describe(incident: Incident & Partial<IncidentDetail>): string {
   // An older server sends none of the fields that have a default here.
   const { title, from, impact, causes, observations, precededBy = [], assessments = [], notes = [] } = incident
   const lines = [`${title}, from ${timeOf(from)}, ${incidentDuration(incident, Date.now())}`, impact.summary]
+  lines.push(
+    ...section(
+      factsHeading,
+      factLines(incident, (ms) => formatTimestamp(ms, Date.now())),
+    ),
+  )
   for (const [index, cause] of causes.entries()) {
-    const { summary, evidence, check, nextStep } = cause
-    lines.push('', `${index + 1}. ${causeLabel(cause)}: ${summary}`)
+    const { summary, evidence, unexplained = [], check, nextStep } = cause
+    lines.push('', `${index + 1}. ${causeLabel(cause, index)}: ${summary}`)
     lines.push(
       ...evidence.map(({ text, supports }) => `   ${supports ? '+' : '-'} ${text}`),
+      ...unexplained.map(({ text }) => `   ${unexplainedLabel}: ${text}`),
       ...(check ? [`   To confirm: ${check}`] : []),
       `   Next step: ${nextStep}`,
     )
   }
   const sections = {
     [logGroupsHeading]: unquotedLogGroups(incident).map(logGroupText),
-    Observations: observations,
+    [symptomsHeading]: observations,
     'What changed just before': precededBy.map(({ at, summary }) => `${timeOf(at)} ${summary}`),
     'What changed in the metrics': (incident.changedSeries ?? []).slice(0, maxChangedSeries).map((row) => {
       const changed = row.members.filter(({ isChanged }) => isChanged)
@@ -97,8 +110,6 @@ function describe(incident: Incident & Partial<IncidentDetail>): string {
         .map((line) => `  ${line}`),
     ]),
   }
-  for (const [name, texts] of Object.entries(sections)) {
-    if (texts.length > 0) lines.push('', `${name}:`, ...texts.map((text) => `   ${text}`))
-  }
+  for (const [name, texts] of Object.entries(sections)) lines.push(...section(name, texts))
   return `${lines.join('\n')}\n`
 }

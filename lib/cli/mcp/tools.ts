@@ -80,7 +80,7 @@ export const tools: Readonly<Record<string, Tool>> = {
     },
   ),
   incidents: tool(
-    'List the incidents of etcd, such as slow disks, elections and lost quorum, newest first. With id, get the ranked causes, evidence and next steps of one incident.',
+    'List the incidents of etcd, such as slow disks, elections and lost quorum, newest first. With id, get the facts, ranked causes and next steps of one incident. Only facts were observed. Report every cause as likely, whatever its confidence, together with what it leaves unexplained.',
     { cluster, id: text('The ID of an incident.'), from: time('Start (default -24h)'), to: time('End') },
     async ({ id, from, to, ...input }, source) => {
       const name = await nameOf(source, input.cluster)

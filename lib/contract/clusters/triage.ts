@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { severity } from '../alerts/alertRule'
 import { instantParam, time } from '../api/common'
+import { incidentFact } from './incidentFact'
 
 export const triageQuery = z.object({
   from: instantParam.default('-24h').describe('The start of the range for ended incidents.'),
@@ -28,9 +29,14 @@ const triageItem = z.object({
   ended: time.optional().describe('Present if this is an incident that has ended.'),
   subject: link,
   symptom: z.string(),
+  facts: z.array(incidentFact).optional().describe('The main facts that were observed in an incident.'),
+  omittedFacts: z.number().int().optional().describe('Present if the incident has more facts.'),
   cause: link
     .extend({
-      confirmed: z.boolean(),
+      confirmed: z
+        .boolean()
+        .describe('For an incident, true if a stored fact states the cause and it explains everything.'),
+      unexplained: z.string().optional().describe('What the cause of an incident does not explain.'),
       nextStep: z.string().optional(),
       step: causeStep.optional().describe('The parts of the text. Only a problem has them.'),
     })

@@ -1,5 +1,6 @@
 import type { IncidentFact } from '../../contract'
 import type { LogKind } from '../../contract/clusters/logKinds'
+import { shortenError } from '../../core/text/shortenError'
 import { lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import { exactNumber } from '../../format/units'
 import type { LeaderChangeInput } from '../../store/store'
@@ -7,7 +8,7 @@ import type { MassDeletion } from '../deletions/deletionTracker'
 import { certificatesOf } from '../timeline/certificates'
 import { changesOf, membershipOf } from '../timeline/clusterChanges'
 import { episodesOf } from '../timeline/episodes'
-import { linesIn, type TimelineLogLine, textOf } from '../timeline/logLines'
+import { linesIn, textOf } from '../timeline/logLines'
 import { leaderlessSpans } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
 import type { Signal } from '../timeline/signals'
@@ -24,7 +25,6 @@ export interface Fact extends TimeSpan, Pick<IncidentFact, 'kind' | 'text'> {
 
 /** A shorter state is a part of an ordinary election or restart. */
 const minStateMs = 2_000
-const maxQuoteLength = 300
 
 export function factsOf(timeline: Timeline, deletions: readonly MassDeletion[]): Fact[] {
   const sources = [logged, states, starts, reported, expiries, changes, rollbacks]
@@ -57,13 +57,6 @@ const quotedAs: Partial<Record<LogKind, Fact['kind']>> = {
   'clock-drift': 'error-line',
 }
 
-/** Go puts the reason at the end of an error, so a long line loses its middle. */
-function quote(line: TimelineLogLine): string {
-  const text = textOf(line)
-  const kept = maxQuoteLength / 2
-  return `"${text.length > maxQuoteLength ? `${text.slice(0, kept)}…${text.slice(-kept)}` : text}"`
-}
-
 function logged({ logLines, span }: Timeline): Fact[] {
   return logLines.flatMap((line) => {
     const { member, atMs, fields } = line
@@ -74,7 +67,7 @@ function logged({ logLines, span }: Timeline): Fact[] {
     // Port probes and health checks close their connections before any handshake.
     if (kind === undefined || (kind === 'handshake-rejected' && !/tls|x509/.test(fields.error ?? ''))) return []
     const source = kind === 'exit-line' ? `The service manager of ${member}` : member
-    return fact(kind, [member], at(atMs), `${source} logged ${quote(line)}.`)
+    return fact(kind, [member], at(atMs), `${source} logged “${shortenError(textOf(line))}”.`)
   })
 }
 
@@ -131,6 +124,10 @@ function reported(timeline: Timeline): Fact[] {
           `In the last comparison, the data of ${member} and of another member differed.`,
         ),
       ),
+    ),
+    // Without a majority, the result belongs to no member.
+    ...spansOf('hashAgrees', '', (value) => value === 0).map((span) =>
+      fact('data-differs', [], span, 'In the last comparison, the members had different data.'),
     ),
     ...timeline
       .namesOf('unstarted', 'member')

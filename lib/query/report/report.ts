@@ -59,7 +59,12 @@ export async function reportData(
     ? createMask({
         cluster: [cluster],
         // A log can be sent under a name that no member has.
-        member: [...names, ...described.flatMap(({ logGroups = [] }) => logGroups.flatMap((one) => one.members))],
+        member: [
+          ...names,
+          ...described.flatMap(({ logGroups = [], facts = [] }) =>
+            [...logGroups, ...facts].flatMap((one) => one.members),
+          ),
+        ],
         address: current.flatMap((one) => [...one.clientUrls, ...one.peerUrls]).flatMap(hostOf),
         client: [...causes.flatMap(({ client }) => client ?? []), ...groups.flatMap(({ clients }) => clients)],
         namespace: causes.flatMap(

@@ -8,7 +8,11 @@ import {
   impactLabels,
   incidentDuration,
   noteHeading,
+  symptomsHeading,
+  unexplainedLabel,
+  unexplainedText,
 } from '../../format/incident'
+import { factLines, factsHeading } from '../../format/incidentFacts'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../format/logGroup'
 import { formatBytes, formatDuration, plural } from '../../format/units'
 import { fileSections, limitsOfInput, type ReportInput } from './fileSections'
@@ -83,7 +87,7 @@ ${
   listed.items.length === 0
     ? html`<p>${input?.hasTimes ? 'The files show no incident.' : charts.length === 0 ? 'No metrics were recorded in this period, so incidents are unknown.' : 'No incident was found in the recorded metrics.'}</p>`
     : table(
-        ['Start', 'Duration', 'Severity', 'Cause', 'Impact'],
+        ['Start', 'Duration', 'Severity', 'Likely cause', 'Impact'],
         listed.items.map((one) => [
           time(one.from),
           incidentDuration(one, nowMs),
@@ -136,9 +140,10 @@ function incidentSection(incident: IncidentDetail, mask: Mask): Html {
   return html`<h2>${time(from)}: ${mask(title)}</h2>
 <p>${mask(impact.summary)}</p>
 ${review && html`<p><b>${mask(noteHeading(review))}</b></p>`}
-${causes.map((cause) => causeSection(cause, title, mask))}
+${list(factsHeading, factLines(incident, utcTime).map(mask))}
+${causes.map((cause, rank) => causeSection(cause, rank, title, mask))}
 ${list(logGroupsHeading, unquotedLogGroups(incident).map(logGroupText).map(mask))}
-${list('Observations', observations.map(mask))}
+${list(symptomsHeading, observations.map(mask))}
 ${list(
   'What changed just before',
   precededBy.map(({ at, summary }) => `${time(at)} ${mask(summary)}`),
@@ -167,12 +172,14 @@ ${table(
 }`
 }
 
-function causeSection(cause: IncidentCause, incidentTitle: string, mask: Mask): Html {
+function causeSection(cause: IncidentCause, rank: number, incidentTitle: string, mask: Mask): Html {
   const { kind, title, summary, evidence, check, nextStep } = cause
-  const heading = [kind === 'unknown' ? [] : causeLabel(cause), title === incidentTitle ? [] : mask(title)].flat()
-  return html`<h3>${heading.join(': ') || 'Cause'}</h3>
+  const unexplained = unexplainedText(cause)
+  const heading = [kind === 'unknown' ? [] : causeLabel(cause, rank), title === incidentTitle ? [] : mask(title)].flat()
+  return html`<h3>${heading.join(': ') || 'Unknown cause'}</h3>
 <p>${mask(summary)}</p>
 <ul>${evidence.map(({ text, supports }) => html`<li>${supports ? '' : 'Against: '}${mask(text)}</li>`)}</ul>
+${unexplained ? html`<p><b>${unexplainedLabel}:</b> ${mask(unexplained)}</p>` : null}
 ${check && html`<p><b>To confirm:</b> ${withCode(mask(check))}</p>`}
 <p><b>Next step:</b> ${withCode(mask(nextStep))}</p>`
 }

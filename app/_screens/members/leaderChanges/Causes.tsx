@@ -1,5 +1,7 @@
 import { formatShare, plural } from '@/app/_client/format'
 import type { LeaderChange } from '@/lib/contract'
+import { likelyCauseLabel } from '@/lib/format/incident'
+import { factsHeading } from '@/lib/format/incidentFacts'
 
 const titles: Readonly<Record<string, string>> = {
   unknown: 'No cause found',
@@ -15,11 +17,14 @@ const titles: Readonly<Record<string, string>> = {
 
 /** Formats the kind of a cause as a title, such as "Rolling restart". */
 export function causeTitle(cause: LeaderChange['causes'][number] | undefined): string {
-  const { kind = 'unknown', confidence } = cause ?? {}
+  const { kind = 'unknown' } = cause ?? {}
   const words = kind.replaceAll('-', ' ')
-  const title = titles[kind] ?? words.charAt(0).toUpperCase() + words.slice(1)
-  return confidence === 'possible' && kind !== 'unknown' ? `${title} (possible)` : title
+  return titles[kind] ?? words.charAt(0).toUpperCase() + words.slice(1)
 }
+
+/** Returns "Likely cause: Rolling restart", for a place that has no such heading. */
+export const labelledCause = (cause: LeaderChange['causes'][number] | undefined) =>
+  cause === undefined || cause.kind === 'unknown' ? causeTitle(cause) : `${likelyCauseLabel}: ${causeTitle(cause)}`
 
 /** Lists the likely causes, strongest first, each with its evidence and a bar for its score. */
 export function Causes({ causes }: { causes: LeaderChange['causes'] }) {
@@ -51,6 +56,11 @@ function CauseList({ causes }: { causes: LeaderChange['causes'] }) {
           </span>
           <b>{causeTitle(cause)}</b>
           <p>{cause.check ? `${cause.evidence}. ${cause.check}` : cause.evidence}</p>
+          {cause.fact && (
+            <p>
+              {factsHeading}: {cause.fact.text}
+            </p>
+          )}
         </li>
       ))}
     </ol>

@@ -16,7 +16,7 @@ import { leaderChangeHref, leaderChangeId, screenHref } from '@/lib/contract/pla
 import { LeaderPanel } from '../LeaderPanel'
 import { sortMembers } from '../memberNames'
 import { BusiestSections } from './BusiestSections'
-import { Causes, causeTitle } from './Causes'
+import { Causes, labelledCause } from './Causes'
 import { ComparisonSection } from './ComparisonSection'
 import { LeaderChangeFacts } from './LeaderChangeFacts'
 import { NearbySection } from './NearbySection'
@@ -74,7 +74,9 @@ function LeaderChangeDetails({ cluster, change }: { cluster: string; change: Lea
       <Headline
         tone={tone}
         sentence={`${title} ${formatTimestamp(atMs, nowMs)}, ${leaderlessText(change)}`}
-        reasons={cause === undefined ? 'The recorded data shows no cause.' : `${causeTitle(cause)}: ${cause.evidence}`}
+        reasons={
+          cause === undefined ? 'The recorded data shows no cause.' : `${labelledCause(cause)}. ${cause.evidence}`
+        }
         actions={
           <>
             <LinkButton href={leaderChangeHref(cluster, leaderChangeId(change))} icon="clock">

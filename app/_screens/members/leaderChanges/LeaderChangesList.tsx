@@ -84,7 +84,7 @@ function changeColumns(nowMs: number): readonly Column<LeaderChange>[] {
       text: leaderMoveText,
       cell: (change) => <LeaderMove change={change} />,
     },
-    { id: 'cause', head: 'Cause', width: 'minmax(150px, 1.8fr)', sort: firstCause, cell: firstCause },
+    { id: 'cause', head: 'Likely cause', width: 'minmax(150px, 1.8fr)', sort: firstCause, cell: firstCause },
     {
       id: 'term',
       head: 'Term',

@@ -3,6 +3,7 @@ import { formatCount, plural } from '@/lib/format/units'
 import { mayBeSlowTransfer } from '@/lib/members/handovers'
 import { type RoleReport, scrapedChanges } from '@/lib/members/scrapedChanges'
 import type { ClusterRef, LeaderChangeInput, StoreReader } from '@/lib/store'
+import { likelyCauseLabel, unhedgedTitle } from '../../../format/incident'
 import type { Measured } from '../measured'
 import type { SampleSeries } from '../view'
 import type { RecordedState, StateView } from './state'
@@ -49,7 +50,7 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
     async read(reader, cluster, { fromMs, toMs, windowMs, isNow }) {
       // Live rows are reused until the next leader change, so they must include any that a fast clock dated later.
       const rows = await reader.leaderChanges(cluster, fromMs - windowMs, isNow ? Number.MAX_SAFE_INTEGER : toMs)
-      const causes = await confirmedCauses(reader, cluster, rows)
+      const causes = await likelyCauses(reader, cluster, rows)
       return (view) => {
         const within = (atMs: number) => atMs > view.nowMs - windowMs && atMs <= view.nowMs
         const recorded = rows.filter(({ atMs }) => within(atMs))
@@ -71,8 +72,8 @@ function countState(counts: (change: LeaderChangeInput, view: StateView) => bool
   }
 }
 
-/** Returns the title of the incident behind each change, by its time, if both have a confirmed cause. */
-async function confirmedCauses(reader: StoreReader, cluster: ClusterRef, changes: readonly LeaderChangeInput[]) {
+/** Returns the title of the incident behind each change, by its time, if both have a known cause. */
+async function likelyCauses(reader: StoreReader, cluster: ClusterRef, changes: readonly LeaderChangeInput[]) {
   const causes = new Map<number, string>()
   const timesMs = changes.flatMap(({ planned, atMs }) => (planned ? [] : atMs))
   if (timesMs.length === 0) return causes
@@ -81,9 +82,9 @@ async function confirmedCauses(reader: StoreReader, cluster: ClusterRef, changes
   for (const { kind, atMs, document } of await reader.analysisResults(cluster, 'election', span, changes.length)) {
     const { diagnosis } =
       incidents.find(({ diagnosis }) => diagnosis.leaderChanges.some(({ at }) => Date.parse(at) === atMs)) ?? {}
-    const isConfirmed =
-      kind === 'election' && [document[0], diagnosis?.causes[0]].every((one) => one?.confidence === 'confirmed')
-    if (isConfirmed && diagnosis && timesMs.includes(atMs)) causes.set(atMs, diagnosis.title)
+    const isKnown =
+      kind === 'election' && [document[0], diagnosis?.causes[0]].every((one) => one && one.kind !== 'unknown')
+    if (isKnown && diagnosis && timesMs.includes(atMs)) causes.set(atMs, unhedgedTitle(diagnosis))
   }
   return causes
 }
@@ -108,7 +109,9 @@ function detailsOf(
   const caused = found.filter(({ atMs }) => causes.get(atMs) === cause).length
   return {
     details: {
-      ...(cause && { cause: `. Cause${caused < found.length ? ` of ${formatCount(caused)}` : ''}: ${cause}` }),
+      ...(cause && {
+        cause: `. ${likelyCauseLabel}${caused < found.length ? ` of ${formatCount(caused)}` : ''}: ${cause}`,
+      }),
       ...(term > 0n ? { term: String(term) } : {}),
       from: fromName ?? 'unknown',
       to: toName,

@@ -1,14 +1,17 @@
 import type { AlertRuleInput, Cluster } from '../../../contract'
 import { classificationOf } from '../../../contract/clusters/leaderTransition'
 import { formatHealth, formatQuotaUsage, quotaProblems } from '../../../format/clusterHealth'
+import { likelyCauseLabel } from '../../../format/incident'
+import { factsHeading } from '../../../format/incidentFacts'
 import { formatBytes } from '../../../format/units'
 import { causesOf } from '../../../incidents/elections/causesOf'
+import type { ElectionCause } from '../../../incidents/elections/rankElection'
 import { mainPrefix } from '../../../query/members/quota'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../store'
 import { windowMsOf } from '../../rules/ruleWindow'
 import { topicOf } from '../../rules/topicOf'
-import { isoOf, type NotifiedAlert } from '../notification'
-import { causeLabels } from './incidentText'
+import type { NotifiedAlert } from '../notification'
+import { utcTime } from './incidentText'
 
 interface ExplainInput {
   readonly reader: StoreReader
@@ -23,8 +26,6 @@ interface ExplainInput {
 const detectionLagMs = 2 * 60_000
 /** At most this many leader changes are analysed, because each takes several queries that delay the notification. */
 const rankedChangesLimit = 10
-
-export const utcTime = (ms: number): string => `${isoOf(ms).slice(11, 19)} UTC`
 
 /** Returns one line of evidence for an alert, or null. The rule's topic, such as leadership, selects the evidence. */
 export async function explain(input: ExplainInput): Promise<string | null> {
@@ -63,10 +64,10 @@ async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
   const unknown = commonest ? 'The cause of most changes is unknown.' : 'The cause is unknown.'
   const elections = candidates.map((change, at) => {
     const own = causeOfEach[at]
-    return `- ${describeLeaderChange(change)} ${own ? `${causeLabels[own.confidence]}: ${own.evidence}.` : 'The cause is unknown.'}`
+    return `- ${describeLeaderChange(change)} ${own ? causeText(own) : 'The cause is unknown.'}`
   })
   const overall = [
-    cause === undefined ? unknown : `${causeLabels[cause.confidence]}: ${cause.evidence}.`,
+    cause === undefined ? unknown : causeText(cause),
     ...(cause?.check ? [cause.check.replaceAll('`', '')] : []),
     // The summary has the count from when the alert fired, which can be minutes before it is sent.
     `Changes by now (${utcTime(input.nowMs)}): ${counts.join(', ')}.`,
@@ -88,7 +89,7 @@ async function memberEvents(input: ExplainInput): Promise<string | null> {
   const sentences = [
     ...down.map((one) => `${one.name} stopped responding at ${utcTime(one.fromMs)}.`),
     ...(change === undefined ? [] : [describeLeaderChange(change)]),
-    ...(cause === null ? [] : [`${cause.confidence === 'possible' ? 'Possible cause: ' : ''}${cause.evidence}.`]),
+    ...(cause === null ? [] : [causeText(cause)]),
   ]
   return sentences.length === 0 ? null : `Related events: ${sentences.join(' ')}`
 }
@@ -122,6 +123,9 @@ async function firstCause({ reader, row, nowMs }: ExplainInput, change: LeaderCh
   const [cause] = await causesOf(reader, row, change, nowMs)
   return cause === undefined || cause.kind === 'unknown' ? null : cause
 }
+
+const causeText = ({ fact, evidence }: ElectionCause) =>
+  `${fact ? `${factsHeading}: ${fact.text} ` : ''}${likelyCauseLabel}: ${evidence}.`
 
 function describeLeaderChange({ fromName, toName, atMs }: LeaderChangeInput): string {
   const event = fromName === null || fromName === toName ? 'was elected' : `replaced ${fromName} as`

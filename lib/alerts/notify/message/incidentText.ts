@@ -1,23 +1,34 @@
 import type { Incident } from '../../../contract'
+import { likelyCauseLabel, unexplainedLabel, unexplainedText } from '../../../format/incident'
+import { factLines, factsHeading, mainFacts } from '../../../format/incidentFacts'
 import { logGroupsHeading, logGroupText, unquotedLogGroups } from '../../../format/logGroup'
+import { isoOf } from '../notification'
 
-export const causeLabels = { confirmed: 'Cause', possible: 'Possible cause' } as const
+const maxFacts = 5
+const maxUnexplained = 2
 const maxChanges = 3
 
-/** Describes an incident's first cause, new log messages, impact, preceding changes and next step as plain text, one on each line. */
+export const utcTime = (ms: number): string => `${isoOf(ms).slice(11, 19)} UTC`
+
+/** Describes an incident as plain text: what was observed, and then its first cause, impact and next step. */
 export function incidentText(incident: Incident): string {
   const {
     causes: [cause],
     impact,
-    precededBy,
+    facts = [],
   } = incident
   if (cause === undefined) return impact.summary
   const isKnown = cause.kind !== 'unknown'
+  const stated = mainFacts(facts, maxFacts).map(({ text }) => text)
+  const precededBy = incident.precededBy.filter(({ summary }) => !stated.includes(summary))
+  const unexplained = unexplainedText(cause, maxUnexplained)
   const omitted = precededBy.length > maxChanges ? ` (the last ${maxChanges} of ${precededBy.length} changes)` : ''
   const elections = incident.leaderChanges.filter(({ planned }) => !planned).length
   const changes = precededBy.slice(-maxChanges).map(({ summary }) => asSentence(summary))
   return [
+    ...factLines(incident, utcTime, maxFacts).map((line) => `${factsHeading}: ${line}`),
     causeLine(incident) ?? cause.summary,
+    unexplained && `${unexplainedLabel}: ${unexplained}`,
     cause.check && !cause.summary.includes(cause.check) && `To confirm: ${cause.check}`,
     ...unquotedLogGroups(incident).map((group) => `${logGroupsHeading}: ${logGroupText(group)}`),
     isKnown && `Impact: ${impact.level === 'none' ? 'No effect on clients was measured.' : impact.summary}`,
@@ -33,6 +44,6 @@ export function incidentText(incident: Incident): string {
 export const causeLine = ({ causes: [cause] }: Incident): string | null =>
   cause === undefined || cause.kind === 'unknown'
     ? null
-    : asSentence(`${causeLabels[cause.confidence]}: ${cause.summary}`.replaceAll('`', ''))
+    : asSentence(`${likelyCauseLabel}: ${cause.summary}`.replaceAll('`', ''))
 
 const asSentence = (text: string) => (text.endsWith('.') ? text : `${text}.`)

@@ -13,8 +13,8 @@ import { effectiveRules } from '../../rules/effectiveRules'
 import { countsLeaderChanges, explains } from '../incidents/explains'
 import { recentIncidents } from '../incidents/incidentAlerts'
 import type { NotifiedAlert } from '../notification'
-import { explain, utcTime } from './explain'
-import { causeLine, incidentText } from './incidentText'
+import { explain } from './explain'
+import { causeLine, incidentText, utcTime } from './incidentText'
 import { problemContext } from './problemContext'
 import { workloadContext } from './workloadContext'
 
@@ -78,7 +78,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       cluster.alarmsKnown &&
       cluster.alarms.length === 0
     const title =
-      (incident.to ?? incident.quietSince) || (isDisarmed && incident.causes[0]?.confidence === 'confirmed')
+      (incident.to ?? incident.quietSince) || (isDisarmed && incident.causes[0]?.fact)
         ? `${incident.title} (already over)`
         : incident.title
     const { summary, annotations } = rule.annotations.summary === incidentSummary ? summarized(title) : alert
