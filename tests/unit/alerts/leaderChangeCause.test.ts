@@ -13,10 +13,10 @@ const db = await openIncidentDatabase()
 afterAll(() => db.close())
 
 it.each([
-  ['killed-leaders-1', /^\. Cause: 3 crashes/],
+  ['killed-leaders-1', /^\. Likely cause: 3 crashes/],
   // Without the log, a pause is only suspected.
-  ['flapping-network-1', /^$/],
-])('the alert on the elections of %s names their cause only if it is confirmed', async (name, cause) => {
+  ['flapping-network-1', /^\. Likely cause: m4 was unreachable: possibly/],
+])('the alert on the elections of %s names their likely cause', async (name, cause) => {
   const [recording] = faultRecordings(name)
   const { toMs: nowMs } = recording.truth
   const cluster = await replayFault(db.writer, { ...recording, changes: [] })
@@ -42,6 +42,6 @@ it('the overview names the incident beside the rule that calls its elections une
   const scope = { reader: db.reader, caller: { role: 'viewer', clusters: null, namespaces: null }, nowMs, version: '' }
   const { items } = await triage(scope, { cluster: cluster.name, ...endpoints.triage.query.parse({}) })
   expect(items.flatMap(({ related }) => related.map(({ text }) => text))).toContain(
-    'etcdUnexplainedLeaderChurn (incident: 3 crashes: m0 twice and m1 once)',
+    'etcdUnexplainedLeaderChurn (incident: Suspected: 3 crashes: m0 twice and m1 once)',
   )
 })

@@ -66,7 +66,10 @@ it('joins rotated logs, and splits the output of kubectl logs --prefix', async (
   const merged = logs.flatMap(([name, lines]) => lines.map((line) => `[pod/etcd-${name}/etcd] ${line}`)).join('\n')
   for (const files of [Object.fromEntries(rotated), { merged }]) {
     const data = await analyze(saved(files))
-    expect([titlesOf(data), data.members.map(({ name }) => name)]).toEqual([['m2 crashed'], ['m0', 'm1', 'm2']])
+    expect([titlesOf(data), data.members.map(({ name }) => name)]).toEqual([
+      ['Suspected: m2 crashed'],
+      ['m0', 'm1', 'm2'],
+    ])
   }
 })
 
@@ -130,7 +133,7 @@ it('lists expensive requests, masks them on request and shows no secrets', async
   expect(await page(false)).toMatch(/Expensive requests.*<td>\/app\/pods\//s)
   expect(await page(true)).not.toMatch(/\/app|127\.0/)
   const data = await analyze([0, 1, 2].map((at) => fixture(`logs/3.5-m${at}.log.gz`)))
-  expect(titlesOf(data)).toContain('The data of m0 and m1 is damaged')
+  expect(titlesOf(data)).toContain('Suspected: the data of m0 and m1 is damaged')
   expect(reportPage(data)).not.toMatch(/SECRETVALUE|hunter2|BADTOKEN/)
 })
 

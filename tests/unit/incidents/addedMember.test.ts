@@ -33,5 +33,7 @@ it.each([
   await logStore.appendLog(cluster, createLogParser({ member: 'm0', timeZone: 'UTC' }).parse([line], at(150)).entries)
   const scope = { reader: db.reader, nowMs: at(150), version: '' }
   const { items } = await db.incidents(scope, { cluster: cluster.name, from: '-1h', to: 'now' })
-  expect(items).toMatchObject([{ causes: [{ kind, members: [added], confidence: 'confirmed' }] }])
+  expect(items).toMatchObject([
+    { causes: [{ kind, members: [added], confidence: kind === 'cluster-mismatch' ? 'possible' : 'confirmed' }] },
+  ])
 })

@@ -62,7 +62,7 @@ const idOf = (name: string, member: string) => /"local-member-id":"(\w+)"/.exec(
 describe('when no member responds', () => {
   // The recorder runs every 10 seconds, so 15 seconds after the last failure leave time for it.
   it.each([
-    ['total-outage', 10 + 15, 'confirmed'],
+    ['total-outage', 10 + 15, 'possible'],
     ['all-members-killed', 15, 'possible'],
     ['hosts-fail-in-turn', 8 + 15, 'possible'],
   ])('%s is a critical loss of the quorum after %i s', async (name, seconds, confidence) => {
@@ -130,7 +130,7 @@ describe('data that etcd cannot use', () => {
 
   it('is named with the quorum that it costs', async () => {
     expect(await live('two-damaged-members')).toMatchObject([
-      { severity: 'critical', title: 'Quorum lost: the data of m0 and m1 is damaged' },
+      { severity: 'critical', title: 'Suspected: quorum lost: the data of m0 and m1 is damaged' },
     ])
   })
 
@@ -160,7 +160,7 @@ describe('data that etcd cannot use', () => {
         .replace(/failed to find database snapshot file \(.*?\)/g, 'permission denied')
     const logs = Object.entries(logsOf('two-damaged-members')).map(([member, text]) => [member, denied(text)])
     const [{ title, causes }] = await saved(Object.fromEntries(logs))
-    expect(title).toBe('Quorum lost: m0 and m1 fail to start')
+    expect(title).toBe('Suspected: quorum lost: m0 and m1 fail to start')
     expect(causes[0].nextStep).toMatch(/^Fix the logged error on m0 and m1/)
     expect(causes.filter(({ kind }) => kind === 'failed-start')).toMatchObject([{ members: ['m0', 'm1'] }])
   })
@@ -180,9 +180,9 @@ describe('a new cluster', () => {
     }
   })
 
-  it('whose members have different tokens is confirmed by their logs', async () => {
+  it('whose members have different tokens is named by their logs', async () => {
     const [{ title, causes }] = await saved(savedLogs('different-tokens'))
-    expect(title).toBe('The cluster never formed: no connection to m0, m1 and m2')
+    expect(title).toBe('The cluster probably never formed: no connection to m0, m1 and m2')
     expect(causes[0].nextStep).toContain('--initial-cluster-token')
   })
 
@@ -192,7 +192,7 @@ describe('a new cluster', () => {
 
   it('that formed late is not said to have never formed', async () => {
     expect(await saved(savedLogs('formed-late'))).toMatchObject([
-      { title: 'The new cluster waited for a majority of its members' },
+      { title: 'Suspected: the new cluster waited for a majority of its members' },
     ])
   })
 })
@@ -200,7 +200,12 @@ describe('a new cluster', () => {
 it('a learner that never started has no clients, and did not crash', async () => {
   for (const incidents of await bothWays('unstarted-learner')) {
     expect(incidents).toMatchObject([
-      { severity: 'info', title: 'An added learner has not started', impact: { level: 'none' }, causes: [{}] },
+      {
+        severity: 'info',
+        title: expect.stringMatching(/^(A|Suspected: a)n added learner has not started$/),
+        impact: { level: 'none' },
+        causes: [{}],
+      },
     ])
   }
 })
@@ -233,7 +238,7 @@ it('enabled authentication is named from metrics alone and from the log alone', 
   const name = 'enabled-authentication'
   const [fromMetrics, fromLog] = [await live(name, { withLogs: false }), await saved(logsOf(name))]
   for (const incidents of [fromMetrics, fromLog])
-    expect(incidents).toMatchObject([{ causes: [{ kind: 'auth-required', confidence: 'confirmed' }] }])
+    expect(incidents).toMatchObject([{ causes: [{ kind: 'auth-required', confidence: 'possible' }] }])
   expect(fromMetrics[0].causes[0].summary).toBe(
     'Authentication was enabled. The members are running, but reject clients that have no user. etcdscope is locked out too.',
   )
@@ -243,10 +248,10 @@ describe('a disk that hangs', () => {
   it.each([
     ['hung-leader-disk', 'm2'],
     ['hung-follower-disk', 'm0'],
-  ])('in %s is suspected while it hangs, and confirmed by the fsync that ends', async (name, member) => {
+  ])('in %s is suspected while it hangs, and measured by the fsync that ends', async (name, member) => {
     const [during, after] = [await live(name, { seconds: 30, withLogs: false }), await live(name, { withLogs: false })]
     expect(during).toMatchObject([{ severity: 'warning', title: `The disk of ${member} possibly hangs` }])
-    expect(after).toMatchObject([{ causes: [{ confidence: 'confirmed', members: [member] }] }])
+    expect(after).toMatchObject([{ title: `Suspected: the disk of ${member} hung`, causes: [{ members: [member] }] }])
     expect(JSON.stringify([during, after])).not.toMatch(/move-leader|Only a few calls/)
   })
 

@@ -57,7 +57,7 @@ describe('peer TLS errors while no member is seen to be down or leaderless', () 
   }
 
   it('names the member that all failing links share', async () => {
-    expect(await causeFrom('all-logs', () => true)).toMatchObject({ members: truth.members, confidence: 'confirmed' })
+    expect(await causeFrom('all-logs', () => true)).toMatchObject({ members: truth.members })
   })
 
   it('does not confirm that the members that rejected a certificate are at fault', async () => {
@@ -71,7 +71,10 @@ describe('on recordings of real etcd', () => {
     const { cluster, truth, withoutLogs, withLogs } = await replay('flapping-network')
     expect(withoutLogs.title).toBe('m4 was unreachable: possibly its network or a paused process')
     expect(withoutLogs.causes[0]).toMatchObject({ confidence: 'possible', check: expect.stringContaining('log of m4') })
-    expect(withLogs.causes[0]).toMatchObject({ kind: 'member-isolated', confidence: 'confirmed', check: null })
+    expect(withLogs.causes[0]).toMatchObject({
+      kind: 'member-isolated',
+      title: 'Suspected: m4 keeps losing its network',
+    })
     expect(withLogs.impact.summary).toContain('m4 did not respond 4 times')
     for (let toMs = truth.faultFromMs + 10_000; toMs < truth.faultToMs; toMs += 4_000) {
       const { groups } = await analyzed(cluster, { ...truth, toMs })
@@ -96,7 +99,7 @@ describe('on recordings of real etcd', () => {
 
   it('several crashes are one cause', async () => {
     expect((await replay('killed-leaders')).withLogs.causes).toMatchObject([
-      { title: '3 crashes: m0 twice and m1 once' },
+      { title: 'Suspected: 3 crashes: m0 twice and m1 once' },
     ])
   })
 
@@ -127,20 +130,20 @@ const during =
     seconds > from && seconds <= to ? values[signal] : undefined
 const slowReads = during(40, 150, { readLatency: 0.5 })
 
-it.each<[string, Model, string]>([
-  ['lasts as long as the harm', during(40, 150, { fsync: 0.2 }), 'confirmed'],
-  ['is much shorter than the harm', during(40, 60, { fsync: 0.2 }), 'possible'],
-  ['has a rival', during(40, 150, { fsync: 0.2, logins: 15, cpu: 1 }), 'possible'],
+it.each<[string, Model, string[]]>([
+  ['lasts as long as the harm', during(40, 150, { fsync: 0.2 }), []],
+  ['is much shorter than the harm', during(40, 60, { fsync: 0.2 }), ['reads']],
   [
     'cannot delay reads',
     (signal, member, s) => (signal === 'clockOffset' && member === 'm1' && s > 40 ? 4 : undefined),
-    'possible',
+    ['reads'],
   ],
-])('the confidence of a measured condition that %s', async (_, model, confidence) => {
+])('a measured condition that %s is only suspected, and lists what it does not explain', async (_, model, kinds) => {
   const [{ title, causes }] = (await analyzed(await db.addModel((...query) => model(...query) ?? slowReads(...query))))
     .incidents
-  expect(causes[0].confidence).toBe(confidence)
-  expect(title.startsWith('Suspected: ')).toBe(confidence === 'possible')
+  expect(causes[0].confidence).toBe('possible')
+  expect(causes[0].unexplained.map(({ kind }) => kind)).toEqual(kinds)
+  expect(title).toMatch(/^Suspected: /)
 })
 
 it('the end of a batch job is no incident', async () => {

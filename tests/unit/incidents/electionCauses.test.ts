@@ -37,6 +37,7 @@ function finding(kind: CauseKind, name: string, score = 0.9) {
     detector: detectors.find((one) => one.kind === kind),
     members: [name],
     score,
+    evidence: [],
     summary: `${kind} on ${name}.`,
   }
 }
@@ -47,11 +48,12 @@ interface Incident {
   readonly m1?: Partial<Voter>
   readonly m2?: Partial<Voter>
   readonly m3?: Partial<Voter>
+  readonly logged?: Pick<Election, 'transfer' | 'signal'>
   readonly findings?: readonly ReturnType<typeof finding>[]
 }
 
 /** m1 was the leader until 2 s before the change, and m2 is the new leader. */
-function electionOf({ transition, elections = 1, m1, m2, m3, findings }: Incident): Election {
+function electionOf({ transition, elections = 1, m1, m2, m3, findings, logged }: Incident): Election {
   return {
     change: {
       atMs,
@@ -70,6 +72,7 @@ function electionOf({ transition, elections = 1, m1, m2, m3, findings }: Inciden
     lastLedMs: at(-2),
     members: [member('m1', m1), member('m2', m2), member('m3', m3)],
     findings: findings ?? [],
+    ...logged,
     hasMetrics: findings !== undefined,
   }
 }
@@ -285,23 +288,31 @@ it.each<[LeaderTransition, string]>([
 
 describe('confidence', () => {
   const silent = { transition: 'unresponsive', m1: { down: [span(-2, 5)] } } as const
-  const confirmed = (kind: CauseKind) => [{ ...finding(kind, 'm1'), isConfirmed: true }]
-  const slowDisk = { ...confirmed('slow-disk')[0], ...span(-60, 60), opens: 'warning' }
-  const timeoutWith = (...findings) => ({ transition: 'timeout', findings }) as const
+  const inLog = (kind: CauseKind) => [{ ...finding(kind, 'm1'), evidence: [{ source: 'log', supports: true }] }]
+  const slowDisk = { ...inLog('slow-disk')[0], ...span(-60, 60), opens: 'warning' }
+  const [transfer, signal] = [{ kind: 'leader-transfer' }, { kind: 'signal' }]
 
   it.each<[string, Incident, string]>([
-    ['a slow disk of the leader', timeoutWith(slowDisk), 'wal-fsync confirmed'],
-    ['a slow disk of a follower', timeoutWith({ ...slowDisk, members: ['m3'] }), 'wal-fsync possible'],
-    ['a disk that is only a little slow', timeoutWith({ ...slowDisk, opens: 'info' }), 'wal-fsync possible'],
-    ['a disk that became slow afterwards', timeoutWith({ ...slowDisk, ...span(4, 60) }), 'wal-fsync possible'],
-    ['a slow disk with a rival', timeoutWith(slowDisk, finding('peer-latency', 'm1', 0.6)), 'wal-fsync possible'],
-    ['a handover', { transition: 'transfer' }, 'planned-move confirmed'],
+    ['a logged handover', { transition: 'transfer', logged: { transfer } }, 'planned-move confirmed'],
+    ['a handover that only polls suggest', { transition: 'transfer' }, 'planned-move possible'],
+    [
+      'a logged signal and handover',
+      { transition: 'shutdown', logged: { transfer, signal } },
+      'graceful-stop confirmed',
+    ],
+    ['a shutdown without a logged signal', { transition: 'shutdown', logged: { transfer } }, 'graceful-stop possible'],
+    [
+      'a signal without a handover',
+      { transition: 'stopped', logged: { signal } },
+      'shutdown-without-handover possible',
+    ],
+    ['a slow disk of the leader', { transition: 'timeout', findings: [slowDisk] }, 'wal-fsync possible'],
     ['a silent leader', silent, 'freeze possible'],
-    ['a silent leader that was paused', { ...silent, findings: confirmed('cpu-starvation') }, 'freeze confirmed'],
-    ['a silent leader that kept running', { ...silent, findings: confirmed('member-isolated') }, 'partition confirmed'],
+    ['a silent leader that was paused', { ...silent, findings: inLog('cpu-starvation') }, 'freeze possible'],
+    ['a silent leader that kept running', { ...silent, findings: inLog('member-isolated') }, 'partition possible'],
     [
       'a write flood at the same time',
-      { transition: 'timeout', findings: confirmed('write-flood') },
+      { transition: 'timeout', findings: inLog('write-flood') },
       'write-burst possible',
     ],
   ])('for %s', (_, incident, expected) => {

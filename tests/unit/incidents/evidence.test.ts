@@ -216,11 +216,11 @@ async function causeAfter(...records: [seconds: number, record: object][]) {
 }
 
 it.each([
-  ['request sent was ignored by remote peer due to cluster ID mismatch', 'confirmed', 'its cluster ID differs'],
-  ['request cluster ID mismatch', 'possible', 'It may be unable to reach its peers'],
-])('a member that never becomes ready and logs "%s" has a %s cause', async (msg, confidence, text) => {
+  ['request sent was ignored by remote peer due to cluster ID mismatch', 'its cluster ID differs'],
+  ['request cluster ID mismatch', 'It may be unable to reach its peers'],
+])('a member that never becomes ready and logs "%s" is described as "%s"', async (msg, text) => {
   const cause = await causeAfter([62, { level: 'info', msg: 'starting an etcd server' }], [63, { msg }])
-  expect(cause).toMatchObject({ kind: 'failed-start', confidence, summary: expect.stringContaining(text) })
+  expect(cause).toMatchObject({ kind: 'failed-start', confidence: 'possible', summary: expect.stringContaining(text) })
 })
 
 it('a member that exited without file descriptors is to be started again', async () => {

@@ -105,7 +105,10 @@ describe('the first cause', () => {
         to: '2027-01-05T12:08:00.000Z',
         impact: { level: 'unknown' },
         causes: [
-          { summary: 'The disk of m1 is slow: fsync takes 290 ms, against 2 ms before and 2 ms on the other members.' },
+          {
+            summary:
+              'The disk of m1 is slow: fsync takes 290 ms, against 2 ms before and 2 ms on the other members. The evidence also fits a paused process or larger writes.',
+          },
         ],
       },
     ])
@@ -126,8 +129,8 @@ it('a chronic condition does not hide a later problem', async () => {
   const model = all(fault('m1', { clockOffset: 4 }, 20, 300), fault('m2', { fsync: 0.3 }, 200, 300))
   const found = await listAt(await db.addModel(model, { to: 300 }), at(300))
   expect(found.map(({ title, to }) => [title, to])).toEqual([
-    ['Slow disk on m2', null],
-    ['Clock drift on m1', null],
+    ['Suspected: slow disk on m2', null],
+    ['Suspected: clock drift on m1', null],
   ])
 })
 
@@ -153,11 +156,11 @@ it('a long incident keeps its ID, comes first in the overview and fires one aler
     state = result.state
   }
   expect(transitions).toEqual(
-    ['600 pending', '620 firing', '1560 resolved'].map((step) => `${step} ${id} Slow disk on m2`),
+    ['600 pending', '620 firing', '1560 resolved'].map((step) => `${step} ${id} Suspected: slow disk on m2`),
   )
   const [open] = await recentIncidents(db.reader, cluster, at(620))
   expect(incidentText(open)).toMatch(
-    /^(Cause|Possible cause): The disk of m2 is slow: .*\nImpact: Clients of m2 were affected\. .*\nNext step: Run iostat/s,
+    /^Likely cause: The disk of m2 is slow: .*\nTo confirm: .*\nImpact: Clients of m2 were affected\. .*\nNext step: Run iostat/s,
   )
 
   const finished = { id, from: '2027-01-05T12:09:30.000Z', to: '2027-01-05T12:25:00.000Z' }

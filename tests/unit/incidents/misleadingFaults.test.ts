@@ -52,10 +52,10 @@ it('only suspects lost data if the log does not show the directories', async () 
   expect(first).not.toHaveProperty('damagedMemberIds')
 })
 
-it('still confirms lost data if the directories are unchanged', async () => {
+it('still finds lost data if the directories are unchanged', async () => {
   const edit = (log: string) => log.replaceAll(/"wal-dir":"[^"]*"/g, '"wal-dir":""')
   const [first] = (await replay('moved-wal-directory', { edit })).causes
-  expect(first).toMatchObject({ kind: 'data-loss', confidence: 'confirmed', damagedMemberIds: [expect.any(String)] })
+  expect(first).toMatchObject({ kind: 'data-loss', damagedMemberIds: [expect.any(String)] })
 })
 
 it('names the full disk of a failed defragmentation, and does not let the defragmentation run on', async () => {
@@ -67,10 +67,12 @@ it('names the full disk of a failed defragmentation, and does not let the defrag
 it('pages for a follower that drops the running members with --force-new-cluster, and names the flag first', async () => {
   const { incidents } = await replay('forced-new-cluster')
   expect(incidents).toMatchObject([
-    { severity: 'critical', title: expect.stringMatching(/^m\d formed a cluster of its own, and writes were lost$/) },
+    {
+      severity: 'critical',
+      title: expect.stringMatching(/^Writes were lost, possibly because m\d formed a cluster of its own$/),
+    },
   ])
   expect(incidents[0].causes[0]).toMatchObject({
-    confidence: 'confirmed',
     nextStep: expect.stringMatching(/^Remove `--force-new-cluster`.*export --lost/),
   })
 })

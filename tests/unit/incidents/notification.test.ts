@@ -71,9 +71,9 @@ it('a second incident is sent without waiting for the group interval, and is res
     return isSlow ? { fsync: 0.3, readLatency: 1.6 }[signal] : undefined
   }, 440)
   expect(received.map(({ title }) => title.replace(/model-\d+: /, ''))).toEqual([
-    '[FIRING:1] Slow disk on m2',
-    '[FIRING:1] Slow disk on m1',
-    '[RESOLVED] Slow disk on m2',
+    '[FIRING:1] Suspected: slow disk on m2',
+    '[FIRING:1] Suspected: slow disk on m1',
+    '[RESOLVED] Suspected: slow disk on m2',
   ])
   const [first, second, resolved] = received
   expect(second.seconds - first.seconds).toBeLessThan(300)
@@ -110,7 +110,7 @@ it('a silence of all members is an outage once their new processes show it, and 
   const restarted: Model = (signal, _, seconds) =>
     signal === 'processStart' && seconds > 130 ? at(128) / 1000 : undefined
   const [first] = titlesOf(await webhooksFor(restarted, 200, silent(130, 3), 10))
-  expect(first).toMatch(/^\[FIRING:\d\] Quorum lost \(already over\)$/)
+  expect(first).toMatch(/^\[FIRING:\d\] Suspected: quorum lost \(already over\)$/)
 })
 
 it('a lost quorum ends while a member stays down, and a second loss notifies at once', async () => {
@@ -143,8 +143,8 @@ it('a lost quorum ends while a member stays down, and a second loss notifies at 
   )
   expect(critical.map(({ seconds }) => seconds > 300)).toEqual([false, true])
   expect(titlesOf(critical)).toEqual([
-    expect.stringMatching(/\] Quorum lost$/),
-    expect.stringMatching(/\] Quorum lost$/),
+    expect.stringMatching(/\] Suspected: quorum lost$/),
+    expect.stringMatching(/\] Suspected: quorum lost$/),
   ])
   const ended = critical[1].alerts.find(({ status }) => status === 'resolved')
   expect(Date.parse(ended.endsAt)).toBeLessThanOrEqual(at(240))
@@ -192,7 +192,7 @@ it('the summary and the text of a notification name the same cause', async () =>
     annotations: { summary: outdated },
     summary: outdated,
   } as unknown as NotifiedAlert
-  const summary = `${name}: Slow disk on m2`
+  const summary = `${name}: Suspected: slow disk on m2`
   expect(await contextAt(db.reader, at(150), new FailureLog(() => {}))(alert)).toMatchObject({
     summary,
     annotations: { summary },
@@ -217,6 +217,6 @@ it('a critical alert names the cause of the warning that explains it', async () 
     const alert = { cluster: cluster.name, rule: 'etcdNoLeader', severity: 'critical', firing: true, annotations: {} }
     return (await withContext({ ...alert, startsMs: at(120), labels: { member } } as NotifiedAlert)).surroundings ?? ''
   }
-  expect(await about('m2')).toMatch(/^(Possible cause|Cause): m2 is running but cannot reach/)
+  expect(await about('m2')).toMatch(/^Likely cause: m2 is running but cannot reach/)
   expect(await about('m1')).not.toContain('cannot reach')
 })

@@ -36,7 +36,7 @@ async function replay(name: string) {
 it('a restore is named with its lost revisions, instead of the lost quorum', async () => {
   const { severity, title, first, causes } = await replay('restored-snapshot')
   expect(severity).toBe('critical')
-  expect(title).toMatch(/^The cluster was restored from a backup: at least [45]\d\d revisions lost$/)
+  expect(title).toMatch(/^Suspected: the cluster was restored from a backup: at least [45]\d\d revisions lost$/)
   expect(first.nextStep).toContain('Restart every client that watches')
   expect(causes.map(({ kind }) => kind)).not.toContain('quorum-lost')
 })
@@ -78,7 +78,7 @@ it('a limit that has always been lower on one member leads its cause, and only f
   const [exhausted, slow] = [await causeWith({ openFiles: 250 }), await causeWith({ fsync: 0.3 })]
   expect(exhausted.summary.startsWith(difference)).toBe(true)
   expect(exhausted.nextStep).toMatch(/^Raise `LimitNOFILE` on m2 to 1024/)
-  expect(slow.summary.endsWith(difference)).toBe(true)
+  expect(slow.summary.indexOf(difference)).toBeGreaterThan(0)
   expect(slow.nextStep).not.toContain('LimitNOFILE')
 })
 
@@ -119,7 +119,7 @@ it.each([
 
 it.each([
   [3112, 'possible', /^The API server possibly uses another etcd/],
-  [10, 'confirmed', /restored or replaced: at least 3,102 revisions lost/],
+  [10, 'possible', /restored or replaced: at least 3,102 revisions lost/],
 ])('judges a new cluster ID whose members are at revision %i', async (value, confidence, title) => {
   const cluster = await db.writer.ensureCluster(`moved-${value}`, 'apiserver', false)
   const ownership = await db.writer.acquire(cluster, 'test', 60_000, Date.now())
@@ -147,7 +147,7 @@ it.each([
   [
     70,
     [
-      'm2 ran a defragmentation for at least 10 s, and no end of it was seen. A member serves no requests during that time.',
+      'm2 ran a defragmentation for at least 10 s, and no end of it was seen. A member serves no requests during that time. The evidence also fits other load at the same time.',
     ],
   ],
 ])('a defragmentation that scrapes see from 60 s to %i s claims only the time between them', async (to, summaries) => {

@@ -161,7 +161,7 @@ it('an imported log adds one assessment, and leaves the rest of the record', asy
   expect(await isAnalyzing()).toBe(true)
   await recorder(cluster).catchUp(toMs + 3_600_000)
   expect(await isAnalyzing()).toBe(false)
-  const [{ title, causes, assessments, ...fixed }] = await details(cluster)
+  const [{ title, causes, assessments, facts, ...fixed }] = await details(cluster)
   await expireSamples(cluster, toMs + 20 * dayMs)
   for (const days of [20, 21]) {
     await importLogs()
@@ -170,6 +170,8 @@ it('an imported log adds one assessment, and leaves the rest of the record', asy
   const found = await details(cluster)
   expect(found).toMatchObject([{ ...fixed, assessments: [{ title, causes }, { basis: 'later-evidence' }] }])
   expect(found[0].causes[0].kind).toBe('disk-full')
+  const kindsOf = (some: typeof facts) => some.map(({ kind }) => kind)
+  expect(kindsOf(found[0].facts).sort()).toEqual([...kindsOf(facts), 'fatal-line'].sort())
 })
 
 it('notes and verdicts appear in the list, the report and the operator log', async () => {

@@ -41,9 +41,9 @@ it('names no wrong cause if members are scraped only every 15 seconds, as in a f
 })
 
 it('reports a confirmed cause that differs from the injected fault', async () => {
-  const [recording] = faultRecordings('slow-follower-disk-1')
+  const [recording] = faultRecordings('exceeded-quota-1')
   const { withoutLogs } = await scoreFaults([{ ...recording, truth: { ...recording.truth, kinds: ['peer-latency'] } }])
-  expect(withoutLogs.wronglyConfirmed).toEqual(['slow-follower-disk-1: Slow disk on m2'])
+  expect(withoutLogs.wronglyConfirmed).toEqual(['exceeded-quota-1: Database quota exceeded'])
 })
 
 it.each([

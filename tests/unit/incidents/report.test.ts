@@ -26,7 +26,7 @@ describe('a report of a recorded slow disk', () => {
   it('has the cause, charts and versions, and loads nothing from elsewhere', async () => {
     const { truth, read, incident } = await slowDisk()
     const text = await read({ incident: incident.id })
-    expect(text).toContain(`: Slow disk on ${truth.members[0]}</h2>`)
+    expect(text).toContain(`: Suspected: slow disk on ${truth.members[0]}</h2>`)
     expect(text).toMatch(/<b>WAL fsync[^<]*<\/b>.*?<path d="M\d+ [\d.]+h0L/s)
     expect(text).toContain(`<td>${truth.version}`)
     expect(text).toContain('etcdscope 1.2.3')
@@ -36,7 +36,7 @@ describe('a report of a recorded slow disk', () => {
   it('names no cluster, member or address when it is masked', async () => {
     const { truth, read } = await slowDisk()
     const text = await read({ mask: 'true' })
-    expect(text).toContain(`Slow disk on member-${Number(truth.members[0].slice(1)) + 1}`)
+    expect(text).toContain(`Suspected: slow disk on member-${Number(truth.members[0].slice(1)) + 1}`)
     expect(text).not.toMatch(/slow-follower-disk|\bm[012]\b|127\.0\.0\.1/)
   })
 

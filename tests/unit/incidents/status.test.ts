@@ -11,5 +11,5 @@ it('status names an open incident, although no alert is firing', async () => {
   vi.setSystemTime(at(150))
   onTestFinished(() => void vi.useRealTimers())
   const { out } = await runCli(['status'], { env: { DATABASE_URL: db.options.databaseUrl } })
-  expect(out).toMatch(/incident:? +Slow disk on m2/)
+  expect(out).toMatch(/incident:? +Suspected: slow disk on m2/)
 })

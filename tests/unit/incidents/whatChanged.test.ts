@@ -138,7 +138,7 @@ it('a known cause is followed by the new messages, which do not replace it', asy
   await logStore.appendLog(cluster, lines(70, 150, 10, {}))
   const [incident] = await incidentsOf(cluster)
   expect(incidentText(incident)).toMatch(
-    /^Cause: The disk of m1 .*\nNew in etcd's log: m1 logged 8 times: “something new”\.\n/,
+    /^Likely cause: The disk of m1 .*\nTo confirm: .*\nNew in etcd's log: m1 logged 8 times: “something new”\.\n/,
   )
 })
 
@@ -148,7 +148,7 @@ it('errors that began long before a problem keep an incident of their own', asyn
   )
   await logStore.appendLog(cluster, lines(10, 150, 5, { level: 'error' }))
   expect(await incidentsOf(cluster)).toMatchObject([
-    { title: 'Slow disk on m1' },
+    { title: 'Suspected: slow disk on m1' },
     { title: "New errors in etcd's log", logGroups: [{ text: 'something new' }] },
   ])
 })

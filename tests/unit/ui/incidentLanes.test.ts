@@ -10,7 +10,7 @@ const incident = (kind: string, from: number, to: number | null, confidence = 'c
   to: at(to),
   title: kind,
   severity: 'warning',
-  causes: [{ kind, confidence }],
+  causes: [{ kind, confidence, ...(confidence === 'confirmed' && { fact: { kind: 'fatal-line' } }) }],
 })
 const lanesOf = (...incidents: object[]) =>
   prepareIncidentLanes(incidents, timeScale({ fromMs: 0, toMs: 128 * minute }), 96 * minute)

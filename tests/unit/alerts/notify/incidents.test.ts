@@ -260,11 +260,11 @@ it.each([
   expect(explained.map(({ name }) => name).join(' ')).toBe(names)
 })
 
-it('words a possible cause as a suspicion, in plain text', () => {
+it('words every cause as likely, in plain text', () => {
   const rest = 'Impact: No effect on clients was measured.\nNext step: Run df.'
-  expect(incidentText(incidentOf('member-crash'))).toBe(`Cause: m1 failed.\n${rest}`)
+  expect(incidentText(incidentOf('member-crash'))).toBe(`Likely cause: m1 failed.\n${rest}`)
   expect(incidentText(incidentOf('member-crash', { confidence: 'possible', check: 'Read its log.' }))).toBe(
-    `Possible cause: m1 failed.\nTo confirm: Read its log.\n${rest}`,
+    `Likely cause: m1 failed.\nTo confirm: Read its log.\n${rest}`,
   )
 })
 
