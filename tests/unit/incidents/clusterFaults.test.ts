@@ -240,7 +240,7 @@ it('enabled authentication is named from metrics alone and from the log alone', 
   for (const incidents of [fromMetrics, fromLog])
     expect(incidents).toMatchObject([{ causes: [{ kind: 'auth-required', confidence: 'possible' }] }])
   expect(fromMetrics[0].causes[0].summary).toBe(
-    'Authentication was enabled. The members are running, but reject clients that have no user. etcdscope is locked out too.',
+    'Authentication was enabled. The members are running, but reject clients that have no user. etcdscope is locked out too. The evidence also fits other invalid requests.',
   )
 })
 
