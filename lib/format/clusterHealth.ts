@@ -1,5 +1,6 @@
 import { type Cluster, hasLeader, isClusterProblem, storageFailureMessage } from '../contract/plain'
 import { limits } from '../core/cluster/limits'
+import { listText } from '../core/text/listText'
 import type { StatusTone } from './statusTone'
 import { formatBytes, formatRoundedDuration, formatTimestamp, plural } from './units'
 
@@ -153,16 +154,20 @@ function degradedProblems(cluster: Cluster): HealthProblem[] {
 }
 
 function dataProblems(cluster: Cluster): HealthProblem[] {
-  const { diverged, alarms } = cluster
+  const { diverged, disputed = [], alarms } = cluster
   const isMostlyHistory = 2 * (cluster.quota.liveBytes ?? 0) <= (cluster.dbSizeInUseBytes ?? 0)
   const names = diverged.map(({ memberId, name }) => name || memberId).join(' and ')
-  const difference = diverged.length === 1 ? `${names} differs from the others` : `${names} differ`
+  const outvoted = diverged.length === 1 ? `${names} differs from the others` : `${names} differ`
+  const sides = disputed.length > 1 ? listText(disputed.map(({ memberId, name }) => name || memberId)) : 'the members'
+  const difference = disputed.length > 0 ? `${sides} differ, and no majority shows which is right` : outvoted
   const alarm = (type: Cluster['alarms'][number]['type'], detail: string) =>
     alarms.some((one) => one.type === type)
       ? critical(`${type} alarm`, detail, `has an active ${type} alarm (${detail})`)
       : []
   return [
-    ...(diverged.length === 0 ? [] : critical('Members have diverged', difference, 'has members with different data')),
+    ...(diverged.length + disputed.length === 0
+      ? []
+      : critical('Members have diverged', difference, 'has members with different data')),
     ...alarm('CORRUPT', 'etcd rejects writes because members have different data'),
     ...alarm(
       'NOSPACE',

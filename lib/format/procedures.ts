@@ -1,4 +1,5 @@
-import { type Addressed, etcdctlCommand, isReachedLocally, longTimeout, sharesUrl } from './etcdctl'
+import type { Cluster, RecoveryStep } from '../contract/plain'
+import { type Addressed, etcdctl, etcdctlCommand, isReachedLocally, longTimeout, sharesUrl } from './etcdctl'
 import type { Distribution } from './recovery/distribution'
 import { change, type Step, step, timestamp } from './recovery/step'
 import { sh } from './shellQuote'
@@ -19,8 +20,15 @@ export function backUp(source: Addressed, { distribution, members }: Installed):
   return step(text, saveSnapshot(source))
 }
 
-export const saveSnapshot = (member: Addressed) =>
-  etcdctlCommand([member], 'snapshot', 'save', sh`"etcd-${timestamp}.db"`)
+export const saveSnapshot = (member: Addressed, file?: string) =>
+  etcdctlCommand([member], 'snapshot', 'save', file ?? sh`"etcd-${timestamp}.db"`)
+
+export function disarm(members: readonly Addressed[]): RecoveryStep {
+  return { text: 'Disarm the alarm so that etcd accepts writes.', command: etcdctl(members, 'alarm', 'disarm') }
+}
+
+export const hasAlarm = ({ alarms }: Cluster, type: 'NOSPACE' | 'CORRUPT') =>
+  alarms.some((alarm) => alarm.type === type)
 
 /** Puts the distribution's setup of etcdctl before steps that use it. */
 export function withEtcdctl<One extends { readonly command?: string | undefined }>(

@@ -7,6 +7,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { Select } from '@/app/_ui/Select'
 import { queryState } from '@/app/_ui/States'
 import { Status } from '@/app/_ui/StatusMark'
+import { WithCode } from '@/app/_ui/WithCode'
 import { type Cluster, distributionIds, type RecoveryMember, type RecoveryOption } from '@/lib/contract/plain'
 import { etcdctlSetup } from '@/lib/format/etcdctl'
 import { distributions } from '@/lib/format/recovery/distributions'
@@ -16,8 +17,9 @@ import { type Mark, useRecoveryPlan } from './useRecoveryPlan'
 
 const distributionOptions = distributionIds.map((value) => ({ value, label: distributions[value].name }))
 const markOptions = [
-  { value: 'intact', label: 'May have data' },
-  { value: 'damaged', label: 'Data is lost' },
+  { value: 'unmarked', label: 'Not known' },
+  { value: 'intact', label: 'Data is right' },
+  { value: 'damaged', label: 'Data is lost or wrong' },
   { value: 'gone', label: 'Host is gone' },
 ] as const
 
@@ -29,10 +31,14 @@ const mayBeDown = ({ quorum, state }: Cluster) =>
 /** The plan of `etcdscope recover`. It stays while an option is open, because steps follow the return of the quorum. */
 export function RecoveryPanel({ cluster, isNeeded = mayBeDown }: { cluster: string; isNeeded?: typeof mayBeDown }) {
   const status = useCluster(cluster).data
-  const { query, mark, clear, setDistribution } = useRecoveryPlan(cluster)
+  const { query, mark, markOf, clear, setDistribution } = useRecoveryPlan(cluster)
   const [open, setOpen] = useOpenProcedure()
-  if (open === null && !(status && isNeeded(status))) return null
   const plan = query.data
+  const isInDoubt =
+    plan?.disagreement !== undefined ||
+    plan?.members.some((one) => one.state === 'damaged' || one.origin !== undefined || markOf(one) !== 'unmarked') ===
+      true
+  if (open === null && !isInDoubt && !(status && isNeeded(status))) return null
   const change = (apply: () => void) => {
     setOpen(null)
     apply()
@@ -57,10 +63,16 @@ export function RecoveryPanel({ cluster, isNeeded = mayBeDown }: { cluster: stri
         queryState(query, { failed: 'The recovery plan could not be loaded' })
       ) : (
         <div id="recovery" className="maintenance">
-          <Status tone={plan.quorum === 'lost' ? 'critical' : plan.quorum === 'available' ? 'ok' : 'unknown'}>
-            {plan.summary}
+          <Status
+            tone={
+              plan.quorum === 'lost' ? 'critical' : plan.quorum === 'unknown' ? 'unknown' : isInDoubt ? 'warn' : 'ok'
+            }
+          >
+            <span>
+              <WithCode text={plan.summary} />
+            </span>
           </Status>
-          {plan.quorum !== 'available' && (
+          {(plan.quorum !== 'available' || isInDoubt) && (
             <>
               <Lines lines={[...plan.notes, ...(plan.distribution.note === null ? [] : [plan.distribution.note])]} />
               <div className="recovery-members">
@@ -68,10 +80,18 @@ export function RecoveryPanel({ cluster, isNeeded = mayBeDown }: { cluster: stri
                   <MemberRow
                     key={member.id ?? member.name}
                     member={member}
-                    onMark={(to) => change(() => mark(member.name || String(member.id), to))}
+                    mark={markOf(member)}
+                    onMark={(to) => change(() => mark(member, to))}
                   />
                 ))}
               </div>
+            </>
+          )}
+          {plan.quorum === 'available' && isInDoubt && (
+            <p>The steps are under "What to do" on Members. They follow what you choose here.</p>
+          )}
+          {plan.quorum !== 'available' && (
+            <>
               <h3>First, keep your options open</h3>
               <p>{etcdctlSetup}</p>
               <Steps steps={plan.first} />
@@ -85,7 +105,7 @@ export function RecoveryPanel({ cluster, isNeeded = mayBeDown }: { cluster: stri
   )
 }
 
-function MemberRow({ member, onMark }: { member: RecoveryMember; onMark: (mark: Mark) => void }) {
+function MemberRow({ member, mark, onMark }: { member: RecoveryMember; mark: Mark; onMark: (mark: Mark) => void }) {
   const { nowMs } = useRange()
   const { id, name, state, reason, lastKnown } = member
   return (
@@ -96,12 +116,7 @@ function MemberRow({ member, onMark }: { member: RecoveryMember; onMark: (mark: 
         {reason !== null && `: ${reason}`}
         <small>{lastKnown ? `Last reported: ${lastKnownText(lastKnown, nowMs)}` : 'It has reported nothing.'}</small>
       </span>
-      <Select
-        label={`What you know of ${name || id}`}
-        value={state === 'gone' || state === 'damaged' ? state : 'intact'}
-        options={markOptions}
-        onChange={onMark}
-      />
+      <Select label={`What you know of ${name || id}`} value={mark} options={markOptions} onChange={onMark} />
     </>
   )
 }

@@ -194,13 +194,16 @@ function Database({ member }: { member: MemberRow['member'] }) {
 }
 
 /** Shows whether a member's data matches the others: by hash if etcdscope has etcd's root role, or else by revision. */
-function Consistency({ member: { agrees, difference, hash, observed } }: { member: MemberRow['member'] }) {
-  if (agrees === null || (agrees && observed === false)) return <Missing label="not compared" />
+function Consistency({ member }: { member: MemberRow['member'] }) {
+  const { agrees, isDisputed, difference, hash, observed } = member
+  if ((agrees === null && !isDisputed) || (agrees && observed === false)) return <Missing label="not compared" />
   const title =
     hash === null ? 'same raft entries, same revision' : `hash ${hash.value}, compacted at ${hash.compactRevision}`
   return (
     <span title={difference ?? title}>
-      <Status tone={agrees ? 'ok' : 'critical'}>{agrees ? 'OK' : 'Differs'}</Status>
+      <Status tone={agrees ? 'ok' : isDisputed ? 'warn' : 'critical'}>
+        {agrees ? 'OK' : isDisputed ? 'Undecided' : 'Differs'}
+      </Status>
       <small>
         {hash === null || hash.agrees !== agrees ? (
           'by revision'

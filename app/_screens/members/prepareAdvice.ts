@@ -67,11 +67,11 @@ export function prepareAdvice(input: AdviceInput): Advice[] {
 
 const toneOf = ({ status }: Finding) => (status === 'failed' ? 'critical' : 'warn')
 
-const procedureAdvice = ({ title, steps }: Procedure, tone: Advice['tone']): Advice => ({
+const procedureAdvice = ({ title, steps, lines = [] }: Procedure, tone: Advice['tone']): Advice => ({
   id: title,
   tone,
   title,
-  lines: [],
+  lines,
   steps,
 })
 
@@ -95,7 +95,7 @@ function alarmAdvice({ cluster, members }: AdviceInput, repairs: readonly Proced
 
 function memberAdvice(member: Member, { cluster, nowMs }: AdviceInput): Advice[] {
   const [id, name, health] = [member.id, memberName(member), healthOf(member)]
-  if (member.difference !== null) {
+  if (member.difference !== null && !member.isDisputed) {
     const lines = [member.difference]
     return [{ id, tone: 'critical', title: `${name} differs from the others`, lines, steps: [] }]
   }

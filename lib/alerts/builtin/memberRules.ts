@@ -115,20 +115,20 @@ export const memberRules: readonly BuiltInRule[] = [
     mitigation: ['Give the member more CPU or a faster disk, or reduce the write rate.'],
   }),
   rule('etcdHashDivergence', { kind: 'state', state: 'hash-divergence' }, '>', [['critical', 0, 0]], {
-    summary: '{{ cluster }}: the data on {{ labels.member }} differs from the other members',
+    summary: '{{ cluster }}: {{ labels.finding }}',
     description:
       'Two checks found a different revision at the same Raft index, or a different hash at the same revision.',
     meaning: 'The members do not store the same data.',
     impact: 'Clients can get different results depending on the member that serves the request.',
     diagnosis: [
-      'Open Members to see which member differs from the majority.',
+      'Open Members to see which members differ. The alert names a member only if a majority of the voters outvotes it.',
       'Confirm with `etcdctl endpoint hashkv --cluster --rev=REVISION`, using a recent revision.',
     ],
     mitigation: [
-      'Run `etcdctl snapshot save` against a member of the majority.',
-      recoveryAdvice.replace,
-      "If there is no majority, compare the members' data. Then run `etcdscope recover --option rebuild:NAME` with the correct member.",
-      recoveryAdvice.restore,
+      'Run `etcdctl snapshot save` against every running member, and do not stop or replace one before that.',
+      'Run `etcdscope recover`. Its steps compare the snapshots with each other and with the recorded history.',
+      'If no majority decides, name the member with the right data in `etcdscope recover --intact NAME`.',
+      'Add a member again only while a member with the right data leads, because it gets the data of the leader.',
     ],
   }),
 ]

@@ -13,15 +13,27 @@ export interface Copy {
   readonly keys: ReadonlyMap<string, readonly [revision: bigint, digest: string]>
 }
 
-/** Whether a key of `copy` contradicts `other`, which must have that write or a later one if it has reached its revision. */
-function contradicts(copy: Copy, other: Copy): boolean {
+/** Lists the keys of `copy` that contradict `other`, which must have that write or a later one if it has reached its revision. */
+function* contradictions(copy: Copy, other: Copy): Generator<string> {
   for (const [key, [revision, digest]] of copy.keys) {
     if (revision > other.revision) continue
     const [otherRevision, otherDigest] = other.keys.get(key) ?? []
     const changedLater = otherRevision === undefined ? other.revision > copy.revision : otherRevision > copy.revision
-    if (!changedLater && (otherRevision !== revision || otherDigest !== digest)) return true
+    if (!changedLater && (otherRevision !== revision || otherDigest !== digest)) yield key
   }
-  return false
+}
+
+const contradicts = (copy: Copy, other: Copy) => !contradictions(copy, other).next().done
+
+/** Lists the pairs of copies that disagree, with the keys in which they do. */
+export function differencesOf(copies: readonly Copy[]) {
+  const read = copies.filter(({ keys }) => keys.size > 0)
+  return read.flatMap((one, at) =>
+    read.slice(at + 1).flatMap((other) => {
+      const keys = [...new Set([...contradictions(one, other), ...contradictions(other, one)])].sort()
+      return keys.length === 0 ? [] : { files: [one.file, other.file], keys }
+    }),
+  )
 }
 
 export interface Choice {

@@ -11,11 +11,16 @@ import type { CommandContext } from '../command'
 import { openSource } from '../source/openSource'
 import { visibleJson, visibleText } from '../terminal/visibleText'
 import { type CheckOptions, checkFile } from './checkFile'
-import { type Copy, chooseCopy } from './chooseCopy'
+import { type Copy, chooseCopy, differencesOf } from './chooseCopy'
 import type { History } from './compareWithHistory'
 import { fingerprintKeyOf } from './fingerprintKey'
 
-type Flags = Record<'cluster' | 'server' | 'token' | 'save' | 'expect', string | undefined> & { asJson: boolean }
+type Flags = Record<'cluster' | 'server' | 'token' | 'save' | 'expect', string | undefined> & {
+  asJson: boolean
+  isUnanimous: boolean
+}
+
+const maxListedKeys = 10
 
 const limit =
   "A database lacks the writes that are only in its member's WAL, and those that only a lost member had. The copies do not show them."
@@ -46,7 +51,17 @@ export async function runComparison(files: readonly string[], flags: Flags, cont
   }
   const { best, diverged, ...choice } = chooseCopy(copies, expected)
   const isOther = best !== null && expected !== undefined && best.file !== expected
-  const problem = isOther ? `That is not the expected copy, ${expected}.` : choice.problem
+  const differences = differencesOf(copies).map(({ files, keys }) => ({
+    files,
+    count: keys.length,
+    keys: keys.slice(0, maxListedKeys).map((key) => Buffer.from(key, 'latin1').toString().slice(0, 300)),
+  }))
+  const isSplit = flags.isUnanimous && (differences.length > 0 || copies.some(({ state }) => state !== 'intact'))
+  const problem = isSplit
+    ? 'Not every copy is intact and has the same data.'
+    : isOther
+      ? `That is not the expected copy, ${expected}.`
+      : choice.problem
   const saved = best !== null && problem === null ? (save ?? null) : null
   if (best !== null && saved !== null) await saveSnapshot(best.file, saved, options)
 
@@ -66,12 +81,16 @@ export async function runComparison(files: readonly string[], flags: Flags, cont
       `${file}: ${state}${keys === null ? '' : `, revision ${revision}, ${plural(keys, 'key')}`}`,
       ...notes.map((note) => `  ${note}`),
     ]),
+    ...differences.flatMap(({ files, count, keys }) => [
+      `${files.join(' and ')} differ in ${plural(count, 'key')}${count > keys.length ? `, of which these are the first ${keys.length}` : ''}:`,
+      ...keys.map((key) => `  ${key}`),
+    ]),
     '',
     ...(best === null ? [] : [`The best copy is ${best.file}, with revision ${best.revision}.`, limit]),
     ...(problem === null ? [] : [problem]),
     ...(saved === null ? [] : [`It was saved as ${saved}.`]),
   ]
-  const json = { best: best?.file ?? null, saved, problem, items }
+  const json = { best: best?.file ?? null, saved, problem, items, differences }
   await terminal.write(
     flags.asJson ? `${visibleJson(json, 2)}\n` : lines.map((line) => `${visibleText(line)}\n`).join(''),
   )

@@ -25,6 +25,7 @@ export const compareCopies = command(
         completes: 'file',
       },
       expect: { value: 'COPY', help: 'fail unless this copy is as good as the best', completes: 'file' },
+      unanimous: { help: 'fail unless all copies are intact and agree with each other' },
       cluster: { ...clusterOption.cluster, help: 'also compare the copies with the history of this cluster' },
       ...formatOptions,
       ...sourceOptions,
@@ -35,16 +36,18 @@ export const compareCopies = command(
         description: 'save the newer of two copies for a restore',
       },
     ],
-    exitCodes: { 0: 'a best copy was named', 1: 'no copy can be chosen, or the best is not the expected one' },
+    exitCodes: { 0: 'a best copy was named', 1: 'no copy can be chosen, or --expect or --unanimous is not met' },
   },
-  ({ copies, json, output, ...flags }, context) =>
+  ({ copies, json, output, unanimous, ...flags }, context) =>
     runWithCleanup(context.abort, async () => {
       const { runComparison } = await import('../backupCheck/runComparison')
       const asJson = json || output === 'json'
-      return runComparison([...new Set(copies)], { ...flags, asJson }, context).catch((error: unknown) => {
-        // An aborted command would otherwise exit with 0, and the next step would run.
-        if (context.abort.signal.aborted) return 1
-        throw error
-      })
+      return runComparison([...new Set(copies)], { ...flags, asJson, isUnanimous: unanimous === true }, context).catch(
+        (error: unknown) => {
+          // An aborted command would otherwise exit with 0, and the next step would run.
+          if (context.abort.signal.aborted) return 1
+          throw error
+        },
+      )
     }),
 )

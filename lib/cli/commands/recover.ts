@@ -31,6 +31,7 @@ export const recover = queryCommand(
       members: { value: 'NAMES', help: 'comma-separated names of all members, if etcdscope knows none' },
       gone: { value: 'NAMES', help: 'comma-separated members whose hosts are gone' },
       damaged: { value: 'NAMES', help: 'comma-separated members whose data is lost or damaged' },
+      intact: { value: 'NAMES', help: 'comma-separated members whose data is right, whatever etcdscope concluded' },
       'new-address': {
         value: 'LIST',
         help: 'comma-separated NAME=HOST or NAME=HOST:CLIENT_PORT:PEER_PORT of members that get another address',
@@ -42,6 +43,7 @@ export const recover = queryCommand(
     examples: [
       { line: 'etcdscope recover', description: 'list the options, and print the steps that lose the least' },
       { line: 'etcdscope recover --gone m1,m3', description: 'plan without two hosts that will not return' },
+      { line: 'etcdscope recover --intact m1', description: 'repair members that disagree with the data of m1' },
       { line: 'etcdscope recover --backup etcd.db --option backup', description: 'print how to restore a backup' },
       {
         line: 'etcdscope recover --gone m1 --new-address m1=10.0.1.5',
@@ -59,6 +61,7 @@ export const recover = queryCommand(
       members: flags.members,
       gone,
       damaged,
+      intact: flags.intact,
       newAddresses: flags['new-address'],
       distribution,
       all,
@@ -123,7 +126,7 @@ function planText(cluster: Cluster, plan: RecoveryPlan, chosen: RecoveryOption |
           ...options.map(optionText),
           heading(`Steps of ${chosen.id}: ${chosen.title}`),
           stepsText(chosen.steps),
-          '\nAdd --option ID for the steps of another option. Use --gone or --damaged for members whose data is lost.\n',
+          '\nAdd --option ID for the steps of another option. Use --gone, --damaged or --intact for what you know of the members.\n',
         ]),
   ].join('')
 }

@@ -184,8 +184,8 @@ function formatAlertCounts(firing: readonly Alert[], pending: readonly Alert[]):
   return `${firing.length || 'none'} firing, ${pending.length} pending (${rules.join(', ')})`
 }
 
-function procedureText({ title, steps }: Procedure): string {
-  return `\n  ${visibleText(title)}\n  ${etcdctlSetup}\n${stepsText(steps)}`
+function procedureText({ title, lines = [], steps }: Procedure): string {
+  return `\n  ${[title, ...lines, etcdctlSetup].map((line) => visibleText(line)).join('\n  ')}\n${stepsText(steps)}`
 }
 
 function indented(lines: string, by: number): string {

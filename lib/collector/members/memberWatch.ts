@@ -242,6 +242,8 @@ export function startMembers(options: MemberWatchOptions): MemberWatch {
       log(`cluster ID mismatch: ${endpoint} belongs to cluster ${found}, expected ${clusterId}`, 'warn')
     }
     latest = result
+    const voters = result.observed.members.filter(({ isLearner }) => !isLearner)
+    if (voters.length > 0) hashChecker.noteMembers(voters.map(({ id }) => id))
     if (result.read?.ok) quickestReadMs = Math.min(quickestReadMs, result.read.latencyMs)
     for (const member of result.observed.members) if (member.liveness === 'answered') seenMs.set(member.id, result.atMs)
     recorder.enqueue(result.stateUpdates, result.changes)

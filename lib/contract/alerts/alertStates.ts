@@ -100,7 +100,7 @@ export const alertStateCatalogue = {
   alarm: count('Alarm raised by etcd', '1 for each raised alarm'),
   'hash-divergence': count(
     'Member whose data differs from the others',
-    '1 for a member whose revision or hash differs from the majority',
+    '1 for a member whose revision or hash differs from the majority, or for the cluster if no majority decides',
   ),
   'quota-hours-left': hours(
     'Hours until the database reaches its quota',

@@ -205,7 +205,11 @@ export const cluster = z.object({
   diverged: z
     .array(z.object({ memberId: hexId, name: z.string() }))
     .default([])
-    .describe('Members whose data differs from that of the other members.'),
+    .describe('Members whose data differs from that of a majority of the voters.'),
+  disputed: z
+    .array(z.object({ memberId: hexId, name: z.string() }))
+    .optional()
+    .describe('Present if these members have different data, and no majority shows which is right.'),
 })
 export type Cluster = z.infer<typeof cluster>
 

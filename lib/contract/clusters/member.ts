@@ -47,14 +47,29 @@ export const member = z.object({
     .default(false)
     .describe('True if the quota is disabled. Otherwise, a null quotaBytes means that the quota is unknown.'),
   hash: z
-    .object({ revision: int64, compactRevision: int64, value: z.string(), agrees: z.boolean().nullable() })
+    .object({
+      revision: int64,
+      compactRevision: int64,
+      value: z.string(),
+      agrees: z.boolean().nullable(),
+      dispute: z
+        .enum(['no-majority', 'majority-changed'])
+        .optional()
+        .describe('Why different hashes decide nothing. `majority-changed`: its data of an earlier revision changed.'),
+    })
     .nullable()
-    .describe('HashKV result at a pinned revision. agrees is null if there is nothing to compare with.'),
+    .describe('HashKV result at a pinned revision. agrees is null unless a majority of the voters has one hash.'),
   agrees: z
     .boolean()
     .nullable()
     .default(null)
-    .describe('Whether the member matches the majority by revision and, if permitted, by hash. Null if not compared.'),
+    .describe(
+      'Whether the member matches a majority of the voters by revision and, if permitted, by hash. Null if not compared, or if no majority decides.',
+    ),
+  isDisputed: z
+    .boolean()
+    .optional()
+    .describe('True if its data differs from that of another member, and no majority shows which is right.'),
   difference: z.string().nullable().default(null).describe('How the data differs from that of the other members.'),
   seenAt: time.nullable().describe('When the member last responded.'),
   lastKnown: z

@@ -92,7 +92,12 @@ const rows: readonly Row[] = [
     'gauge',
     'Whether the alarm of this type is raised, by the member or for the whole cluster: 1 or 0.',
   ],
-  ['etcdscope_hash_agrees', 'ratio', 'gauge', 'Whether the member matches the majority by revision and hash: 1 or 0.'],
+  [
+    'etcdscope_hash_agrees',
+    'ratio',
+    'gauge',
+    'Whether the member matches a majority of the voters by revision and hash: 1 or 0. It is 0 without a member if they differ and no majority decides.',
+  ],
   ['etcdscope_members', 'count', 'gauge', 'Current voting members.'],
   ['etcdscope_members_unhealthy', 'count', 'gauge', 'Voting members that are down or have no leader.'],
   ['etcdscope_member_voting', 'ratio', 'gauge', '1 for each current voting member, 0 for each learner.'],

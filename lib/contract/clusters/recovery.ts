@@ -11,6 +11,7 @@ export const recoveryQuery = z.object({
   members: memberList.describe('Comma-separated names of all members. It is used only if etcdscope knows none.'),
   gone: memberList.describe('Comma-separated members whose hosts are gone. They are left out of a rebuilt cluster.'),
   damaged: memberList.describe('Comma-separated members whose data is unusable, besides those that are known.'),
+  intact: memberList.describe('Comma-separated members whose data is right, whatever etcdscope has concluded.'),
   newAddresses: memberList.describe(
     'Comma-separated entries NAME=HOST or NAME=HOST:CLIENT_PORT:PEER_PORT for members that get another address. A member that is also in `gone` joins the new cluster on a new host.',
   ),
@@ -43,8 +44,22 @@ const recoveryMember = member.pick({ name: true, isLearner: true, lastKnown: tru
   id: hexId.nullable().describe('Null if the member is known only from its Pod.'),
   state: z.enum(['responding', 'silent', 'unknown', 'damaged', 'gone']),
   reason: z.string().nullable().describe('Why the member counts as damaged.'),
+  origin: z
+    .enum(['foreign', 'empty'])
+    .optional()
+    .describe('Present if the member has another cluster ID, or started empty. It is then no source of data.'),
 })
 export type RecoveryMember = z.infer<typeof recoveryMember>
+
+const disagreement = z.object({
+  facts: z.array(z.string()).describe('How it is known.'),
+  decidedBy: z.enum(['majority', 'operator']).nullable().describe('Null while it is unknown whose data is right.'),
+  trustedIds: z.array(hexId).describe('The members whose data counts as right.'),
+  wrongIds: z.array(hexId).describe('The members whose data is known to differ from that.'),
+  refusingIds: z.array(hexId).describe("The members that exit at their start, because a peer's hash differs."),
+  overrulesHistory: z.boolean().describe('True if `intact` decides, so that no step depends on the recorded history.'),
+})
+export type Disagreement = z.infer<typeof disagreement>
 
 export const recoveryPlan = z.object({
   quorum: z.enum(['available', 'lost', 'unknown']),
@@ -55,6 +70,7 @@ export const recoveryPlan = z.object({
     note: z.string().nullable().describe('How it was recognized, and whether its steps have been run.'),
   }),
   members: z.array(recoveryMember),
+  disagreement: disagreement.optional().describe('Present if the members are known to have different data.'),
   notes: z.array(z.string()),
   first: z.array(recoveryStep).describe('The steps that keep every option open.'),
   options: z.array(option).describe('The least loss comes first. Empty if the cluster has a quorum.'),

@@ -7,7 +7,7 @@ import { change, copies, namesOf, onHost, requires, type Step, step, verifies, w
 
 export const backupPath = requiredVariable('BACKUP')
 
-export const dataDirOf = ({ distribution }: Recovery): string | Shell =>
+export const dataDirOf = ({ distribution }: Pick<Recovery, 'distribution'>): string | Shell =>
   distribution.dataDirectory ?? requiredVariable('DATA_DIR')
 
 /** The operator sets WAL_DIR only for a separate `--wal-dir`. A distribution with a fixed data directory has none. */
@@ -16,9 +16,11 @@ export const mayHaveWalDir = ({ distribution }: Recovery) => distribution.dataDi
 export const dataOf = ({ distribution }: Pick<Recovery, 'distribution'>, host: Host) =>
   onHost(host, `${distribution.dataDirectory ?? 'DATA_DIR'}/member`)
 
+export const fileStemOf = (name: string) => name.replace(/[^\w.]+/g, '-').replace(/^[-.]+/, '')
+
 /** Two names can differ only in characters that a file name leaves out, so such a name gets a number. */
 export function copyNameOf({ hosts, token }: Recovery, host: Host): string {
-  const stem = host.name.replace(/[^\w.]+/g, '-').replace(/^[-.]+/, '')
+  const stem = fileStemOf(host.name)
   return `${stem === host.name ? stem : `${stem || 'member'}_${hosts.indexOf(host) + 1}`}-${token}`
 }
 
@@ -30,17 +32,24 @@ export const snapshotOf = ({ token }: Recovery, { kind }: Source) => `${kind}-${
 /** A second attempt must not overwrite the copy with what the first one left. */
 export const saveOnce = (command: Shell, file: string) => sh`(set -C; umask 077; ${command} > ${file})`
 
-/** The database lacks the writes that are only in the log, until the member has started once. */
-export function replayLogs({ survivors, distribution }: Recovery): Step[] {
-  return survivors
-    .filter(({ state }) => state !== 'responding')
-    .map((member) =>
+/**
+ * The database lacks the writes that are only in the log, until the member has started once. A member that is no
+ * survivor stops first, because it could lead and send its own data.
+ */
+export function replayLogs({ hosts, survivors, distribution }: Recovery): Step[] {
+  const stopped = survivors.filter(({ state }) => state !== 'responding')
+  const rivals = stopped.length === 0 ? [] : hosts.filter((one) => one.isRunning && !survivors.includes(one))
+  const stopRivals = `On ${namesOf(rivals)}, stop etcd, so that no survivor gets its data from there.`
+  return [
+    ...(rivals.length === 0 ? [] : [step(stopRivals, distribution.stop, change)]),
+    ...stopped.map((member) =>
       step(
-        `On ${member.name}, start etcd if it is stopped, and wait a minute. It then applies the committed writes in its log, although it answers no requests. Continue even if it fails to start.`,
+        `On ${member.name}, start etcd if it is stopped, and wait a minute. It then applies the committed writes in its log, although it answers no requests. If it fails to start, those writes are lost unless you fix that first.`,
         distribution.start?.(member),
         change,
       ),
-    )
+    ),
+  ]
 }
 
 /** etcd locks its database for as long as it runs. */
@@ -80,8 +89,8 @@ export function copySurvivors(recovery: Recovery): Step[] {
   ]
 }
 
-export const compareCommand = ({ cluster }: Recovery, ...args: (string | Shell)[]) =>
-  sh`etcdscope compare-copies ${option('--cluster', cluster)} ${args}`
+export const compareCommand = ({ cluster, overrulesHistory }: Recovery, ...args: (string | Shell)[]) =>
+  sh`etcdscope compare-copies ${overrulesHistory ? args : [option('--cluster', cluster), ...args]}`
 
 /** Checks the copies. For a rebuild, it also names the newest, and saves it as a snapshot unless `isSaved` is false. */
 export function compareCopies(recovery: Recovery, source: Source, { fileOf = archiveOf, isSaved = true } = {}): Step[] {

@@ -5,7 +5,7 @@ import type { Named, Step } from './step'
 
 /** What a distribution does differently from plain etcd, and what its steps are built from. */
 
-export type Host = Addressed & Pick<RecoveryMember, 'id' | 'state'>
+export type Host = Addressed & Pick<RecoveryMember, 'id' | 'state'> & { readonly isRunning?: boolean }
 
 /** The facts that the steps of a recovery depend on. */
 export interface Recovery {
@@ -28,6 +28,8 @@ export interface Recovery {
   readonly token: string
   /** It exceeds every revision that a client can have seen. */
   readonly bump: bigint
+  /** True if the operator has said whose data is right, which the recorded history must not veto. */
+  readonly overrulesHistory?: boolean
 }
 
 /** Where the new cluster's data comes from. A rebuild takes the newest copy, which can be expected on one survivor. */
@@ -73,13 +75,15 @@ export interface Distribution {
   readonly startClients?: Shell
   /** These replace the commands of etcdctl. */
   readonly status?: (members: readonly Addressed[]) => Shell
-  readonly snapshot?: (member: Addressed) => Shell
+  readonly snapshot?: (member: Addressed, file?: string) => Shell
   readonly defragment?: (member: Addressed) => Shell
   /** Saves a backup in the form that its restore needs. */
   readonly backUp?: (source: Addressed) => Step
   readonly replace?: (member: Named, healthy: readonly Addressed[]) => Step[]
   /** Forms the new cluster. */
   readonly recover?: (recovery: Recovery, source: Source) => Step[]
+  /** True if `recover` starts a stopped survivor before it is copied, as the steps of plain etcd do. */
+  readonly replaysLogs?: true
   readonly canRebuild?: (recovery: Pick<Recovery, 'kubernetesVersion'>) => boolean
   /** Whether `recover` bumps the revision. Without `recover`, that depends only on etcd's version. */
   readonly bumps?: (recovery: Pick<Recovery, 'version' | 'kubernetesVersion'>) => boolean

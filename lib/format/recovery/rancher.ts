@@ -74,6 +74,7 @@ export function rancher(program: 'k3s' | 'rke2', name: string, service: string):
       step(`On ${member.name}, start the service.`, join, change),
     ],
     bumps: () => false,
+    replaysLogs: true,
     recover(recovery, source) {
       const restorer = restorerOf(recovery)
       const others = recovery.members.filter((one) => one !== restorer)

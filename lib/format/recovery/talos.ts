@@ -10,7 +10,8 @@ import { addressOf, change, copies, erases, onHost, type Step, step, timestamp, 
 
 const dataDirectory = '/var/lib/etcd'
 const talosctl = (...members: readonly Addressed[]) => sh`talosctl -n ${commaList(members.map(addressOf))}`
-const snapshot = (member: Addressed) => sh`${talosctl(member)} etcd snapshot "etcd-${timestamp}.db"`
+const snapshot = (member: Addressed, file?: string) =>
+  sh`${talosctl(member)} etcd snapshot ${file ?? sh`"etcd-${timestamp}.db"`}`
 
 const reset = (member: Addressed, then: string) =>
   step(

@@ -21,13 +21,15 @@ const missingFile = /(failed to purge|\bwal\b|\/member\/snap\b).*no such file or
 /** What etcd and bbolt log when they cannot make sense of their own files. */
 const damagedFile = new RegExp(
   [
-    'corrupt|crc mismatch|checksum error|data inconsistency',
+    'corrupt|crc mismatch|checksum error',
     'invalid (database|page|freelist)|freepages|page \\d+ already freed|page expected to be|file size too small',
     'snap: |failed to recover v3 backend|database file .*missing|failed to unmarshal (mvccpb|lease)',
     'walpb|wal: (max entry|file not found|slice bounds)|failed to (read|repair) WAL',
   ].join('|'),
   'i',
 )
+/** A member that differs from a peer can be the one with the right data. */
+const peerMismatch = /data (inconsistency|corruption)|corrupt cluster|mismatched hashes/i
 /** These errors also mention data files, but the files may be intact. */
 const otherFault =
   /permission denied|not permitted|no space left|read-only file system|too many open files|input\/output error|memory/
@@ -36,10 +38,10 @@ const survivedMs = 20_000
 
 function kindOf(line: TimelineLogLine): DataFault['kind'] | null {
   const text = textOf(line)
-  if (isStartError(line.message) || otherFault.test(text)) return null
+  if (isStartError(line.message) || otherFault.test(text) || peerMismatch.test(text)) return null
   if (emptyDirectory.test(text)) return 'empty'
   if (missingFile.test(text)) return 'vanished'
-  return damagedFile.test(text) || line.kind === 'corruption' ? 'damaged' : null
+  return damagedFile.test(text) ? 'damaged' : null
 }
 
 /** bbolt has no fixed message for a bad page. One such panic can be a bug, but damage causes it at every start. */
@@ -48,12 +50,30 @@ function repeatedDatabasePanics(exits: readonly TimelineLogLine[]): TimelineLogL
   return panics.length > 1 ? panics : []
 }
 
+/** `own` is an error about the member's own files, and `mismatch` a hash that differs from that of a peer. */
+export type ExitReason = 'own' | 'empty' | 'mismatch'
+
+const isExit = ({ kind }: TimelineLogLine) => kind === 'panic' || kind === 'fatal'
+const isMismatch = (line: TimelineLogLine) => /data inconsistency/.test(textOf(line))
+
+/** Classifies the exits since a member last served. The lines are those of one member, oldest first. */
+export function exitReasonOf(lines: readonly TimelineLogLine[]): ExitReason | null {
+  const since = lines.slice(lines.findLastIndex(({ kind }) => kind === 'ready') + 1)
+  const last = since.findLast((line) => isMismatch(line) || (isExit(line) && kindOf(line) !== null))
+  if (last === undefined) return repeatedDatabasePanics(since.filter(isExit)).length > 0 ? 'own' : null
+  return isMismatch(last) ? 'mismatch' : kindOf(last) === 'empty' ? 'empty' : 'own'
+}
+
+/** Returns the line with which a member refused to start during an outage, because a peer had another hash. */
+export const peerMismatchOf = (timeline: Timeline, outage: MemberOutage): TimelineLogLine | undefined =>
+  linesIn(timeline, outage, 'fatal', 'panic', 'corruption').findLast(isMismatch)
+
 export function dataFaultOf(timeline: Timeline, outage: MemberOutage): DataFault | null {
   const { members, fromMs, toMs } = outage
   // The exit can precede the outage by any time, as when etcdscope was restarted in between.
   const readyMs = linesIn(timeline, { fromMs: 0, toMs: fromMs, members }, 'ready').at(-1)?.atMs ?? fromMs
   const exits = linesIn(timeline, { fromMs: Math.min(readyMs, fromMs - 10_000), toMs, members }, 'panic', 'fatal')
-  const known = [...exits, ...linesIn(timeline, outage, 'corruption')].filter((one) => kindOf(one) !== null)
+  const known = exits.filter((one) => kindOf(one) !== null)
   const lines = known.length > 0 ? known : repeatedDatabasePanics(exits)
   // Go repeats the message of a panic without the field that holds its reason.
   const line = lines.find(({ atMs, fields }) => atMs === lines[0]?.atMs && fields.error !== undefined) ?? lines[0]

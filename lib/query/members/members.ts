@@ -1,4 +1,4 @@
-import type { InputOf, Member, ResponseOf } from '../../contract'
+import { type InputOf, type Member, quorumSize, type ResponseOf } from '../../contract'
 import { type RecordedSnapshot, snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
 
@@ -12,7 +12,7 @@ export async function members(scope: Scope, input: InputOf<'members'>): Promise<
 /** Without a running collector, the health and role of every member are unknown. */
 export function membersOf(snapshot: RecordedSnapshot | null, staleness: string | null): Member[] {
   if (!snapshot) return []
-  const members = snapshot.document.members.map(withoutNegativeQuota)
+  const members = withoutBlameInTie(snapshot.document.members).map(withoutNegativeQuota)
   if (staleness === null && snapshot.document.state !== 'stopped') return members
   return members.map((member) => ({
     ...member,
@@ -24,6 +24,20 @@ export function membersOf(snapshot: RecordedSnapshot | null, staleness: string |
     readLatencyMs: null,
     error: staleness,
   }))
+}
+
+/** Earlier collectors, which do not set `isDisputed`, marked a member as differing without a majority of the voters. */
+function withoutBlameInTie(members: readonly Member[]): readonly Member[] {
+  const voters = members.filter(({ isLearner }) => !isLearner)
+  const isBlamed = ({ agrees, isDisputed }: Member) => agrees === false && isDisputed === undefined
+  const agreeing = voters.filter(
+    ({ agrees, hash }) => agrees && (hash !== null || voters.every((one) => one.hash === null)),
+  )
+  if (!members.some(isBlamed) || agreeing.length >= quorumSize(voters.length)) return members
+  return members.map((member) => {
+    const hash = member.hash && { ...member.hash, agrees: null }
+    return member.agrees === false || hash ? { ...member, hash, agrees: null, isDisputed: true } : member
+  })
 }
 
 /** etcd reports a disabled quota as a negative number, and earlier collectors stored that unchanged. */

@@ -68,6 +68,7 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
     problems: [
       ...(isCurrent && hasFailingStorage(cluster) ? ['The API server reports that it cannot read from etcd.'] : []),
       ...cluster.diverged.map(({ name }) => `The data of ${name} differs from the others.`),
+      ...(cluster.disputed ? ['The members have different data, and no majority shows which is right.'] : []),
     ],
     alarms: isCurrent ? cluster.alarms.map(({ type }) => type) : undefined,
     notes: [],

@@ -25,16 +25,22 @@ const entriesOf = (list = '') => list.split(',').flatMap((entry) => entry.trim()
 /** Splits a list of members that are not known. Without a comma, spaces separate the names. */
 export const namesIn = (list = '') => [...new Set(entriesOf(list.includes(',') ? list : list.replace(/\s+/g, ',')))]
 
-/** Resolves a list of names or IDs. A space separates them too, unless it is part of a name. */
+/** A space separates names too, unless it is part of one. */
+const wordsOf = (members: readonly Named[], list: string | undefined) =>
+  entriesOf(list).flatMap((entry) => (find(members, entry) ? entry : entry.split(/\s+/)))
+
+export const unknownIn = (members: readonly Named[], ...lists: (string | undefined)[]) =>
+  lists.flatMap((list) => wordsOf(members, list)).filter((word) => find(members, word) === undefined)
+
+/** Resolves a list of names or IDs. */
 export function named<One extends Named>(
   members: readonly One[],
   list: string | undefined,
   parameter: string,
   isStrict: boolean,
 ) {
-  const words = entriesOf(list).flatMap((entry) => (find(members, entry) ? entry : entry.split(/\s+/)))
   return new Set(
-    words.flatMap((word) => {
+    wordsOf(members, list).flatMap((word) => {
       const found = find(members, word)
       if (found === undefined && isStrict) throw unknownMember(members, word, parameter)
       return found ?? []

@@ -1,7 +1,7 @@
 import { AppError } from '../../core/errors'
-import { clientUrl, isReachedLocally } from '../../format/etcdctl'
-import { saveSnapshot } from '../../format/procedures'
+import { clientUrl } from '../../format/etcdctl'
 import { askMembers } from '../../format/recovery/checks'
+import { optionally, savedFileOf, savingFrom, showDifferences, snapshotCommand } from '../../format/recovery/comparison'
 import type { Recovery, Source } from '../../format/recovery/distribution'
 import { canBump, recoverPlain, startEmpty } from '../../format/recovery/plain'
 import { change, namesOf, requires, type Step, step } from '../../format/recovery/step'
@@ -20,20 +20,27 @@ const checkHealth = ({ distribution }: Situation, members: readonly Candidate[],
 
 /** The steps that keep every option open. */
 export function firstSteps(situation: Situation): Step[] {
-  const { cluster, members, distribution } = situation
+  const { cluster, members, distribution, disagreement } = situation
   const responding = members.filter(({ state }) => state === 'responding')
-  const damaged = members.filter(({ state }) => state === 'damaged')
+  const running = members.filter((one) => one.state === 'responding' || (one.isRunning && one.state !== 'gone'))
+  const damaged = members.filter((one) => one.state === 'damaged' && !running.includes(one))
   const reachable = survivorsOf(situation).filter(canVote)
   const isDown = cluster.quorum.state !== 'available'
   const isDoubtful = isDown && (responding.length === 0 || cluster.quorum.state === 'unknown')
   const confirm =
     'From a host of the cluster, check that it is really down, in which case this command fails. If a member is healthy, stop here and repair the connection of etcdscope.'
   const keepRunning = `Do not restart ${responding.length === 0 ? 'a member that still runs' : namesOf(responding)}. Without a quorum, a restarted member serves no status and no snapshot.`
-  const trySnapshot = (member: Candidate) =>
-    step(
-      `${isReachedLocally(member, members) ? `On ${member.name}, save a snapshot` : `Save a snapshot from ${member.name}`}, in case its host fails too. This is optional, because a login with a password needs a quorum.`,
-      sh`${(distribution.snapshot ?? saveSnapshot)(member)} || echo 'No snapshot was saved. Continue.'`,
+  const compared = disagreement === undefined ? [] : running.filter(({ origin }) => origin === undefined)
+  function trySnapshot(member: Candidate): Step {
+    const prefix = member.origin === undefined ? '' : `${member.origin}-`
+    const why = member.origin
+      ? 'because only it has the writes that it accepted meanwhile'
+      : 'in case its host fails too'
+    return step(
+      `${savingFrom(member, members)}, ${disagreement ? 'because the members have different data' : why}. Continue if that fails, because a login with a password needs a quorum.`,
+      optionally(snapshotCommand(member, situation, `${prefix}${savedFileOf(member)}`)),
     )
+  }
   return [
     ...(distribution.first ?? []),
     ...(isDown ? [step(keepRunning)] : []),
@@ -43,11 +50,16 @@ export function firstSteps(situation: Situation): Step[] {
     ...(damaged.length === 0 ? [] : [step(`Keep ${namesOf(damaged)} stopped until a step says otherwise.`)]),
     ...(distribution.etcdctlSetup ?? []),
     ...(isDoubtful && reachable.length > 0 ? [checkHealth(situation, reachable, confirm)] : []),
-    ...responding.map(trySnapshot),
+    ...running.map(trySnapshot),
+    ...(compared.length > 0 ? [showDifferences(cluster, compared.map(savedFileOf))] : []),
   ]
 }
 
 export const canStart = (situation: Situation) => situation.members.filter(canVote).length >= majorityOf(situation)
+
+const copyBeforeStart = step(
+  "Do not start a member before you have copied its data directory. The members have different data, and one that is far behind gets the leader's.",
+)
 
 export function startSteps(situation: Situation): Step[] {
   const voters = situation.members.filter(canVote)
@@ -75,6 +87,7 @@ export function startSteps(situation: Situation): Step[] {
       undefined,
       requires('data'),
     ),
+    ...(situation.disagreement ? [copyBeforeStart] : []),
     ...stopped.map(start),
     checkHealth(
       situation,
@@ -89,6 +102,16 @@ export function bumps(situation: Situation): boolean {
   return (situation.distribution.bumps ?? canBump)(situation)
 }
 
+/** Says which writes a rebuild loses, because it takes only the database of a survivor. */
+export function walLoss(situation: Situation): string {
+  const { recover, replaysLogs } = situation.distribution
+  const isReplayed =
+    (recover === undefined || replaysLogs) && survivorsOf(situation).some(({ state }) => state !== 'responding')
+  return isReplayed
+    ? 'A stopped survivor is started once, and applies the writes in its WAL that it knows to be committed. Its other writes that are only in the WAL will be lost, and all of them if it does not start.'
+    : "Writes that are only in a survivor's WAL, and that it has not applied, will be lost."
+}
+
 /** Forms a new cluster from a survivor or a backup. */
 export function newClusterSteps(situation: Situation, source: Source): Step[] {
   const { distribution, isKubernetes } = situation
@@ -97,7 +120,9 @@ export function newClusterSteps(situation: Situation, source: Source): Step[] {
       ? 'On every control plane node, start or restart the API server, the controller manager and the scheduler. Then restart every kubelet, kube-proxy and other controller.'
       : 'Start or restart every client, because its watches and caches refer to the old history.'
   const unbumped = ' Without a revision bump, a client that is not restarted can miss changes for good.'
+  const acceptLoss = `Do not continue unless you accept this loss, which can include acknowledged writes. ${walLoss(situation)} The last steps bring back those that etcdscope has recorded.`
   return [
+    ...(source.kind === 'rebuild' ? [step(acceptLoss)] : []),
     ...prepareHosts(situation),
     ...(distribution.recover ?? recoverPlain)(recoveryOf(situation), source),
     ...pointClients(situation),
@@ -127,6 +152,7 @@ function recoveryOf(situation: Situation): Recovery {
   return {
     ...situation,
     cluster: cluster.name,
+    overrulesHistory: situation.disagreement?.overrulesHistory === true,
     members: [first, ...others],
     hosts: hostsOf(situation),
     survivors: survivorsOf(situation),

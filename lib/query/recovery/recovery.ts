@@ -1,4 +1,4 @@
-import type { InputOf, RecoveryPlan } from '../../contract'
+import type { Disagreement, InputOf, RecoveryPlan } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { hasFailingStorage } from '../../format/clusterHealth'
 import { distributions } from '../../format/recovery/distributions'
@@ -14,7 +14,7 @@ import { clusterItem } from '../service/clusters'
 import { type Installation, installationOf } from './installation'
 import { addMemberPointer, bumps, firstSteps, nameMembers } from './optionSteps'
 import { ago, recoveryOptions } from './recoveryOptions'
-import { canRebuild, canVote, majorityOf, newMembersOf } from './roles'
+import { canRebuild, canVote, majorityOf, newMembersOf, survivorsOf } from './roles'
 import { type Situation, situationOf } from './situation'
 
 /** Plans the recovery of a cluster from what was recorded. It needs no connection to the cluster (ADR 0063). */
@@ -37,10 +37,11 @@ export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promis
     quorum,
     summary: summaryOf(situation),
     distribution: distributionOf(installation, input),
-    members: situation.members.map(({ id, name, isLearner, state, reason, lastKnown }) => {
-      return { id, name, isLearner, state, reason, lastKnown }
+    members: situation.members.map(({ id, name, isLearner, state, reason, origin, lastKnown }) => {
+      return { id, name, isLearner, state, reason, ...(origin && { origin }), lastKnown }
     }),
-    notes: isPlanned ? notesOf(scope, row, situation, canRestore) : [],
+    ...(situation.disagreement && { disagreement: situation.disagreement }),
+    notes: [...dataNotesOf(situation, isPlanned), ...(isPlanned ? notesOf(scope, row, situation, canRestore) : [])],
     first: isPlanned ? printed(firstSteps(situation)) : [],
     options: isPlanned && canRestore ? await recoveryOptions(scope, planned, input) : [],
   }
@@ -61,8 +62,13 @@ const placeholder: Situation['members'][number] = {
 function summaryOf(situation: Situation): string {
   const { cluster, members } = situation
   const voters = members.filter(({ isLearner }) => !isLearner)
+  const older = members.some(({ origin }) => origin === 'empty') ? survivorsOf(situation) : []
+  if (cluster.quorum.state === 'available' && situation.wasWiped && older.length > 0)
+    return `The cluster has a quorum, but only of members that started empty. Do not replace ${namesOf(older)}, which may still have the data. \`etcdscope recover --option rebuild\` prints how to use it.`
   if (cluster.quorum.state === 'available' && situation.wasWiped)
     return 'The cluster has a quorum, but it was reset and kept none of its recorded data. Restore a backup, or export the lost writes.'
+  if (cluster.quorum.state === 'available' && situation.disagreement)
+    return 'The cluster has a quorum, but the data of its members is in doubt.'
   if (cluster.quorum.state === 'available') {
     const hasTwoVoters = voters.length === 2 && !cluster.quorum.isPartial
     const advice = hasTwoVoters ? ` Its two voters tolerate no failure, so add a third. ${addMemberPointer}` : ''
@@ -98,6 +104,30 @@ function distributionOf(
     name,
     note: `${recognized}${source.wasRun ?? `The steps for ${name} have not been run by this project.`} Compare the steps with ${source.title}.`,
   }
+}
+
+const origins = {
+  foreign: 'responds with another cluster ID, so it is no source of data. Its original data directory may still exist',
+  empty: 'started without its data, so it is no source of data',
+}
+
+/** Says whose data the plan relies on, and on what grounds. */
+function dataNotesOf({ members, disagreement, uncompared, ignored = [] }: Situation, isPlanned: boolean): string[] {
+  const needsRepair = isPlanned || members.some(({ state }) => state !== 'responding')
+  return [
+    ...ignored.map((word) => `There is no member ${JSON.stringify(word)}, so what you said about it is ignored.`),
+    ...members.flatMap(({ name, origin, reason }) => (origin && reason === null ? `${name} ${origins[origin]}.` : [])),
+    ...(disagreement ? [...disagreement.facts, decisionOf(disagreement, members)] : []),
+    ...(needsRepair && uncompared ? [uncompared] : []),
+  ]
+}
+
+function decisionOf({ decidedBy, trustedIds }: Disagreement, members: Situation['members']): string {
+  if (decidedBy === null)
+    return 'It is not known which member has the correct data. Compare the members, and then mark one as intact.'
+  const names = namesOf(members.filter(({ id }) => id !== null && trustedIds.includes(id)))
+  const why = decidedBy === 'majority' ? 'they are a majority of the voters with the same hash' : 'of what you marked'
+  return `The plan relies on the data of ${names}, because ${why}.`
 }
 
 function notesOf(scope: Scope, row: ClusterRow, situation: Situation, canRestore: boolean): string[] {

@@ -8,7 +8,7 @@ import { formatSpan, plural } from '../../format/units'
 import type { Scope } from '../common/scope'
 import { backups } from '../members/backupChecks'
 import { restorePreview } from '../restore/restorePreview'
-import { canStart, historySteps, newClusterSteps, startSteps } from './optionSteps'
+import { canStart, historySteps, newClusterSteps, startSteps, walLoss } from './optionSteps'
 import { canRebuild, canVote, majorityOf, survivorsOf } from './roles'
 import type { Candidate, Situation } from './situation'
 
@@ -22,9 +22,10 @@ export async function recoveryOptions(scope: Scope, situation: Situation, input:
     previews.set(`${epoch}:${revision}`, known)
     return known
   }
-  // After a wipe, the members have only the empty cluster.
+  // After a wipe, the members have only the empty cluster, unless one has been silent since before it.
   const isEmptied = situation.wasWiped && cluster.quorum.state === 'available'
-  const survivors = canRebuild(situation) && !isEmptied ? survivorsOf(situation) : []
+  const hasOlderData = situation.members.some(({ origin }) => origin === 'empty')
+  const survivors = canRebuild(situation) && (!isEmptied || hasOlderData) ? survivorsOf(situation) : []
   const rebuilds = await Promise.all(survivors.map((one) => rebuildOption(scope, situation, one, previewAt)))
   const options = [
     ...(cluster.quorum.state !== 'available' && canStart(situation) ? [startOption(situation)] : []),
@@ -72,18 +73,20 @@ async function newestOption(situation: Situation, survivors: readonly Candidate[
   const base = { id: 'rebuild', title: 'Rebuild from the survivor with the newest data', steps }
   const compared = `The steps copy the data of ${namesOf(survivors)}, compare the copies, and use the newest intact one.`
   const reported = survivors.filter(({ lastKnown }) => lastKnown?.revision != null)
-  if (reported.length === 0) return { ...base, ...unknownLoss('No survivor has reported its revision.', [compared]) }
+  if (reported.length === 0)
+    return { ...base, ...unknownLoss('No survivor has reported its revision.', [compared, walLoss(situation)]) }
   const revision = reported.map(({ lastKnown }) => BigInt(lastKnown?.revision ?? 0)).reduce(maxBigInt)
   const isCertain = survivors.every(({ state }) => state === 'responding')
   const loss = await lossAt(situation, String(revision), isCertain, previewAt)
-  return { ...base, ...loss, details: [compared, ...loss.details] }
+  return { ...base, ...loss, details: [compared, ...loss.details, walLoss(situation)] }
 }
 
 async function rebuildOption(scope: Scope, situation: Situation, survivor: Candidate, previewAt: PreviewAt) {
   const { name, state, lastKnown } = survivor
   const steps = printed(newClusterSteps(situation, { kind: 'rebuild', expected: survivor }))
   const base = { id: `rebuild:${name}`, title: `Rebuild from ${name}`, steps }
-  const condition = state === 'responding' ? [] : [`This needs the data directory of ${name}, whose state is unknown.`]
+  const needed = state === 'responding' ? [] : [`This needs the data directory of ${name}, whose state is unknown.`]
+  const condition = [...needed, walLoss(situation)]
   if (lastKnown?.revision == null)
     return { ...base, ...unknownLoss(`${name} has not reported its revision.`, condition) }
   const { revision, at } = lastKnown

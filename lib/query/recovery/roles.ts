@@ -5,6 +5,8 @@ import type { Candidate, Situation } from './situation'
 /** Decides which members can vote, which have data, and which form the new cluster. */
 
 const isIntact = ({ state }: Candidate) => state !== 'damaged' && state !== 'gone'
+/** It runs, but not with the data of this cluster. */
+const isStray = ({ origin, isRunning }: Candidate) => origin !== undefined && isRunning === true
 const hasStarted = ({ name }: Candidate) => name !== ''
 const hasHost = (one: Candidate) => hasStarted(one) && (one.state !== 'gone' || one.isMoved === true)
 
@@ -12,7 +14,7 @@ const hasHost = (one: Candidate) => hasStarted(one) && (one.state !== 'gone' || 
  * A member that was added and never started has no data, but starting it restores the quorum too. A peer URL can be
  * changed only with a quorum.
  */
-export const canVote = (one: Candidate) => isIntact(one) && !one.isLearner && !one.isMoved
+export const canVote = (one: Candidate) => isIntact(one) && !isStray(one) && !one.isLearner && !one.isMoved
 
 const votersOf = ({ members }: Situation) => members.filter(({ isLearner }) => !isLearner)
 
@@ -20,10 +22,14 @@ export const majorityOf = (situation: Situation) => quorumSize(votersOf(situatio
 
 export const hostsOf = ({ members }: Situation) => members.filter(hasHost)
 
+/** The operator has said whose data is right, and this member runs with data that is not known to be the same. */
+const isOverruled = ({ id, isRunning }: Candidate, { disagreement }: Situation) =>
+  isRunning === true && disagreement?.overrulesHistory === true && !disagreement.trustedIds.includes(id ?? '')
+
 /** The members that may have usable data, learners included. The newest report comes first. */
-export const survivorsOf = ({ members }: Situation) =>
-  members
-    .filter((one) => isIntact(one) && hasStarted(one))
+export const survivorsOf = (situation: Situation) =>
+  situation.members
+    .filter((one) => isIntact(one) && one.origin === undefined && hasStarted(one) && !isOverruled(one, situation))
     .sort(
       (a, b) =>
         compareValues(BigInt(a.lastKnown?.raftIndex ?? 0), BigInt(b.lastKnown?.raftIndex ?? 0), true) ||

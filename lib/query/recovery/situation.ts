@@ -1,16 +1,29 @@
-import { type Cluster, healthOf, type Incident, type InputOf, type Member, type RecoveryMember } from '../../contract'
-import { isRestoreReason } from '../../core/cluster/epochReason'
+import {
+  type Cluster,
+  type Disagreement,
+  healthOf,
+  type Incident,
+  type InputOf,
+  type Member,
+  type RecoveryMember,
+} from '../../contract'
+import { isDivergenceReason, isRestoreReason } from '../../core/cluster/epochReason'
 import { compareVersions } from '../../core/cluster/serverVersion'
+import { badRequest } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
 import { dayMs } from '../../core/time/lengths'
+import { disagreementOf, uncomparedHashes } from '../../format/recovery/disagreement'
 import type { Distribution } from '../../format/recovery/distribution'
 import { distributions } from '../../format/recovery/distributions'
+import { namesOf } from '../../format/recovery/step'
 import { findIncidents } from '../../incidents/findIncidents'
+import type { ExitReason } from '../../incidents/timeline/dataFaults'
 import type { ClusterRow } from '../../store/store'
 import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import type { Installation } from './installation'
-import { named, namesIn, newAddressesOf } from './memberInput'
+import { loggedExits } from './loggedExits'
+import { named, namesIn, newAddressesOf, unknownIn } from './memberInput'
 import { restorePointOf } from './restorePoint'
 
 /** What is known about a cluster that may need recovery. */
@@ -19,6 +32,11 @@ export interface Situation {
   readonly members: readonly Candidate[]
   /** True if no member is known, and `members` has one placeholder. */
   readonly isAssumed?: boolean
+  readonly disagreement?: Disagreement | undefined
+  /** Says that the hashes were not compared, if that is so and no disagreement is known. */
+  readonly uncompared?: string | null
+  /** The names that the operator gave, and that no member has. */
+  readonly ignored?: readonly string[]
   readonly distribution: Distribution
   readonly isKubernetes: boolean
   readonly kubernetesVersion: string | null
@@ -36,6 +54,8 @@ export interface Situation {
 
 export interface Candidate extends RecoveryMember, Pick<Member, 'clientUrls' | 'peerUrls'> {
   readonly dataDirectory: string | null
+  /** True if etcd responds at its address, whatever its data. */
+  readonly isRunning?: boolean
   /** True if the URLs are those that the operator gave for the new cluster. */
   readonly isMoved?: boolean
 }
@@ -54,11 +74,12 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
   const isPlanned = cluster.quorum.state !== 'available' || input.all === 'true'
   const incidents = await findIncidents(scope, row, { fromMs: scope.nowMs, toMs: scope.nowMs }, 20)
   const open = incidents.filter(({ to }) => to === null)
+  const exits = await loggedExits(scope, row, known.members)
   const observed = await Promise.all(
     known.members.map(async (member) => {
       // Members shows the plan of a healthy cluster too, which has no commands and must not search the log.
       const flags = isPlanned ? await startFlagsOf(scope, known, member.name) : {}
-      return candidateOf(known, member, flags, open)
+      return candidateOf(known, member, flags, open, exits.get(member.id))
     }),
   )
   const pods =
@@ -67,31 +88,81 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
   // A page that was open during the recovery still names the members that were left out.
   const gone = named(listed, input.gone, 'gone', isPlanned)
   const damaged = named(listed, input.damaged, 'damaged', isPlanned)
+  const intact = named(listed, input.intact, 'intact', isPlanned)
+  const both = [...intact].filter((one) => damaged.has(one) || gone.has(one))
+  if (both.length > 0) throw badRequest('intact', `${namesOf(both)} cannot be both intact and damaged or gone.`)
+  const idsOf = (marked: ReadonlySet<Candidate>) => [...marked].flatMap(({ id }) => id ?? [])
+  const disagreement = disagreementOf(cluster, known.members, {
+    refusing: [...exits].flatMap(([id, reason]) => (reason === 'mismatch' ? id : [])),
+    hasOtherHistory: isDivergenceReason(row.epochs.at(-1)?.reason ?? null),
+    intact: idsOf(intact),
+    damaged: idsOf(damaged),
+    gone: idsOf(gone),
+  })
+  const isWiped = await wasWiped(scope, row)
+  const emptied = emptiedOf(known, listed, isWiped)
   const moved = newAddressesOf(listed, input.newAddresses, isPlanned)
   const members = listed
     .map((old): Candidate => {
-      const one = { ...old, ...moved.get(old) }
+      const one = { ...old, ...moved.get(old), ...(emptied.includes(old) && { origin: 'empty' as const }) }
       if (gone.has(old)) return { ...one, state: 'gone' }
-      return damaged.has(old) ? { ...one, state: 'damaged', reason: one.reason ?? 'You marked it as damaged.' } : one
+      if (intact.has(old)) return vouchedFor(one)
+      const reason = one.reason ?? differenceOf(one, disagreement) ?? (damaged.has(old) ? markedDamaged : null)
+      return reason === null ? one : { ...one, state: 'damaged', reason }
     })
     .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }))
   const versions = members.flatMap(({ lastKnown }) => lastKnown?.version ?? [])
   const newestRevision = listed
-    .filter(({ state }) => state !== 'damaged')
+    .filter((one) => one.reason === null && differenceOf(one, disagreement) === null)
     .map(({ lastKnown }) => BigInt(lastKnown?.revision ?? 0))
     .reduce(maxBigInt, BigInt(cluster.storedRevision ?? 0))
   return {
     cluster,
     members,
+    disagreement,
+    uncompared: disagreement === undefined ? uncomparedHashes(cluster, known.members) : null,
+    ignored: unknownIn(listed, input.intact, input.damaged, input.gone),
     distribution: distributions[input.distribution ?? installation.distribution],
     isKubernetes: installation.isKubernetes,
     kubernetesVersion: installation.kubernetesVersion,
-    wasWiped: await wasWiped(scope, row),
+    wasWiped: isWiped,
     version: versions.sort(compareVersions)[0] ?? null,
     newestRevision,
     highestRevision: row.epochs.map(({ storedRevision }) => storedRevision).reduce(maxBigInt, newestRevision),
     token: `recovery-${cluster.epoch}-${(cluster.clusterId ?? 'etcd').slice(0, 8)}`,
   }
+}
+
+const markedDamaged = 'You marked it as damaged.'
+
+/** The operator can overrule every conclusion, but not that a member runs without the data of this cluster. */
+function vouchedFor({ origin, ...member }: Candidate): Candidate {
+  return { ...member, reason: null, ...(origin !== undefined && member.isRunning && { origin }) }
+}
+
+function differenceOf({ id }: Candidate, disagreement: Disagreement | undefined): string | null {
+  if (id === null || !disagreement?.wrongIds.includes(id)) return null
+  const whose =
+    disagreement.decidedBy === 'operator' ? 'a member that you marked as intact' : 'a majority of the voters'
+  return `Its data differs from that of ${whose}.`
+}
+
+const restoredMsOf = (row: ClusterRow) => row.epochs.findLast(({ reason }) => isRestoreReason(reason))?.startedMs ?? 0
+
+/**
+ * Finds the members that started empty under the same cluster ID. After a wipe, those are all that have responded
+ * since, unless no other member can still have the data.
+ */
+function emptiedOf({ row, cluster }: Known, members: readonly Candidate[], isWiped: boolean): Candidate[] {
+  const own = members.filter(({ origin, name }) => origin === undefined && name !== '')
+  if (isWiped) {
+    const isNew = ({ isRunning, lastKnown }: Candidate) =>
+      isRunning || Date.parse(lastKnown?.at ?? '') >= restoredMsOf(row)
+    return own.every(isNew) ? [] : own.filter(isNew)
+  }
+  // With a quorum, such a member is catching up.
+  if (cluster.quorum.state === 'available' || BigInt(cluster.storedRevision ?? 0) <= 1n) return []
+  return own.filter(({ isRunning, lastKnown }) => isRunning && lastKnown?.revision === '1')
 }
 
 async function wasWiped(scope: Scope, row: ClusterRow): Promise<boolean> {
@@ -105,11 +176,18 @@ async function wasWiped(scope: Scope, row: ClusterRow): Promise<boolean> {
 /** A restore can keep the member IDs. Members are polled up to this long before its epoch starts. */
 const epochSlackMs = 10_000
 
-function candidateOf(known: Known, member: Member, flags: StartFlags, open: readonly Incident[]): Candidate {
-  const { id, name, isLearner, lastKnown } = member
-  const restoredMs = known.row.epochs.findLast(({ reason }) => isRestoreReason(reason))?.startedMs ?? 0
-  const isCurrent = lastKnown !== undefined && Date.parse(lastKnown.at) >= restoredMs - epochSlackMs
-  const reason = damageOf(known.cluster, member, open)
+function candidateOf(
+  known: Known,
+  member: Member,
+  flags: StartFlags,
+  open: readonly Incident[],
+  exit: ExitReason | null | undefined,
+): Candidate {
+  const { id, name, isLearner, lastKnown, latencyMs } = member
+  const isCurrent = lastKnown !== undefined && Date.parse(lastKnown.at) >= restoredMsOf(known.row) - epochSlackMs
+  const isForeign =
+    latencyMs === null && known.cluster.foreign.some(({ endpoint }) => member.clientUrls.includes(endpoint))
+  const origin = isForeign ? 'foreign' : exit === 'empty' ? 'empty' : undefined
   const silence = healthOf(member) === 'unknown' ? 'unknown' : 'silent'
   const urls = candidateOfPod({ node: name, flags })
   return {
@@ -117,8 +195,10 @@ function candidateOf(known: Known, member: Member, flags: StartFlags, open: read
     // A member that is known only from its metrics is not named by etcd.
     name: member.peerUrls.length === 0 ? (flags.name ?? name) : name,
     isLearner,
-    state: reason !== null ? 'damaged' : member.latencyMs === null ? silence : 'responding',
-    reason,
+    state: latencyMs === null ? silence : 'responding',
+    reason: damageOf(member, open, exit),
+    isRunning: latencyMs !== null || isForeign,
+    ...(origin && { origin }),
     ...(isCurrent && { lastKnown }),
     clientUrls: member.clientUrls.length > 0 ? member.clientUrls : urls.clientUrls,
     peerUrls: member.peerUrls.length > 0 ? member.peerUrls : urls.peerUrls,
@@ -148,11 +228,12 @@ function candidateOfPod({ node, flags }: Installation['pods'][number]): Candidat
   }
 }
 
-function damageOf({ foreign }: Cluster, member: Member, open: readonly Incident[]): string | null {
-  if (member.agrees === false) return 'Its data differs from that of the other members.'
-  if (member.latencyMs !== null) return null
-  if (foreign.some(({ endpoint }) => member.clientUrls.includes(endpoint)))
-    return 'Another cluster responds at its address, so it has probably lost its data.'
+/**
+ * An incident also lists members whose hash once differed, and those of earlier releases list members that only
+ * disagreed with a peer. The member's own log must therefore still show an error about its files.
+ */
+function damageOf(member: Member, open: readonly Incident[], exit: ExitReason | null | undefined): string | null {
+  if (exit !== 'own' && exit !== 'empty') return null
   const cause = open.flatMap(({ causes }) => causes).find((one) => one.damagedMemberIds?.includes(member.id))
   return cause === undefined ? null : `${cause.title}.`
 }

@@ -43,6 +43,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
   const isPartial = lastSnapshot?.restrictions.some(
     ({ what }) => what === memberListDeniedMessage || what === unscrapedMembersMessage,
   )
+  const disputed = members.flatMap(({ id, name, isDisputed }) => (isDisputed ? [{ memberId: id, name }] : []))
   const degraded = members.flatMap(({ id, name, isLearner, degraded: reason }) =>
     reason === null || isLearner ? [] : [{ memberId: id, name, reason }],
   )
@@ -103,6 +104,7 @@ export async function clusterItem(scope: Scope, row: ClusterRow): Promise<Cluste
     ...(!isReadable && { historyUnavailable: true }),
     ...(degraded.length > 0 && { degraded }),
     diverged: members.flatMap(({ id, name, agrees }) => (agrees === false ? [{ memberId: id, name }] : [])),
+    ...(disputed.length > 0 && { disputed }),
   }
 }
 

@@ -79,9 +79,23 @@ export const alarm: SampledState = {
       return { ...one, details: { ...one.details, raisedBy: one.labels.member ?? 'etcd' } }
     }),
 }
-export const hashDivergence = votersOnly(
-  newestOf('etcdscope_hash_agrees', (agrees) => (agrees === 0 ? 1 : 0), ['member']),
-)
+const differing = votersOnly(newestOf('etcdscope_hash_agrees', (agrees) => (agrees === 0 ? 1 : 0), ['member']))
+/** If no majority decides, one value without a member replaces the members' older ones. `finding` has the sentence. */
+export const hashDivergence: SampledState = {
+  ...differing,
+  at(view, windowMs) {
+    const isDisputed = fromLatestPoll(view, 'etcdscope_hash_agrees').some(({ labels }) => labels.member === undefined)
+    return differing
+      .at(view, windowMs)
+      .filter(({ labels }) => (labels.member === undefined) === isDisputed)
+      .map((one) => {
+        const finding = isDisputed
+          ? 'the members have different data, and no majority shows which is right'
+          : `the data on ${one.labels.member} differs from the other members`
+        return { ...one, details: { ...one.details, finding } }
+      })
+  },
+}
 export const votingMembers = newestOf('etcdscope_members', asIs, [])
 const unhealthy = newestOf('etcdscope_members_unhealthy', asIs, [])
 const unresponsive = votersOnly(newestOf('up', (up) => (up === 0 ? 1 : null), ['member_id']))

@@ -1,12 +1,15 @@
-import type { Member, Restriction } from '../../../contract'
+import { type Member, quorumSize, type Restriction } from '../../../contract'
+import { listText } from '../../../core/text/listText'
 import { grantRootCommand } from '../../../format/etcdctl'
+import { areComparable } from './hashCheck'
 import type { RevisionDifference } from './revisionCheck'
 
-/** Whether a member's data matches the majority, by revision and, where permitted, by hash. */
+/** Whether a member's data matches that of a majority of the voters, by revision and, where permitted, by hash. */
 
 export interface Agreement {
-  /** Null until something has been compared. */
+  /** Null until something has been compared, and while no majority decides. */
   readonly agrees: boolean | null
+  readonly isDisputed: boolean
   /** Describes the difference, without a final period. Null if there is none. */
   readonly difference: string | null
 }
@@ -18,24 +21,59 @@ export interface ComparisonResults {
   readonly revisions: ReadonlySet<string>
 }
 
-export function agreementOf(
-  id: string,
-  members: readonly Pick<Member, 'id' | 'name'>[],
-  { hashes, differences, revisions }: ComparisonResults,
-): Agreement {
-  const own = differences.filter(({ ahead, behind }) => ahead === id || behind === id)
-  const compared = members.filter((member) => revisions.has(member.id)).length
-  const [first] = own
-  // Mark this member as differing only if it and the members that match it are not a majority of those compared.
-  if (first !== undefined && (compared - own.length) * 2 <= compared) {
-    return { agrees: false, difference: describeRevisionDifference(first, id, members) }
-  }
-  const hash = hashes.get(id)
+/** `status` is null while the member does not respond. */
+type Compared = Pick<Member, 'id' | 'name' | 'isLearner'> & { readonly status: object | null }
+
+export function agreementOf(id: string, members: readonly Compared[], results: ComparisonResults): Agreement {
+  const hash = results.hashes.get(id)
+  const byRevision = revisionAgreement(id, members, results)
   if (hash?.agrees === false) {
-    return { agrees: false, difference: `Its data at revision ${hash.revision} differs from the other members` }
+    const difference =
+      byRevision.difference ?? `Its data at revision ${hash.revision} differs from that of the majority`
+    return { agrees: false, isDisputed: false, difference }
   }
-  const revisionsAgree = revisions.has(id) && compared > 1 ? true : null
-  return { agrees: hash?.agrees ?? revisionsAgree, difference: null }
+  if (hash?.dispute !== undefined) {
+    const rivals = members.filter((one) => {
+      const other = results.hashes.get(one.id)
+      return other !== undefined && areComparable(hash, other) && other.value !== hash.value
+    })
+    const names = listText(rivals.map((one) => one.name || one.id)) || 'another member'
+    return {
+      agrees: null,
+      isDisputed: true,
+      difference: `Its data at revision ${hash.revision} differs from that of ${names}`,
+    }
+  }
+  return byRevision.difference === null ? { ...byRevision, agrees: hash?.agrees ?? byRevision.agrees } : byRevision
+}
+
+function revisionAgreement(
+  id: string,
+  members: readonly Compared[],
+  { differences, revisions }: ComparisonResults,
+): Agreement {
+  const voters = members.filter(({ isLearner }) => !isLearner)
+  const needed = quorumSize(voters.length)
+  const differencesOf = (one: string) =>
+    differences.filter(({ ahead, behind }) =>
+      voters.some((other) => (ahead === one && behind === other.id) || (behind === one && ahead === other.id)),
+    )
+  // A silent member shows no difference, which must not count as siding with everyone.
+  const witnesses = voters.filter(
+    (one) => (revisions.has(one.id) && one.status !== null) || differencesOf(one.id).length > 0,
+  )
+  const isWithMajority = (one: string) => witnesses.length - differencesOf(one).length >= needed
+  const [first] = differencesOf(id)
+  if (first === undefined || isWithMajority(id)) {
+    const isCompared = revisions.has(id) && members.filter((one) => revisions.has(one.id)).length > 1
+    return { agrees: isCompared ? true : null, isDisputed: false, difference: null }
+  }
+  const isOutvoted = witnesses.filter((one) => isWithMajority(one.id)).length >= needed
+  return {
+    agrees: isOutvoted ? false : null,
+    isDisputed: !isOutvoted,
+    difference: describeRevisionDifference(first, id, members),
+  }
 }
 
 function describeRevisionDifference(

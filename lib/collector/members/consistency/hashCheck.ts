@@ -1,4 +1,4 @@
-import type { Member } from '../../../contract'
+import { type Member, quorumSize } from '../../../contract'
 import { AppError } from '../../../core/errors'
 import { maxBigInt, minBigInt } from '../../../core/int64'
 import { RevisionCompactedError } from '../../../etcd'
@@ -44,26 +44,40 @@ export function pinnedRevision(revisions: readonly bigint[], compactRevision: bi
   return available.length === 0 ? null : available.reduce(minBigInt)
 }
 
-/** Marks whether each hash matches the majority of comparable hashes. `agrees` is null if none is comparable. */
-export function compareHashes(results: readonly RevisionHash[]): Map<string, MemberHash> {
-  const groupOf = (a: RevisionHash) => `${a.revision}/${a.result.compactRevision}`
+/**
+ * Marks whether each hash matches that of a majority of all voters. A majority of those that responded is not enough,
+ * because the silent ones can side with the others.
+ */
+export function judgeHashes(hashes: ReadonlyMap<string, MemberHash>, voters: number): Map<string, MemberHash> {
   return new Map(
-    results.map((own) => {
-      const comparable = results.filter((a) => groupOf(a) === groupOf(own))
-      const same = comparable.filter((a) => a.result.hash === own.result.hash).length
-      const agrees = comparable.length < 2 ? null : same * 2 > comparable.length
-      return [
-        own.memberId,
-        {
-          revision: own.revision.toString(),
-          // etcd reports -1 before the first compaction.
-          compactRevision: maxBigInt(0n, own.result.compactRevision).toString(),
-          value: own.result.hash.toString(16).padStart(8, '0'),
-          agrees,
-        },
-      ]
+    [...hashes].map(([id, { revision, compactRevision, value }]): [string, MemberHash] => {
+      const own = { revision, compactRevision, value }
+      const values = [...hashes.values()].filter((other) => areComparable(own, other)).map((other) => other.value)
+      const majority = values.find((one) => values.filter((other) => other === one).length >= quorumSize(voters))
+      if (majority !== undefined && values.length > 1) return [id, { ...own, agrees: value === majority }]
+      const isDisputed = values.some((other) => other !== value)
+      return [id, { ...own, agrees: null, ...(isDisputed && { dispute: 'no-majority' as const }) }]
     }),
   )
+}
+
+type HashPoint = Pick<MemberHash, 'revision' | 'compactRevision'>
+
+export const areComparable = (a: HashPoint, b: HashPoint) =>
+  a.revision === b.revision && a.compactRevision === b.compactRevision
+
+export function compareHashes(results: readonly RevisionHash[], voters = results.length): Map<string, MemberHash> {
+  const hashes = results.map(({ memberId, revision, result }): [string, MemberHash] => [
+    memberId,
+    {
+      revision: revision.toString(),
+      // etcd reports -1 before the first compaction.
+      compactRevision: maxBigInt(0n, result.compactRevision).toString(),
+      value: result.hash.toString(16).padStart(8, '0'),
+      agrees: null,
+    },
+  ])
+  return judgeHashes(new Map(hashes), voters)
 }
 
 /** Hashes all targets at one revision. `compactRevision` is the highest known compact revision. */
@@ -86,7 +100,7 @@ export async function hashRound(
 }
 
 /** Queries one member at a time, because each has to scan its keyspace. */
-async function requestHashes(
+export async function requestHashes(
   targets: readonly HashTarget[],
   revision: bigint,
   signal: AbortSignal,
@@ -112,11 +126,14 @@ async function requestHashes(
   }
 }
 
-export function disagrees(round: HashRound): boolean {
-  return [...round.hashes.values()].some((hash) => hash.agrees === false)
-}
+export const differs = ({ agrees, dispute }: MemberHash) => agrees === false || dispute !== undefined
+
+export const disagrees = (round: HashRound) => [...round.hashes.values()].some(differs)
 
 /** True if there are several hashes but none are comparable, because a compaction ran between the requests. */
 export function incomparable(round: HashRound): boolean {
-  return round.hashes.size > 1 && [...round.hashes.values()].every((hash) => hash.agrees === null)
+  const hashes = [...round.hashes.values()]
+  return (
+    hashes.length > 1 && hashes.every((one) => hashes.every((other) => other === one || !areComparable(one, other)))
+  )
 }

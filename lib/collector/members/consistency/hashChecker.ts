@@ -2,13 +2,17 @@ import type { Clock } from '../../../core/clock'
 import { errorMessage } from '../../../core/errors'
 import type { Log } from '../../../core/log'
 import {
+  areComparable,
+  differs,
   disagrees,
   type HashRound,
   type HashTarget,
   hashRound,
   incomparable,
+  judgeHashes,
   type MemberHash,
   pinnedRevision,
+  requestHashes,
 } from './hashCheck'
 
 /** Periodically compares the members' hashes, and keeps the latest hash of each. */
@@ -21,6 +25,8 @@ const confirmMs = 2_000
 const deniedRetryMs = 6 * 3_600_000
 /** How often to check for a new write while no revision can be hashed. */
 const nextWriteMs = 5_000
+/** After a member has stopped, returned or been replaced, the next check waits for only one such part of the interval. */
+const intervalParts = 12
 /** HashKV scans the whole database, and other requests to the member can wait for it. Up to this size, it is quick. */
 const smallDatabaseBytes = 128 * 1024 ** 2
 
@@ -31,6 +37,12 @@ export class HashChecker {
   #hashes: ReadonlyMap<string, MemberHash> = new Map()
   #compactRevision: bigint | null = null
   #denied = false
+  #voterIds: readonly string[] = []
+  #respondingIds = ''
+  #haveMembersChanged = false
+  /** The hash of the last majority whose data had not changed. */
+  #agreed: MemberHash | null = null
+  #hasMajorityChanged = false
 
   /** `targets` must exclude learners, which do not serve HashKV. */
   constructor(targets: () => readonly HashTarget[], clock: Clock, log: Log) {
@@ -56,6 +68,22 @@ export class HashChecker {
   forget(): void {
     this.#hashes = new Map()
     this.#compactRevision = null
+    this.#agreed = null
+    this.#hasMajorityChanged = false
+  }
+
+  /** Takes the member list of a poll. A majority that included a removed member no longer counts. */
+  noteMembers(voterIds: readonly string[]): void {
+    const respondingIds = this.#targets()
+      .map(({ memberId }) => memberId)
+      .sort()
+      .join()
+    const isReconfigured = voterIds.toSorted().join() !== this.#voterIds.join()
+    this.#haveMembersChanged ||= isReconfigured || respondingIds !== this.#respondingIds
+    this.#respondingIds = respondingIds
+    if (!isReconfigured) return
+    this.#voterIds = voterIds.toSorted()
+    this.#hashes = this.#judged(new Map([...this.#hashes].filter(([id]) => voterIds.includes(id))))
   }
 
   /** Checks until the signal aborts. The interval grows with the database, so hashing costs the same share of time. */
@@ -65,11 +93,21 @@ export class HashChecker {
     // A large database is not hashed at the start, when the first keyspace read already puts load on the member.
     if (scaledMs() > shortestMs) await this.#clock.sleep(scaledMs(), signal)
     while (!signal.aborted) {
+      this.#haveMembersChanged = false
       const compactedAt = await this.#check(signal)
       const intervalMs = scaledMs()
       const pauseMs = this.#denied ? Math.max(deniedRetryMs, intervalMs) : intervalMs
-      if (compactedAt === null) await this.#clock.sleep(pauseMs, signal)
-      else await this.#waitForWrite(compactedAt, pauseMs, signal)
+      if (compactedAt !== null) await this.#waitForWrite(compactedAt, pauseMs, signal)
+      else if (this.#denied) await this.#clock.sleep(pauseMs, signal)
+      else await this.#waitForChange(pauseMs, signal)
+    }
+  }
+
+  /** A member's files change while it is stopped, and a repair must not rest on the hashes from before. */
+  async #waitForChange(maxWaitMs: number, signal: AbortSignal): Promise<void> {
+    for (let part = 0; part < intervalParts && !signal.aborted; part++) {
+      await this.#clock.sleep(maxWaitMs / intervalParts, signal)
+      if (this.#haveMembersChanged) return
     }
   }
 
@@ -77,6 +115,7 @@ export class HashChecker {
   async #check(signal: AbortSignal): Promise<bigint | null> {
     try {
       const round = await this.#confirmedRound(signal)
+      await this.#checkMajority(round, signal)
       if (signal.aborted) return null
       this.#applyRound(round)
       return round.hashes.size === 0 ? round.compactedAt : null
@@ -106,6 +145,29 @@ export class HashChecker {
     return hashRound(this.#targets(), this.#compactRevision ?? 0n, signal)
   }
 
+  /**
+   * The data of a past revision cannot change. If a majority outvotes a member, but no longer has the hash that was
+   * agreed earlier, it may be the corrupt side. A compaction makes the earlier hash unavailable, and the last finding stays.
+   */
+  async #checkMajority(round: HashRound, signal: AbortSignal): Promise<void> {
+    const judged = judgeHashes(round.hashes, this.#voterIds.length || round.hashes.size)
+    const [memberId, hash] = [...judged].find(([, { agrees }]) => agrees) ?? []
+    if (hash === undefined) return
+    const agreed = this.#agreed
+    if (disagrees(round) && agreed !== null) {
+      const target = this.#targets().filter((one) => one.memberId === memberId)
+      const [again] = (await requestHashes(target, BigInt(agreed.revision), signal)).hashes.values()
+      if (again !== undefined && areComparable(again, agreed)) this.#hasMajorityChanged = again.value !== agreed.value
+    } else if (judged.size >= this.#voterIds.length) this.#hasMajorityChanged = false
+    if (!this.#hasMajorityChanged) this.#agreed = hash
+  }
+
+  #judged(hashes: ReadonlyMap<string, MemberHash>): ReadonlyMap<string, MemberHash> {
+    const judged = judgeHashes(hashes, this.#voterIds.length || hashes.size)
+    if (!this.#hasMajorityChanged) return judged
+    return new Map([...judged].map(([id, hash]) => [id, { ...hash, agrees: null, dispute: 'majority-changed' }]))
+  }
+
   #applyRound(round: HashRound): void {
     this.#denied = round.denied
     if (round.denied) this.#hashes = new Map()
@@ -117,9 +179,12 @@ export class HashChecker {
       this.#log(`failed to get the hash of member ${id}: ${errorMessage(error)}`)
     const compacted = round.compactRevision
     if (compacted !== null && compacted > (this.#compactRevision ?? -1n)) this.#compactRevision = compacted
-    // A member that did not respond keeps its previous hash and revision.
-    const present = new Set(this.#targets().map((t) => t.memberId))
-    const kept = [...this.#hashes].filter(([id]) => present.has(id))
-    this.#hashes = new Map([...kept, ...round.hashes])
+    if (round.hashes.size === 0) return
+    const isVoter = (id: string) => this.#voterIds.length === 0 || this.#voterIds.includes(id)
+    const judged = this.#judged(new Map([...round.hashes].filter(([id]) => isVoter(id))))
+    const hasMajority = [...judged.values()].some(({ agrees }) => agrees)
+    // A member that did not respond is still known to differ, but no longer known to agree.
+    const kept = [...this.#hashes].filter(([, hash]) => (hasMajority ? hash.agrees === false : differs(hash)))
+    this.#hashes = new Map([...kept, ...judged])
   }
 }

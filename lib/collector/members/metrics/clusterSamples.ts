@@ -30,6 +30,9 @@ export function clusterSamples(
     const agrees = status === null ? null : agreementOf(id, members, compared).agrees
     if (agrees !== null) samples.push(gauge('etcdscope_hash_agrees', agrees, { member: name, member_id: id }))
   }
+  // Without a majority, the difference belongs to the cluster and not to a member.
+  if (members.some(({ id }) => agreementOf(id, members, compared).isDisputed))
+    samples.push(gauge('etcdscope_hash_agrees', false, {}))
   for (const { memberId, type, name } of raisedBefore) {
     if (!emitted.has(`${memberId} ${type}`))
       samples.push(...alarm(name === null ? {} : { member: name }, memberId, type))

@@ -1,0 +1,24 @@
+import type { Member } from '../../contract'
+import { type ExitReason, exitReasonOf } from '../../incidents/timeline/dataFaults'
+import { underMemberNames } from '../../incidents/timeline/logLines'
+import type { ClusterRow } from '../../store/store'
+import type { Scope } from '../common/scope'
+
+const kinds = ['starting', 'ready', 'panic', 'fatal', 'corruption'] as const
+const linesPerMember = 100
+
+/** Returns what the log of each silent member says about its data since it last served, by member ID. */
+export async function loggedExits({ reader, nowMs }: Scope, row: ClusterRow, members: readonly Member[]) {
+  const query = { fromMs: 0, toMs: nowMs, kinds, limit: linesPerMember, order: 'desc' } as const
+  const names = members.map(({ id, name }) => ({ memberId: id, name }))
+  async function linesOf({ name, peerUrls }: Member) {
+    const own = await reader.logEntries(row, { ...query, member: name })
+    if (own.length > 0 || peerUrls.length > 0) return own
+    // A member that is known only from its metrics has another name in its log.
+    const all = await reader.logEntries(row, { ...query, limit: linesPerMember * members.length })
+    return underMemberNames(all, names).filter(({ member }) => member === name)
+  }
+  const silent = members.filter(({ latencyMs, name }) => latencyMs === null && name !== '')
+  const exits = silent.map(async (one) => [one.id, exitReasonOf((await linesOf(one)).toReversed())] as const)
+  return new Map<string, ExitReason | null>(await Promise.all(exits))
+}
