@@ -171,7 +171,7 @@ function addAgain(repair: Repair, member: Member, { isListExact, leading }: { is
     removal(repair, member),
     ...leading,
     {
-      text: 'Add it again as a learner, which does not count towards quorum.',
+      text: 'Add it again as a learner, which does not count towards quorum. If etcd reports an unhealthy cluster, try again in a few seconds.',
       command: etcdctl(trusted, 'member', 'add', '--learner', `--peer-urls=${peerUrls.join(',')}`, '--', name),
     },
     {

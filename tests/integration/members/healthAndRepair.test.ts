@@ -99,8 +99,10 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
   ])
   await expectRule('etcdQuorumAtRisk', [{ value: 0 }])
 
-  const [save = '', remove = '', add = '', promote = ''] = await advice()
+  const [save = '', saveForeign = '', remove = '', add = '', promote = ''] = await advice()
   await shell(save)
+  expect(saveForeign).toContain(`--endpoints=${m1.endpoint} snapshot save`)
+  await shell(saveForeign)
   await wipe()
   await shell(remove)
   const newId = /Member +(\w+) added/.exec((await shell(add)).stdout)?.[1] ?? ''

@@ -26,7 +26,7 @@ export async function startRecorded(options: Partial<StartEtcdOptions> = {}, wit
     await collector.dispose()
     await etcd.stop()
   })
-  const settings = { tls: clientTls(etcd), auth }
+  const settings = { tls: clientTls(etcd), auth, hashIntervalMs: 12_000 }
   const logs = etcd.members.map(({ name, logFile }) => ({ member: name, file: logFile }))
   await collector.start({ ...settings, ...(withLogs && { logs }) })
   const binaries = await etcdBinary(options.version ?? '3.5')

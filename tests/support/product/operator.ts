@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
-import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, readFile, rename, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import type { RecoveryStep } from '../../../lib/contract'
@@ -36,7 +36,7 @@ interface Given {
 
 /** Steps that ask for care, and for no action on a test machine. */
 const cautions =
-  /^(Do not |Keep |On each stopped member, check|Replace each member|The new cluster does not have|open a shell|Configure etcd for|Create etcd's users)/
+  /^(Do not |Keep |On each stopped member, check|Replace each member|The new cluster does not have|open a shell|Configure etcd for|Create etcd's users|Decide |Run `etcdscope recover` again)/
 
 /**
  * Follows a recovery plan as an operator would. Each member has a working directory of its own, which stands for its
@@ -72,6 +72,8 @@ export async function createOperator({ etcd, binaries, env, clients, moveTo, rec
     const nameOf = ({ name }: EtcdMember) => aliases?.[name] ?? name
     const named = (text: string) => etcd.members.filter((member) => text.includes(nameOf(member)))
     const printed: string[] = []
+    const flagsIn = async (settings: string) =>
+      (await shell(`printf '%s\\0' ${settings}`, undefined, more)).stdout.split('\0').slice(0, -1)
     for (const { text, command } of steps) {
       const [, where = '', action = text] =
         /^On (?!each|every)(.+?), ((?:start|stop|wait|open|check|copy|restore|put|move|set) .*)/s.exec(text) ?? []
@@ -79,12 +81,22 @@ export async function createOperator({ etcd, binaries, env, clients, moveTo, rec
       if (hosts.some(({ name }) => gone.includes(name)))
         throw new Error(`This step is for a host that is gone: ${text}`)
       if (where !== '' && hosts.length === 0) throw new Error(`This step is for an unknown host: ${text}`)
-      if (/^Start etcd on/.test(text)) {
-        for (const member of named(text)) if (member.pid === null && !gone.includes(member.name)) member.spawn()
+      if (/^Start etcd on .* Change these two settings/.test(text)) {
+        named(text.split(' with `')[0] ?? '')[0]?.spawn(await flagsIn(/`(.*)`/.exec(text)?.[1] ?? ''))
+      } else if (/^Start etcd on/.test(text)) {
+        const flags = /corruption check turned off/.test(text)
+          ? ['--experimental-initial-corrupt-check=false']
+          : undefined
+        for (const member of named(text)) if (member.pid === null && !gone.includes(member.name)) member.spawn(flags)
+      } else if (/^Stop etcd on .* to a safe place/.test(text)) {
+        for (const member of named(text))
+          await member.stop().then(() => rename(member.dataDir, `${member.dataDir}.old`))
+      } else if (/ member (add|remove|promote) /.test(command ?? '')) {
+        const id = /Member +(\w+) added/.exec(printed.join(''))?.[1] ?? ''
+        printed.push(await until(text, () => unlessEarly(shell(command?.replace('NEW_ID', id) ?? '')), 60_000))
       } else if (/^start etcd/.test(action)) {
         const settings = /usual ones: `(.*)`/.exec(action)?.[1]
-        const flags =
-          settings && (await shell(`printf '%s\\0' ${settings}`, undefined, more)).stdout.split('\0').slice(0, -1)
+        const flags = settings && (await flagsIn(settings))
         for (const member of hosts) if (member.pid === null) member.spawn(flags || [])
         if (/wait a minute/.test(action)) await Promise.all(hosts.map(hasReplayedItsLog))
       } else if (/^stop etcd/.test(action)) await Promise.all(hosts.map((member) => member.stop()))
@@ -120,6 +132,13 @@ export async function createOperator({ etcd, binaries, env, clients, moveTo, rec
   }
   return { shell, follow, read: (file: string) => readFile(path.join(hostOf(), file), 'utf8') }
 }
+
+/** etcd rejects a change of its members until all have been connected for five seconds, and the learner has caught up. */
+const unlessEarly = (run: Promise<{ stdout: string }>) =>
+  run.then(
+    ({ stdout }) => stdout,
+    (failure) => (/unhealthy cluster|in sync with leader/.test(failure.stderr) ? null : Promise.reject(failure)),
+  )
 
 /** A member campaigns only after it has applied its log, and at least one election timeout after its start. */
 const hasReplayedItsLog = (member: EtcdMember) =>

@@ -111,7 +111,7 @@ describe('readings that race with writes', () => {
 })
 
 describe('agreementOf', () => {
-  const members = ['a', 'b', 'c'].map((id) => ({ id, name: `m-${id}` }))
+  const members = ['a', 'b', 'c'].map((id) => ({ id, name: `m-${id}`, isLearner: false, status: {} }))
   const difference = (ahead: string, behind: string) => {
     return { ahead, behind, index: 20n, aheadRevision: 38n, behindRevision: 28n }
   }
@@ -133,9 +133,9 @@ describe('agreementOf', () => {
       expected: [false, true, true],
     },
     {
-      name: 'marks all members if no two agree',
+      name: 'marks no member if no two agree',
       compared: { ...none, differences: [difference('b', 'a'), difference('c', 'a'), difference('c', 'b')] },
-      expected: [false, false, false],
+      expected: [null, null, null],
     },
     {
       name: 'marks a member with a different hash at equal revisions',
@@ -163,10 +163,26 @@ describe('agreementOf', () => {
     },
   ])('$name', ({ compared, expected }) => expect(agrees(compared)).toEqual(expected))
 
-  it('marks both of two differing members, because neither is a majority', () => {
-    const two = members.slice(0, 2)
-    expect(agrees({ ...none, revisions: new Set(['a', 'b']), differences: [difference('b', 'a')] }, two)).toEqual([
-      false,
+  it.each([
+    ['two voters', members.slice(0, 2)],
+    ['a silent third voter', [...members.slice(0, 2), { ...members[2], status: null }]],
+    ['a learner as the third member', [...members.slice(0, 2), { ...members[2], isLearner: true }]],
+  ])('reports a dispute, and marks neither of two differing members, with %s', (_, all) => {
+    const compared = { ...none, differences: [difference('b', 'a')] }
+    for (const id of ['a', 'b'])
+      expect(agreementOf(id, all, compared)).toMatchObject({ agrees: null, isDisputed: true })
+    const samples = clusterSamples(all, compared, { alarms: [], alarmsKnown: false }, [])
+    expect(samples.filter(({ value }) => value === 0)).toMatchObject([{ metric: 'etcdscope_hash_agrees' }])
+    expect(samples.find(({ value }) => value === 0).labels).toEqual({})
+  })
+
+  it('marks a learner that differs from the voters, and none of them', () => {
+    const all = [...members, { id: 'l', name: 'l', isLearner: true, status: {} }]
+    const differences = members.map(({ id }) => difference(id, 'l'))
+    expect(agrees({ ...none, revisions: new Set(['a', 'b', 'c', 'l']), differences }, all)).toEqual([
+      true,
+      true,
+      true,
       false,
     ])
   })

@@ -25,7 +25,7 @@ describe('hash comparison', () => {
       given: [hashOf('a', 1), hashOf('b', 2), hashOf('c', 1)],
       agrees: [true, false, true],
     },
-    { name: 'two differing members both disagree', given: [hashOf('a', 1), hashOf('b', 2)], agrees: [false, false] },
+    { name: 'a tie marks nobody', given: [hashOf('a', 1), hashOf('b', 2)], agrees: [null, null] },
     { name: 'a single member has nothing to compare with', given: [hashOf('a', 1)], agrees: [null] },
     {
       name: 'another compact revision is not comparable',
@@ -142,6 +142,80 @@ describe('HashChecker', () => {
     }
     await run(() => [{ ...own, hashKv }, target('b', 10n, 1n)], 3_600_000, mebibytes * 1024 ** 2)
     expect(calls).toBe(expected)
+  })
+
+  /** Runs rounds in which each member's hash is its letter. A member's second letter is its hash at earlier revisions. */
+  async function afterRounds(...rounds: Record<string, string | null>[]) {
+    const end = new AbortController()
+    let [at, isHashed] = [0, false]
+    const targets = () =>
+      Object.entries(rounds[at]).flatMap(([memberId, data]) => {
+        const revision = BigInt(10 + at)
+        const hashKv = async (asked: bigint) => {
+          isHashed = true
+          return { hash: data.charCodeAt(asked === revision ? 0 : data.length - 1), compactRevision: 0n }
+        }
+        return data === null ? [] : { memberId, revision, hashKv }
+      })
+    async function sleep(ms: number) {
+      if (!isHashed || ms < 10_000) return
+      isHashed = false
+      if (at === rounds.length - 1) return end.abort()
+      at++
+      checker.noteMembers(Object.keys(rounds[at]))
+    }
+    const checker = new HashChecker(targets, { nowMs: () => 0, sleep }, () => undefined)
+    checker.noteMembers(Object.keys(rounds[0]))
+    await checker.run(180_000, end.signal)
+    const verdicts = () => Object.fromEntries([...checker.hashes].map(([id, one]) => [id, one.dispute ?? one.agrees]))
+    return { checker, verdicts }
+  }
+
+  it('counts the silent voters, and remembers only that a silent member differs', async () => {
+    const split = await afterRounds({ a: 'A', b: 'A', c: 'B', d: null, e: null })
+    expect(split.verdicts()).toEqual({ a: 'no-majority', b: 'no-majority', c: 'no-majority' })
+    const stopped = await afterRounds({ a: 'A', b: 'A', c: 'B' }, { a: 'A', b: null, c: null })
+    expect(stopped.verdicts()).toEqual({ a: null, c: false })
+  })
+
+  it('withdraws a verdict as soon as a member of its majority is replaced', async () => {
+    const { checker, verdicts } = await afterRounds({ a: 'A', b: 'A', c: 'B' })
+    expect(verdicts()).toEqual({ a: true, b: true, c: false })
+    checker.noteMembers(['a', 'c', 'new'])
+    expect(verdicts()).toEqual({ a: 'no-majority', c: 'no-majority' })
+  })
+
+  it('trusts a majority only while it has the hash that was agreed before', async () => {
+    const [agreed, changed] = [
+      { a: 'A', b: 'A', c: 'A' },
+      { a: 'CA', b: 'DB', c: 'DB' },
+    ]
+    expect(new Set(Object.values((await afterRounds(agreed, changed)).verdicts()))).toEqual(
+      new Set(['majority-changed']),
+    )
+    const repaired = await afterRounds(agreed, changed, { a: 'EA', new: 'EA', c: 'FB' })
+    expect(repaired.verdicts()).toEqual({ a: true, new: true, c: false })
+  })
+
+  it('checks again after a twelfth of the interval if a member has stopped', async () => {
+    const end = new AbortController()
+    const sleeps: number[] = []
+    let ids = ['a', 'b', 'c']
+    async function sleep(ms: number) {
+      if (sleeps.push(ms) === 2) ids = ['a', 'b']
+      if (sleeps.length === 3) end.abort()
+      checker.noteMembers(['a', 'b', 'c'])
+    }
+    const checker = new HashChecker(
+      () => ids.map((id) => target(id, 10n, 1n)),
+      { nowMs: () => 0, sleep },
+      () => undefined,
+    )
+    await checker.run(180_000, end.signal)
+    expect([sleeps, [...checker.hashes.keys()]]).toEqual([
+      [10_000, 15_000, 15_000],
+      ['a', 'b'],
+    ])
   })
 
   it('reports a denial and then retries only rarely', async () => {

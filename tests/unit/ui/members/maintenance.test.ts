@@ -47,11 +47,11 @@ describe('maintenance procedures', () => {
     expect(titles).toEqual(['Reconnect etcd-c to its peers', 'Compact and defragment', 'Back up'])
   })
 
-  it('replaces a diverged member without sending commands to it', () => {
+  it('replaces a diverged member and sends it no command that changes the membership', () => {
     const [first] = proceduresOf([member('a', { agrees: false }), member('b'), member('c')], corrupt)
     expect(first?.title).toBe('Replace etcd-a')
     expect(first?.commands.join(' ')).toMatch(/snapshot save.*member remove 1a.*member add.*promote.*disarm$/)
-    expect(first?.commands.join(' ')).not.toContain('http://1a')
+    expect(first?.commands.filter((one) => / (member|alarm) /.test(one)).join(' ')).not.toContain('http://1a')
   })
 
   it.each([
@@ -63,7 +63,12 @@ describe('maintenance procedures', () => {
   })
 
   it('removes no member unless the others form a healthy majority', () => {
-    expect(proceduresOf([member('a', { agrees: false }), member('b'), unreachableMember('c')])[0]?.commands).toEqual([])
+    const [{ commands }] = proceduresOf([
+      member('a', { agrees: false }),
+      member('b'),
+      { ...unreachableMember('c'), hash: null },
+    ])
+    expect(commands.join()).not.toContain('member remove')
     const split = proceduresOf([member('a', { agrees: false }), member('b', { agrees: false })])
     expect(split.map(({ title }) => title)).toEqual(['Compare the members'])
   })

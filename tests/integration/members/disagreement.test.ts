@@ -1,0 +1,136 @@
+// @module-tag etcd
+import { readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { expect, it } from 'vitest'
+import type { RecoveryPlan } from '@/lib/contract'
+import type { EtcdMember } from '../../support/etcd/etcdMember'
+import { until } from '../../support/until'
+import { patienceMs, startRecorded } from './recordedCluster'
+
+/** Changes values in the files of real members, and repairs the cluster with the steps that `recover` prints. */
+
+const count = 20
+
+async function startWithValues(args: string[] = []) {
+  const recorded = await startRecorded({ args: ['--snapshot-count=10', ...args] }, true)
+  const { etcd, etcdctl, cli, settle } = recorded
+  for (let key = 0; key < count; key++) await etcdctl('put', `/config/${key}`, 'original')
+  await settle()
+  const ask = (member: EtcdMember, ...words: string[]) => etcd.etcdctl(`--endpoints=${member.endpoint}`, ...words)
+  const idOf = async (member: EtcdMember) =>
+    BigInt(/"member_id":(\d+)/.exec(await ask(member, 'endpoint', 'status', '-w', 'json'))[1]).toString(16)
+  const valuesIn = (output: string) => output.trim().split(/\s+/)
+  return {
+    ...recorded,
+    async tamper(member: EtcdMember) {
+      await member.stop()
+      const file = path.join(member.dataDir, 'member/snap/db')
+      await writeFile(file, (await readFile(file, 'latin1')).replaceAll('original', 'tampered'), 'latin1')
+      await member.start()
+    },
+    makeLeader: (member: EtcdMember) =>
+      until('the transfer', async () => etcdctl('move-leader', await idOf(member)).catch(() => null), patienceMs),
+    /** Returns the steps under a heading of the printed plan. */
+    async printed(heading: string, ...flags: string[]) {
+      const section = await until(
+        heading,
+        async () => (await cli('recover', ...flags)).out.split(`\n${heading}\n`)[1]?.split('\n\n')[0],
+        patienceMs,
+      )
+      return [...section.matchAll(/^ +\d+\. (.*)(?:\n +(?!\d+\. )(\S.*))?/gm)].map(([, text, command]) => ({
+        text,
+        command,
+      }))
+    },
+    async expectRightValues() {
+      for (const member of etcd.members) {
+        const output = await until('a read', () =>
+          ask(member, 'get', '/config/', '--prefix', '--print-value-only').catch(() => null),
+        )
+        expect(valuesIn(output), member.name).toEqual(Array(count).fill('original'))
+      }
+      expect(await etcdctl('member', 'list')).toMatch(/^(.*, started, .*, false\n){3}$/)
+      expect(await etcdctl('alarm', 'list')).toBe('')
+    },
+  }
+}
+
+const damagedIn = ({ members }: RecoveryPlan) =>
+  members.filter(({ state }) => state === 'damaged').map(({ name }) => name)
+
+it.each(['leader', 'follower'])('repairs a corrupt %s beside an intact member that refuses to start', async (role) => {
+  const { etcd, operator, cli, planWhen, tamper, makeLeader, printed, expectRightValues } = await startWithValues()
+  const [intact, refusing, corrupt] = etcd.members
+  await tamper(corrupt)
+  await makeLeader(role === 'leader' ? corrupt : intact)
+  await refusing.stop()
+  refusing.spawn(['--experimental-initial-corrupt-check=true'])
+  await until('the exit', () => refusing.pid === null, patienceMs)
+
+  const tie = await planWhen(
+    'the tie',
+    ({ disagreement }) =>
+      disagreement?.refusingIds.length === 1 && disagreement.decidedBy === null && disagreement.facts.length === 3,
+  )
+  expect(damagedIn(tie)).toEqual([])
+  expect((await cli('recover')).out).not.toMatch(/member (remove|add)/)
+  for (const command of ['status', 'doctor'])
+    expect((await cli(command)).out).toContain('no majority shows which is right')
+  const pids = [intact.pid, corrupt.pid]
+  const shown = await operator.follow(await printed('Compare the members'))
+  expect([intact.pid, corrupt.pid]).toEqual(pids)
+  expect(shown).toMatch(/^m1-.*: intact.*\n {2}The recorded history agrees/m)
+  expect(shown).toMatch(/^m3-.*: damaged.*\n.*\n {2}\/config\/\d+ has a different value/m)
+  expect(shown).toMatch(/^m3-\S+ and m2-\S+ differ in 20 keys/m)
+
+  // A wrong decision stops before anything is changed.
+  const mistaken = operator.follow(await printed(`Replace ${intact.name}`, '--damaged', intact.name))
+  await expect(mistaken).rejects.toMatchObject({ stdout: expect.stringContaining('Not every copy is intact') })
+  expect([intact.pid, corrupt.pid]).toEqual(pids)
+
+  await operator.follow(await printed(`Replace ${corrupt.name}`, '--intact', intact.name))
+  await expectRightValues()
+  await planWhen('the agreement', (plan) => plan.disagreement === undefined && plan.notes.length === 0)
+})
+
+it('replaces a corrupt leader that has raised the alarm, without a decision of the operator', async () => {
+  const cluster = await startWithValues(['--experimental-corrupt-check-time=2s'])
+  const { etcd, operator, etcdctl, planWhen, tamper, makeLeader, printed, expectRightValues } = cluster
+  const [, , corrupt] = etcd.members
+  await tamper(corrupt)
+  await makeLeader(corrupt)
+  await until('the alarm', async () => (await etcdctl('alarm', 'list')).includes('CORRUPT'), patienceMs)
+  const plan = await planWhen(
+    'the majority and the alarm',
+    ({ disagreement }) => disagreement?.decidedBy === 'majority' && disagreement.facts.length === 2,
+  )
+
+  expect(damagedIn(plan)).toEqual([corrupt.name])
+  await operator.follow(await printed(`Replace ${corrupt.name}`))
+  await expectRightValues()
+})
+
+it('does not trust two corrupt members that form the majority, and replaces both', async () => {
+  const { etcd, operator, cli, planWhen, tamper, makeLeader, printed, expectRightValues } = await startWithValues()
+  const [intact, ...corrupt] = etcd.members
+  const membersWhen = (what: string, test: (members) => boolean) =>
+    until(what, async () => test(JSON.parse((await cli('status', '--json')).out)[0].members), patienceMs)
+  await membersWhen('a hash of all keys', (all) => all.every(({ hash, revision }) => hash?.revision === revision))
+  for (const member of corrupt) await tamper(member)
+  await makeLeader(corrupt[1])
+  const plan = await planWhen('the doubt', ({ notes }) => notes.some((note) => note.includes('no longer has the hash')))
+  expect(damagedIn(plan)).toEqual([])
+  expect(plan.disagreement.decidedBy).toBeNull()
+
+  for (const { name } of corrupt) {
+    await membersWhen('a hash of each voter', (all) => all.length === 3 && all.every(({ hash }) => hash !== null))
+    await operator.follow(await printed(`Replace ${name}`, '--intact', intact.name))
+    await planWhen(
+      'the new member',
+      ({ members }) =>
+        members.every((one) => one.state !== 'silent' && !one.isLearner) &&
+        !members.some((one) => one.name === name && plan.members.some(({ id }) => id === one.id)),
+    )
+  }
+  await expectRightValues()
+})
