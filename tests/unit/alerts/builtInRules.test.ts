@@ -663,6 +663,16 @@ async function firingsOf(name: string, fill: (record: FakeHistory) => void, noPe
 }
 
 describe('built-in rules', () => {
+  test('a difference that no majority decides fires once, for the cluster', async () => {
+    const fill = (r: FakeHistory) => {
+      r.gauge('etcdscope_members', {}, always(3))
+      for (const member of members)
+        r.gauge('etcdscope_hash_agrees', memberLabels(member), (m) => (m < faultMinute ? 1 : null))
+      r.gauge('etcdscope_hash_agrees', {}, (m) => (m < faultMinute ? null : 0))
+    }
+    expect(await firingsOf('etcdHashDivergence', fill)).toEqual(['critical 30'])
+  })
+
   test('are valid, uniquely named and all covered by a test case', () => {
     for (const rule of builtInRules) {
       expect(alertRuleInput.parse(rule)).toEqual(rule)
