@@ -36,8 +36,10 @@ export interface Repair extends Installed {
   readonly trusted: readonly [Member, ...Member[]]
 }
 
-const isForeign = ({ foreign }: Cluster, member: Member) =>
-  !member.healthy && foreign.some(({ endpoint }) => member.clientUrls.includes(endpoint))
+/** Whether another cluster responds at the member's address. A status of an earlier release has only the endpoint. */
+export const isForeign = ({ foreign }: Cluster, member: Member) =>
+  member.latencyMs === null &&
+  (member.isForeign === true || foreign.some(({ endpoint }) => member.clientUrls.includes(endpoint)))
 
 const stateOf = ({ plan }: Repair, member: Member) => plan?.members.find(({ id }) => id === member.id)?.state
 const isDamaged = (repair: Repair, member: Member) =>

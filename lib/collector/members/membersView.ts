@@ -112,6 +112,7 @@ function memberOf(
     quotaBytes: quotaBytes !== null && quotaBytes > 0 ? quotaBytes : null,
     noQuota: quotaBytes !== null && quotaBytes < 0,
     hash: extras.compared.hashes.get(member.id) ?? null,
+    ...(member.isForeign && { isForeign: true as const }),
     seenAt: seenMs === undefined ? null : new Date(seenMs).toISOString(),
     knownBugs: status?.version == null ? [] : [...knownBugs(status.version)],
   }

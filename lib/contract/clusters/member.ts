@@ -71,6 +71,7 @@ export const member = z.object({
     .optional()
     .describe('True if its data differs from that of another member, and no majority shows which is right.'),
   difference: z.string().nullable().default(null).describe('How the data differs from that of the other members.'),
+  isForeign: z.literal(true).optional().describe('Present if another cluster responds at its address.'),
   seenAt: time.nullable().describe('When the member last responded.'),
   lastKnown: z
     .object({

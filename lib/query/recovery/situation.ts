@@ -16,6 +16,7 @@ import { disagreementOf, uncomparedHashes } from '../../format/recovery/disagree
 import type { Distribution } from '../../format/recovery/distribution'
 import { distributions } from '../../format/recovery/distributions'
 import { namesOf } from '../../format/recovery/step'
+import { isForeign } from '../../format/replaceMember'
 import { findIncidents } from '../../incidents/findIncidents'
 import type { ExitReason } from '../../incidents/timeline/dataFaults'
 import type { ClusterRow } from '../../store/store'
@@ -185,9 +186,8 @@ function candidateOf(
 ): Candidate {
   const { id, name, isLearner, lastKnown, latencyMs } = member
   const isCurrent = lastKnown !== undefined && Date.parse(lastKnown.at) >= restoredMsOf(known.row) - epochSlackMs
-  const isForeign =
-    latencyMs === null && known.cluster.foreign.some(({ endpoint }) => member.clientUrls.includes(endpoint))
-  const origin = isForeign ? 'foreign' : exit === 'empty' ? 'empty' : undefined
+  const isDisplaced = isForeign(known.cluster, member)
+  const origin = isDisplaced ? 'foreign' : exit === 'empty' ? 'empty' : undefined
   const silence = healthOf(member) === 'unknown' ? 'unknown' : 'silent'
   const urls = candidateOfPod({ node: name, flags })
   return {
@@ -197,7 +197,7 @@ function candidateOf(
     isLearner,
     state: latencyMs === null ? silence : 'responding',
     reason: damageOf(member, open, exit),
-    isRunning: latencyMs !== null || isForeign,
+    isRunning: latencyMs !== null || isDisplaced,
     ...(origin && { origin }),
     ...(isCurrent && { lastKnown }),
     clientUrls: member.clientUrls.length > 0 ? member.clientUrls : urls.clientUrls,

@@ -68,6 +68,8 @@ it('excludes a diverged copy that the others outvote, although it has the highes
 it.each([
   ['two copies disagree', ['old', 'forked', 'new'], 'different data'],
   ['an archive was cut off', ['old', 'cut.tar.gz'], 'may be the newest'],
+  ['all must agree, and one is outvoted', ['--unanimous', 'forked', 'new', 'new.tar.gz'], 'Not every copy'],
+  ['all must agree, and one is damaged', ['--unanimous', 'damaged', 'new'], 'Not every copy'],
   ['a copy is missing', ['old', 'absent'], 'may be the newest'],
   ['no copy is intact', ['damaged'], 'No copy'],
   ['another copy is better than the expected one', ['--expect', 'old', 'old', 'new'], 'not the expected'],
@@ -77,6 +79,13 @@ it.each([
     problem: expect.stringContaining(problem),
   })
   expect(existsSync(at('none.db'))).toBe(false)
+})
+
+it('takes an older copy of the same history as unanimous, and lists the keys in which a fork differs', async () => {
+  expect(await compare('--unanimous', 'old', 'new')).toMatchObject({ code: 0 })
+  expect((await runCli(['compare-copies', at('new'), at('forked')])).out).toMatch(
+    /differ in 3 keys:\n +a\n +changed\n +deleted\n/,
+  )
 })
 
 it('accepts the expected copy if it ties with another', async () => {

@@ -95,7 +95,7 @@ it('follows a cluster through a wiped member, its replacement, a lost quorum and
     .poll(status)
     .toMatchObject({ code: 1, out: expect.stringContaining(`${strayId}, expected ${clusterId}`) })
   await expectRule('etcdClusterIdMismatch', [
-    { value: 1, details: { cluster_id: strayId, expected_cluster_id: clusterId } },
+    { value: 1, details: { cluster_id: strayId, expected_cluster_id: clusterId, owner: 'm1' } },
   ])
   await expectRule('etcdQuorumAtRisk', [{ value: 0 }])
 

@@ -1,4 +1,5 @@
 import { type Member, quorumOf } from '../../../contract'
+import { normalUrl } from '../../../etcd'
 import type { SampleInput } from '../../../store'
 import { type ClusterObservation, healthFields } from '../polling/knownMembers'
 import { gauge } from './scrape'
@@ -9,10 +10,22 @@ export function quorumSamples(
   readOk: boolean | null,
 ): SampleInput[] {
   const health = members.map((one) => ({ id: one.id, name: one.name, ...healthFields(one) }))
+  const displaced = members.filter(({ isForeign }) => isForeign)
+  /** Names the member whose address it is. A configured endpoint can differ from the advertised URL. */
+  function ownerOf(endpoint: string) {
+    const advertising = displaced.find(({ clientUrls }) => clientUrls.some((url) => normalUrl(url) === endpoint))
+    const owner = advertising ?? (displaced.length === 1 && foreign.length === 1 ? displaced[0] : undefined)
+    return owner?.name ? { owner: owner.name } : {}
+  }
   return [
     ...memberQuorumSamples(health, readOk, isPartial),
     ...foreign.map(({ endpoint, clusterId: found }) =>
-      gauge('etcdscope_foreign_endpoint', 1, { endpoint, cluster_id: found, expected_cluster_id: clusterId ?? '' }),
+      gauge('etcdscope_foreign_endpoint', 1, {
+        endpoint,
+        cluster_id: found,
+        expected_cluster_id: clusterId ?? '',
+        ...ownerOf(endpoint),
+      }),
     ),
   ]
 }
