@@ -17,8 +17,6 @@ async function startWithValues(args: string[] = []) {
   for (let key = 0; key < count; key++) await etcdctl('put', `/config/${key}`, 'original')
   await settle()
   const ask = (member: EtcdMember, ...words: string[]) => etcd.etcdctl(`--endpoints=${member.endpoint}`, ...words)
-  const idOf = async (member: EtcdMember) =>
-    BigInt(/"member_id":(\d+)/.exec(await ask(member, 'endpoint', 'status', '-w', 'json'))[1]).toString(16)
   const valuesIn = (output: string) => output.trim().split(/\s+/)
   return {
     ...recorded,
@@ -28,8 +26,6 @@ async function startWithValues(args: string[] = []) {
       await writeFile(file, (await readFile(file, 'latin1')).replaceAll('original', 'tampered'), 'latin1')
       await member.start()
     },
-    makeLeader: (member: EtcdMember) =>
-      until('the transfer', async () => etcdctl('move-leader', await idOf(member)).catch(() => null), patienceMs),
     /** Returns the steps under a heading of the printed plan. */
     async printed(heading: string, ...flags: string[]) {
       const section = await until(
@@ -59,10 +55,10 @@ const damagedIn = ({ members }: RecoveryPlan) =>
   members.filter(({ state }) => state === 'damaged').map(({ name }) => name)
 
 it.each(['leader', 'follower'])('repairs a corrupt %s beside an intact member that refuses to start', async (role) => {
-  const { etcd, operator, cli, planWhen, tamper, makeLeader, printed, expectRightValues } = await startWithValues()
+  const { etcd, operator, cli, planWhen, tamper, printed, expectRightValues } = await startWithValues()
   const [intact, refusing, corrupt] = etcd.members
   await tamper(corrupt)
-  await makeLeader(role === 'leader' ? corrupt : intact)
+  await etcd.makeLeader(role === 'leader' ? corrupt : intact)
   await refusing.stop()
   refusing.spawn(['--experimental-initial-corrupt-check=true'])
   await until('the exit', () => refusing.pid === null, patienceMs)
@@ -95,10 +91,10 @@ it.each(['leader', 'follower'])('repairs a corrupt %s beside an intact member th
 
 it('replaces a corrupt leader that has raised the alarm, without a decision of the operator', async () => {
   const cluster = await startWithValues(['--experimental-corrupt-check-time=2s'])
-  const { etcd, operator, etcdctl, planWhen, tamper, makeLeader, printed, expectRightValues } = cluster
+  const { etcd, operator, etcdctl, planWhen, tamper, printed, expectRightValues } = cluster
   const [, , corrupt] = etcd.members
   await tamper(corrupt)
-  await makeLeader(corrupt)
+  await etcd.makeLeader(corrupt)
   await until('the alarm', async () => (await etcdctl('alarm', 'list')).includes('CORRUPT'), patienceMs)
   const plan = await planWhen(
     'the majority and the alarm',
@@ -111,13 +107,13 @@ it('replaces a corrupt leader that has raised the alarm, without a decision of t
 })
 
 it('does not trust two corrupt members that form the majority, and replaces both', async () => {
-  const { etcd, operator, cli, planWhen, tamper, makeLeader, printed, expectRightValues } = await startWithValues()
+  const { etcd, operator, cli, planWhen, tamper, printed, expectRightValues } = await startWithValues()
   const [intact, ...corrupt] = etcd.members
   const membersWhen = (what: string, test: (members) => boolean) =>
     until(what, async () => test(JSON.parse((await cli('status', '--json')).out)[0].members), patienceMs)
   await membersWhen('a hash of all keys', (all) => all.every(({ hash, revision }) => hash?.revision === revision))
   for (const member of corrupt) await tamper(member)
-  await makeLeader(corrupt[1])
+  await etcd.makeLeader(corrupt[1])
   const plan = await planWhen('the doubt', ({ notes }) => notes.some((note) => note.includes('no longer has the hash')))
   expect(damagedIn(plan)).toEqual([])
   expect(plan.disagreement.decidedBy).toBeNull()

@@ -109,6 +109,26 @@ it('takes the survivor with the newest disk, although both last reported the sam
   })
 })
 
+it('rebuilds from the stopped member, and does not replace it, if a majority has started empty', async () => {
+  const { etcd, operator, cli, write, keys, planWhen, recorded } = await startRecorded()
+  const [m1, m2, m3] = etcd.members
+  await write()
+  const before = await keys()
+  await m3.stop()
+  await kill(m1, m2)
+  for (const { dataDir } of [m1, m2]) await rm(dataDir, { recursive: true })
+  await Promise.all([m1.start(), m2.start()])
+  await recorded()
+  const plan = await planWhen('the wipe', ({ summary }) => summary.includes('started empty'), '--option', 'rebuild')
+
+  expect((await cli('recover')).out).not.toContain('member remove')
+  expect(Object.keys(losses(plan)).sort()).toEqual(['backup', `rebuild:${m3.name}`])
+  const rebuild = steps(plan, `rebuild:${m3.name}`)
+  expect(rebuild.filter(({ command }) => command?.includes('snapshot save empty-'))).toHaveLength(2)
+  await operator.follow(rebuild.slice(0, -1))
+  expect(await keys()).toEqual(before)
+})
+
 it('rebuilds a member whose second voter was added and never started', async () => {
   const { etcd, operator, etcdctl, write, keys, planWhen } = await startRecorded({ members: 1 })
   await write()
