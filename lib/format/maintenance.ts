@@ -7,6 +7,7 @@ import {
   disarm,
   hasAlarm,
   type Installed,
+  type Procedure,
   waitBeforeDefragmenting,
   withEtcdctl,
 } from './procedures'
@@ -16,17 +17,6 @@ import { distributions } from './recovery/distributions'
 import { replaceMember } from './replaceMember'
 
 /** Maintenance procedures as etcdctl commands for the operator to run. etcdscope never runs them. */
-
-export interface Procedure {
-  readonly title: string
-  /** True if the cluster rejects writes or serves wrong data until the procedure is complete. */
-  readonly isUrgent: boolean
-  /** True if it fixes a fault, and is not routine. */
-  readonly isRepair: boolean
-  /** What the operator must know before the first step. */
-  readonly lines?: readonly string[]
-  readonly steps: readonly Step[]
-}
 
 /**
  * Lists the applicable procedures, most urgent first. Without a confirmed quorum, none is known to be safe.

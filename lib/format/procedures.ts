@@ -6,6 +6,17 @@ import { sh } from './shellQuote'
 
 /** The routine procedures. Maintenance and the checks of `doctor` both print these, so they cannot disagree. */
 
+export interface Procedure {
+  readonly title: string
+  /** True if the cluster rejects writes or serves wrong data until the procedure is complete. */
+  readonly isUrgent: boolean
+  /** True if it fixes a fault, and is not routine. */
+  readonly isRepair: boolean
+  /** What the operator must know before the first step. */
+  readonly lines?: readonly string[]
+  readonly steps: readonly RecoveryStep[]
+}
+
 export interface Installed {
   readonly distribution: Distribution
   readonly members: readonly Addressed[]

@@ -8,8 +8,7 @@ import {
   type RecoveryStep as Step,
 } from '../contract/plain'
 import { etcdctl, initialCluster } from './etcdctl'
-import type { Procedure } from './maintenance'
-import { backUp, disarm, hasAlarm, type Installed } from './procedures'
+import { backUp, disarm, hasAlarm, type Installed, type Procedure } from './procedures'
 import { askMembers } from './recovery/checks'
 import {
   checkTrusted,

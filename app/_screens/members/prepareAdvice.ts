@@ -2,7 +2,7 @@ import type { Alert, BackupCheck, Cluster, DoctorReport, Member, RecoveryStep } 
 import { healthOf } from '@/lib/contract/plain'
 import { formatBackupStatus } from '@/lib/format/clusterStatus'
 import { arrangeChecks, type Finding } from '@/lib/format/doctor'
-import type { Procedure } from '@/lib/format/maintenance'
+import type { Procedure } from '@/lib/format/procedures'
 import { highestSeverity, severityTone } from '@/lib/format/severity'
 import type { StatusTone } from '@/lib/format/statusTone'
 import { formatTimestamp, plural } from '@/lib/format/units'
