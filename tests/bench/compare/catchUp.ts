@@ -1,7 +1,7 @@
 import { startEtcd } from '../../support/etcd/etcdServer'
 import { drainWithEtcdctl } from '../etcdctlWatch'
 import { cpuSeconds, processesUnder } from '../measure'
-import { alternate, type Figure, pick, type Version, waitUntilStored, withCleanup } from './versions'
+import { type Figure, pick, together, type Version, waitUntilStored, withCleanup } from './versions'
 import { seededBytes, writeValues } from './writeValues'
 
 /** Backfills 100,000 puts on 5,000 keys. Each value is a counter followed by the same 960 base64 characters. */
@@ -18,7 +18,7 @@ export const catchUp = (versions: readonly Version[]): Promise<Figure[]> =>
     const peerFromMs = performance.now()
     await drainWithEtcdctl(endpoint, 100_000)
     const peerSeconds = (performance.now() - peerFromMs) / 1000
-    const results = await alternate(versions, 3, async (version) => {
+    const results = await together(versions, 3, async (version) => {
       const startedMs = performance.now()
       const product = await version.start({ ETCDCTL_ENDPOINTS: endpoint })
       try {

@@ -1,11 +1,11 @@
 import { until } from '../../support/until'
-import { alternate, type Figure, type Version } from './versions'
+import { type Figure, together, type Version } from './versions'
 
 const rounds = Number(process.env.BENCH_ROUNDS ?? 3)
 
 /** Starts the demo with a new database. Without a PATH, it finds no etcd and simulates one. */
 export async function demo(versions: readonly Version[]): Promise<Figure[]> {
-  const seconds = await alternate(versions, rounds, async (version) => {
+  const seconds = await together(versions, rounds, async (version) => {
     const startedMs = performance.now()
     const product = await version.start({ ETCDSCOPE_DEMO: '1', ETCDSCOPE_DEMO_SEED: '1', PATH: '' })
     try {

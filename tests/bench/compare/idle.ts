@@ -1,18 +1,15 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { startEtcd } from '../../support/etcd/etcdServer'
 import { cpuSeconds, processesUnder, pssMiB } from '../measure'
-import { alternate, type Figure, pick, type Version, withCleanup } from './versions'
+import { type Figure, pick, together, type Version, withCleanup } from './versions'
 
 /** Startup work, such as compilation and the first rollups, has ended after this time. */
 const settleMs = 60_000
 const [rounds, roundSeconds] = [3, 10]
 
-/**
- * Watches an idle cluster of three members. The versions run one after the other. If they ran together, they would
- * share the memory pages of Node.js, and each one's proportional set size (PSS) would count only part of those.
- */
+/** Each version watches an idle cluster of three members. */
 export async function idle(versions: readonly Version[]): Promise<Figure[]> {
-  const runs = await alternate(versions, 1, (version) =>
+  const runs = await together(versions, 1, (version) =>
     withCleanup(async (defer) => {
       const etcd = await startEtcd({ version: '3.5', members: 3 })
       defer(etcd.stop)
@@ -21,7 +18,7 @@ export async function idle(versions: readonly Version[]): Promise<Figure[]> {
       await sleep(settleMs)
       const ours = processesUnder(product.serverPid())
       const members = etcd.members.map(({ pid }) => pid)
-      const [samples] = await alternate([ours], rounds, async () => {
+      const [samples] = await together([ours], rounds, async () => {
         const before = [ours, members].map(cpuSeconds)
         await sleep(roundSeconds * 1000)
         const [cpu, membersCpu] = [ours, members].map((pids, at) => cpuSeconds(pids) - before[at])

@@ -12,16 +12,16 @@ import {
   untilDerived,
 } from '../largeProduct'
 import { cpuSeconds, processesUnder } from '../measure'
-import { alternate, type Figure, pick, type Version, withCleanup } from './versions'
+import { type Figure, pick, together, type Version, withCleanup } from './versions'
 
 const rounds = Number(process.env.BENCH_ROUNDS ?? 3)
 
-/** Each version reads one large cluster once, and is then restarted and visited in each round. Only one runs at a time. */
+/** Each version reads one large cluster once, and is then restarted and visited in each round. */
 export const large = (versions: readonly Version[]): Promise<Figure[]> =>
   withCleanup(async (defer) => {
     const { endpoint, client } = await startLargeEtcd(defer)
     await loadLargeCluster(client, largePods)
-    const reads = await alternate(versions, 1, async (version) => {
+    const reads = await together(versions, 1, async (version) => {
       const startedMs = performance.now()
       const seconds = () => (performance.now() - startedMs) / 1000
       const product = await version.start({ ETCDCTL_ENDPOINTS: endpoint })
@@ -38,7 +38,7 @@ export const large = (versions: readonly Version[]): Promise<Figure[]> =>
       return { version, product, memory, first, all, cpu, peak }
     })
     await changeLargeCluster(client, largePods)
-    const visits = await alternate(reads.flat(), rounds, async ({ version, product, memory }) => {
+    const visits = await together(reads.flat(), rounds, async ({ version, product, memory }) => {
       memory.takePeak()
       await product.start()
       await changeWorkload(client, product)

@@ -1,11 +1,11 @@
 import { startEtcd } from '../../support/etcd/etcdServer'
-import { alternate, type Figure, pick, type Version, waitUntilStored, withCleanup } from './versions'
+import { type Figure, pick, together, type Version, waitUntilStored, withCleanup } from './versions'
 import { seededBytes, writeValues } from './writeValues'
 
 /** Records 900 consecutive puts of 60,000 random bytes, alternately in base64 and hexadecimal. */
 export async function randomText(versions: readonly Version[]): Promise<Figure[]> {
   const values = Array.from({ length: 900 }, (_, i) => seededBytes(i, 60_000).toString(i % 2 ? 'hex' : 'base64'))
-  const results = await alternate(versions, 3, (version) =>
+  const results = await together(versions, 3, (version) =>
     withCleanup(async (defer) => {
       const etcd = await startEtcd({ version: '3.5' })
       defer(etcd.stop)

@@ -1,7 +1,7 @@
 import { startEtcd } from '../../support/etcd/etcdServer'
 import { startLatencyProxy } from '../../support/network/tcpProxy'
 import { createDatabase, startPostgres } from '../../support/postgresql/postgresServer'
-import { alternate, type Figure, pick, type Version, waitUntilStored, withCleanup } from './versions'
+import { type Figure, pick, together, type Version, waitUntilStored, withCleanup } from './versions'
 import { writeValues } from './writeValues'
 
 const keys = 500
@@ -18,7 +18,7 @@ export const readers = (versions: readonly Version[]): Promise<Figure[]> =>
     const databases = new Map<Version, string>()
     for (const version of versions) databases.set(version, await record(version, await createDatabase(server.url)))
 
-    const results = await alternate(versions, 3, async (version) => {
+    const results = await together(versions, 3, async (version) => {
       const url = databases.get(version).replace(String(server.port), String(proxy.port))
       const product = await version.start({ DATABASE_URL: url, ETCDSCOPE_ROLE: 'web' })
       try {

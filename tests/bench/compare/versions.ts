@@ -16,14 +16,17 @@ export interface Figure {
   readonly name: string
   /** The values of all rounds, with one list for each version. */
   readonly rounds: readonly (readonly number[])[]
+  /** These two targets apply only if the checkout runs alone, because a second version shares its cores and memory. */
   readonly atMost?: number
   readonly atLeast?: number
-  /** The target for the checkout's value divided by that of the commit. */
+  /** The target for the checkout's value divided by that of the commit in the same round. */
   readonly ratioAtMost?: number
 }
 
-/** Returns the commit and this checkout, in that order. The commit's build is kept in `.cache/bench`. */
-export function buildVersions(ref: string): Version[] {
+export const thisCheckout: Version = { name: 'checkout', start: (env) => startProduct(env) }
+
+/** The commit's build is kept in `.cache/bench`. */
+export function buildVersion(ref: string): Version {
   const git = (...args: string[]) => execFileSync('git', args, { cwd: projectDir, maxBuffer: 1 << 30 })
   const commit = git('rev-parse', '--verify', '--short=8', `${ref}^{commit}`).toString().trim()
   const checkout = path.join(projectDir, '.cache/bench', commit)
@@ -34,23 +37,25 @@ export function buildVersions(ref: string): Version[] {
     execFileSync(process.execPath, ['scripts/build.mjs'], { cwd: checkout, stdio: 'inherit' })
     writeFileSync(finished, '')
   }
-  return [
-    { name: commit, start: (env) => startProduct(env, { checkout }) },
-    { name: 'checkout', start: (env) => startProduct(env) },
-  ]
+  return { name: commit, start: (env) => startProduct(env, { checkout }) }
 }
 
-/** Measures each subject once per round. The order is reversed in every other round, so that drift favours neither. */
-export async function alternate<S, T>(subjects: readonly S[], rounds: number, measure: (subject: S) => Promise<T>) {
+/**
+ * Measures all subjects at the same time in each round, so that a change in the machine's speed affects them equally.
+ * The order in which they start is reversed in every other round.
+ */
+export async function together<S, T>(subjects: readonly S[], rounds: number, measure: (subject: S) => Promise<T>) {
   const results = subjects.map((): T[] => [])
   const order = [...subjects.keys()]
   for (let round = 0; round < rounds; round++, order.reverse()) {
-    for (const index of order) results[index].push(await measure(subjects[index]))
+    // A failure waits for the other subjects, so that their processes are stopped too.
+    const ended = await Promise.allSettled(order.map(async (at) => results[at].push(await measure(subjects[at]))))
+    for (const one of ended) if (one.status === 'rejected') throw one.reason
   }
   return results
 }
 
-/** Selects one value from the results of `alternate`. */
+/** Selects one value from the results of `together`. */
 export const pick = <T>(results: readonly T[][], value: (result: T) => number) => results.map((all) => all.map(value))
 
 export async function waitUntilStored(product: Product, revision: number): Promise<void> {
