@@ -3,6 +3,7 @@
  * bytes produce a failure message instead of an exception. Unknown fields are named by number (see undecoded.ts).
  */
 import { isJsonObject, type JsonObject } from '../../core/json/jsonObject'
+import type { FieldReuse } from './decodedFields'
 import { readerOf } from './messages'
 import { messageOfKind } from './tables'
 import { readUndecoded } from './undecoded'
@@ -79,9 +80,12 @@ export function kindOfValue(value: Uint8Array): { apiVersion: string; kind: stri
 }
 
 /** With `fieldSetsAsText`, fieldsV1 stays JSON text, which is cheaper and sufficient for comparisons. */
-export function decodeObject(value: Uint8Array, options: { fieldSetsAsText?: boolean } = {}): Decoded {
+export function decodeObject(
+  value: Uint8Array,
+  options: { fieldSetsAsText?: boolean; reuse?: FieldReuse | undefined } = {},
+): Decoded {
   const bytes = bufferOf(value)
-  const cursor = new WireCursor(bytes, 4, options.fieldSetsAsText === true)
+  const cursor = new WireCursor(bytes, 4, options.fieldSetsAsText === true, options.reuse)
   try {
     const envelope = readEnvelope(cursor)
     if (envelope.contentEncoding !== '') return { failure: `its content is encoded as ${envelope.contentEncoding}` }

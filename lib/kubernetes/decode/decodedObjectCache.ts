@@ -4,6 +4,7 @@
  */
 import { createBoundedCache } from '../../core/boundedCache'
 import { cborAsJson, isCbor } from './cbor'
+import { DecodedFields, type FieldReuse } from './decodedFields'
 import { bufferOf, decodeObject, isKubernetesProtobuf, type JsonObject } from './decodeObject'
 import { isKubernetesJson, parseContainer } from './recogniseValue'
 
@@ -18,6 +19,8 @@ export interface DecodedValue {
   readonly failure: string | null
   /** The protobuf bytes that the schema in tables.ts cannot decode. They are kept to detect changes in them. */
   readonly undecoded?: string | undefined
+  /** The fields that the key's next version can reuse. */
+  readonly fields?: DecodedFields | undefined
 }
 
 /** The results that `keep` saves for `decodeOnce`. An entry is dropped when its byte array is garbage collected. */
@@ -31,11 +34,12 @@ export class DecodedObjectCache {
     maxCacheBytes,
   )
 
-  /** Decodes `value`, or returns the cached result if the version cached for `key` has the same bytes. */
+  /** Decodes those parts of `value` that differ from the version cached for `key`. Do not modify the result. */
   decode(key: string, value: Uint8Array): DecodedValue {
     const cached = this.#byKey.get(key)
     if (cached !== undefined && (cached.value === value || bufferOf(cached.value).equals(value))) return cached.decoded
-    return decodeStored(value)
+    const fields = cached?.decoded.fields
+    return decodeWith(value, { fields: new DecodedFields(), previous: fields && { bytes: cached.value, fields } })
   }
 
   /** Caches the newest version of a key. The bytes are copied because they may be a view of a large message. */
@@ -51,10 +55,12 @@ export class DecodedObjectCache {
 }
 
 /** Decodes protobuf, CBOR or JSON, without a cache. For protobuf, the field sets in managedFields stay text. */
-export function decodeStored(value: Uint8Array): DecodedValue {
+export const decodeStored = (value: Uint8Array): DecodedValue => decodeWith(value, undefined)
+
+function decodeWith(value: Uint8Array, reuse: FieldReuse | undefined): DecodedValue {
   if (isKubernetesProtobuf(value)) {
-    const decoded = decodeObject(value, { fieldSetsAsText: true })
-    return { object: decoded.object ?? null, failure: decoded.failure ?? null, undecoded: decoded.undecoded }
+    const { object = null, failure = null, undecoded } = decodeObject(value, { fieldSetsAsText: true, reuse })
+    return { object, failure, undecoded, fields: reuse?.fields }
   }
   if (isCbor(value)) {
     const json = cborAsJson(value)

@@ -4,6 +4,7 @@
  * them. Absent fields get the zero values that the API server shows.
  */
 import type { JsonObject } from '../../core/json/jsonObject'
+import { type FieldReuse, isWorthReusing } from './decodedFields'
 import { fieldsOf, type JsonRule, resolveType, ruleOf } from './tables'
 import { readUndecoded } from './undecoded'
 import { type Read, unwrapOf, wellKnown } from './wellKnown'
@@ -146,7 +147,11 @@ function readFields(plan: MessagePlan, cursor: WireCursor, end: number): JsonObj
       continue
     }
     const stop = wireType === 2 ? cursor.lengthEnd(end) : end
-    const value = field.read(cursor, stop)
+    const { reuse } = cursor
+    const value =
+      reuse !== undefined && wireType === 2 && isWorthReusing(cursor.depth, stop - cursor.at)
+        ? readOrReuse(field, cursor, stop, reuse)
+        : field.read(cursor, stop)
     if (wireType === 2 && cursor.at !== stop) throw new ProtobufError('a field does not fill its length')
     if (field.shape === 'one') values[field.slot] = value
     else addElement(values, field, value)
@@ -155,6 +160,16 @@ function readFields(plan: MessagePlan, cursor: WireCursor, end: number): JsonObj
   cursor.depth--
   const object = toObject(slots, values)
   return undecoded === undefined ? object : Object.assign(object, undecoded)
+}
+
+function readOrReuse(field: FieldPlan, cursor: WireCursor, end: number, { fields, previous }: FieldReuse): unknown {
+  const { at, bytes, undecoded } = cursor
+  let value = previous?.fields.find(previous.bytes, field, bytes, at, end)
+  if (value === undefined) value = field.read(cursor, end)
+  else cursor.at = end
+  // A field with undecodable bytes is read every time, because reading it collects those bytes.
+  if (cursor.undecoded.length === undecoded.length) fields.add(field, at, end, value)
+  return value
 }
 
 function addElement(values: unknown[], field: FieldPlan, value: unknown): void {

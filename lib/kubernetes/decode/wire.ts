@@ -2,6 +2,7 @@
  * Reads the protobuf wire format from a buffer. A malformed length, tag or varint throws {@link ProtobufError} instead
  * of reading past the end. The entry points of this directory catch that error.
  */
+import type { FieldReuse } from './decodedFields'
 import { internText } from './internText'
 
 export class ProtobufError extends Error {
@@ -19,11 +20,13 @@ export class WireCursor {
   undecoded = ''
   /** Leaves the field sets in managedFields as text, because comparing them does not require parsing. */
   readonly fieldSetsAsText: boolean
+  readonly reuse: FieldReuse | undefined
 
-  constructor(bytes: Buffer, at: number, fieldSetsAsText: boolean) {
+  constructor(bytes: Buffer, at: number, fieldSetsAsText: boolean, reuse?: FieldReuse) {
     this.bytes = bytes
     this.at = at
     this.fieldSetsAsText = fieldSetsAsText
+    this.reuse = reuse
   }
 
   /** Reads an unsigned varint of up to five bytes, as used for tags and lengths. */

@@ -59,7 +59,7 @@ function describeObject(
       : createOrDeleteDetails(change, op, ref, now, before)),
     value: op === 'delete' ? null : change.value,
     fingerprint: null,
-    written: now?.object ? writeTimeOf(now.object, before, op === 'create') : null,
+    written: now?.object && change.observedMs == null ? writeTimeOf(now.object, before, op === 'create') : null,
   }
 }
 

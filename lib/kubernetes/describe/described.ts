@@ -36,7 +36,7 @@ export interface Described {
   readonly value: Uint8Array | null
   /** Present if the value is fully or partly redacted. See redact/fingerprint.ts. */
   readonly fingerprint: Uint8Array | null
-  /** The write time according to the object's own timestamps. Null for deletes. */
+  /** The write time according to the object's own timestamps. Null for deletes, and if it was observed live. */
   readonly written: WriteTime | null
 }
 

@@ -61,7 +61,7 @@ const weights: readonly RegExp[] = [
   /^(status|ready)$/,
 ]
 
-function sortedByWeight(list: readonly Difference[]): Difference[] {
+function sortedByWeight(list: readonly Difference[]): readonly Difference[] {
   const weight = (d: Difference) => {
     // Charts update labels and checksums of the template with every release.
     if (d.path.includes('metadata')) return weights.length + 1
@@ -69,7 +69,11 @@ function sortedByWeight(list: readonly Difference[]): Difference[] {
     const at = weights.findIndex((pattern) => pattern.test(last))
     return at < 0 ? weights.length : at
   }
-  return [...list].sort((a, b) => weight(a) - weight(b))
+  if (list.length < 2) return list
+  return list
+    .map((difference) => ({ difference, weight: weight(difference) }))
+    .sort((a, b) => a.weight - b.weight)
+    .map(({ difference }) => difference)
 }
 
 function statusFallback(status: readonly Difference[]): string {
