@@ -7,6 +7,7 @@ import { AppError, errorMessage } from '../core/errors'
 import type { FailureLog } from '../core/failureLog'
 import type { Log } from '../core/log'
 import { timeOrNull } from '../core/time/instant'
+import { WatchHold } from '../etcd'
 import { scopeFilter } from '../kubernetes'
 import type { AsyncReader, ClusterRef, Ownership, StoreWriter } from '../store'
 import { createApiSource } from './apiserver/apiSource'
@@ -265,7 +266,14 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
         if (progress.renewals === undefined) noteActivity(clock.nowMs() - progress.lagMs)
       },
     }
-    const recording = { ...context, ...owned, status: forwardingStatus, members, changeWriter: ingest }
+    const recording = {
+      ...context,
+      ...owned,
+      status: forwardingStatus,
+      members,
+      changeWriter: ingest,
+      hold: new WatchHold(),
+    }
     const { headRevision, newestRevision, hasDiverged } = members
     const source =
       api === null || evidence === undefined

@@ -15,6 +15,7 @@ import {
   RevisionCompactedError,
   readKeyspace,
   unconfirmedError,
+  type WatchHold,
   type WatchItem,
   watchPermittedRanges,
 } from '../../etcd'
@@ -32,6 +33,7 @@ export interface EtcdSourceOptions extends Pick<MajorityOptions, 'newestRevision
   readonly writer: Pick<StoreWriter, 'cursor' | 'lastChanged' | 'newest'>
   /** Supplies the URLs of discovered members. Without it, only the configured endpoints are used. */
   readonly membership?: Membership
+  readonly hold?: WatchHold
   /** Returns the newest revision that a majority of members has reached, or null if it is unknown. */
   readonly headRevision: () => bigint | null
   readonly clock: Clock
@@ -147,6 +149,7 @@ async function* watch(
     headRevision,
     newestRevision,
     hasDiverged,
+    hold: options.hold,
     async continues(connection, header, through, ended) {
       // Wait until `through` is stored or the watch ends. With one watch per prefix, `through` may never be stored.
       while (!ended.aborted && (await writer.cursor(cluster)).revision < through) await clock.sleep(cursorPollMs, ended)

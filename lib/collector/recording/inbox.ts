@@ -1,4 +1,6 @@
 import { type Clock, systemClock } from '../../core/clock'
+import type { WatchHold } from '../../etcd'
+import { nextTurn } from '../ingest/slices'
 
 /**
  * A bounded FIFO queue between the watch session and the transaction loop. Deliveries accumulate while a transaction
@@ -11,8 +13,11 @@ export interface Inbox<T> {
   release(): void
   /** Ends the input. `take` returns the remaining items and then null, or rejects with `cause` if one is given. */
   end(cause?: unknown): void
-  /** Resolves after `ms`, or earlier if the queued weight reaches `enough` or the input ends. */
-  gather(ms: number, enough: number): Promise<void>
+  /**
+   * Resolves after `ms`, or earlier if the queued weight reaches `enough` or the input ends. With `hold`, the events of
+   * that time are put together at its end.
+   */
+  gather(ms: number, enough: number, hold?: WatchHold): Promise<void>
   /** Waits for at least one item and returns all queued items. Returns null after the end. */
   take(): Promise<T[] | null>
   /** Called when the consumer gives up. Drops the queued items, and `put` no longer blocks. */
@@ -53,12 +58,15 @@ export function createInbox<T>(limitWeight: number, clock: Clock = systemClock):
       release()
       gathering?.stop.abort()
     },
-    async gather(ms, enough) {
+    async gather(ms, enough, hold) {
       if (ms <= 0 || weight >= enough || ended !== null || closed) return
       const stop = new AbortController()
       gathering = { enough: Math.min(enough, limitWeight), stop }
+      hold?.begin(gathering.enough - weight)
       await clock.sleep(ms, stop.signal)
       gathering = null
+      // The held events pass only through promises, so all have arrived by the next turn.
+      if (hold?.release()) await nextTurn()
     },
     async take() {
       while (!isDue) {

@@ -1,7 +1,7 @@
 import type { Clock } from '../../core/clock'
 import { nextTick } from '../../core/time/scheduler'
 import { traced } from '../../core/tracing'
-import type { KeyEvent, WatchItem } from '../../etcd'
+import type { KeyEvent, WatchHold, WatchItem } from '../../etcd'
 import { decodedEventBytes } from '../../etcd/limits'
 import type { ClusterRef, Cursor, GapInput, Ownership } from '../../store'
 import type { ChangeWriter, TimestampState, WriteTarget } from '../ingest/changeWriter'
@@ -38,6 +38,8 @@ export interface RecorderContext {
   readonly nowMs: () => number
   /** The shortest time from one live transaction to the next. */
   readonly commitIntervalMs?: number | undefined
+  /** If set, the source keeps the events of a busy cluster until the next transaction is due. */
+  readonly hold?: WatchHold | undefined
   /** If set, `tracker` sees every item. With `canWait`, renewals wait for a tick of the clock. */
   readonly renewals?: { readonly tracker: RenewalTracker; readonly clock: Clock; readonly canWait: boolean } | undefined
   readonly isTimeUncertain?: () => boolean
@@ -61,6 +63,13 @@ export type SessionEnd = Extract<WatchItem, { kind: 'missing' | 'compacted' | 'r
 
 /** The capacity for events that arrive during one transaction. The stream is paused when it is full. */
 const inboxLimitBytes = 16 * 1024 * 1024
+
+/** After a smaller transaction, too few events are expected for a hold to save time. */
+const minChangesToHold = 10
+
+/** A renewal that was held across the time of its commit would wait for the next one. The margin covers late timers. */
+const includesRenewalCommit = (nowMs: number, forMs: number) =>
+  (nowMs % renewalCommitMs) + forMs + 50 >= renewalCommitMs
 
 /** Records until the session ends. Rejects if the session or the store fails permanently. */
 export async function recordSession(
@@ -141,7 +150,11 @@ export async function recordSession(
       const isQuiet = !items.some(({ kind }) => kind === 'events') || waited?.renewals === 'only'
       if (catchingUp || isQuiet || commitIntervalMs === undefined) {
         await inbox.gather(catchUpGatherMs(written), gatherBytes.catchingUp)
-      } else await inbox.gather(commitIntervalMs - (performance.now() - startedMs), gatherBytes.live)
+      } else {
+        const leftMs = commitIntervalMs - (performance.now() - startedMs)
+        const canHold = written >= minChangesToHold && !includesRenewalCommit(context.nowMs(), leftMs)
+        await inbox.gather(leftMs, gatherBytes.live, canHold ? context.hold : undefined)
+      }
     }
   } finally {
     // A store failure must also end the session, or the pump would block on the full inbox forever.

@@ -67,6 +67,8 @@ export class RenewalRecognizer {
   }
 
   #read(key: string, event: KeyEvent): Reading | null {
+    // Most writes are other Kubernetes objects, and their keys need not be parsed.
+    if (isKubernetesProtobuf(event.value) && !key.includes('leases/')) return null
     const resource = parseKeyText(key, this.#prefixes)?.resource
     if (resource === undefined) return readPlain(event)
     // The key under `masterleases` names its holder, which is an API server.

@@ -35,6 +35,7 @@ export interface RecordingContext {
   readonly scope?: RecordingScope | null
   readonly commitIntervalMs?: number | undefined
   readonly renewals?: RecorderContext['renewals']
+  readonly hold?: RecorderContext['hold']
   /** If omitted, a backfill is never throttled. */
   readonly members?: Pick<MemberWatch, 'readLatency' | 'headRevision'> | undefined
   /** If set, recording returns when the source has ended at this revision. Otherwise it continues until the signal aborts. */

@@ -1,3 +1,5 @@
+import type { WatchHold } from './watchHold'
+
 /**
  * A queue between a stream that pushes and a consumer that pulls. It never drops or rejects an item. The producer must
  * pause while `isFull` is true, and can resume when `onDrain` is called.
@@ -10,11 +12,14 @@ export class ItemQueue<T> {
   #wake: (() => void) | null = null
   readonly #limits: { readonly bytes: number; readonly count: number }
   readonly #onDrain: () => void
+  readonly #hold: WatchHold | undefined
+  readonly #wakeConsumer = () => this.#wake?.()
 
   /** `onDrain` is called whenever an item is consumed and the queue is at most half full. */
-  constructor(limits: { readonly bytes: number; readonly count: number }, onDrain: () => void) {
+  constructor(limits: { readonly bytes: number; readonly count: number }, onDrain: () => void, hold?: WatchHold) {
     this.#limits = limits
     this.#onDrain = onDrain
+    this.#hold = hold
   }
 
   get isFull(): boolean {
@@ -30,7 +35,8 @@ export class ItemQueue<T> {
     this.#items.push({ item, bytes, count })
     this.#bytes += bytes
     this.#count += count
-    this.#wake?.()
+    if (this.#hold === undefined) this.#wakeConsumer()
+    else this.#hold.notify(this.#wakeConsumer, bytes, count)
   }
 
   /** After the queued items, the consumer sees the end, or the error if there is one. */

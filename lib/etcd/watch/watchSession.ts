@@ -12,6 +12,7 @@ import { defaultFragmentPlan, noFragments, planAfterFailure } from './fragments'
 import { ItemQueue } from './itemQueue'
 import { isUnconfirmed, type MajorityOptions, unconfirmedError } from './majority'
 import { type AttemptEnd, type Contradiction, type WatchAttempt, watchAt } from './watchEndpoint'
+import type { WatchHold } from './watchHold'
 import type { WatchItem } from './watchItem'
 import { defaultWatchLimits, type WatchLimits } from './watchLimits'
 import type { Run } from './watchSegment'
@@ -52,6 +53,7 @@ export interface WatchKeyspaceOptions extends Pick<MajorityOptions, 'headRevisio
     signal: AbortSignal,
   ) => Promise<string | null>
   readonly limits?: Partial<WatchLimits>
+  readonly hold?: WatchHold | undefined
 }
 
 export async function* watchKeyspace(options: WatchKeyspaceOptions): AsyncGenerator<WatchItem, void, undefined> {
@@ -94,9 +96,8 @@ class WatchSession {
     this.#limits = { ...defaultWatchLimits, ...options.limits }
     this.#cursor = options.afterRevision
     this.#clusterId = options.expectedClusterId
-    this.queue = new ItemQueue({ bytes: this.#limits.queueBytes, count: this.#limits.queueEvents }, () =>
-      this.#resume(),
-    )
+    const capacity = { bytes: this.#limits.queueBytes, count: this.#limits.queueEvents }
+    this.queue = new ItemQueue(capacity, () => this.#resume(), options.hold)
   }
 
   /** Read each time, because members are added and removed while the session runs. */
