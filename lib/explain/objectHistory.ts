@@ -1,4 +1,5 @@
 import { AppError } from '../core/errors'
+import { byteText } from '../core/text/byteText'
 import { bytesOfText, prefixRange } from '../core/text/keyBytes'
 import { builtInResources } from '../kubernetes/decode/builtInResources'
 import { decodeStored } from '../kubernetes/decode/decodedObjectCache'
@@ -7,6 +8,7 @@ import { storagePrefix } from '../kubernetes/decode/storagePrefix'
 import { readFingerprint } from '../kubernetes/redact/fingerprint'
 import type { ChangeFilter, ChangeRow, ClusterRow, StoreReader, ValueRow } from '../store/store'
 import type { Chain, ObjectFinding } from './chain'
+import { sharedRead } from './sharedReads'
 import type { ObjectChange, ObjectVersion } from './version'
 
 /** The part of a request's context that the engine needs. */
@@ -28,6 +30,8 @@ interface RecursiveRules {
 }
 
 const maxListed = 2_000
+/** The estimated memory of a change without its value, and of a decoded object over its stored size. */
+const [rowBytes, decodedFactor] = [600, 3]
 const groupOfResource = new Map([...builtInResources.values()].map(({ resource, group }) => [resource, group]))
 
 export const keyTextOf = ({ key }: { readonly key: Uint8Array }): string => Buffer.from(key).toString('utf8')
@@ -73,6 +77,10 @@ export class ObjectHistory {
     return result
   }
 
+  #shared<T>(id: string, read: () => Promise<T>, bytesOf: (result: T) => number): Promise<T> {
+    return sharedRead(this.scope, `${this.cluster.id} ${this.now.epoch} ${id}`, read, bytesOf)
+  }
+
   /** The key of an object. With an empty name, it is the prefix of all such objects. */
   keyOf(resource: string, namespace: string | null, name = ''): string {
     const [plural = '', ...domain] = resource.split('.')
@@ -81,14 +89,21 @@ export class ObjectHistory {
   }
 
   /** Newest first, unless `order` is set. */
-  changes(filter: ChangeFilter, limit: number, order: 'asc' | 'desc' = 'desc'): Promise<ChangeRow[]> {
+  async changes(filter: ChangeFilter, limit: number, order: 'asc' | 'desc' = 'desc'): Promise<ChangeRow[]> {
     const within = { epoch: this.now.epoch, toRevision: this.now.revision, ...filter }
-    return this.scope.reader.changes(this.cluster, within, { order, limit, after: null })
+    const read = () => this.scope.reader.changes(this.cluster, within, { order, limit, after: null })
+    const id = `changes ${order} ${limit} ${textOfFilter(within)}`
+    return [...(await this.#shared(id, read, (rows) => rows.length * rowBytes))]
   }
 
   /** The key's newest change at or below the revision. If retention pruned it, the newest one that remains. */
   rowAt(key: string, revision: bigint): Promise<ValueRow | null> {
-    const read = (at: bigint) => this.scope.reader.valueAt(this.cluster, this.now.epoch, bytesOfText(key), at)
+    const read = (at: bigint) =>
+      this.#shared(
+        `row ${at} ${key}`,
+        () => this.scope.reader.valueAt(this.cluster, this.now.epoch, bytesOfText(key), at),
+        (row) => rowBytes + (row?.value?.length ?? 0),
+      )
     return this.cached(`row ${revision} ${key}`, () =>
       read(revision).catch(async (error: unknown) => {
         if (!(error instanceof AppError) || error.code !== 'NOT_COVERED') throw error
@@ -103,7 +118,13 @@ export class ObjectHistory {
   at(key: string, revision: bigint): Promise<ObjectVersion | null> {
     return this.cached(`version ${revision} ${key}`, async () => {
       const row = await this.rowAt(key, revision)
-      return row === null || row.op === 'delete' ? null : versionOf(row)
+      if (row === null || row.op === 'delete') return null
+      const bytes = rowBytes + decodedFactor * (row.value?.length ?? 0)
+      return this.#shared(
+        `version ${row.revision} ${key}`,
+        async () => versionOf(row),
+        () => bytes,
+      )
     })
   }
 
@@ -216,6 +237,11 @@ export class ObjectHistory {
     })
   }
 }
+
+const textOfFilter = ({ key, keyRange, ...others }: ChangeFilter) =>
+  JSON.stringify([[key, keyRange?.from, keyRange?.to].map((bytes) => bytes && byteText(bytes)), others], (_, value) =>
+    typeof value === 'bigint' ? String(value) : value,
+  )
 
 type StoredVersion = Pick<ValueRow, 'key' | 'resource' | 'namespace' | 'name' | 'revision' | 'atMs' | 'value'> &
   Partial<Pick<ValueRow, 'fingerprint'>>

@@ -24,6 +24,8 @@ const existence = '(existence)'
 
 type Reader = Pick<StoreReader, 'changes' | 'valueAt'>
 
+type FieldsSet = readonly [field: string, value: string][]
+
 interface Write {
   readonly atMs: number
   readonly manager: string | null
@@ -70,8 +72,10 @@ export async function contestedFieldsWithin(reader: Reader, cluster: ClusterRef,
   for (const changes of byKey.values()) {
     const [newest] = changes
     if (newest === undefined || changes.length < minReversions + 2) continue
-    const sample = await mostRevertedField(reader, cluster, changes.slice(0, sampleSize))
-    const found = sample && changes.length > sampleSize ? await mostRevertedField(reader, cluster, changes) : sample
+    const read = (some: readonly ChangeRow[]) => Promise.all(some.map((change) => fieldsSetBy(reader, cluster, change)))
+    const sampled = await read(changes.slice(0, sampleSize))
+    const sample = mostRevertedField(changes, sampled)
+    const found = sample && mostRevertedField(changes, [...sampled, ...(await read(changes.slice(sampleSize)))])
     truncated ||= sample === null ? changes.length > sampleSize : changes.length === maxWritesPerKey
     if (found === null) continue
     const { resource, namespace, name } = newest
@@ -103,10 +107,12 @@ const reversionsOf = (writes: readonly Write[]) =>
     ({ value }, at) => value !== writes[at - 1]?.value && writes.findIndex((one) => one.value === value) < at,
   )
 
-/** Finds the field with the most reversions, or null if there are none. `changes` must be newest first. */
-async function mostRevertedField(reader: Reader, cluster: ClusterRef, changes: readonly ChangeRow[]) {
+/**
+ * Finds the field with the most reversions, or null if there are none. `changes` must be newest first, and `steps` has
+ * the fields that the first of them set.
+ */
+function mostRevertedField(changes: readonly ChangeRow[], steps: readonly FieldsSet[]) {
   const byField = new Map<string, Write[]>()
-  const steps = await Promise.all(changes.map((change) => fieldsSetBy(reader, cluster, change)))
   for (const [at, { atMs, manager }] of changes.entries()) {
     for (const [field, value] of steps[at] ?? [])
       byField.set(field, [{ atMs, manager, value }, ...(byField.get(field) ?? [])])
@@ -127,7 +133,7 @@ async function fieldsSetBy(
   reader: Reader,
   cluster: ClusterRef,
   { op, epoch, key, revision }: ChangeRow,
-): Promise<[field: string, value: string][]> {
+): Promise<FieldsSet> {
   const sides = await Promise.all([revision - 1n, revision].map((at) => reader.valueAt(cluster, epoch, key, at)))
   const [before, after] = sides.map((row) => row && (recordedObject(row) ?? secretStandIn(row.fingerprint)))
   if (op !== 'update') return isHook(after ?? before) ? [] : [[existence, op]]

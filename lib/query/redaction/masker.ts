@@ -1,6 +1,8 @@
 import { createDescriber, createRedactor } from '../../applications'
 import type { ClusterRedaction } from '../../config/clusters/redactSettings'
+import { createBoundedCache } from '../../core/boundedCache'
 import { AppError } from '../../core/errors'
+import { byteText } from '../../core/text/byteText'
 import { outsideWritePrefix } from '../../kubernetes/describe/outsideWrite'
 import type { ClusterRef, PurgeCandidate, PurgedFields, StoreReader } from '../../store'
 
@@ -14,6 +16,8 @@ export interface Masker {
   maskValue(key: Uint8Array, value: Uint8Array): Uint8Array | null
 }
 
+const coveredKeysBytes = 256 * 1024
+
 /** `reader` must return the values as stored, so it cannot be a `maskedReader`. */
 export function createMasker(
   reader: Pick<StoreReader, 'valueAt'>,
@@ -23,6 +27,8 @@ export function createMasker(
 ): Masker {
   const options = { prefixes: kubernetesPrefixes, redact, profiles, fingerprintKey }
   const [redactor, describer] = [createRedactor(options), createDescriber(options)]
+  /** A list of changes repeats few keys. New rules get a new masker, so these results cannot become outdated. */
+  const coveredKeys = createBoundedCache<string, boolean>(coveredKeysBytes)
   const redacted = (key: Uint8Array, value: Uint8Array | null) =>
     value && redactor.redact(redactor.subjectOf(key, value), value)
   const maskSummary = (summary: string | null) => summary && redactor.redactText(summary)
@@ -64,7 +70,14 @@ export function createMasker(
 
   return {
     maskSummary,
-    covers: (key) => redactor.covers(redactor.subjectOf(key, null)),
+    covers(key) {
+      const text = byteText(key)
+      const known = coveredKeys.get(text)
+      if (known !== undefined) return known
+      const isCovered = redactor.covers(redactor.subjectOf(key, null))
+      coveredKeys.set(text, isCovered, text.length)
+      return isCovered
+    },
     maskValue(key, value) {
       const kept = redacted(key, value)
       return typeof kept === 'string' ? null : (kept ?? value)
