@@ -165,7 +165,7 @@ function createQueries(db: Database): Queries {
     apiResources: async (cluster) => readApiResources(statements, cluster.id),
     async changeCounters() {
       const rows = statements
-        .select({ cluster: text('name'), topic: text, seq: int, cursor: text })
+        .select(counterColumns)
         .from('pulse JOIN cluster ON cluster.id = pulse.cluster_id AND NOT cluster.deleted ORDER BY seq')
         .all()
       return rows.flatMap((row) => {
@@ -176,4 +176,5 @@ function createQueries(db: Database): Queries {
   }
 }
 
+const counterColumns = { cluster: text('name'), topic: text, seq: int, cursor: text }
 const topics: readonly StreamTopic[] = ['changes', 'members', 'leader', 'metrics', 'state', 'alerts', 'workloads']

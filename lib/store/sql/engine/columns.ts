@@ -48,6 +48,7 @@ export const code = <T extends string>(values: readonly T[]) => columnType((cell
 
 const isColumn = (shape: RowShape): shape is SqlColumn<unknown> => Array.isArray(shape.expressions)
 const snakeCase = (field: string) => field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+const selectLists = new WeakMap<RowShape, string>()
 const records = new WeakMap<RowShape, SqlColumn<unknown>>()
 
 type Read = SqlColumn<unknown>['read']
@@ -88,9 +89,13 @@ export function columnOf(shape: RowShape): SqlColumn<unknown> {
 
 /** The SQL between SELECT and FROM. */
 export function sqlOf(shape: RowShape): string {
+  const known = selectLists.get(shape)
+  if (known !== undefined) return known
   const { expressions } = columnOf(shape)
   if (expressions.includes(null)) throw new TypeError('a column outside a record needs an SQL expression')
-  return expressions.join(', ')
+  const sql = expressions.join(', ')
+  selectLists.set(shape, sql)
+  return sql
 }
 
 /** Qualifies the fields that have no expression of their own with a table alias. */

@@ -26,8 +26,11 @@ type Page = RowOf<typeof pageColumns>
 type RawSample = RowOf<typeof rawColumns>
 export type SampleRow = RowOf<typeof rollupColumns>
 
-/** PostgreSQL only: a row for each range. Binds a comma-separated list for each of the five columns. */
-const rangeRows = `unnest(${Array(5).fill("CAST(string_to_array(?, ',') AS BIGINT[])")}) AS r (at, id, width, first_ms, end_ms)`
+/** A row for each range, made from a comma-separated list for each of the five columns. */
+const postgresRanges = `unnest(${Array(5).fill("CAST(string_to_array(?, ',') AS BIGINT[])")}) AS r (at, id, width, first_ms, end_ms)`
+/** The same rows, made from one JSON list of ranges. */
+const sqliteRanges = `(SELECT value ->> 0 AS at, value ->> 1 AS id, value ->> 2 AS width, value ->> 3 AS first_ms,
+  value ->> 4 AS end_ms FROM json_each(?)) AS r`
 /** Up to this many ranges are read with separate statements, whose rows need no sorting. */
 const maxSeparateRanges = 3
 
@@ -78,13 +81,21 @@ export function createSamplePages(statements: Statements) {
   const paged = ([seriesId, level, fromMs, toMs]: SampleRange) =>
     [pages, seriesId, level, fromMs - pageSpanMs(level), toMs] as const
 
-  /** Uses one statement per table for all ranges, because on PostgreSQL a statement costs as much as dozens of rows. */
+  /** Uses one statement per table for all ranges, because a statement costs more than the few rows of a live read. */
   function readTogether(ranges: readonly SampleRange[]): [UnpackedRow[][], Page[][]] {
-    const ofRanges = <S extends RowShape>(row: S, table: string, order: string) =>
-      statements.select({ at: int('r.at'), row }).from(`${rangeRows}, LATERAL (SELECT * FROM ${table}
-        series_id = r.id AND ${order} >= r.first_ms AND ${order} < r.end_ms OFFSET 0) AS s ORDER BY r.at, ${order}`)
+    const ofRanges = <S extends RowShape>(row: S, table: string, order: string) => {
+      const rows = `${table} series_id = r.id AND ${order} >= r.first_ms AND ${order} < r.end_ms`
+      const joined = statements.isRemote
+        ? `${postgresRanges}, LATERAL (SELECT * FROM ${rows} OFFSET 0) AS s`
+        : `${sqliteRanges} CROSS JOIN ${rows}`
+      return statements.select({ at: int('r.at'), row }).from(`${joined} ORDER BY r.at, ${order}`)
+    }
+    const valuesOf = (some: readonly (readonly number[])[]) =>
+      statements.isRemote
+        ? [0, 1, 2, 3, 4].map((field) => some.map((one) => one[field]).join())
+        : [JSON.stringify(some)]
     const query = <T>(select: Select<T>, some: readonly (readonly number[])[]): BoundSelect<T>[] =>
-      some.length === 0 ? [] : [[select, ...[0, 1, 2, 3, 4].map((field) => some.map((one) => one[field]).join())]]
+      some.length === 0 ? [] : [[select, ...valuesOf(some)]]
     const all = ranges.map((range, at) => [at, ...range] as const)
     const ofLevel = (isRaw: boolean) =>
       all
@@ -112,7 +123,7 @@ export function createSamplePages(statements: Statements) {
   function samplesOfEach(ranges: readonly SampleRange[]): SampleRow[][] {
     // Read rows before pages. A row that is packed between the two reads is then still found in its page.
     const [newer, stored] =
-      statements.isRemote && ranges.length > maxSeparateRanges
+      ranges.length > maxSeparateRanges
         ? readTogether(ranges)
         : statements.batchPair(ranges.map(loose), ranges.map(paged))
     return ranges.map(([, level, fromMs, toMs], at) => {
