@@ -114,6 +114,7 @@ function podInsights(workload: Entry, atMs: number): InsightResult {
     if (fromMs === null || fromMs <= atMs) due.push([pod, problem])
     else nextMs = Math.min(nextMs ?? fromMs, fromMs)
   }
+  if (due.length === 0) return { insights: [], nextMs }
   due.sort(([a], [b]) => a.keyId - b.keyId)
   const insights = podKinds.flatMap((kind) => {
     const found = due.filter(([, problem]) => problem.kind === kind)

@@ -42,6 +42,7 @@ export class WorkloadModel {
   readonly #autoscalers = new KeyedSets<string, Entry>()
   readonly #podsOnNode = new KeyedSets<string, Entry>()
   readonly #podsOfClaim = new KeyedSets<string, Entry>()
+  readonly #unboundClaims = new KeyedSets<string, Entry>()
   readonly #named = new Map<string, Entry>()
 
   /** Adds or replaces an object, and adds the workloads and Services that it may affect to `touched`. */
@@ -171,6 +172,7 @@ export class WorkloadModel {
 
   /** Returns the distinct unbound claims that the workload's Pods mount. */
   pendingClaimsOf(workload: Entry): Entry[] {
+    if (this.#unboundClaims.of(workload.namespace).size === 0) return []
     const found = new Set<Entry>()
     for (const pod of podsUnder(workload)) {
       for (const name of pod.facts.pod?.claims ?? []) {
@@ -204,6 +206,7 @@ export class WorkloadModel {
       this.#services.add(namespace, entry)
       this.#named.set(nameKey(resource, namespace, name), entry)
     }
+    if (facts.claim?.bound === false) this.#unboundClaims.add(namespace, entry)
     if (facts.slice !== null) this.#slices.add(`${namespace}/${facts.slice.service}`, entry)
     if (facts.autoscaler !== null) {
       this.#autoscalers.add(`${namespace}/${facts.autoscaler.targetKind}/${facts.autoscaler.targetName}`, entry)
@@ -228,6 +231,7 @@ export class WorkloadModel {
     }
     this.#workloads.delete(namespace, entry)
     if (facts.service !== null) this.#services.delete(namespace, entry)
+    if (facts.claim !== null) this.#unboundClaims.delete(namespace, entry)
     if (facts.slice !== null) this.#slices.delete(`${namespace}/${facts.slice.service}`, entry)
     if (facts.autoscaler !== null) {
       this.#autoscalers.delete(`${namespace}/${facts.autoscaler.targetKind}/${facts.autoscaler.targetName}`, entry)
