@@ -7,7 +7,7 @@ import { measureWork, type Phases } from './support/work/measureWork'
 /** A commit that raises one of these numbers must say why. Lower a number when the work has become less. */
 const budgets: Phases = {
   idleMinute: {
-    statements: 3430,
+    statements: 1342,
     rowsRead: 1842,
     commits: 105,
     decodedValues: 36,
@@ -15,10 +15,10 @@ const budgets: Phases = {
     ruleEvaluations: 694,
   },
   thousandChanges: {
-    statements: 5461,
-    rowsRead: 8332,
+    statements: 4306,
+    rowsRead: 8327,
     commits: 138,
-    decodedValues: 1107,
+    decodedValues: 1099,
     unpackedValues: 48,
     ruleEvaluations: 441,
   },
