@@ -1,5 +1,5 @@
 import type { Incident, IncidentFact } from '../contract'
-import { factKinds } from '../contract/clusters/factKinds'
+import { factKinds } from '../contract/plain'
 import { exactNumber, plural } from './units'
 
 export const factsHeading = 'Observed'

@@ -1,4 +1,5 @@
 import type { CauseKind, IncidentCause } from '../contract'
+import { listText } from '../core/text/listText'
 import { contains, overlaps, widened } from '../core/time/timeSpan'
 import { detectorOf } from './detectors'
 import type { Election } from './elections/election'
@@ -13,8 +14,8 @@ import type { Symptom } from './symptoms'
 /** Scrapes can show a cause and its effect this far apart. */
 const lagMs = 15_000
 
-/** Returns the fact that states a cause on these members. It is given the facts of the cause's time. */
-type Statement = (facts: readonly Fact[], members: readonly string[]) => Fact | undefined
+/** Returns the fact that states a cause. It is given the facts of the cause's time. */
+type Statement = (facts: readonly Fact[], cause: DetectorFinding) => Fact | undefined
 
 const anywhere =
   (kind: Fact['kind']): Statement =>
@@ -23,7 +24,7 @@ const anywhere =
 
 const onEachMember =
   (...kinds: readonly Fact['kind'][]): Statement =>
-  (facts, members) => {
+  (facts, { members }) => {
     const found = members.map((name) => facts.find((one) => kinds.includes(one.kind) && one.members.includes(name)))
     return found.includes(undefined) ? undefined : found[0]
   }
@@ -31,13 +32,24 @@ const onEachMember =
 /** Such a fact does not say which member is at fault, so it states no cause that blames one. */
 const withoutBlame =
   (kind: Fact['kind']): Statement =>
-  (facts, members) =>
-    members.length === 0 ? anywhere(kind)(facts, members) : undefined
+  (facts, cause) =>
+    cause.members.length === 0 ? anywhere(kind)(facts, cause) : undefined
+
+/** A process's last line does not say why the member was still absent long after its next start. */
+const endedBy =
+  (kind: Fact['kind']): Statement =>
+  (facts, cause) => {
+    const events = facts
+      .filter((one) => one.kind === kind || (one.kind === 'process-started' && one.fromMs < cause.toMs - lagMs))
+      .sort((a, b) => a.fromMs - b.fromMs)
+    const last = cause.members.flatMap((name) => events.findLast(({ members }) => members.includes(name)) ?? [])
+    return onEachMember(kind)(last, cause)
+  }
 
 const statedBy: Partial<Record<CauseKind, Statement>> = {
-  'failed-start': onEachMember('fatal-line'),
-  'member-crash': onEachMember('fatal-line'),
-  'member-stopped': onEachMember('signal'),
+  'failed-start': endedBy('fatal-line'),
+  'member-crash': endedBy('fatal-line'),
+  'member-stopped': endedBy('signal'),
   'quota-exceeded': anywhere('nospace-alarm'),
   corruption: withoutBlame('corrupt-alarm'),
   // Silence alone also fits a fault between etcdscope and the cluster.
@@ -49,6 +61,12 @@ const statedBy: Partial<Record<CauseKind, Statement>> = {
   'certificate-expired': anywhere('certificate-expired'),
   'mass-deletion': anywhere('keys-deleted'),
   'storage-failure': anywhere('storage-check-failed'),
+}
+
+/** The detectors of these kinds put further inferences into their titles, which the fact does not state. */
+const statedTitles: Partial<Record<CauseKind, (names: string) => string>> = {
+  'quorum-lost': () => 'Quorum lost',
+  'member-crash': (names) => `${names} exited with an error`,
 }
 
 /** A detector cannot confirm its finding, but its doubts count. */
@@ -68,13 +86,16 @@ export function assess(
 ): Pick<IncidentCause, 'confidence' | 'check' | 'fact' | 'unexplained' | 'title' | 'summary' | 'damagedMemberIds'> {
   const { kind, members, title, summary, suspectedTitle, damagedMemberIds = [] } = cause
   const near = facts.filter((one) => overlaps(one, cause, lagMs))
-  const stated = isDoubted(cause) ? undefined : statedBy[kind]?.(near, members)
+  const stated = isDoubted(cause) ? undefined : statedBy[kind]?.(near, cause)
   const [fact] = listFacts(stated ? [stated] : []).facts
   const unexplained = unexplainedBy(cause, incident)
   // Damage does not depend on whether it caused this incident.
   const damage = damagedMemberIds.length > 0 && { damagedMemberIds: [...damagedMemberIds] }
   const common = { ...(fact && { fact }), unexplained, ...damage }
-  if (fact && unexplained.length === 0) return { confidence: 'confirmed', check: null, title, summary, ...common }
+  if (fact && unexplained.length === 0) {
+    const statedTitle = statedTitles[kind]?.(listText(members)) ?? title
+    return { confidence: 'confirmed', check: null, title: statedTitle, summary, ...common }
+  }
   const [alternatives, check = 'Check whether the problem ends when this condition alone has ended.'] =
     (fact ? null : rivalsOf(cause)) ?? []
   return {

@@ -16,7 +16,7 @@ const browsers = [
 /** `text` comes from the demo's data, so a screen that shows only its frame fails. `shape` selects a part of a drawing. */
 const screens = [
   { path: 'overview', text: /Rollout failed.*PAYMENTS_URL/ },
-  { path: 'incidents', text: /Slow disk on demo-1/ },
+  { path: 'incidents', text: /Suspected: slow disk on demo-1/ },
   { path: 'metrics', text: /Disk sync duration[\s\S]*demo-1/, shape: '.recharts-curve' },
   { path: 'members', text: /Slow WAL fsync/ },
   { path: 'revisions', text: /\d changes\/s/, shape: '.recharts-curve, .recharts-rectangle' },
@@ -79,7 +79,7 @@ for (const { name, tag, start } of browsers) {
     })
 
     it.each([
-      { list: 'incidents', link: 'Slow disk on demo-1', text: /fsync/ },
+      { list: 'incidents', link: 'Suspected: slow disk on demo-1', text: /fsync/ },
       { list: 'workloads', link: 'checkout', text: /has no key PAYMENTS_URL/ },
     ])('opens $link from the $list', async ({ list, link, text }) => {
       await driver.get(`${address}/c/demo/${list}`)

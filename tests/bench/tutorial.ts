@@ -61,7 +61,7 @@ async function followTutorial(page: Page): Promise<void> {
   await page.waitForURL(/members\/incidents/)
   await see('Likely causes')
   await screenshot('tutorial-incident')
-  await select('Slow disk on demo-1')
+  await select('Suspected: slow disk on demo-1')
   await page.waitForURL(/demo\/incidents/)
 
   await navigate('Main', 'Workloads')

@@ -13,8 +13,9 @@ type Listed = Pick<Incident, 'facts' | 'omittedFacts'>
 const maxFacts = 50
 /** A log line or a scrape can report an event this long after the incident's last step. */
 const lagMs = 5_000
+const quotations: readonly Fact['kind'][] = ['fatal-line', 'exit-line', 'signal', 'error-line', 'handshake-rejected']
 /** The text of these kinds has addresses, times or counts that differ each time. */
-const varying: readonly Fact['kind'][] = ['fatal-line', 'exit-line', 'error-line', 'handshake-rejected', 'keys-deleted']
+const varying: readonly Fact['kind'][] = [...quotations, 'keys-deleted']
 
 const keyOf = ({ kind, members, text }: Pick<Fact, 'kind' | 'members' | 'text'>) =>
   `${kind} ${members} ${varying.includes(kind) ? text.replace(/\d[\d,]*/g, '') : text}`
@@ -54,6 +55,11 @@ export function mergedFacts(known: Listed, found: Listed, seesAll: boolean): Lis
   }
   return limited([...all.values()], found.omittedFacts)
 }
+
+/** Rollups blur the time of a fact that comes from metrics, but the log keeps its times. */
+export const quotedFacts = ({ facts = [] }: Listed): Listed => ({
+  facts: facts.filter(({ kind }) => quotations.includes(kind)),
+})
 
 function limited(all: readonly IncidentFact[], omitted = 0) {
   const facts = mainFacts(all, maxFacts)

@@ -2,7 +2,7 @@ import type { IncidentCause } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { severitiesDescending } from '../../format/severity'
 import type { IncidentRecord } from '../../store'
-import { mergedFacts } from '../facts/listFacts'
+import { mergedFacts, quotedFacts } from '../facts/listFacts'
 import type { Sighting } from './sightings'
 
 /** The rules by which a stored incident may change. */
@@ -74,7 +74,10 @@ export function reassessed(
   const quoted = new Set(assessments.flatMap(({ causes }) => logEvidenceOf(causes)))
   const hasNewLog = logEvidenceOf(found.causes).some((text) => !quoted.has(text))
   const isAsStrong = strengthOf(found.causes) >= strengthOf(known.causes)
-  const withFacts = { ...known, ...mergedFacts(known, found, false) }
+  const withFacts =
+    known.facts === undefined && !hasRawSamples
+      ? known
+      : { ...known, ...mergedFacts(known, hasRawSamples ? found : quotedFacts(found), false) }
   if (!hasNewLog && !(hasRawSamples && isAsStrong && beliefOf(found.causes) !== beliefOf(known.causes)))
     // A log that arrives late can add a fact that no detector quotes.
     return (withFacts.facts?.length ?? 0) > (known.facts?.length ?? Infinity)

@@ -35,7 +35,11 @@ async function alertOnLeaderChurn(page: Page): Promise<void> {
 
 async function investigateIncident(page: Page): Promise<void> {
   await navigate(page, 'Incidents')
-  await page.getByRole('main').getByRole('link', { name: 'Slow disk on demo-1', exact: true }).first().click()
+  await page
+    .getByRole('main')
+    .getByRole('link', { name: 'Suspected: slow disk on demo-1', exact: true })
+    .first()
+    .click()
   await page.getByText('iostat').first().waitFor()
   await saveScreenshot(page, 'guide-incident')
 }

@@ -90,8 +90,8 @@ it('opens an incident from the timeline with the keyboard, and says if the timel
   const { page, errors } = await openPage('/c/demo/incidents')
   const timeline = page.getByRole('group', { name: 'Incidents by cause' })
   const bar = timeline
-    .getByRole('list', { name: /^Slow disk: \d+ incident/ })
-    .getByRole('link', { name: /^Slow disk on demo-1/ })
+    .getByRole('list', { name: /^Slow disk \(suspected\): \d+ incident/ })
+    .getByRole('link', { name: /^Suspected: slow disk on demo-1/ })
   await bar.first().press('Enter')
   await page.getByText('iostat').first().waitFor()
 
@@ -127,8 +127,7 @@ it('answers why the leader changed, what broke a workload, and who changed its C
   const main = page.getByRole('main')
   await main.getByRole('row').filter({ hasText: 'Slow WAL fsync' }).first().click()
   await page.getByRole('link', { name: 'Open leader change' }).click()
-  // The incident has confirmed the slow disk, so its elections do not call it a possibility.
-  await main.getByText(/Slow WAL fsync: The disk of demo-1 is slow/).waitFor()
+  await main.getByText(/Likely cause: Slow WAL fsync\. The disk of demo-1 is slow/).waitFor()
   // The legend must show the high latency at the leader change, although the disk recovers by the end of the range.
   await main
     .getByRole('button', { name: /^demo-1 (\d{3} ms|[\d.]+ s)$/ })
@@ -172,7 +171,7 @@ it('has data in every panel of every screen', async () => {
   const [change] = (await getFromDemo('/leader-changes?from=-20m&to=-5m')).items
   const screens = {
     overview: 'Recent configuration changes',
-    incidents: 'demo-2 crashed',
+    incidents: 'slow disk on demo-1',
     [`incidents/${incident.id}`]: 'What changed in the metrics',
     members: 'Peer round trip',
     [`members/incidents/${change.term}`]: 'Likely causes',
