@@ -22,18 +22,18 @@ const slowLines = (fromMs: number, count = 60) =>
 
 describe('support bundles', () => {
   it('reports one fatal exit as one crash', async () => {
-    expect(titlesOf(await analyze(bundle('one-fatal')))).toEqual(['m2 crashed'])
+    expect(titlesOf(await analyze(bundle('one-fatal')))).toEqual(['m2 exited with an error'])
   })
 
   it('names a removal as the cause of an election, and stops counting the removed member', async () => {
     const data = await analyze(bundle('replaced-member'))
-    expect(titlesOf(data)).toEqual(['Quorum lost', 'n1 was removed from the cluster'])
+    expect(titlesOf(data)).toEqual(['Suspected: quorum lost', 'n1 was removed from the cluster'])
     expect(reportPage(data)).toMatch(/A quorum needs 2 of 3 voting members.*n3 was re-elected/s)
   })
 
   it('does not count a learner as a voter, or as a sign that the cluster has a leader', async () => {
     const data = await analyze(bundle('learner-quorum'))
-    expect(titlesOf(data)).toEqual(['Quorum lost', expect.stringMatching(/^m5 down/)])
+    expect(titlesOf(data)).toEqual(['Suspected: quorum lost', expect.stringMatching(/^m5 down/)])
     const page = reportPage(data)
     expect(page).toMatch(/m6 was added as a learner.*m6 was promoted to a voter/s)
     expect(page).toContain('The leader changed from m2 to m4 in term 4')
@@ -43,7 +43,11 @@ describe('support bundles', () => {
 
   it('counts a voter that never started, and does not report a replacement as a restart', async () => {
     const data = await analyze(bundle('replaced-in-place'))
-    expect(titlesOf(data)).toEqual(['m3 crashed', 'Quorum lost', expect.stringMatching(/^m1 has no leader/)])
+    expect(titlesOf(data)).toEqual([
+      'Suspected: m3 crashed',
+      'Suspected: quorum lost',
+      expect.stringMatching(/^m1 has no leader/),
+    ])
     const page = reportPage(data)
     expect(page).toContain('A quorum needs 3 of 4 voting members.')
     expect(page).toMatch(/Member m2 was removed.*Member m2 was added as a voter/s)
@@ -64,7 +68,7 @@ describe('support bundles', () => {
   it('joins rotated logs, and names a peer from the logs of the others', async () => {
     const data = await analyze(bundle('rotated-quorum'))
     expect(namesOf(data)).toEqual(['n1', 'n2', 'n3', 'n4'])
-    expect(data.listed.items[0]).toMatchObject({ title: 'Quorum lost', severity: 'critical' })
+    expect(data.listed.items[0]).toMatchObject({ title: 'Suspected: quorum lost', severity: 'critical' })
     expect(reportPage(data)).toContain('<td>n1 (removed)')
     const checks = checksOf(data.input.checks)
     expect(JSON.stringify(checks)).not.toContain('n1')
@@ -79,7 +83,7 @@ describe('support bundles', () => {
     const data = await analyze(bundle('must-gather'))
     expect([namesOf(data), titlesOf(data)]).toEqual([
       ['m1', 'm2', 'm3'],
-      ['m2 crashed', 'Slow disk on m2'],
+      ['Suspected: m2 crashed', 'Suspected: slow disk on m2'],
     ])
     expect(reportPage(data)).toMatch(/<b>WAL fsync.*estimated from the buckets/s)
   })
@@ -209,7 +213,7 @@ describe('log files', () => {
     const data = await analyze(
       saved({ ...logs, 'x.log': before, 'y.log': before, 'z.log': slowLines(truth.faultFromMs, 9) }),
     )
-    expect([namesOf(data), titlesOf(data)]).toEqual([['m0', 'm1', 'm2'], ['Quorum lost']])
+    expect([namesOf(data), titlesOf(data)]).toEqual([['m0', 'm1', 'm2'], ['Suspected: quorum lost']])
     expect(reportPage(data)).toMatch(/unidentified-1, unidentified-2, unidentified-3 could not be matched/)
   })
 
