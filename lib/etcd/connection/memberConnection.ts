@@ -23,7 +23,7 @@ import {
   toMemberList,
   toPermission,
 } from './etcd3Responses'
-import { loginOf } from './login'
+import { createLogin, loginOf } from './login'
 import { trackSockets } from './trackSockets'
 
 /**
@@ -86,7 +86,7 @@ export function connectMember(
   const destroySockets = trackSockets(credentials)
   const client = new Client(endpoint.authority, credentials, channelOptions)
   const auth = settings.auth
-  const login = loginOf(settings)
+  let login = loginOf(settings)
   const closed = new AbortController()
   let etcd3: Etcd3 | undefined
 
@@ -160,7 +160,7 @@ export function connectMember(
   async function unary<Response>(method: string, send: Send<Response>, options: CallOptions = {}): Promise<Response> {
     // The login runs beside this call, because the caller of the one that timed out may have closed its connection.
     void login.renew(endpointUrl, { authenticate: () => authenticate(closed.signal), clock })
-    let waited = false
+    let awaitedToken: string | null | undefined
     for (let attempt = 1; ; attempt++) {
       const token = attempt === 1 && openMethods.has(method) ? login.cachedToken : await tokenFor(options.signal)
       try {
@@ -170,9 +170,13 @@ export function connectMember(
         if (!shouldRetry) throw await explain(method, error, options)
       }
       // A new token may not have reached this member yet, so keep it and wait once. Otherwise, drop the rejected token.
-      if (!waited && login.isNew(token, clock.nowMs())) await clock.sleep(newTokenWaitMs, options.signal)
-      else login.drop(token)
-      waited = true
+      if (attempt === 1 && login.isNew(token, clock.nowMs())) {
+        awaitedToken = token
+        await clock.sleep(newTokenWaitMs, options.signal)
+      } else if (token === awaitedToken && login === loginOf(settings)) {
+        // Members with different signing keys would otherwise keep replacing each other's token.
+        login = createLogin()
+      } else login.drop(token)
     }
   }
 
