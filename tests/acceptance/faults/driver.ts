@@ -14,6 +14,7 @@ import { clientFaults } from './clientFaults'
 import { clusterFaults } from './clusterFaults'
 import { FaultCluster, type Node } from './faultCluster'
 import { harmless } from './harmless'
+import { maintenanceFaults } from './maintenanceFaults'
 import { memberFaults } from './memberFaults'
 import { misleadingFaults } from './misleadingFaults'
 import { operatorFaults } from './operatorFaults'
@@ -26,6 +27,7 @@ export const scenarios: readonly Scenario[] = [
   operatorFaults,
   clusterFaults,
   misleadingFaults,
+  maintenanceFaults,
   harmless,
 ].flat()
 
@@ -65,8 +67,8 @@ export async function recordScenario(scenario: Scenario, options: Options): Prom
     }
     await scenario.prepare?.(run)
     const endpoints = cluster.nodes.map(({ url }) => url).join(',')
-    const hashInterval = scenario.hashIntervalMs === undefined ? [] : [String(scenario.hashIntervalMs)]
-    const collector = cluster.spawn(process.execPath, [collectorFile, databaseUrl, journal, endpoints, ...hashInterval])
+    const optional = [String(scenario.hashIntervalMs ?? ''), scenario.password ?? '']
+    const collector = cluster.spawn(process.execPath, [collectorFile, databaseUrl, journal, endpoints, ...optional])
     const requests = runLoad(
       cluster.nodes,
       scenario.requestIntervalMs ?? pick('requestIntervalMs', 400, 900),

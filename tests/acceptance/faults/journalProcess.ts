@@ -9,11 +9,11 @@ import { journaledMethods, toJson } from '../../support/history/faultRecording'
 
 /**
  * The real collector with its default intervals. It also appends what it stores about the members to a journal.
- * Usage: `node <bundle> <databaseUrl> <journal> <endpoint,…> [hashIntervalMs]`.
+ * Usage: `node <bundle> <databaseUrl> <journal> <endpoint,…> [hashIntervalMs] [password]`.
  */
-const [databaseUrl = '', journal = '', endpoints = '', hashInterval] = process.argv.slice(2)
+const [databaseUrl = '', journal = '', endpoints = '', hashInterval, password] = process.argv.slice(2)
 const { statusIntervalMs, metricsIntervalMs, commitIntervalMs } = clusterDefaults
-const hashIntervalMs = Number(hashInterval ?? clusterDefaults.hashIntervalMs)
+const hashIntervalMs = Number(hashInterval || clusterDefaults.hashIntervalMs)
 const stores = await openCollectorStores(databaseUrl)
 const writer = new Proxy(stores.writer, {
   get(target, name) {
@@ -33,7 +33,9 @@ const tls = endpoints.startsWith('https:')
   ? { ca: pem('ca.crt'), cert: pem('client.crt'), key: pem('client.key'), serverName: null }
   : null
 startCollector({
-  clusters: [clusterSettings(endpoints.split(','), { ...intervals, tls })],
+  clusters: [
+    clusterSettings(endpoints.split(','), { ...intervals, tls, auth: password ? { user: 'root', password } : null }),
+  ],
   writer,
   fingerprintKey: Buffer.alloc(32, 7),
   clock: systemClock,

@@ -29,6 +29,8 @@ export interface Scenario {
   /** The time between two requests of the ordinary load to one member. Without it, the seed decides. */
   readonly requestIntervalMs?: number
   readonly hashIntervalMs?: number
+  /** The password with which the collector logs in as root. */
+  readonly password?: string
   /** Runs before the collector starts. */
   prepare?(run: Run): Promise<unknown>
   /** Injects the fault, and repairs it before it resolves. */
