@@ -80,11 +80,17 @@ function operationsOf(timeline: Timeline): TimedOperation[] {
   return [
     ...compactionsOf(timeline).map((one) => operation('compaction', one, 'The history was compacted.')),
     ...defragmentationsOf(timeline).map((one) =>
-      operation(
-        'defragmentation',
-        one,
-        `${one.member} was defragmented${one.tookMs > 0 ? ` in ${formatDuration(one.tookMs)}` : ''}.`,
-      ),
+      Number.isNaN(one.tookMs)
+        ? operation(
+            'defragmentation',
+            { ...one, toMs: one.fromMs + one.seenMs },
+            `${one.member} began a defragmentation.`,
+          )
+        : operation(
+            'defragmentation',
+            one,
+            `${one.member} was defragmented${one.tookMs > 0 ? ` in ${formatDuration(one.tookMs)}` : ''}.`,
+          ),
     ),
     ...outagesOf(timeline)
       .filter(({ end }) => end === 'restarted')

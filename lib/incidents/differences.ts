@@ -21,6 +21,7 @@ const produces: readonly (readonly [RegExp, readonly CauseKind[]])[] = [
   [/^snapshot/, ['snapshot-transfer', 'memory-growth']],
   [/^max-(request|concurrent)/, ['rejected-requests', 'large-values', 'corruption']],
   [/-dir$/, ['failed-start', 'data-loss', 'corruption']],
+  [/^peer-.*-file$/, ['peer-tls', 'member-isolated', 'failed-start']],
   [/^peerAddress$/, [...peerFaults, 'failed-start']],
   [/^clientAddress$/, ['member-down', 'member-stopped', 'client-tls', 'traffic-drop', 'storage-failure']],
 ]
@@ -32,7 +33,10 @@ function adviceOn(timeline: Timeline, name: string, member: string, now: Reading
   const id = timeline.historyOf(member)?.memberId
   if (name === 'peerAddress')
     return `Compare the peer URL of ${member} with \`etcdctl member list\`. If they differ, run \`etcdctl member update ${id} --peer-urls=NEW_URL\`, or restore the previous address.`
-  if (name === 'clientAddress') return `Check that clients and etcdscope use the new client address of ${member}.`
+  if (name === 'clientAddress' && now.urls && now.urls.advertised === usual.urls?.advertised)
+    return `${member} now listens on ${now.urls.listened} instead of ${usual.urls.listened}, but still advertises ${now.urls.advertised}. Check its \`--listen-client-urls\`.`
+  if (name === 'clientAddress')
+    return `${member} now advertises ${now.urls?.advertised} instead of ${usual.urls?.advertised}. Check that clients and etcdscope use the new address.`
   if (isAddress(name)) return null
   if (name === 'version' && compareVersions(minorVersion(now.text), minorVersion(usual.text)) < 0)
     return `This is a downgrade. Unless \`etcdctl downgrade enable\` prepared it, start etcd ${usual.text} on ${member} again.`

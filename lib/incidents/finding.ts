@@ -1,5 +1,6 @@
 import type { CauseEvidence, CauseKind, Incident } from '../contract'
 import { listText } from '../core/text/listText'
+import { shortenError } from '../core/text/shortenError'
 import { hullOf, lengthOf, type TimeSpan } from '../core/time/timeSpan'
 import { formatDuration, formatMetric } from '../format/units'
 import type { MassDeletion } from './deletions/deletionTracker'
@@ -138,18 +139,14 @@ export function metricClue(weight: number, signal: Signal, text: string): Clue {
   return { weight, text, source: 'metric', metric: signals[signal].metric }
 }
 
-const maxQuoteLength = 240
-
 export function logClue(weight: number, line: TimelineLogLine | undefined): Clue | false {
   if (line === undefined) return false
-  const text = textOf(line)
-  const quote = text.length > maxQuoteLength ? `${text.slice(0, maxQuoteLength)}…` : text
-  return { weight, text: `${line.member} logged: ${quote}`, source: 'log' }
+  return { weight, text: `${line.member} logged: ${shortenError(textOf(line))}`, source: 'log' }
 }
 
 /** Quotes a line as a sentence. */
 export const quoteOf = (line: TimelineLogLine) =>
-  `${line.member} logged: ${textOf(line).slice(0, 200).replace(/\.$/, '')}.`
+  `${line.member} logged: ${shortenError(textOf(line)).replace(/\.$/, '')}.`
 
 /** Returns "for 5 s", or "3 times within 29 s, for 15 s in total". */
 export function durationsText(spans: readonly TimeSpan[]): string {

@@ -29,6 +29,7 @@ export function networkOutage(timeline: Timeline, member: string, silences: read
     title: `${member} ${silences.length > 1 ? 'keeps losing' : 'lost'} its network`,
     summary: `${silent} ${text}`,
     nextStep: `Check the network interface, the switch port, the routes and the firewall of the host of ${member}.`,
+    rivals: null,
     shared: lostNetwork,
     clues: [stateClue(0.6, silent), { weight: 0.3, source: 'log', text } satisfies Clue],
   }

@@ -1,4 +1,4 @@
-import { chained, hullOf, lengthOf, widened } from '../../core/time/timeSpan'
+import { chained, hullOf, lengthOf, overlaps, widened } from '../../core/time/timeSpan'
 import { formatBytes, formatDuration } from '../../format/units'
 import { type Detector, metricClue } from '../finding'
 import { episodesOf } from '../timeline/episodes'
@@ -22,7 +22,7 @@ function blockedUntil(timeline: Timeline, member: string, startMs: number): numb
   return span.toMs
 }
 
-/** Returns the defragmentations of each member. `tookMs` is NaN until etcd reports it. */
+/** Returns the defragmentations of each member. `tookMs` is NaN until etcd reports it, and `seenMs` is how long its gauge was set. */
 export function defragmentationsOf(timeline: Timeline) {
   return timeline.members.flatMap((member) => {
     const members = [member]
@@ -50,7 +50,13 @@ export function defragmentationsOf(timeline: Timeline) {
         const [start] = linesIn(timeline, { ...span, members }, 'defrag-started')
         const [end] = linesIn(timeline, { ...span, members }, 'defrag-finished')
         const measuredMs = timeline.peak('defragmentationTime', member, span) * 1000
-        return { ...span, member, members, tookMs: measuredMs || (start && end ? end.atMs - start.atMs : Number.NaN) }
+        const tookMs = measuredMs || (start && end ? end.atMs - start.atMs : Number.NaN)
+        // One scrape that finds it in progress fills a whole interval, but proves no duration.
+        const seenMs = Math.max(
+          0,
+          ...running.filter((one) => overlaps(one, span)).map((one) => lengthOf(one) - timeline.scrapeMs),
+        )
+        return { ...span, member, members, tookMs, seenMs }
       })
   })
 }
@@ -63,26 +69,23 @@ export const defragmentation: Detector = {
   explains: [],
   quietWhen: {},
   detect: (timeline) =>
-    defragmentationsOf(timeline).map(({ member, tookMs, ...episode }) => {
-      // One scrape that finds it in progress fills a whole interval, but proves no duration.
+    defragmentationsOf(timeline).map(({ member, tookMs, seenMs, ...episode }) => {
+      // Without an end, the period is a guess from the slow reads. It ranks the cause, but is no duration.
       const blockedMs = Number.isNaN(tookMs) ? Math.max(0, lengthOf(episode) - timeline.scrapeMs) : tookMs
-      const known = Number.isNaN(tookMs) ? `at least ${formatDuration(blockedMs)}` : formatDuration(tookMs)
-      const duration = blockedMs > 0 ? known : 'an unknown time'
+      const fact = Number.isNaN(tookMs)
+        ? `${member} ${seenMs > 0 ? `ran a defragmentation for at least ${formatDuration(seenMs)}` : 'began a defragmentation'}, and no end of it was seen.`
+        : `${member} was defragmented for ${formatDuration(tookMs)}.`
       const sizes = timeline.within('dbSize', member, widened(episode, 2 * stepMs))
       const [before = 0, after = 0] = [sizes[0], sizes.at(-1)]
       return {
         ...episode,
         opens: blockedMs >= 2_000 ? 'info' : null,
         title: `Defragmentation of ${member}`,
-        summary: `${member} ${Number.isNaN(tookMs) ? `ran a defragmentation for ${duration}, and no end of it was seen` : `was defragmented for ${duration}`}. A member serves no requests during that time.`,
+        summary: `${fact} A member serves no requests during that time.`,
         nextStep:
           'Defragment one member at a time and outside peak hours. Move leadership and clients away from it first.',
         clues: [
-          metricClue(
-            blockedMs >= 1_000 ? 0.92 : blockedMs >= 200 ? 0.45 : 0.1,
-            'defragmentationTime',
-            `${member} defragmented its database for ${duration}.`,
-          ),
+          metricClue(blockedMs >= 1_000 ? 0.92 : blockedMs >= 200 ? 0.45 : 0.1, 'defragmentationTime', fact),
           after < 0.95 * before &&
             metricClue(0.04, 'dbSize', `Its database shrank from ${formatBytes(before)} to ${formatBytes(after)}.`),
         ],

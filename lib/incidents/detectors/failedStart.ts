@@ -1,10 +1,11 @@
+import { shortenError } from '../../core/text/shortenError'
 import { lengthOf, widened } from '../../core/time/timeSpan'
 import { option, sh } from '../../format/shellQuote'
 import { formatDuration } from '../../format/units'
 import { isStartError } from '../../logs/parse/startErrors'
 import { memberFailure } from '../explainedInputs'
 import { type Detector, logClue, quoteOf, type SharedFault, type Suspicion, stateClue } from '../finding'
-import { linesIn, type TimelineLogLine, textOf } from '../timeline/logLines'
+import { isOwnMismatch, linesIn, type TimelineLogLine, textOf } from '../timeline/logLines'
 import { lacksQuorum, type MemberOutage, outagesOf, severityOfOutage } from '../timeline/outages'
 import type { Timeline } from '../timeline/timeline'
 
@@ -28,14 +29,33 @@ export function failedStartsOf(timeline: Timeline, outage: MemberOutage) {
   return rejected.length > 0 ? rejected : exits.length >= 3 && lines.length === 0 ? exits : []
 }
 
-const stepFor = (names: string, isFlagError: boolean) =>
-  isFlagError
-    ? `Correct the flags or the configuration file of ${names}, and start etcd again. The data needs no repair. After an upgrade, make the same correction on the other members before you restart them.`
-    : `Fix the logged error, or undo the last change to the version, flags or files of ${names}. If the data turns out to be damaged, run \`etcdscope recover\`.`
+function stepFor(names: string, error: string): string {
+  if (isStartError(error))
+    return `Correct the flags or the configuration file of ${names}, and start etcd again. The data needs no repair. After an upgrade, make the same correction on the other members before you restart them.`
+  if (/member count is unequal|unmatched member while checking PeerURLs|PeerURLs: no match found/.test(error))
+    return `Set \`--initial-cluster\` of ${names} to exactly the members and peer URLs that \`etcdctl member list\` shows, including its own, and start etcd again.`
+  return `Fix the logged error, or undo the last change to the version, flags or files of ${names}. If the data turns out to be damaged, run \`etcdscope recover\`.`
+}
+
+/** Describes the last of the errors with which a member exited while it tried to start. */
+export function describeFailedStart(errors: readonly TimelineLogLine[]) {
+  // Go repeats the message of a panic without the fields that hold its reason.
+  const repeated = errors.at(-1)?.message.replace(/^panic: /, '')
+  const line = errors.findLast(({ message }) => message === repeated) ?? errors.at(-1)
+  if (line === undefined) return undefined
+  const { member } = line
+  return {
+    line,
+    rivals: null,
+    title: `${member} fails to start`,
+    summary: `${member} exits with an error while it starts: ${shortenError(textOf(line)).replace(/\.$/, '')}.`,
+    nextStep: stepFor(member, textOf(line)),
+  }
+}
 
 /** The same error on another member has other names, addresses and IDs in it. */
 function sharedError(line: TimelineLogLine): SharedFault {
-  const [quote, isFlagError] = [quoteOf(line), isStartError(line.message)]
+  const [quote, error] = [quoteOf(line), textOf(line)]
   return {
     fault: textOf(line)
       .replaceAll(line.member, '')
@@ -43,7 +63,7 @@ function sharedError(line: TimelineLogLine): SharedFault {
     describe: (names) => ({
       title: `${names} fail to start`,
       summary: `${names} exit with the same error while they start. ${quote}`,
-      nextStep: stepFor(names, isFlagError),
+      nextStep: stepFor(names, error),
     }),
   }
 }
@@ -59,21 +79,17 @@ export const failedStart: Detector = {
   detect: (timeline) =>
     outagesOf(timeline).flatMap((outage) => {
       const { member } = outage
-      const errors = failedStartsOf(timeline, outage)
-      // Go repeats the message of a panic without the fields that hold its reason.
-      const repeated = errors.at(-1)?.message.replace(/^panic: /, '')
-      const last = errors.findLast(({ message }) => message === repeated) ?? errors.at(-1)
-      if (last === undefined) return hangingStart(timeline, outage)
+      const failure = describeFailedStart(failedStartsOf(timeline, outage))
+      if (failure === undefined) return hangingStart(timeline, outage)
+      const { line, ...texts } = failure
       return {
         ...outage,
+        ...texts,
         opens: 'warning' as const,
-        title: `${member} fails to start`,
-        summary: `${member} exits with an error while it starts: ${textOf(last).slice(0, 200).replace(/\.$/, '')}.`,
-        nextStep: stepFor(member, isStartError(last.message)),
-        shared: sharedError(last),
+        shared: sharedError(line),
         clues: [
           stateClue(0.35, `${member} did not respond for ${formatDuration(lengthOf(outage))}.`),
-          logClue(0.6, last),
+          logClue(0.6, line),
         ],
       }
     }),
@@ -91,11 +107,8 @@ function hangingStart(timeline: Timeline, outage: MemberOutage): Suspicion[] {
   const hasEnded = linesIn(timeline, waiting, 'ready', 'signal', 'panic', 'fatal').length > 0
   if (hasEnded || lacksQuorum(timeline, waiting.toMs)) return []
   const [locked] = linesIn(timeline, waiting, 'database-locked')
-  const mismatches = linesIn(timeline, waiting, 'cluster-mismatch')
-  // A mismatch in a request that the member received can come from a stray member of another cluster.
-  const ignored = mismatches.find(({ message }) => message.startsWith('request sent was ignored'))
-  const error =
-    locked ?? ignored ?? mismatches[0] ?? linesIn(timeline, waiting, 'peer-unhealthy', 'peer-inactive', 'other').at(-1)
+  const ignored = linesIn(timeline, waiting, 'cluster-mismatch').find(isOwnMismatch)
+  const error = locked ?? ignored ?? linesIn(timeline, waiting, 'peer-unhealthy', 'peer-inactive', 'other').at(-1)
   const text = `${member} started, but did not become ready for ${formatDuration(toMs - start.atMs)}.`
   return [
     {
@@ -105,6 +118,7 @@ function hangingStart(timeline: Timeline, outage: MemberOutage): Suspicion[] {
       summary: `${text} It may be unable to reach its peers.`,
       nextStep: `Compare the peer URLs and the cluster of ${member} with \`etcdctl member list\`, and check DNS and the firewall.`,
       ...(ignored && {
+        rivals: null,
         title: `${member} belongs to a different cluster`,
         summary: `${text} Its peers ignore it, because its cluster ID differs from theirs.`,
         nextStep: `Check whether ${member} started with the wrong data directory, or with an empty one and \`--initial-cluster-state=new\`. If its data is gone, run \`${sh`etcdscope recover ${option('--damaged', member)}`}\`.`,

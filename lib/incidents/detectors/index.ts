@@ -22,7 +22,7 @@ import { linkCut } from './linkCut'
 import { lostTolerance } from './lostTolerance'
 import { massDeletion } from './massDeletion'
 import { memberCrash } from './memberCrash'
-import { memberDown } from './memberDown'
+import { downAfterRestart, memberDown } from './memberDown'
 import { memberIsolated } from './memberIsolated'
 import { memberStopped } from './memberStopped'
 import { clusterMismatch, membershipChange } from './membership'
@@ -34,12 +34,12 @@ import { quotaExceeded } from './quotaExceeded'
 import { rejectedRequests } from './rejectedRequests'
 import { restartLoop } from './restartLoop'
 import { restore } from './restore'
-import { slowDisk } from './slowDisk'
+import { hungDisk, slowDisk } from './slowDisk'
 import { slowScrapes } from './slowScrapes'
 import { slowWatchers } from './slowWatchers'
 import { snapshotTransfer } from './snapshotTransfer'
 import { storageFailure } from './storageFailure'
-import { clientTls, peerTls } from './tlsFailures'
+import { clientTls, peerTls, rejectedClients } from './tlsFailures'
 import { trafficDrop } from './trafficDrop'
 import { unreachable } from './unreachable'
 import { unstartedLearner } from './unstartedLearner'
@@ -99,6 +99,9 @@ export const detectorOf: Readonly<Record<Exclude<CauseKind, 'unknown'>, Detector
 /** The others find a cause of `detectorOf` by other evidence. */
 export const detectors: readonly Finder[] = [
   ...Object.values(detectorOf),
+  downAfterRestart,
+  rejectedClients,
+  hungDisk,
   forcedCluster,
   lostTolerance,
   unstartedLearner,

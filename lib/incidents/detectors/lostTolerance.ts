@@ -31,6 +31,7 @@ export const lostTolerance: Finder = {
         opens: 'warning' as const,
         title: `No failure is tolerated since ${member} was removed`,
         summary: `${member} was removed and has not been replaced. Only ${voters} vote, so one more failure stops all writes.`,
+        rivals: null,
         nextStep:
           'Add a member with `etcdctl member add --learner`, and promote it. Do not restart a member until then.',
         clues: [stateClue(0.9, `${member} left the member list.`)],

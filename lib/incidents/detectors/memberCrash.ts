@@ -1,12 +1,12 @@
 import { groupBy } from '../../core/groupBy'
 import { listText } from '../../core/text/listText'
-import { widened } from '../../core/time/timeSpan'
+import { shortenError } from '../../core/text/shortenError'
 import { memberFailure } from '../explainedInputs'
 import { type Detector, logClue, stateClue } from '../finding'
 import { withLastSeconds } from '../lastSeconds'
-import { lifecycle, linesIn, textOf } from '../timeline/logLines'
+import { textOf } from '../timeline/logLines'
 import { campaignsDuring, outagesOf } from '../timeline/outages'
-import { stepMs } from '../timeline/sampleGrid'
+import { exitOf } from '../timeline/rollingRestarts'
 
 const nextStepFor = (member: string) =>
   `Read the last lines of the log of ${member}. If they show no error, look for an out-of-memory kill with \`journalctl -k\`.`
@@ -34,21 +34,29 @@ export const memberCrash: Detector = {
   ],
   detect: (timeline) =>
     outagesOf(timeline).flatMap((outage) => {
-      const { member, members, transition } = outage
-      if (outage.isClean || outage.end === 'resumed') return []
-      if (campaignsDuring(timeline, member, outage).length > 0) return []
-      const around = { ...widened(outage, 10_000), members }
-      const [fatalLine] = linesIn(timeline, around, 'panic', 'fatal', 'process-exited')
-      const [start] = linesIn(timeline, { ...around, fromMs: outage.fromMs - stepMs }, 'starting')
-      const before = timeline.logLines.filter((line) => line.member === member && line.atMs < (start?.atMs ?? 0))
-      const last = before.findLast(({ kind }) => lifecycle.includes(kind)) ?? before.at(-1)
-      const isUnannounced = last !== undefined && last.kind !== 'signal' && last.kind !== 'stopped'
-      if (fatalLine === undefined && !isUnannounced && transition !== 'crash') return []
+      const { member, transition } = outage
+      if (outage.end === 'resumed' || campaignsDuring(timeline, member, outage).length > 0) return []
+      const { fatalLine, isUnannounced, isAbrupt } = exitOf(timeline, outage)
+      if (!isAbrupt) return []
+      // A missing line proves no crash, because a log can lose lines.
+      const seen = isUnannounced
+        ? `${member} restarted, and no shutdown was logged`
+        : `${member} dropped its connections without a handover`
       return withLastSeconds(timeline, [outage], {
         ...outage,
         opens: 'warning' as const,
-        title: `${member} crashed`,
-        summary: `The etcd process on ${member} ended without shutting down. ${fatalLine ? `It logged: ${textOf(fatalLine).slice(0, 200).replace(/\.$/, '')}.` : isUnannounced ? 'It logged no error, so it was probably killed or its host failed.' : 'Its log would show whether it exited with an error or was killed.'}`,
+        title: fatalLine ? `${member} crashed` : seen,
+        suspectedTitle: fatalLine ? undefined : seen,
+        summary: fatalLine
+          ? `The etcd process on ${member} ended without shutting down. It logged: ${shortenError(textOf(fatalLine)).replace(/\.$/, '')}.`
+          : `${seen}. ${isUnannounced ? 'It may have been killed, or its host may have failed.' : 'Its log would show whether it exited with an error or was killed.'}`,
+        ...(isUnannounced && {
+          rivals: [
+            'a clean stop whose lines were lost',
+            'Its exit status in systemd or the Pod tells them apart.',
+          ] as const,
+        }),
+        ...(fatalLine && { rivals: null }),
         nextStep:
           fatalLine && failingDisk.test(textOf(fatalLine))
             ? `Check the disk of ${member}, for example with \`dmesg\`, before you start etcd on it again.`
@@ -58,7 +66,7 @@ export const memberCrash: Detector = {
           isUnannounced && {
             weight: 0.8,
             source: 'log' as const,
-            text: `${member} started again without having logged a shutdown.`,
+            text: `${member} started again, and its stored log has no shutdown before that.`,
           },
           transition === 'crash' &&
             stateClue(0.8, `${member} dropped its connections without transferring leadership.`),
@@ -75,10 +83,13 @@ export const memberCrash: Detector = {
     const counts = listText(
       [...byMember].map(([name, { length }]) => `${name} ${['once', 'twice'][length - 1] ?? `${length} times`}`),
     )
+    const areLogged = crashes.every(({ suspectedTitle }) => suspectedTitle === undefined)
+    const title = `${crashes.length} ${areLogged ? 'crashes' : 'exits without a known shutdown'}: ${counts}`
     return {
       members: [...byMember.keys()].sort(),
-      title: `${crashes.length} crashes: ${counts}`,
-      summary: `An etcd process ended ${crashes.length} times without shutting down: ${counts}.`,
+      title,
+      suspectedTitle: areLogged ? undefined : title,
+      summary: `An etcd process ended ${crashes.length} times, and no shutdown was seen: ${counts}.`,
       nextStep: nextStepFor('each member'),
       evidence: [...new Map(crashes.flatMap(({ evidence }) => evidence).map((one) => [one.text, one])).values()],
     }

@@ -2,15 +2,24 @@ import { listText } from '../../core/text/listText'
 import { lengthOf } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { memberFailure } from '../explainedInputs'
-import { type Detector, metricClue, type SharedFault, stateClue } from '../finding'
+import { type Detector, type Finder, metricClue, type SharedFault, type Suspicion, stateClue } from '../finding'
 import { networkOutage } from '../silence'
 import { refusing } from '../timeline/blindness'
 import { type Certificate, expiredFor } from '../timeline/certificates'
 import { sustainedMs } from '../timeline/episodes'
 import { sameStartMs } from '../timeline/memberHistory'
-import { failedFirst, isPolled, outagesOf, receivingPeers, severityOfOutage } from '../timeline/outages'
+import {
+  failedFirst,
+  isPolled,
+  type MemberOutage,
+  outagesOf,
+  receivingPeers,
+  severityOfOutage,
+  unreachableAfterRestart,
+} from '../timeline/outages'
 import { variesLessThan } from '../timeline/quietLimits'
 import { stepMs } from '../timeline/sampleGrid'
+import type { Timeline } from '../timeline/timeline'
 
 /** What the member's status said at the time. */
 const connectErrors: Readonly<Record<string, string>> = {
@@ -104,65 +113,77 @@ export const memberDown: Detector = {
   detect: (timeline) =>
     outagesOf(timeline)
       .filter((outage) => outage.end === 'restarted' || lengthOf(outage) >= stepMs)
-      .map((outage) => {
-        const { member, end } = outage
-        const duration = formatDuration(lengthOf(outage))
-        const receivers = end === 'restarted' ? [] : receivingPeers(timeline, member, outage)
-        const middleMs = (outage.fromMs + outage.toMs) / 2
-        const mayBeBlind =
-          isPolled(timeline, member) &&
-          timeline.othersThan(member).every((other) => timeline.stateAt(other, middleMs) === 'down') &&
-          failedFirst(timeline, middleMs).length + refusing(timeline, timeline.members, outage).length === 0
-        const reasons = timeline
-          .namesOf('connectError', 'peer')
-          .filter((one) => timeline.total('connectError', member, outage, one) * 2_000 >= Math.max(1, lengthOf(outage)))
-        const hasEnded = end === 'restarted' || reasons[0] === 'refused'
-        const error = connectErrors[reasons[0] ?? '']
-        return {
-          ...outage,
-          opens:
-            timeline.members.length === 1 && lengthOf(outage) >= sustainedMs
-              ? 'critical'
-              : severityOfOutage(timeline, outage),
-          title: receivers.length > 0 ? `${member} is unreachable for clients` : `${member} down`,
-          suspectedTitle:
-            receivers.length > 0
-              ? `${member} is possibly unreachable for clients`
-              : `${member} down, possibly ${hasEnded ? 'crashed or stopped' : 'crashed, stopped, paused or cut off'}`,
-          summary:
-            end === 'restarted'
-              ? `${member} was down${lengthOf(outage) > 0 ? ` for ${duration}` : ''} and then restarted. It may have crashed.`
-              : receivers.length > 0
-                ? `${member} did not respond to etcdscope for ${duration}, but it still works with its peers.`
-                : `${member} did not respond for ${duration}. It may have crashed.`,
-          nextStep:
-            receivers.length > 0
-              ? `Check the firewall, the server certificate and the open connections on the client port of ${member}.`
-              : `Check that the host of ${member} is up and that etcd is running. Read the last lines of its log.`,
-          shared: receivers.length > 0 ? sharedBlockage : sharedSilence(hasEnded),
-          clues: [
-            lengthOf(outage) > 0 && stateClue(0.6, `${member} did not respond for ${duration}.`),
-            end === 'restarted' &&
-              metricClue(lengthOf(outage) > 0 ? 0.1 : 0.6, 'processStart', `A new process started on ${member}.`),
-            receivers.length > 0 &&
-              metricClue(-0.05, 'peerBytes', `${listText(receivers)} kept receiving Raft messages from ${member}.`),
-            mayBeBlind &&
-              timeline.members.length > 1 &&
-              end !== 'restarted' &&
-              stateClue(-0.15, 'No other member responded either. etcdscope itself may have been cut off.'),
-            error !== undefined && metricClue(0.05, 'connectError', error),
-          ],
-          ...(hasEnded && {
-            rivals: ['a deliberate stop or a start that fails', 'Its log tells them apart.'] as const,
-          }),
-          ...(receivers.length > 0 && {
-            rivals: [
-              'a fault that affects only etcdscope',
-              "Run `etcdctl endpoint health` on a client's host.",
-            ] as const,
-          }),
-          ...(reasons[0] === 'tls' && tlsFailure(member, expiredFor(timeline, member, middleMs)?.use)),
-          ...networkOutage(timeline, member, [outage]),
-        }
-      }),
+      .filter((outage) => unreachableAfterRestart(timeline, outage) === undefined)
+      .map((outage) => suspicionOf(timeline, outage)),
+}
+
+/** The end of the old process does not explain why the new one serves nobody. */
+export const downAfterRestart: Finder = {
+  kind: 'member-down',
+  quietWhen: {},
+  effectOf: memberDown.effectOf?.filter((kind) => kind !== 'member-stopped' && kind !== 'member-crash') ?? [],
+  detect: (timeline) =>
+    outagesOf(timeline)
+      .filter((outage) => unreachableAfterRestart(timeline, outage) !== undefined)
+      .map((outage) => suspicionOf(timeline, outage)),
+}
+
+function suspicionOf(timeline: Timeline, outage: MemberOutage): Suspicion {
+  const { member, end } = outage
+  const duration = formatDuration(lengthOf(outage))
+  const unreachable = unreachableAfterRestart(timeline, outage) ?? (end === 'restarted' ? undefined : outage)
+  const receivers = unreachable ? receivingPeers(timeline, member, unreachable) : []
+  const middleMs = (outage.fromMs + outage.toMs) / 2
+  const mayBeBlind =
+    isPolled(timeline, member) &&
+    timeline.othersThan(member).every((other) => timeline.stateAt(other, middleMs) === 'down') &&
+    failedFirst(timeline, middleMs).length + refusing(timeline, timeline.members, outage).length === 0
+  const reasons = timeline
+    .namesOf('connectError', 'peer')
+    .filter((one) => timeline.total('connectError', member, outage, one) * 2_000 >= Math.max(1, lengthOf(outage)))
+  const hasEnded = end === 'restarted' || reasons[0] === 'refused'
+  const error = connectErrors[reasons[0] ?? '']
+  return {
+    ...outage,
+    opens:
+      timeline.members.length === 1 && lengthOf(outage) >= sustainedMs
+        ? 'critical'
+        : severityOfOutage(timeline, outage),
+    title: receivers.length > 0 ? `${member} is unreachable for clients` : `${member} down`,
+    suspectedTitle:
+      receivers.length > 0
+        ? `${member} is possibly unreachable for clients`
+        : `${member} down, possibly ${hasEnded ? 'crashed or stopped' : 'crashed, stopped, paused or cut off'}`,
+    summary:
+      end === 'restarted' && receivers.length === 0
+        ? `${member} was down${lengthOf(outage) > 0 ? ` for ${duration}` : ''} and then restarted. It may have crashed.`
+        : receivers.length > 0
+          ? `${member} did not respond to etcdscope for ${duration}, but it still works with its peers.`
+          : `${member} did not respond for ${duration}. It may have crashed.`,
+    nextStep:
+      receivers.length > 0
+        ? `Check the firewall, the server certificate and the open connections on the client port of ${member}.`
+        : `Check that the host of ${member} is up and that etcd is running. Read the last lines of its log.`,
+    shared: receivers.length > 0 ? sharedBlockage : sharedSilence(hasEnded),
+    clues: [
+      lengthOf(outage) > 0 && stateClue(0.6, `${member} did not respond for ${duration}.`),
+      end === 'restarted' &&
+        metricClue(lengthOf(outage) > 0 ? 0.1 : 0.6, 'processStart', `A new process started on ${member}.`),
+      receivers.length > 0 &&
+        metricClue(-0.05, 'peerBytes', `${listText(receivers)} kept receiving Raft messages from ${member}.`),
+      mayBeBlind &&
+        timeline.members.length > 1 &&
+        end !== 'restarted' &&
+        stateClue(-0.15, 'No other member responded either. etcdscope itself may have been cut off.'),
+      error !== undefined && metricClue(0.05, 'connectError', error),
+    ],
+    ...(hasEnded && {
+      rivals: ['a deliberate stop or a start that fails', 'Its log tells them apart.'] as const,
+    }),
+    ...(receivers.length > 0 && {
+      rivals: ['a fault that affects only etcdscope', "Run `etcdctl endpoint health` on a client's host."] as const,
+    }),
+    ...(reasons[0] === 'tls' && tlsFailure(member, expiredFor(timeline, member, middleMs)?.use)),
+    ...networkOutage(timeline, member, [outage]),
+  }
 }

@@ -5,7 +5,7 @@ import { without } from '../../members/stateSpans'
 import { appliedLag, lostLeader, memberFailure } from '../explainedInputs'
 import { compareWithBaseline, type Detector, logClue, metricClue, type SharedFault, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
-import { linesIn, textOf } from '../timeline/logLines'
+import { isOwnMismatch, linesIn, textOf } from '../timeline/logLines'
 import { leaderlessSpans, receivingPeers } from '../timeline/outages'
 import { raftTrafficBytes, stepMs } from '../timeline/sampleGrid'
 import { middle, type Timeline } from '../timeline/timeline'
@@ -68,7 +68,10 @@ export const memberIsolated: Detector = {
         const where = { ...exclusion, members: [member] }
         const fsync = compareWithBaseline(timeline, 'fsync', where)
         const received = middle(timeline.within('peerBytes', member, widened(exclusion, -stepMs), leader))
-        const mismatch = linesIn(timeline, exclusion, 'cluster-mismatch')[0]
+        const mismatch = linesIn(timeline, exclusion, 'cluster-mismatch').find(
+          (one) =>
+            isOwnMismatch(one) && (one.member === member || one.fields.peer === timeline.historyOf(member)?.memberId),
+        )
         const line = mismatch ?? networkErrorOf(timeline, exclusion, [member])
         const isCutOff = line !== undefined && isMeasured && (receivers.length === 0 || mismatch !== undefined)
         return {
@@ -79,6 +82,7 @@ export const memberIsolated: Detector = {
           nextStep: mismatch
             ? `${member} belongs to another cluster. Check that it uses the right data directory and peer URLs. Only if its own data is gone, run \`etcdscope recover\` for the steps to replace it.`
             : `Check the firewall, routes, DNS and peer certificates between ${member} and the peer port of the other members.`,
+          ...(mismatch && { rivals: null }),
           shared: mismatch ? undefined : sharedIsolation,
           clues: [
             stateClue(

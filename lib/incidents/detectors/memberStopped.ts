@@ -4,7 +4,7 @@ import { memberFailure } from '../explainedInputs'
 import { type Detector, logClue, type SharedFault, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
-import { outagesOf, severityOfOutage } from '../timeline/outages'
+import { outagesOf, severityOfOutage, unreachableAfterRestart, unservedAfterStart } from '../timeline/outages'
 
 const sharedStop: SharedFault = {
   fault: 'stopped',
@@ -35,16 +35,9 @@ export const memberStopped: Detector = {
   ],
   detect: (timeline) =>
     outagesOf(timeline)
-      .filter(({ isClean }) => isClean)
-      // If the member is ready again but still does not respond, the rest of the outage has another cause.
-      .map((outage) => ({
-        ...outage,
-        toMs: Math.max(
-          outage.fromMs,
-          linesIn(timeline, { ...outage, fromMs: outage.stopLine?.atMs ?? outage.fromMs }, 'ready')[0]?.atMs ??
-            outage.toMs,
-        ),
-      }))
+      // If the member runs again but still does not respond, the outage has another cause.
+      .filter((outage) => outage.isClean && unreachableAfterRestart(timeline, outage) === undefined)
+      .map((outage) => ({ ...outage, toMs: unservedAfterStart(timeline, outage, 'ready')?.fromMs ?? outage.toMs }))
       .map((outage) => {
         const { member, stopLine, transition } = outage
         const duration = formatDuration(lengthOf(outage))

@@ -5,7 +5,8 @@ import { membershipOf } from '../timeline/clusterChanges'
 import { episodesOf, sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import type { Timeline } from '../timeline/timeline'
-import { unstartedOf } from '../timeline/unstarted'
+import { failedJoinsOf, unstartedOf } from '../timeline/unstarted'
+import { describeFailedStart } from './failedStart'
 import { quorumLossesOf } from './quorumLost'
 
 /** An operator normally starts a new member within this time. */
@@ -41,16 +42,29 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
         clues: [logClue(0.96, mismatch)],
       }
     }
+    const added = `Member ${id} was added as a voter but has not joined. It counts towards the quorum like a failed member.`
+    const listed = `The member list has the voter ${id}, which has never joined.`
+    const failure = describeFailedStart(failedJoinsOf(timeline, episode))
+    if (failure !== undefined && !isLost) {
+      const { line, summary, ...texts } = failure
+      return {
+        ...episode,
+        ...texts,
+        kind: 'failed-start',
+        members: [line.member],
+        opens: episode.activeMs >= sustainedMs ? 'warning' : null,
+        summary: `${summary} ${added}`,
+        clues: [stateClue(0.35, listed), logClue(0.6, line)],
+      }
+    }
     return {
       ...episode,
       opens: episode.activeMs >= startWithinMs ? 'warning' : episode.activeMs >= sustainedMs ? 'info' : null,
       title: isLost ? 'Quorum lost: an added member has not started' : 'An added member has not started',
-      summary: `Member ${id} was added as a voter but has not joined. It counts towards the quorum like a failed member.`,
+      rivals: null,
+      summary: failure ? `${added} ${failure.summary}` : added,
       nextStep: `Start it with the peer URL under which it was added, and start any member that is down. ${isLost ? 'If that is not possible, run `etcdscope recover`.' : `While the cluster has a quorum, \`etcdctl member remove ${id}\` undoes the change.`}`,
-      clues: [
-        stateClue(0.5, `The member list has the voter ${id}, which has never joined.`),
-        isLost && stateClue(0.49, 'The cluster had no quorum.'),
-      ],
+      clues: [stateClue(0.5, listed), isLost && stateClue(0.49, 'The cluster had no quorum.')],
     }
   })
 }
@@ -70,12 +84,14 @@ function removals(timeline: Timeline): Suspicion[] {
           linesIn(timeline, around, 'peer-removed').find(
             ({ fields }) => fields.peer === timeline.historyOf(member)?.memberId,
           )
+        // etcd refuses another addition while an added member has not started.
+        const isReplaced = membershipOf(timeline).some((one) => one.from === null && one.atMs >= atMs)
         return {
           ...where,
           opens: null,
           title: `${member} was removed from the cluster`,
           summary: `${member} was removed from the member list. A removed member exits without transferring leadership.`,
-          nextStep: `Take ${member} out of the clients' endpoints. To bring it back, add it again with an empty data directory.`,
+          nextStep: `Take ${member} out of the clients' endpoints.${isReplaced ? '' : ' To bring it back, add it again with an empty data directory.'}`,
           clues: [stateClue(0.65, `${member} left the member list.`), logClue(0.25, line)],
         }
       })

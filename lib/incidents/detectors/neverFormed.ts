@@ -1,5 +1,6 @@
 import { groupBy } from '../../core/groupBy'
 import { listText } from '../../core/text/listText'
+import { shortenError } from '../../core/text/shortenError'
 import { lengthOf, overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { lostLeader, memberFailure } from '../explainedInputs'
@@ -64,7 +65,7 @@ function failedPeers(timeline: Timeline, span: TimeSpan) {
       ({ fields }) => fields.peer === id,
     )
     if (id === undefined || line === undefined || isReached) return []
-    const error = (line.kind === 'cluster-mismatch' ? line.message : (line.fields.error ?? line.message)).slice(0, 200)
+    const error = shortenError(line.kind === 'cluster-mismatch' ? line.message : (line.fields.error ?? line.message))
     const addition = added.find(({ fields }) => fields.peer === id)
     const url =
       addition?.fields.details?.['added-peer-peer-urls'] ??

@@ -1,4 +1,5 @@
 import { listText } from '../../core/text/listText'
+import { shortenError } from '../../core/text/shortenError'
 import { chained, hullOf, intersect, lengthOf, overlaps, type TimeSpan } from '../../core/time/timeSpan'
 import { quorumSize } from '../../members/quorum'
 import { memberFailure } from '../explainedInputs'
@@ -107,7 +108,7 @@ function stepAround(obstacles: readonly Obstacle[], down: readonly string[], spa
 
 function peerErrorOf(timeline: Timeline, members: readonly string[], span: TimeSpan): string {
   const line = linesIn(timeline, span, 'peer-unhealthy').findLast(({ member }) => members.includes(member))
-  return line === undefined ? '' : `${line.member} logged: ${textOf(line).slice(0, 200)}. `
+  return line === undefined ? '' : `${line.member} logged: ${shortenError(textOf(line))}. `
 }
 
 /** A member that has started serves no client until it has joined a quorum, so it only appears to be down. */

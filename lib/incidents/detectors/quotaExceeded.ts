@@ -1,9 +1,26 @@
+import { limits } from '../../core/cluster/limits'
 import { listText } from '../../core/text/listText'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatBytes } from '../../format/units'
 import { differencesOf } from '../differences'
 import { type Detector, metricClue } from '../finding'
 import { episodesWhere } from '../timeline/episodes'
-import { highest } from '../timeline/timeline'
+import { stepMs } from '../timeline/sampleGrid'
+import { highest, lowest, type Timeline } from '../timeline/timeline'
+
+/** Describes an alarm that is still active although every member has room again. It uses the limit of `status`. */
+function withFreeSpace(timeline: Timeline, alarm: TimeSpan) {
+  if (alarm.toMs < timeline.span.toMs - timeline.scrapeMs - 2 * stepMs) return null
+  const newest = (signal: 'dbSize' | 'quota') =>
+    timeline.members.flatMap((member) => timeline.within(signal, member, alarm).slice(-1))
+  const [size, quota] = [highest(newest('dbSize')), lowest(newest('quota'))]
+  if (!(size < quota * limits.quotaShare.disarm)) return null
+  return {
+    title: 'The NOSPACE alarm is still active',
+    summary: `Space is available, but etcd rejects writes until you disarm the alarm. The database has ${formatBytes(size)}, and the quota is ${formatBytes(quota)}.`,
+    nextStep: 'Run `etcdctl alarm disarm`.',
+  }
+}
 
 export const quotaExceeded: Detector = {
   kind: 'quota-exceeded',
@@ -55,6 +72,7 @@ export const quotaExceeded: Detector = {
           isFragmented &&
             metricClue(0, 'dbInUse', `Only ${formatBytes(inUse)} is in use. Defragmentation reclaims the rest.`),
         ],
+        ...(hasAlarm && withFreeSpace(timeline, episode)),
       }
     })
   },

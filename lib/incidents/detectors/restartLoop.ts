@@ -1,26 +1,29 @@
 import { chained, hullOf, lengthOf, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { memberFailure } from '../explainedInputs'
-import { type Detector, logClue, metricClue, type SharedFault } from '../finding'
+import { type Detector, logClue, metricClue } from '../finding'
 import { withLastSeconds } from '../lastSeconds'
 import { linesIn } from '../timeline/logLines'
 import { type MemberOutage, outagesOf } from '../timeline/outages'
+import { always } from '../timeline/quietLimits'
+import { areTurns, illHealthIn, minRestarts } from '../timeline/rollingRestarts'
 import type { Timeline } from '../timeline/timeline'
 
-/** A rolling restart restarts each member once, or twice with a retry. */
-const minRestarts = 3
 /** The kubelet waits up to five minutes before it starts a container again. */
 const maxIntervalMs = 6 * 60_000
 
-const sharedLoop: SharedFault = {
-  fault: 'restarts',
-  describe: (names) => ({
-    title: `${names} keep restarting`,
-    suspectedTitle: `${names} keep restarting, possibly because they are killed`,
-    summary: `${names} each went down at least ${minRestarts} times.`,
-    nextStep: `Read the last lines that ${names} logged before each restart, and look for out-of-memory kills and failing liveness probes.`,
-  }),
-}
+/** `signs` are sentences about alarms and failed health checks. */
+const describeLoop = (isStopped: boolean, signs: string) => (names: string) => ({
+  title: `${names} keep restarting`,
+  suspectedTitle: isStopped ? undefined : `${names} keep restarting, possibly because they are killed`,
+  summary: `${names} each went down at least ${minRestarts} times.${signs}`,
+  nextStep: stepFor(names, isStopped),
+})
+
+const stepFor = (names: string, isStopped: boolean) =>
+  isStopped
+    ? `Find what stops ${names}: a failing liveness probe, a watchdog, a timer or a changing static Pod manifest.`
+    : `Read the last lines that ${names} logged before each restart, and look for out-of-memory kills and failing liveness probes.`
 
 /** Members that fail within this time of each other fail together. */
 const togetherMs = 10_000
@@ -43,17 +46,21 @@ export const restartLoop: Detector = {
   slowsClients: 'indirectly',
   electionCause: null,
   explains: [memberFailure],
-  quietWhen: {},
+  quietWhen: { healthFailures: always },
   effectOf: ['failed-start', 'disk-full', 'corruption', 'data-loss'],
   detect: (timeline) =>
     timeline.members.flatMap((member) => {
-      const ended = outagesOf(timeline).filter((one) => one.member === member && one.end !== 'resumed')
+      const all = outagesOf(timeline)
+      const ended = all.filter((one) => one.member === member && one.end !== 'resumed')
       return chained(ended, maxIntervalMs).flatMap((chain) => {
         const outages = withoutGeneralOutage(timeline, chain)
         const span = { ...hullOf(outages), members: [member] }
         const restarts = outages.filter(({ end }) => end === 'restarted').length
         // Accept one restart fewer than `minRestarts`, because the member may still be down in the newest outage.
         if (outages.length < minRestarts || restarts < minRestarts - 1) return []
+        if (areTurns(timeline, outages, all)) return []
+        const { failedChecks, hasAlarm } = illHealthIn(timeline, span)
+        const signs = `${failedChecks > 0 ? ` About ${failedChecks} health checks failed in that time.` : ''}${hasAlarm ? ' An alarm was active, which fails a liveness probe of /health unless the probe excludes it.' : ''}`
         const intervalMs = ((outages.at(-1)?.fromMs ?? 0) - span.fromMs) / (outages.length - 1)
         const clean = outages.filter(({ isClean }) => isClean)
         const isStopped = clean.length * 2 > outages.length
@@ -64,17 +71,19 @@ export const restartLoop: Detector = {
           ...span,
           opens: 'warning' as const,
           holdMs: intervalMs,
-          shared: sharedLoop,
+          shared: { fault: 'restarts', describe: describeLoop(isStopped, signs) },
           title: `${member} keeps restarting`,
           suspectedTitle:
             isStopped || fatalLine ? undefined : `${member} keeps restarting, possibly because it is killed`,
-          summary: `${member} went down ${outages.length} times, about every ${formatDuration(Math.round(intervalMs / 1000) * 1000)}.${isStopped ? ' It shut down cleanly, so something outside etcd stops it.' : fatalLine ? '' : ' It may have been killed.'}`,
-          nextStep: isStopped
-            ? `Find what stops ${member}: a failing liveness probe, a watchdog, a timer or a changing static Pod manifest.`
-            : `Read the last lines that ${member} logged before each restart, and look for out-of-memory kills and failing liveness probes.`,
+          summary: `${member} went down ${outages.length} times, about every ${formatDuration(Math.round(intervalMs / 1000) * 1000)}.${isStopped ? ' It shut down cleanly, so something outside etcd stops it.' : fatalLine ? '' : ' It may have been killed.'}${signs}`,
+          nextStep: stepFor(member, isStopped),
+          ...(isStopped && {
+            rivals: ['planned restarts', "The unit's journal or the Pod's events show what stopped it."] as const,
+          }),
           clues: [
             metricClue(
-              0.9,
+              // The alarm is the better first cause.
+              hasAlarm ? 0.8 : 0.9,
               'processStart',
               `A new process started ${restarts} times on ${member} within ${formatDuration(lengthOf(span))}.`,
             ),

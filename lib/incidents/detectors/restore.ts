@@ -9,8 +9,8 @@ const openMs = 60_000
 const verifiedWithinMs = 60_000
 
 const texts = {
-  restored: ['The cluster was restored from a backup', 'etcd no longer has the newest part of its history.'],
-  replaced: ['The cluster was restored or replaced', 'etcd responds with a new cluster ID.'],
+  restored: ['etcd no longer continues the recorded history', 'etcd no longer has the newest part of its history.'],
+  replaced: ['etcd has a new cluster ID', 'etcd responds with a new cluster ID.'],
   diverged: ['A member served a history that the others do not have', 'The majority has another history.'],
 } as const
 
@@ -46,12 +46,13 @@ export const restore: Detector = {
   unprobedImpact: () => 'Clients may have lost writes, and their watches may miss changes.',
   detect: (timeline) =>
     timeline.restores.map(({ atMs, how, fromRevision, toRevision, hasOldMembers }) => {
-      const [title, fact] = texts[how]
+      const [subject, fact] = texts[how]
       const lost = fromRevision - toRevision
+      const title = lost > 0 && how !== 'diverged' ? `The revision fell from ${fromRevision} to ${toRevision}` : subject
       const count = `${lost.toLocaleString('en-US')} ${lost === 1 ? 'revision' : 'revisions'}`
       const loss =
         lost > 0
-          ? `The revision fell from ${fromRevision} to ${toRevision}, so acknowledged writes of at least ${count} are gone.`
+          ? `The revision fell from ${fromRevision} to ${toRevision}. If this is the same cluster, acknowledged writes of at least ${count} are gone.`
           : `Any writes that the restored data lacks are gone. The revision was not seen to fall, so only a comparison with the history shows how many there are.`
       const moment = { fromMs: atMs, toMs: Math.min(timeline.span.toMs, atMs + openMs) }
       const outages = timeline.histories
@@ -67,7 +68,10 @@ export const restore: Detector = {
         fromMs: hullOf([moment, ...outages]).fromMs,
         members: [],
         opens: 'critical',
-        title: lost > 0 && !isDiverged ? `${title}: at least ${count} lost` : title,
+        title,
+        suspectedTitle: isDiverged
+          ? undefined
+          : `${title}, possibly because the cluster was ${how === 'replaced' ? 'restored or replaced' : 'restored from a backup'}`,
         summary: `${fact} ${isDiverged ? 'Writes that only that member applied are not in the cluster.' : loss}`,
         nextStep,
         clues: [

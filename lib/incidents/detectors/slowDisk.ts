@@ -3,7 +3,7 @@ import { listText } from '../../core/text/listText'
 import { lengthOf, overlaps, widened } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
 import { appliedLag } from '../explainedInputs'
-import { compareWithBaseline, type Detector, logClue, metricClue, type Suspicion } from '../finding'
+import { compareWithBaseline, type Detector, type Finder, logClue, metricClue, type Suspicion } from '../finding'
 import { type Episode, episodesWhere, severityOfLoad, surgeOf, sustainedMs } from '../timeline/episodes'
 import { linesIn } from '../timeline/logLines'
 import { always, fasterThan, neverPauses } from '../timeline/quietLimits'
@@ -37,19 +37,27 @@ export const slowDisk: Detector = {
     hostDiskBusy: always,
   },
   effectOf: ['cpu-starvation', 'defragmentation'],
-  detect(timeline) {
-    const isFsyncSlow = surgeOf(timeline, 'fsync', { floor: slowFsyncS, times: 5, always: harmfulFsyncS })
-    const isCommitSlow = surgeOf(timeline, 'commit', { floor: slowCommitS, times: 10 })
-    const episodes = episodesWhere(
-      timeline,
-      (member, step, sinceMs) =>
-        isFsyncSlow(member, step, sinceMs) || isCommitSlow(member, step, sinceMs) || isHung(timeline, member, step),
-    )
-    return episodes.map((episode) => {
-      const hungMs = hungMsOf(timeline, episode)
-      return hungMs > 0 ? hangOf(timeline, episode, hungMs) : suspicionOf(timeline, episode)
-    })
-  },
+  detect: (timeline) =>
+    troublesOf(timeline).flatMap(({ hungMs, ...one }) => (hungMs > 0 ? [] : suspicionOf(timeline, one))),
+}
+
+/** A paused process serves no metrics, so a lack of CPU does not explain this finding. */
+export const hungDisk: Finder = {
+  kind: 'slow-disk',
+  quietWhen: {},
+  effectOf: ['defragmentation'],
+  detect: (timeline) =>
+    troublesOf(timeline).flatMap(({ hungMs, ...one }) => (hungMs > 0 ? hangOf(timeline, one, hungMs) : [])),
+}
+
+function troublesOf(timeline: Timeline) {
+  const isFsyncSlow = surgeOf(timeline, 'fsync', { floor: slowFsyncS, times: 5, always: harmfulFsyncS })
+  const isCommitSlow = surgeOf(timeline, 'commit', { floor: slowCommitS, times: 10 })
+  return episodesWhere(
+    timeline,
+    (member, step, sinceMs) =>
+      isFsyncSlow(member, step, sinceMs) || isCommitSlow(member, step, sinceMs) || isHung(timeline, member, step),
+  ).map((episode) => ({ ...episode, hungMs: hungMsOf(timeline, episode) }))
 }
 
 /** Detects a hung fsync, which the histogram counts only when it ends. It blocks the loop that sends Raft messages. */
@@ -60,10 +68,13 @@ function isHung(timeline: Timeline, member: string, step: number): boolean {
   const sendsNothingTo = (peer: string) =>
     timeline.at('peerBytesOut', member, step, peer) < raftTrafficBytes &&
     !(timeline.at('sendFailures', member, step, peer) > 0)
+  // A late scrape leaves a step without gauges.
+  const latest = (signal: 'claimsLeadership' | 'pendingProposals', one: string) =>
+    timeline.within(signal, one, { fromMs: timeline.timeOf(step - 2), toMs: timeline.timeOf(step + 1) }).at(-1) ?? 0
   // A leader owes its peers heartbeats. They can be rare, so it must also have been replaced, or have writes waiting.
-  const claims = (one: string) => timeline.at('claimsLeadership', one, step) === 1
+  const claims = (one: string) => latest('claimsLeadership', one) === 1
   if (claims(member))
-    return peers.every(sendsNothingTo) && (peers.some(claims) || timeline.at('pendingProposals', member, step) > 0)
+    return peers.every(sendsNothingTo) && (peers.some(claims) || latest('pendingProposals', member) > 0)
   // A follower owes the leader replies.
   return peers.some(
     (peer) =>
@@ -76,7 +87,7 @@ function isHung(timeline: Timeline, member: string, step: number): boolean {
 
 /** Returns for how long the disk hung in an episode, or 0 if its fsyncs were only slow. */
 function hungMsOf(timeline: Timeline, episode: Episode): number {
-  const hangs = episodesWhere(timeline, (member, step) => isHung(timeline, member, step), 0)
+  const hangs = episodesWhere(timeline, (member, step) => isHung(timeline, member, step), stepMs)
   const longestMs = highest(hangs.filter((one) => overlaps(one, episode)).map(lengthOf))
   return 2 * longestMs >= lengthOf(episode) ? longestMs : 0
 }
@@ -92,7 +103,9 @@ function hangOf(timeline: Timeline, episode: Episode, hungMs: number): Suspicion
     title: `The disk of ${names} hung`,
     suspectedTitle: isMeasured ? undefined : `The disk of ${names} possibly hangs`,
     summary: isMeasured ? `The disk of ${names} hung. ${stall}` : `The disk of ${names} may hang. ${stall}`,
-    rivals: ['a log pipe that nothing reads', 'A disk that hangs has requests in `iostat -x 1`, but completes none.'],
+    rivals: isMeasured
+      ? null
+      : ['a log pipe that nothing reads', 'A disk that hangs has requests in `iostat -x 1`, but completes none.'],
     nextStep: `Keep clients away from ${names}. Check the volume and its storage backend, and look for I/O errors with \`journalctl -k\`.`,
     clues: [
       metricClue(0.75, 'fsyncRate', stall),

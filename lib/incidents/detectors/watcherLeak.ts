@@ -7,6 +7,9 @@ import { stepMs } from '../timeline/sampleGrid'
 import { sumOf } from '../timeline/timeline'
 
 const minGrowth = 500
+/** A client that starts can open thousands of watches. Only a leak goes on for this long, or reaches this many. */
+const leakMs = 3 * 60_000
+const leakGrowth = 6_000
 
 export const watcherLeak: Detector = {
   kind: 'watcher-leak',
@@ -39,16 +42,17 @@ export const watcherLeak: Detector = {
         const memory = compareWithBaseline(timeline, 'memory', episode)
         return {
           ...episode,
-          opens: last - first >= 4 * minGrowth ? 'warning' : 'info',
+          opens: last - first >= (lengthOf(episode) >= leakMs ? 4 * minGrowth : leakGrowth) ? 'warning' : 'info',
           holdMs: 10_000,
           title: `Watchers accumulate on ${member}`,
           summary: `Clients of ${member} open more watches than they cancel. Their number rose ${growth}.`,
           nextStep: `Find the client among the connections of ${member}, for example with \`ss -tnp\`. Restarting it releases the watchers until its code is fixed.`,
           clues: [
-            metricClue(0.7, 'watchers', `Watchers on ${member} rose steadily ${growth}.`),
+            metricClue(0.8, 'watchers', `Watchers on ${member} rose steadily ${growth}.`),
             hasFewStreams &&
               metricClue(
-                0.15,
+                // A gRPC client has one stream for all its watches, so this only helps to find the client.
+                0,
                 'watchStreams',
                 `${member} had only ${plural(streams.at(-1) ?? 0, 'watch stream')}, so the watchers belong to few clients.`,
               ),

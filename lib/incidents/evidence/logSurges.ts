@@ -3,6 +3,7 @@ import { groupBy } from '../../core/groupBy'
 import { chained, hullOf, lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef, StoreReader } from '../../store/store'
 import type { Symptom } from '../symptoms'
+import { isOwnMismatch } from '../timeline/logLines'
 import { baselineMs } from '../timeline/timeline'
 import { patternOf, readWarnings, rootErrorOf } from './warnings'
 
@@ -33,8 +34,10 @@ export async function readLogSurges(reader: StoreReader, cluster: ClusterRef, sp
       if (surge.fromMs < span.fromMs + 2 * maxPauseMs) return []
       const earlier = group.filter(({ atMs }) => atMs < surge.fromMs && atMs >= surge.fromMs - baselineMs)
       if (earlier.length >= minLines) return []
-      // Health checks and port scans cause warnings for as long as they run, so only errors notify.
-      const opens = isSustained && level !== 'warn' ? 'warning' : 'info'
+      // Health checks and port scans cause warnings for as long as they run, so only errors notify. etcd 3.4 also
+      // logs an error for each request from a member of another cluster.
+      const isStray = group.some((line) => line.kind === 'cluster-mismatch' && !isOwnMismatch(line))
+      const opens = isSustained && level !== 'warn' && !isStray ? 'warning' : 'info'
       return [{ ...surge, kind: 'log', members: [], opens, text: '' }]
     }),
   )

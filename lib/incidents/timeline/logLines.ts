@@ -96,6 +96,10 @@ export function systemErrorsOf(
   return logLines.filter((line) => line.kind === kind || (reporting.includes(line.kind) && text.test(textOf(line))))
 }
 
+/** Whether a peer rejected the cluster ID of the member that logged this. Any stranger can cause the other mismatches. */
+export const isOwnMismatch = ({ kind, message }: Pick<TimelineLogLine, 'kind' | 'message'>) =>
+  kind === 'cluster-mismatch' && message.startsWith('request sent was ignored')
+
 export function textOf({ message, fields: { error, signal } }: TimelineLogLine): string {
   const detail = error ?? signal
   return detail === undefined || message.includes(detail) ? message : `${message} (${detail})`

@@ -11,6 +11,8 @@ export interface Reading {
   readonly text: string
   /** Set for a measured number. */
   readonly value?: number
+  /** Set for an address. */
+  readonly urls?: { readonly advertised: string; readonly listened: string }
 }
 
 /** URLs are separate from the other settings, as not every viewer may see them. */
@@ -19,7 +21,7 @@ const addresses = {
   clientAddress: ['advertise-client-urls', 'listen-client-urls'],
 }
 
-/** An address is never shown, and is compared only with the member's own past. */
+/** A change of an address is listed without its URLs. An address is compared only with the member's own past. */
 export const isAddress = (name: string) => name in addresses || /(^|-)urls?$/.test(name)
 
 /**
@@ -35,7 +37,10 @@ function settingsOfLine(lines: readonly TimelineLogLine[], { fields }: TimelineL
   const { details = {}, version } = fields
   if (!('data-dir' in details)) return Object.entries(details).filter(([name]) => !notASetting.test(name))
   const names = lines.flatMap((other) =>
-    Object.keys(other.fields.details ?? {}).filter((name) => other.fields.version === version || name.endsWith('-dir')),
+    Object.keys(other.fields.details ?? {})
+      .filter((name) => other.fields.version === version || name.endsWith('-dir'))
+      // These come from another line, which may not have been read.
+      .filter((name) => name in details || !/^peer-.*-file$/.test(name)),
   )
   return [...new Set(names)].filter((name) => !notASetting.test(name)).map((name) => [name, details[name] ?? unset])
 }
@@ -59,8 +64,10 @@ export function settingsOf(timeline: Timeline, member: string): Map<string, Read
     // A version that fails to start is never scraped.
     if (version !== undefined) note('version', { atMs, text: version })
     for (const [name, text] of settingsOfLine(starts, line)) note(name, { atMs, text })
-    for (const [name, urls] of Object.entries(addresses)) {
-      if (urls.every((one) => one in details)) note(name, { atMs, text: urls.map((one) => details[one]).join(', ') })
+    for (const [name, flags] of Object.entries(addresses)) {
+      const [advertised, listened] = flags.map((one) => details[one])
+      if (advertised && listened)
+        note(name, { atMs, text: `${advertised}, ${listened}`, urls: { advertised, listened } })
     }
   }
   for (const name of ['quota', 'maxFiles', 'authRevision'] as const) {

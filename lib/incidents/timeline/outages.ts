@@ -11,6 +11,7 @@ import {
 import { earlierMs } from '../../members/lostContact'
 import { quorumLoss } from '../../members/quorum'
 import { votersAmong } from '../../members/voters'
+import { episodesOf } from './episodes'
 import { linesIn, type TimelineLogLine } from './logLines'
 import type { Outage } from './memberHistory'
 import { stepMs } from './sampleGrid'
@@ -117,8 +118,42 @@ export function severityOfOutage(timeline: Timeline, outage: MemberOutage) {
       outages.some(({ end, toMs }) => end === 'restarted' && contains(widened(outage, nextTurnMs, 0), toMs)),
   )
   const limitMs = outage.isClean || followsAnother ? maintenanceMs : notifiedAfterMs
-  if (lengthOf(outage) >= limitMs) return 'warning'
+  // The allowance is for the time until etcd runs again, and not for a process that runs and serves nobody.
+  const running = [unservedAfterStart(timeline, outage), replicatingIn(timeline, outage)]
+  if (lengthOf(outage) >= limitMs || running.some((one) => one && lengthOf(one) >= notifiedAfterMs)) return 'warning'
   return lengthOf(outage) >= listedAfterMs ? 'info' : null
+}
+
+/** Returns the rest of an outage after the member logged one of these lines, up to its next stop. */
+export function unservedAfterStart(
+  timeline: Timeline,
+  outage: MemberOutage,
+  kind: 'starting' | 'ready' = 'starting',
+): TimeSpan | undefined {
+  const [start] = linesIn(timeline, { ...outage, fromMs: outage.stopLine?.atMs ?? outage.fromMs }, kind)
+  if (start === undefined) return undefined
+  const [stop] = linesIn(timeline, { ...outage, fromMs: start.atMs + 1 }, 'signal')
+  return { fromMs: Math.max(outage.fromMs, start.atMs), toMs: stop?.atMs ?? outage.toMs }
+}
+
+/** Returns the first period of an outage in which the member worked with its peers, for longer than a stop takes. */
+export function replicatingIn(timeline: Timeline, outage: MemberOutage): TimeSpan | undefined {
+  const { member } = outage
+  if (lengthOf(outage) < listedAfterMs) return undefined
+  const peers = timeline.othersThan(member)
+  const isHeard = (step: number) =>
+    contains(outage, timeline.timeOf(step)) && peers.some((peer) => timeline.at('peerBytes', peer, step, member) > 0)
+  return episodesOf(timeline, member, isHeard, stepMs)
+    .filter(({ activeMs }) => activeMs >= listedAfterMs)
+    .map((one) => intersect(one, outage))
+    .find((one) => receivingPeers(timeline, member, one).length > 0)
+}
+
+/** Returns the period in which a member that was stopped served again by its own account, but did not respond. */
+export function unreachableAfterRestart(timeline: Timeline, outage: MemberOutage): TimeSpan | undefined {
+  const ready = unservedAfterStart(timeline, outage, 'ready')
+  const span = ready ?? (outage.isClean ? replicatingIn(timeline, outage) : undefined)
+  return span !== undefined && lengthOf(span) >= listedAfterMs ? span : undefined
 }
 
 /** Returns the peers that received Raft messages from a member for most of a period, ignoring 5 s at each end. */

@@ -88,6 +88,7 @@ export const signals = {
   slowReadIndexes: signal('etcd_server_slow_read_indexes_total', 'Slow read index requests', '1/s'),
   failedProposals: signal('etcd_server_proposals_failed_total', 'Failed proposals', '1/s'),
   pendingProposals: signal('etcd_server_proposals_pending', 'Pending proposals', 'count'),
+  healthFailures: signal('etcd_server_health_failures', 'Failed health checks', '1/s'),
   slowApplies: signal('etcd_server_slow_apply_total', 'Slow applies', '1/s'),
   lateHeartbeats: signal('etcd_server_heartbeat_send_failures_total', 'Late heartbeats', '1/s'),
 

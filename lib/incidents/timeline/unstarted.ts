@@ -1,5 +1,6 @@
-import { lengthOf } from '../../core/time/timeSpan'
+import { lengthOf, type TimeSpan } from '../../core/time/timeSpan'
 import { type Episode, episodesOf } from './episodes'
+import { linesIn, type TimelineLogLine } from './logLines'
 import type { Timeline } from './timeline'
 
 /** Finds members that were added and have never started. The member list shows that, and so do the peers' logs. */
@@ -36,4 +37,17 @@ export function unstartedOf(timeline: Timeline, seat: 'voter' | 'learner'): (Epi
       return absences.map((span) => ({ ...span, id, members: [name], activeMs: lengthOf(span) }))
     })
   return [...listed, ...logged]
+}
+
+/** Returns the fatal lines of processes that are no member yet. A member that has never joined has no outage. */
+export function failedJoinsOf(timeline: Timeline, { fromMs, toMs }: TimeSpan): TimelineLogLine[] {
+  const unstarted = [...timeline.namesOf('unstarted', 'member'), ...silentAdditions(timeline).map(({ id }) => id)]
+  const lines = linesIn(timeline, { fromMs, toMs }, 'starting', 'member-removed', 'fatal', 'panic')
+  return lines.filter(({ kind, member, atMs }, index) => {
+    if (kind !== 'fatal' && kind !== 'panic') return false
+    const isMember = timeline.stateAt(member, atMs) && !unstarted.includes(timeline.idsAt([member], atMs)[0] ?? '')
+    // The process of a removed member also exits at every start.
+    const before = lines.slice(0, index).findLast((one) => one.member === member && !/^(fatal|panic)$/.test(one.kind))
+    return !isMember && before?.kind !== 'member-removed'
+  })
 }

@@ -63,6 +63,8 @@ export function createLogParser(options: LogParserOptions): LogParser {
   let previous: { atMs: number; stamp: string } | null = null
   /** The fields of the panic or fatal line whose stack trace follows. */
   let crash: LogFields | null = null
+  /** etcd logs these settings just before the line that has all others. */
+  let peerFiles: Record<string, string> = {}
 
   /** Joins the parts of a line that a container runtime has split. Returns null until the last part. */
   function join(part: Unwrapped): Unwrapped | null {
@@ -148,7 +150,13 @@ export function createLogParser(options: LogParserOptions): LogParser {
       return 'unrecognized'
     if (line.origin !== undefined && origins.size < maxNames) origins.add(line.origin)
     crash = record.level === 'fatal' ? parsed.fields : null
-    return entryOf(line, record, parsed, fallbackMs)
+    const entry = entryOf(line, record, parsed, fallbackMs)
+    if (record.message === 'starting with peer TLS') peerFiles = peerFilesOf(record.fields?.['tls-info'])
+    if (entry.kind === 'starting' && entry.fields.details) {
+      Object.assign(entry.fields.details, peerFiles)
+      peerFiles = {}
+    }
+    return entry
   }
 
   return {
@@ -188,6 +196,11 @@ function digestOf(member: string, stamp: string, message: string, fields: LogFie
   if (stored.error !== undefined) stored.error = startOf(stored.error)
   const identity = JSON.stringify([member, stamp, startOf(message), stored, fields.remote?.split(':').at(-1)])
   return Number.parseInt(hash('sha256', identity).slice(0, 12), 16)
+}
+
+function peerFilesOf(info: unknown): Record<string, string> {
+  const files = String(info).matchAll(/(?:^|, )(cert|trusted-ca) = ([^,]{1,200})(?=,)/g)
+  return Object.fromEntries([...files].map(([, name, file = '']) => [`peer-${name}-file`, scrub(file)]))
 }
 
 function addFrame(fields: LogFields, frame: string): void {

@@ -11,7 +11,7 @@ import { emptyDatabase } from '../../support/history/emptyDatabase'
 
 export const startMs = Date.UTC(2027, 0, 5, 12)
 export const at = (seconds: number) => startMs + seconds * 1000
-const members = ['m0', 'm1', 'm2']
+const threeMembers = ['m0', 'm1', 'm2']
 
 /** Returns a signal's value at a time, or undefined for the healthy value. Null omits the sample. */
 export type Model = (signal: Signal, member: string, seconds: number, peer?: string) => number | null | undefined
@@ -67,7 +67,7 @@ function sampleOf(
   return { ...base, value: count, spanMs, histogram: { bounds: [0.016, Infinity], counts, sum: count * value } }
 }
 
-function scrapeOf(model: Model, seconds: number, spanMs: number): SampleInput[] {
+function scrapeOf(model: Model, seconds: number, spanMs: number, members: readonly string[]): SampleInput[] {
   return members.flatMap((member) =>
     (Object.entries(healthy) as [Signal, Healthy][]).flatMap(([signal, usual]) => {
       const peerLabel = signals[signal].peer
@@ -94,12 +94,15 @@ export async function openIncidentDatabase() {
     reader,
     options,
     ...analyzedQueries(options),
-    async addModel(model: Model, { from = 0, to = 150, interval = 5, lanes = {} as Lanes } = {}) {
+    async addModel(
+      model: Model,
+      { from = 0, to = 150, interval = 5, lanes = {} as Lanes, members = threeMembers, isPolled = true } = {},
+    ) {
       const cluster = await writer.ensureCluster(`model-${count++}`, 'etcd', false)
       const times = Array.from({ length: (to - from) / interval }, (_, index) => from + (index + 1) * interval)
       await writer.importSamples(
         cluster,
-        times.map((seconds) => ({ atMs: at(seconds), samples: scrapeOf(model, seconds, interval * 1000) })),
+        times.map((seconds) => ({ atMs: at(seconds), samples: scrapeOf(model, seconds, interval * 1000, members) })),
       )
       const range = { fromMs: at(from), toMs: at(to) }
       const states = members.flatMap((name) =>
@@ -108,7 +111,7 @@ export async function openIncidentDatabase() {
             memberId: `id-${name}`,
             name,
             state,
-            term: state === 'down' ? null : BigInt(term),
+            term: state === 'down' || !isPolled ? null : BigInt(term),
             fromMs: at(seconds),
             toMs: at(all[index + 1]?.[0] ?? to),
           }),

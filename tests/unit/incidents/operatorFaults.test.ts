@@ -36,7 +36,7 @@ async function replay(name: string) {
 it('a restore is named with its lost revisions, instead of the lost quorum', async () => {
   const { severity, title, first, causes } = await replay('restored-snapshot')
   expect(severity).toBe('critical')
-  expect(title).toMatch(/^Suspected: the cluster was restored from a backup: at least [45]\d\d revisions lost$/)
+  expect(title).toBe('The revision fell from 662 to 132, possibly because the cluster was restored from a backup')
   expect(first.nextStep).toContain('Restart every client that watches')
   expect(causes.map(({ kind }) => kind)).not.toContain('quorum-lost')
 })
@@ -94,7 +94,11 @@ it('normal round trips count against a slow network that only waiting reads sugg
 })
 
 it.each([
-  ['restored from a backup: the newest revision fell from 3112 to 10', 'a', /from a backup: at least 3,102 revisions/],
+  [
+    'restored from a backup: the newest revision fell from 3112 to 10',
+    'a',
+    /^The revision fell from 3112 to 10, .* from a backup$/,
+  ],
   ['restored from a backup: /secret/key was recorded with version 2', 'a', /from a backup$/],
   ['cluster id changed from a to b', 'b', /restored or replaced$/],
   ['the scope changed from [everything] to [/app/]', 'a', null],
@@ -119,7 +123,7 @@ it.each([
 
 it.each([
   [3112, 'possible', /^The API server possibly uses another etcd/],
-  [10, 'possible', /restored or replaced: at least 3,102 revisions lost/],
+  [10, 'possible', /^The revision fell from 3112 to 10, .* restored or replaced$/],
 ])('judges a new cluster ID whose members are at revision %i', async (value, confidence, title) => {
   const cluster = await db.writer.ensureCluster(`moved-${value}`, 'apiserver', false)
   const ownership = await db.writer.acquire(cluster, 'test', 60_000, Date.now())

@@ -1,0 +1,234 @@
+// @module-tag slow
+
+import { afterAll, describe, expect, it } from 'vitest'
+import { builtInRules } from '@/lib/alerts/builtin'
+import { memberRules } from '@/lib/alerts/builtin/memberRules'
+import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
+import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
+import { effectiveRules } from '@/lib/alerts/rules/effectiveRules'
+import { createLogParser } from '@/lib/logs/parse/logParser'
+import { openAuditStore } from '@/lib/store'
+import { at, type Model, openIncidentDatabase } from './modelCluster'
+
+const db = await openIncidentDatabase()
+const logStore = await openAuditStore(db.options)
+afterAll(async () => {
+  await logStore.close()
+  await db.close()
+})
+
+/** Times are in seconds. etcd starts a second before the member responds again, unless `start` says otherwise. */
+interface Restart {
+  member: string
+  from: number
+  to: number
+  start?: number
+  isKilled?: boolean
+}
+
+const three = ['m0', 'm1', 'm2']
+const five = [...three, 'm3', 'm4']
+
+const inTurn = (order: string[], { apart = 30, down = 5 } = {}): Restart[] =>
+  order.map((member, index) => ({ member, from: 60 + index * apart, to: 60 + index * apart + down }))
+const thrice = (order: string[]) => [...order, ...order, ...order]
+
+interface Options {
+  members?: string[]
+  hasLogs?: boolean
+  /** Without polls, a member is known only from scrapes every 15 s, as through a kubeconfig. */
+  isPolled?: boolean
+  /** How polls see the leader leave. */
+  transition?: 'shutdown' | 'crash' | 'inconclusive'
+  extra?: (member: string, seconds: number) => object[]
+  to?: number
+}
+
+/** Stores the restarts. m0 leads at first, and a leader that restarts is followed by the next running member. */
+async function store(restarts: Restart[], options: Options = {}) {
+  const { members = three, hasLogs = true, isPolled = true, transition = 'shutdown', extra = () => [] } = options
+  const { to = 15 * Math.ceil((restarts.at(-1).from + 45) / 15) } = options
+  const awayAt = (member: string, seconds: number) =>
+    restarts.find((one) => one.member === member && seconds >= one.from && seconds < one.to)
+  const isRunning = (member: string, seconds: number) =>
+    !(seconds < (awayAt(member, seconds)?.start ?? Infinity) && awayAt(member, seconds))
+  const leaders = [{ from: 0, name: 'm0' }]
+  for (const { member, from } of restarts) {
+    const name = members.find((one) => !awayAt(one, from))
+    if (member === leaders.at(-1).name && name) leaders.push({ from, name })
+  }
+  const edges = [...new Set([0, ...restarts.flatMap((one) => [one.from, one.to])])].filter((one) => one < to)
+  const stateAt = (member: string, seconds: number) => {
+    if (awayAt(member, seconds)) return 'down'
+    return leaders.findLast(({ from }) => from <= seconds).name === member ? 'leader' : 'follower'
+  }
+  const laneOf = (member: string) => edges.sort((a, b) => a - b).map((seconds) => [seconds, stateAt(member, seconds)])
+  const model: Model = (signal, member, seconds, peer) => {
+    if (signal === 'voting') return undefined
+    if (awayAt(member, seconds) || (!isPolled && /^(read|status)/.test(signal))) return null
+    if (signal === 'peerBytes' && !isRunning(peer, seconds - 1)) return 0
+    const last = restarts.findLast((one) => one.member === member && one.to <= seconds)
+    return signal === 'processStart' && last ? at(last.start ?? last.to - 1) / 1000 : undefined
+  }
+  const [lanes, interval] = [Object.fromEntries(members.map((one) => [one, laneOf(one)])), isPolled ? 5 : 15]
+  const cluster = await db.addModel(model, { to, lanes, members, interval, isPolled })
+  const scrapes = Array.from({ length: to / interval }, (_, index) => (index + 1) * interval).map((seconds) => {
+    const running = members.filter((member) => !awayAt(member, seconds))
+    const gauge = (metric: string, value: number) => ({ metric, labels: {}, kind: 'gauge', spanMs: 0, value })
+    const samples = [
+      gauge('etcdscope_failures_tolerated', running.length - (members.length + 1) / 2),
+      gauge('etcdscope_members', members.length),
+      ...running.flatMap((member) =>
+        extra(member, seconds).map((one) => ({ ...one, labels: { member, member_id: `id-${member}`, ...one.labels } })),
+      ),
+    ]
+    return { atMs: at(seconds), samples }
+  })
+  await db.writer.importSamples(cluster, scrapes)
+  for (const [index, { from, name }] of isPolled ? [...leaders.entries()].slice(1) : []) {
+    const fromName = leaders[index - 1].name
+    const names = { fromName, fromMemberId: `id-${fromName}`, toName: name, toMemberId: `id-${name}` }
+    const how = { transition, planned: transition === 'shutdown', leaderlessMs: 0, elections: 1, revision: null }
+    await db.writer.recordLeaderChange(cluster, { atMs: at(from), term: BigInt(2 + index), ...names, ...how })
+  }
+  for (const member of hasLogs ? members : []) {
+    const started = (seconds: number) => [
+      [seconds, 'starting an etcd server'],
+      [seconds + 0.5, 'ready to serve client requests'],
+    ]
+    const own = restarts.filter((one) => one.member === member)
+    const lines = [
+      ...started(-600),
+      ...own.flatMap((one) => [
+        ...(one.isKilled ? [] : [[one.from, 'received signal; shutting down']]),
+        ...started(one.start ?? one.to - 1),
+      ]),
+    ]
+      .filter(([seconds]) => seconds < to)
+      .map(([seconds, msg]) =>
+        JSON.stringify({ level: 'info', ts: new Date(at(seconds)), caller: 'embed/etcd.go:1', msg }),
+      )
+    await logStore.appendLog(cluster, createLogParser({ member }).parse(lines, at(to)).entries)
+  }
+  return { cluster, to }
+}
+
+/** Returns the first cause of each incident that notifies. */
+async function pages(restarts: Restart[], options?: Options) {
+  const { cluster, to } = await store(restarts, options)
+  const scope = { reader: db.reader, nowMs: at(to), version: '' }
+  const { items } = await db.incidents(scope, { cluster: cluster.name, from: '-1h', to: 'now' })
+  return items.filter(({ severity }) => severity !== 'info').map(({ causes }) => causes[0])
+}
+
+const failedChecks = (value: number) => ({
+  metric: 'etcd_server_health_failures',
+  kind: 'counter',
+  spanMs: 5_000,
+  value,
+})
+const loop = { kind: 'restart-loop' }
+
+describe.each<[string, Options]>([
+  ['with logs', {}],
+  ['without logs', { hasLogs: false }],
+  ['through a kubeconfig', { isPolled: false }],
+])('%s', (_, options) => {
+  it.each([
+    ['the leader first', thrice(three), three],
+    ['the leader last', thrice(three.toReversed()), three],
+    ['another order each time', ['m1', 'm2', 'm0', 'm0', 'm2', 'm1', 'm2', 'm0', 'm1'], three],
+    ['one retry', [...three, ...three, 'm2'], three],
+    ['five members', thrice(five), five],
+  ])('repeated rolling restarts with %s notify nobody', async (_, order, members) => {
+    expect(await pages(inTurn(order), { ...options, members })).toEqual([])
+  })
+
+  it.each([
+    ['one member', ['m1', 'm1', 'm1']],
+    ['two of three members', ['m0', 'm1', 'm0', 'm1', 'm0']],
+    ['one member after a rolling restart', [...three, 'm2', 'm2']],
+  ])('clean restarts of %s are a loop', async (_, order) => {
+    expect(await pages(inTurn(order), options)).toMatchObject([{ ...loop, members: [order.at(-1)] }])
+  })
+
+  it('a member that does not return from its turn notifies after two minutes', async () => {
+    const restarts = inTurn(thrice(three))
+    restarts.at(-1).to = 1_000
+    expect(await pages(restarts, { ...options, to: 405 })).toEqual([])
+    expect(await pages(restarts, { ...options, to: 435 })).toMatchObject([{ members: ['m2'] }])
+  })
+
+  it('restarts in turn with failed health checks are a loop', async () => {
+    const causes = await pages(inTurn(thrice(three)), { ...options, extra: () => [failedChecks(1)] })
+    expect(causes[0]).toMatchObject({ ...loop, summary: expect.stringMatching(/About \d+ health checks failed/) })
+  })
+})
+
+it('health checks that fail only while a member starts do not count', async () => {
+  const restarts = inTurn(thrice(three))
+  const isStarting = (member: string, seconds: number) =>
+    restarts.some((one) => one.member === member && seconds === one.to + 5)
+  const extra = (member: string, seconds: number) => [failedChecks(isStarting(member, seconds) ? 3 : 0)]
+  expect(await pages(restarts, { extra })).toEqual([])
+})
+
+it('restarts in turn during an alarm are listed after it, with the link between the two', async () => {
+  const alarm = { metric: 'etcdscope_alarm', labels: { type: 'NOSPACE' }, kind: 'gauge', spanMs: 0, value: 1 }
+  const { cluster, to } = await store(inTurn(thrice(three)), { extra: (_, seconds) => (seconds > 40 ? [alarm] : []) })
+  const scope = { reader: db.reader, nowMs: at(to), version: '' }
+  const { items } = await db.incidents(scope, { cluster: cluster.name, from: '-1h', to: 'now' })
+  expect(items[0].causes[0].kind).toBe('quota-exceeded')
+  expect(items[0].causes.find(({ kind }) => kind === 'restart-loop').summary).toContain('fails a liveness probe')
+})
+
+it('clean restarts of a majority at once are a loop', async () => {
+  const restarts = [60, 120, 180].flatMap((from) => three.map((member) => ({ member, from, to: from + 5 })))
+  expect(await pages(restarts)).toMatchObject([loop])
+})
+
+it('a follower that is killed notifies, even among rolling restarts, and no crash is claimed', async () => {
+  const restarts = inTurn(['m0', 'm1', 'm2'])
+  restarts[2].isKilled = true
+  expect(await pages(restarts)).toMatchObject([{ title: 'm2 restarted, and no shutdown was logged' }])
+})
+
+it.each<[string, Restart[], Options]>([
+  ['kills in the log', inTurn(thrice(three)).map((one, index) => ({ ...one, isKilled: index > 0 })), {}],
+  ['leaders that drop their connections', inTurn(thrice(three)), { hasLogs: false, transition: 'crash' }],
+  ['no sign of a clean stop', inTurn(thrice(three)), { hasLogs: false, isPolled: false }],
+])('restarts in turn with %s notify', async (_, restarts, options) => {
+  const causes = await pages(restarts, options)
+  expect(causes).toContainEqual(expect.objectContaining(loop))
+  for (const { title, summary } of causes) expect(`${title} ${summary}`).not.toMatch(/crash/)
+})
+
+describe.each([true, false])('a stopped leader that is silent for 75 s (logs: %s)', (hasLogs) => {
+  it('does not notify while it reboots', async () => {
+    expect(await pages([{ member: 'm0', from: 60, to: 1_000 }], { hasLogs, to: 135 })).toEqual([])
+  })
+
+  it('notifies if etcd has been running again for most of that time', async () => {
+    expect(await pages([{ member: 'm0', from: 60, start: 80, to: 1_000 }], { hasLogs, to: 135 })).toMatchObject([
+      { kind: 'member-down', title: 'm0 is possibly unreachable for clients' },
+    ])
+  })
+})
+
+it.each([
+  ['reboots in turn', inTurn(thrice(three), { apart: 80, down: 70 }), []],
+  ['a member that stays away', inTurn(['m1'], { down: 1_000 }), ['etcdIncident', 'etcdQuorumAtRisk']],
+])('the member rules that fire for %s', async (_, restarts, expected) => {
+  const { cluster, to } = await store(restarts, { to: restarts.at(-1).from + 210 })
+  const rules = new ClusterRules(cluster, openClusterView(db.reader, cluster), [])
+  const names = memberRules.map(({ rule }) => rule.name)
+  rules.setRules(effectiveRules(builtInRules, []).filter(({ rule }) => names.includes(rule.name)))
+  const fired = new Set<string>()
+  for (let seconds = 50; seconds <= to; seconds += 10) {
+    if (seconds % 30 === 0) await db.analyze({ reader: db.reader, nowMs: at(seconds) }, cluster.name)
+    const cycle = await rules.evaluateCycle({ nowMs: at(seconds), maxStepMs: 30_000, signal: AbortSignal.any([]) }, 0)
+    cycle.commit()
+    for (const alert of cycle.alerts) if (alert.phase === 'firing') fired.add(alert.rule)
+  }
+  expect([...fired].sort()).toEqual(expected)
+})
