@@ -13,7 +13,7 @@ const db = await openIncidentDatabase()
 afterAll(() => db.close())
 
 it.each([
-  ['killed-leaders-1', /^\. Likely cause: 3 crashes/],
+  ['killed-leaders-1', /^\. Likely cause: 3 exits without a known shutdown/],
   // Without the log, a pause is only suspected.
   ['flapping-network-1', /^\. Likely cause: m4 was unreachable: possibly/],
 ])('the alert on the elections of %s names their likely cause', async (name, cause) => {
