@@ -1,7 +1,7 @@
 import type { CauseKind, Incident, IncidentCause } from '../contract'
 import { listText } from '../core/text/listText'
 import { timeOf } from '../core/time/instant'
-import { contains, lengthOf, overlaps, widened } from '../core/time/timeSpan'
+import { contains, hullOf, lengthOf, overlaps, widened } from '../core/time/timeSpan'
 import type { ClusterRef, StoreReader } from '../store/store'
 import type { Analysis } from './analyze'
 import { assess } from './confidence'
@@ -43,7 +43,11 @@ function diagnosisOf(incident: IncidentGroup, analysis: Analysis): Diagnosis {
     ({ score, detector }) => score >= convincingScore && !repeatsSymptom.includes(detector.kind),
   )
   const observations = [...symptoms.map(({ text }) => text), ...effects.map(effectText)].slice(0, maxObservations)
-  const facts = factsAround(incident, analysis.facts)
+  // An effect can begin before the incident, and a guess about its cause must not hide what was observed then.
+  const facts = factsAround(
+    hullOf([incident, ...incident.effects.filter(({ opens }) => opens !== null)]),
+    analysis.facts,
+  )
   const causes = incident.causes
     .filter(({ score }) => score >= minScore)
     .map((one) => causeOf(one, { ...incident, symptoms }, facts))

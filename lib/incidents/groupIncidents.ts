@@ -40,7 +40,12 @@ export function groupIncidents({ findings, symptoms, logSurges }: Analysis): Inc
   const separate = [...new Set(findings)].filter(({ detector }) => detector.isSeparate)
   const unique = [...new Set(findings)].filter(({ detector }) => !detector.isSeparate)
   const explaining = unique.filter(({ score }) => score > 0)
-  const effects = new Set(unique.filter((one) => one.detector.effectOf && isEffect(one, explaining)))
+  // What routine work explains, such as the exit of a removed member, must not hide a fault of the whole cluster.
+  const routine = explaining.filter(({ opens }) => opens === null)
+  const harmful = explaining.filter((one) => !isEffect(one, routine))
+  const effects = new Set(
+    unique.filter((one) => one.detector.effectOf && isEffect(one, one.detector.isClusterWide ? harmful : explaining)),
+  )
   const causes = unique.filter((one) => !effects.has(one))
   const groups: Opener[][] = []
   const openers = [...causes, ...new Set(symptoms)].filter(({ opens }) => opens !== null)

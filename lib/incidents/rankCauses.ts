@@ -40,8 +40,11 @@ export function rankCauses(separate: readonly DetectorFinding[], incident: TimeS
     return Math.min(1, (coveredMs + 10_000) / (lengthOf(incident) + 10_000))
   }
   // Routine work, such as a restart or a removal, can bring a fault, but it does not explain what outlasts it.
+  // A routine stop can last as long as a brief fault, but it is not why the incident was opened.
+  const isOpenedByFinding = findings.some(({ opens }) => opens !== null)
   const isIncidental = (same: readonly DetectorFinding[]) =>
-    same.every(({ opens }) => opens === null) && coverageOf(same) < 0.5
+    same.every(({ opens }) => opens === null) &&
+    (coverageOf(same) < 0.5 || (isOpenedByFinding && same[0]?.kind === 'member-stopped'))
   const rankOf = (finding: DetectorFinding) => {
     const same = sameAs(finding)
     if (finding.score < convincingScore) return finding.score - 1
