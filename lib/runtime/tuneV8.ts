@@ -13,6 +13,9 @@ const idleShare = 0.08
 const checksAfterBurst = 10
 /** These flags limit heap growth. By default, a busy heap grows to four times its live size before it is collected. */
 const busyFlags = '--no-optimize-for-size --heap-growing-percent=50'
+/** Small heaps would reach that limit every few seconds, and marking them again would cost more than the memory saves. */
+const smallBusyFlags = '--no-optimize-for-size --heap-growing-percent=120'
+const smallProcessBytes = 320 * 1024 * 1024
 /** These flags make V8 return unused memory, but cost about a quarter more CPU under load. */
 const idleFlags = '--optimize-for-size --heap-growing-percent=0'
 
@@ -36,12 +39,13 @@ export function tuneV8(): void {
   setFlagsFromString(busyFlags)
   let before = process.cpuUsage()
   const isIdleAt = createIdleDetector()
-  let wasIdle = false
+  let flags = busyFlags
   void every(systemClock, checkEveryMs, new AbortController().signal, () => {
     const { user, system } = process.cpuUsage(before)
     before = process.cpuUsage()
     const isIdle = isIdleAt((user + system) / 1_000 / checkEveryMs)
-    if (isIdle !== wasIdle) setFlagsFromString(isIdle ? idleFlags : busyFlags)
-    wasIdle = isIdle
+    const next = isIdle ? idleFlags : process.memoryUsage.rss() < smallProcessBytes ? smallBusyFlags : busyFlags
+    if (next !== flags) setFlagsFromString(next)
+    flags = next
   })
 }
