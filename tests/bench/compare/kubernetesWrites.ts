@@ -6,7 +6,7 @@ import { startEtcd } from '../../support/etcd/etcdServer'
 import { readRecordedHistory } from '../../support/history/recordedHistory'
 import { cpuSeconds, processesUnder } from '../measure'
 import { replicate } from '../replicatedHistory'
-import { type Figure, type Version, waitUntilStored, withCleanup } from './versions'
+import { type Figure, together, type Version, waitUntilStored, withCleanup } from './versions'
 
 const perSecond = 150
 const warmUpSeconds = 30
@@ -45,11 +45,13 @@ export async function startLoad(versions: readonly Version[], defer: (cleanup: (
   const { etcdctl } = await etcdBinary('3.5')
   const watch = spawn(etcdctl, [`--endpoints=${endpoint}`, 'watch', '', '--prefix'], { stdio: 'ignore' })
   defer(() => watch.kill())
-  const products = []
-  for (const version of versions) {
-    products.push(await version.start({ ETCDCTL_ENDPOINTS: endpoint }))
-    defer(products.at(-1).dispose)
-  }
+  // The versions start together, so that their periodic jobs examine the same state of the cluster.
+  const started = await together(versions, 1, async (version) => {
+    const product = await version.start({ ETCDCTL_ENDPOINTS: endpoint })
+    defer(product.dispose)
+    return product
+  })
+  const products = started.flat()
   const waitForAll = (revision: number) => Promise.all(products.map((one) => waitUntilStored(one, revision)))
   const events = replicate(readRecordedHistory(), Number.MAX_SAFE_INTEGER)
   const write = async () => {
