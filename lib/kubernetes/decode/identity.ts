@@ -43,8 +43,8 @@ export function labelsIn(parent: JsonObject, name: string): Labels {
 
 /** Matches labels against a Service selector. An empty selector matches nothing. */
 export function selects(selector: Labels, labels: Labels): boolean {
-  const wanted = Object.entries(selector)
-  return wanted.length > 0 && wanted.every(([name, value]) => labels[name] === value)
+  const names = Object.keys(selector)
+  return names.length > 0 && names.every((name) => labels[name] === selector[name])
 }
 
 /** Returns a timestamp field in epoch milliseconds, or null if it is absent or invalid. */
