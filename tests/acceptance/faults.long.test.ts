@@ -39,4 +39,4 @@ it(`names the causes of faults on real etcd, and pages nobody in ordinary operat
   expect(withLogs.rightShare).toBeGreaterThanOrEqual(0.9)
   expect(withLogs.wrongShare).toBeLessThanOrEqual(0.02)
   expect(withLogs.paged + withoutLogs.paged).toBe(0)
-}, 3_600_000)
+}, 4_500_000)

@@ -1,7 +1,10 @@
+import type { TimeSpan } from '../../core/time/timeSpan'
 import { formatDuration } from '../../format/units'
-import { type Finder, stateClue } from '../finding'
+import { type Finder, logClue, stateClue } from '../finding'
 import { sustainedMs } from '../timeline/episodes'
-import { unstartedOf } from '../timeline/unstarted'
+import type { Timeline } from '../timeline/timeline'
+import { failedJoinsOf, unstartedOf } from '../timeline/unstarted'
+import { describeFailedStart } from './failedStart'
 
 /** Lists a learner that was added and has never started. It harms no client, so it does not notify. */
 export const unstartedLearner: Finder = {
@@ -20,5 +23,13 @@ export const unstartedLearner: Finder = {
         nextStep: `Start it with the peer URL under which it was added and \`--initial-cluster-state=existing\`, or run \`etcdctl member remove ${id}\`. By default, etcd accepts no other learner until then.`,
         impact: { level: 'none', members: [], summary: 'A learner does not vote, and this one has no clients.' },
         clues: [stateClue(0.5, `The learner ${id} did not join for ${formatDuration(episode.activeMs)}.`)],
+        ...failedJoin(timeline, episode),
       })),
+}
+
+function failedJoin(timeline: Timeline, span: TimeSpan) {
+  const failure = describeFailedStart(failedJoinsOf(timeline, span))
+  if (failure === undefined) return null
+  const { line, ...texts } = failure
+  return { ...texts, kind: 'failed-start' as const, members: [line.member], clues: [logClue(0.9, line)] }
 }
