@@ -11,7 +11,7 @@ import {
   waitBeforeDefragmenting,
   withEtcdctl,
 } from './procedures'
-import { copyRefusing, savedFileOf, saveEach, showDifferences } from './recovery/comparison'
+import { copyRefusing, keepStopped, savedFileOf, saveEach, showDifferences } from './recovery/comparison'
 import { disagreementOf } from './recovery/disagreement'
 import { distributions } from './recovery/distributions'
 import { replaceMember } from './replaceMember'
@@ -70,7 +70,9 @@ function compareMembers(
     members.filter(({ id }) => refusingIds.includes(id)),
     installed,
   )
+  const stopped = members.filter((one) => !running.includes(one) && one.name !== '')
   const steps = [
+    ...(stopped.length > 0 ? [keepStopped(stopped)] : []),
     ...saveEach(running, installed),
     ...refusing.steps,
     showDifferences(cluster, [...voters.map(savedFileOf), ...refusing.files]),

@@ -68,7 +68,9 @@ export function replaceMember(repair: Repair): Procedure[] {
     name === ''
       ? `Remove ${id} if it will not be started`
       : `Replace ${name}${isUrgent || isGivenUp(repair, member) ? '' : ' if it cannot be restarted'}`
-  const lines = disagreement?.facts ?? [uncomparedHashes(cluster, members) ?? []].flat()
+  const lines = disagreement
+    ? [`The repair relies on the data of ${namesOf(repair.trusted)}.`, ...disagreement.facts]
+    : [uncomparedHashes(cluster, members) ?? []].flat()
   const procedure = (...steps: Step[]) => [{ title, isUrgent, isRepair: true, lines, steps }]
   const others = members.filter((one) => one !== member && !one.isLearner)
   const alsoDown = others.filter((one) => healthOf(one) === 'unhealthy')
@@ -87,7 +89,9 @@ export function replaceMember(repair: Repair): Procedure[] {
     ...(disagreement ? [lead(leader, running, 'you start, stop or add a member', repair)] : []),
     ...(isStarting ? startVoters(repair, started, voters) : alsoDown.length > 0 ? [startOrRemove(alsoDown)] : []),
   ]
-  const isLast = members.every((one) => one === member || !(isDamaged(repair, one) || one.isDisputed))
+  const isLast = members.every(
+    (one) => one === member || repair.trusted.includes(one) || !(isDamaged(repair, one) || one.isDisputed),
+  )
   const ending = [
     ...(hasAlarm(cluster, 'CORRUPT') && isLast ? [disarm(repair.trusted)] : []),
     ...(disagreement ? [step(compareAgain)] : []),

@@ -57,7 +57,8 @@ const statedBy: Partial<Record<CauseKind, Statement>> = {
     onEachMember('no-response', 'no-leader')(...given) &&
     (anywhere('no-leader')(...given) ?? onEachMember('signal', 'fatal-line')(...given)),
   'membership-change': onEachMember('member-unstarted', 'member-removed'),
-  'cluster-mismatch': withoutBlame('other-cluster-id'),
+  'cluster-mismatch': (...given) =>
+    withoutBlame('other-cluster-id')(...given) ?? onEachMember('other-cluster-id')(...given),
   'certificate-expired': anywhere('certificate-expired'),
   'mass-deletion': anywhere('keys-deleted'),
   'storage-failure': anywhere('storage-check-failed'),

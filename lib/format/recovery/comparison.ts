@@ -73,5 +73,10 @@ export function lead(trusted: Member, running: readonly Member[], before: string
   return step(`${text}${where}`, etcdctlCommand(running, 'move-leader', trusted.id), change)
 }
 
+export const keepStopped = (members: readonly Member[]) =>
+  step(
+    `Do not start ${namesOf(members)} yet. A member that is far behind gets the data of the leader, which can be wrong.`,
+  )
+
 export const startUnchecked = ({ name }: Member) =>
   `Start etcd on ${name} with its data, and with the initial corruption check turned off until the repair is complete. The setting is \`--experimental-initial-corrupt-check\`, or the feature gate \`InitialCorruptCheck\` since etcd 3.6.`

@@ -3,6 +3,7 @@ import { memberFailure } from '../explainedInputs'
 import { type Detector, logClue, metricClue, type Suspicion, stateClue } from '../finding'
 import { membershipOf } from '../timeline/clusterChanges'
 import { episodesOf, sustainedMs } from '../timeline/episodes'
+import { foreignOwnersOf } from '../timeline/foreignOwners'
 import { linesIn } from '../timeline/logLines'
 import type { Timeline } from '../timeline/timeline'
 import { failedJoinsOf, unstartedOf } from '../timeline/unstarted'
@@ -111,15 +112,19 @@ export const clusterMismatch: Detector = {
   effectOf: ['restore'],
   detect: (timeline) =>
     timeline.namesOf('foreignEndpoint', 'peer').flatMap((endpoint) =>
-      episodesOf(timeline, '', (step) => timeline.at('foreignEndpoint', '', step, endpoint) > 0).map((episode) => ({
-        ...episode,
-        members: [],
-        opens: episode.activeMs >= sustainedMs ? 'critical' : null,
-        title: 'An endpoint belongs to another cluster',
-        summary: `${endpoint} responds with another cluster ID. Its clients read and write different data.`,
-        nextStep:
-          'Keep clients away from this endpoint. Check that its address is right, and that the member uses its own data directory. Only if it was restored alone or started as a new cluster, save a snapshot of it, and run `etcdscope recover` for the steps to replace it.',
-        clues: [metricClue(0.97, 'foreignEndpoint', `${endpoint} reported another cluster ID.`)],
-      })),
+      episodesOf(timeline, '', (step) => timeline.at('foreignEndpoint', '', step, endpoint) > 0).map((episode) => {
+        const members = foreignOwnersOf(timeline, endpoint, episode)
+        const [owner] = members
+        return {
+          ...episode,
+          members,
+          opens: episode.activeMs >= sustainedMs ? 'critical' : null,
+          title: `${owner === undefined ? 'An endpoint' : `The endpoint of ${owner}`} belongs to another cluster`,
+          summary: `${endpoint} responds with another cluster ID. Its clients read and write different data.`,
+          nextStep:
+            'Keep clients away from this endpoint. Check that its address is right, and that the member uses its own data directory. Only if it was restored alone or started as a new cluster, save a snapshot of it, and run `etcdscope recover` for the steps to replace it.',
+          clues: [metricClue(0.97, 'foreignEndpoint', `${endpoint} reported another cluster ID.`)],
+        }
+      }),
     ),
 }

@@ -8,6 +8,7 @@ import type { MassDeletion } from '../deletions/deletionTracker'
 import { certificatesOf } from '../timeline/certificates'
 import { changesOf, membershipOf } from '../timeline/clusterChanges'
 import { episodesOf } from '../timeline/episodes'
+import { foreignOwnersOf } from '../timeline/foreignOwners'
 import { linesIn, textOf } from '../timeline/logLines'
 import { leaderlessSpans } from '../timeline/outages'
 import { stepMs } from '../timeline/sampleGrid'
@@ -140,7 +141,12 @@ function reported(timeline: Timeline): Fact[] {
       .namesOf('foreignEndpoint', 'peer')
       .flatMap((endpoint) =>
         spansOf('foreignEndpoint', '', undefined, endpoint).map((span) =>
-          fact('other-cluster-id', [], span, `${endpoint} responded with another cluster ID.`),
+          fact(
+            'other-cluster-id',
+            foreignOwnersOf(timeline, endpoint, span),
+            span,
+            `${endpoint} responded with another cluster ID.`,
+          ),
         ),
       ),
     ...spansOf('storageFailure', '').map((span) =>

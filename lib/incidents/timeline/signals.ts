@@ -85,6 +85,10 @@ export const signals = {
   foreignEndpoint: signal('etcdscope_foreign_endpoint', 'Endpoint of another cluster', 'count', {
     partOf: ({ endpoint }) => endpoint,
   }),
+  foreignOwner: signal('etcdscope_foreign_endpoint', 'Member at whose address another cluster responds', 'count', {
+    where: ({ owner }) => owner !== undefined,
+    partOf: ({ endpoint, owner }) => `${endpoint} ${owner}`,
+  }),
   slowReadIndexes: signal('etcd_server_slow_read_indexes_total', 'Slow read index requests', '1/s'),
   failedProposals: signal('etcd_server_proposals_failed_total', 'Failed proposals', '1/s'),
   pendingProposals: signal('etcd_server_proposals_pending', 'Pending proposals', 'count'),

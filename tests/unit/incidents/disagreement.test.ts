@@ -34,6 +34,10 @@ async function causesWith(agrees: Record<string, number>, lanes: Lanes = {}, log
     JSON.stringify({ ts: new Date(at(62)).toISOString(), caller: 'etcdmain/etcd.go:204', ...line }),
   )
   await logStore.appendLog(cluster, createLogParser({ member: 'm1', timeZone: 'UTC' }).parse(lines, at(150)).entries)
+  return causesOf(cluster)
+}
+
+async function causesOf(cluster: { name: string }) {
   const range = { from: new Date(at(0)).toISOString(), to: new Date(at(150)).toISOString() }
   const { items } = await db.incidents(
     { reader: db.reader, nowMs: at(150), version: '' },
@@ -68,4 +72,21 @@ it("does not take a mismatch with a peer for an error in the member's own files"
     title: expect.stringContaining('refuses to start'),
   })
   expect(causes.filter((one) => one.damagedMemberIds)).toEqual([])
+})
+
+it('names the member at whose address another cluster responds', async () => {
+  const cluster = await db.addModel((_, member, seconds) => (member === 'm1' && seconds > 60 ? null : undefined), {
+    lanes: m1IsDown,
+  })
+  const labels = { endpoint: 'http://10.0.0.2:2379', owner: 'm1' }
+  const samples = [{ metric: 'etcdscope_foreign_endpoint', labels, kind: 'gauge', value: 1, spanMs: 0 }]
+  await db.writer.importSamples(
+    cluster,
+    Array.from({ length: 18 }, (_, step) => ({ atMs: at(65 + 5 * step), samples })),
+  )
+  expect((await causesOf(cluster))[0]).toMatchObject({
+    kind: 'cluster-mismatch',
+    members: ['m1'],
+    fact: { kind: 'other-cluster-id' },
+  })
 })

@@ -138,6 +138,7 @@ describe('with a majority', () => {
     const document = { alarms: [{ memberId: '0', type: 'CORRUPT' }] }
     expect((await planOf(membersWith('AAABB'), { document })).commands).not.toContain('disarm')
     expect((await planOf(membersWith('AAAAB'), { document })).commands).toContain('disarm')
+    expect((await planOf(membersWith('A-B'), { document, input: { intact: 'm0' } })).commands).toContain('disarm')
   })
 
   it('lets the operator decide if the recorded history ended because of the majority', async () => {
