@@ -40,5 +40,5 @@ function failuresOf(testModule) {
     })),
   ]
     .filter(({ errors }) => errors.length > 0)
-    .map((failure) => ({ ...failure, isSetup: failure.errors[0].name === 'SetupError' }))
+    .map((failure) => ({ ...failure, isSetup: failure.errors.some(({ name }) => name === 'SetupError') }))
 }

@@ -9,8 +9,9 @@ import { expect, it, onTestFinished } from 'vitest'
 const projectDir = path.resolve(import.meta.dirname, '../../..')
 
 const imports = `
-import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { startProduct } from '../support/product/product'
+import { precondition } from '../support/setup'
 import { untilValue } from '../support/until'
 import { startEtcd } from '../support/etcd/etcdServer'
 `
@@ -25,6 +26,13 @@ const files = {
     describe('a suite', () => {
       beforeAll(() => startEtcd({ version: '3.5', args: ['--no-such-flag'] }))
       it('never runs', () => expect(1).toBe(1))
+    })
+    it('meets an election', () => {
+      onTestFinished(() => precondition(false, 'etcd held an election.'))
+      expect(3).toBe(2)
+    })
+    afterAll(() => {
+      throw new Error('The cleanup failed.')
     })`,
   'passes.test.ts': `
     it('passes', async () => {
@@ -61,10 +69,12 @@ it('names each failure, distinguishes a failed setup, and keeps only the logs of
   const run = spawnSync(process.execPath, ['--input-type=module', '-e', script], { cwd: folder, env, encoding: 'utf8' })
   expect(JSON.parse(run.stdout.trim().split('\n').at(-1)), run.stderr).toEqual({
     passed: 1,
-    failed: 1,
+    failed: 2,
     failures: [
+      { name: 'tests/integration/fails.test.ts', isSetup: false },
       { name: 'tests/integration/fails.test.ts > a suite', isSetup: true },
       { name: 'tests/integration/fails.test.ts > finds a bug', isSetup: false },
+      { name: 'tests/integration/fails.test.ts > meets an election', isSetup: true },
     ],
   })
 

@@ -24,6 +24,8 @@ beforeAll(async () => {
   await save('monday.db')
   for (let i = 0; i < 3; i++) await cluster.etcdctl('put', `k${i}`, 'new')
   await save('tuesday.db')
+  // A leader that stops cleanly would wait for a transfer to members that are stopping too.
+  await Promise.all(cluster.members.map((member) => member.kill('SIGKILL')))
   await cluster.restoreSnapshot(saved('tuesday.db'), { first: saved('monday.db') })
   watching = watchMembers(cluster)
   await watching.settled()

@@ -14,6 +14,7 @@ import { type EtcdCluster, startEtcd } from '../../support/etcd/etcdServer'
 import { writeSeededLoad } from '../../support/etcd/seededLoad'
 import { recordedCluster, recordedEvents, recordedState } from '../../support/history/readHistory'
 import { shortOrLong } from '../../support/longRun'
+import { until } from '../../support/until'
 
 /** Every event that etcdctl receives must be stored exactly once, in order and in complete revisions. */
 
@@ -26,7 +27,8 @@ describeNewestEtcd('the history of etcd %s', (version) => {
     let head: bigint
 
     beforeAll(async () => {
-      etcd = await startEtcd({ version, members })
+      // etcd extends a lease to one and a half election timeouts, and the leases of the load must expire soon.
+      etcd = await startEtcd({ version, members, failover: true })
       harness = await createCollectorHarness(etcd)
       // These writes precede the first start, so they must be backfilled.
       await writeSeededLoad(etcd.endpoints, { seed, operations: 1_500 })
@@ -36,6 +38,7 @@ describeNewestEtcd('the history of etcd %s', (version) => {
       await harness.stop()
       // These writes happen while the collector is stopped, so they must be caught up.
       await writeSeededLoad(etcd.endpoints, { seed: seed + 2, operations: 500 })
+      await until('the leases to expire', async () => (await etcd.etcdctl('lease', 'list')).startsWith('found 0 '))
       await etcd.etcdctl('put', 'last', 'one')
       await harness.start()
       head = await headRevision(etcd)

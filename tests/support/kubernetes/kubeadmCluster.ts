@@ -72,8 +72,8 @@ export async function startKubeadmCluster({ withControllers = false, certificate
       await plane.kubectl(['patch', '-n', 'kube-system', 'pod/prometheus', '--subresource=status', '-p', status])
     },
     async stop() {
-      await plane.stop()
       for (const server of [kubelet, tunnel]) server.close()
+      await plane.stop()
     },
   }
 }
