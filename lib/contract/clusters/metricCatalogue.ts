@@ -176,6 +176,7 @@ const rows: readonly Row[] = [
   ['etcd_debugging_auth_revision', 'count', 'gauge', 'Revision of the users and roles.'],
   ['etcd_server_health_success', '1/s', 'counter', 'Successful health checks.'],
   ['etcd_server_health_failures', '1/s', 'counter', 'Failed health checks.'],
+  ['etcd_server_healthchecks_total', '1/s', 'counter', 'Checks of /livez and /readyz, by name and status.'],
   ['etcd_server_version', 'count', 'gauge', 'Server version, as a label.'],
   [
     'etcd_server_snapshot_apply_in_progress_total',

@@ -46,7 +46,7 @@ export const restartLoop: Detector = {
   slowsClients: 'indirectly',
   electionCause: null,
   explains: [memberFailure],
-  quietWhen: { healthFailures: always },
+  quietWhen: { healthFailures: always, livenessFailures: always },
   effectOf: ['failed-start', 'disk-full', 'corruption', 'data-loss'],
   detect: (timeline) =>
     timeline.members.flatMap((member) => {

@@ -133,16 +133,21 @@ export function unservedAfterStart(
   const [start] = linesIn(timeline, { ...outage, fromMs: outage.stopLine?.atMs ?? outage.fromMs }, kind)
   if (start === undefined) return undefined
   const [stop] = linesIn(timeline, { ...outage, fromMs: start.atMs + 1 }, 'signal')
-  return { fromMs: Math.max(outage.fromMs, start.atMs), toMs: stop?.atMs ?? outage.toMs }
+  const fromMs = Math.max(outage.fromMs, start.atMs)
+  // Without polls, a member can count as down until its next scrape.
+  const silentUntilMs = outage.toMs - (isPolled(timeline, outage.member) ? 0 : timeline.intervalMs)
+  return { fromMs, toMs: Math.max(fromMs, stop?.atMs ?? silentUntilMs) }
 }
 
 /** Returns the first period of an outage in which the member worked with its peers, for longer than a stop takes. */
 export function replicatingIn(timeline: Timeline, outage: MemberOutage): TimeSpan | undefined {
   const { member } = outage
-  if (lengthOf(outage) < listedAfterMs) return undefined
+  // A sample is spread over its whole interval, so those at both ends include traffic from outside the outage.
+  const inner = widened(outage, stepMs - timeline.intervalMs)
+  if (lengthOf(inner) < listedAfterMs) return undefined
   const peers = timeline.othersThan(member)
   const isHeard = (step: number) =>
-    contains(outage, timeline.timeOf(step)) && peers.some((peer) => timeline.at('peerBytes', peer, step, member) > 0)
+    contains(inner, timeline.timeOf(step)) && peers.some((peer) => timeline.at('peerBytes', peer, step, member) > 0)
   return episodesOf(timeline, member, isHeard, stepMs)
     .filter(({ activeMs }) => activeMs >= listedAfterMs)
     .map((one) => intersect(one, outage))

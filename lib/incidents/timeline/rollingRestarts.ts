@@ -11,6 +11,7 @@ import { sumOf, type Timeline } from './timeline'
 export const minRestarts = 3
 /** A single health check can fail during an election. */
 const minFailedChecks = 2
+const checks = ['healthFailures', 'livenessFailures'] as const
 
 /** Returns what the log and the peers show about the end of the process before an outage. */
 export function exitOf(timeline: Timeline, outage: MemberOutage) {
@@ -35,7 +36,7 @@ export function illHealthIn(timeline: Timeline, span: TimeSpan) {
     // One scrape fills several steps if scrapes are far apart.
     const isExcused = (step: number) =>
       timeline.isRestarting(member, step) || timeline.isRestarting(member, step + 1 - timeline.scrapeMs / stepMs)
-    return steps.flatMap((step) => (isExcused(step) ? [] : timeline.at('healthFailures', member, step)))
+    return steps.flatMap((step) => (isExcused(step) ? [] : checks.map((signal) => timeline.at(signal, member, step))))
   })
   const failedChecks = Math.round((sumOf(rates) * stepMs) / 1000)
   const isRaised = (member: string) =>

@@ -83,8 +83,13 @@ export class SampleGrid {
 
   /** The usual time between two samples, as a whole number of steps. It is at most `maxScrapeMs`. */
   scrapeMs(): number {
+    return Math.min(maxScrapeMs, this.intervalMs())
+  }
+
+  /** Like `scrapeMs`, but without an upper limit. */
+  intervalMs(): number {
     const usualMs = median([...this.#scrapeIntervalsMs.values()]) ?? stepMs
-    return Math.min(maxScrapeMs, Math.max(1, Math.round(usualMs / stepMs)) * stepMs)
+    return Math.max(1, Math.round(usualMs / stepMs)) * stepMs
   }
 
   /** Adds the samples of a series to the grid. If `rollupMs` is set, each sample is a rollup that covers that long. */

@@ -93,6 +93,10 @@ export const signals = {
   failedProposals: signal('etcd_server_proposals_failed_total', 'Failed proposals', '1/s'),
   pendingProposals: signal('etcd_server_proposals_pending', 'Pending proposals', 'count'),
   healthFailures: signal('etcd_server_health_failures', 'Failed health checks', '1/s'),
+  /** A readiness check restarts nothing, and also fails during an election. */
+  livenessFailures: signal('etcd_server_healthchecks_total', 'Failed liveness checks', '1/s', {
+    where: ({ type, status }) => type === 'livez' && status === 'error',
+  }),
   slowApplies: signal('etcd_server_slow_apply_total', 'Slow applies', '1/s'),
   lateHeartbeats: signal('etcd_server_heartbeat_send_failures_total', 'Late heartbeats', '1/s'),
 

@@ -51,6 +51,8 @@ export class Timeline {
   readonly length: number
   /** See `SampleGrid.scrapeMs`. */
   readonly scrapeMs: number
+  /** See `SampleGrid.intervalMs`. */
+  readonly intervalMs: number
   readonly histories: readonly MemberHistory[]
   /** Member names, sorted. */
   readonly members: readonly string[]
@@ -72,6 +74,7 @@ export class Timeline {
     this.span = { fromMs, toMs }
     this.length = Math.max(0, Math.round((toMs - fromMs) / stepMs))
     this.scrapeMs = grid.scrapeMs()
+    this.intervalMs = grid.intervalMs()
     const named = states
       .filter((one) => one.name !== '' && one.fromMs <= toMs)
       .map((one) => ({ ...one, toMs: Math.min(one.toMs, toMs) }))

@@ -42,12 +42,13 @@ interface Options {
   transition?: 'shutdown' | 'crash' | 'inconclusive'
   extra?: (member: string, seconds: number) => object[]
   to?: number
+  interval?: number
 }
 
 /** Stores the restarts. m0 leads at first, and a leader that restarts is followed by the next running member. */
 async function store(restarts: Restart[], options: Options = {}) {
   const { members = three, hasLogs = true, isPolled = true, transition = 'shutdown', extra = () => [] } = options
-  const { to = 15 * Math.ceil((restarts.at(-1).from + 45) / 15) } = options
+  const { interval = isPolled ? 5 : 15, to = 15 * Math.ceil((restarts.at(-1).from + 45) / 15) } = options
   const awayAt = (member: string, seconds: number) =>
     restarts.find((one) => one.member === member && seconds >= one.from && seconds < one.to)
   const isRunning = (member: string, seconds: number) =>
@@ -70,7 +71,7 @@ async function store(restarts: Restart[], options: Options = {}) {
     const last = restarts.findLast((one) => one.member === member && one.to <= seconds)
     return signal === 'processStart' && last ? at(last.start ?? last.to - 1) / 1000 : undefined
   }
-  const [lanes, interval] = [Object.fromEntries(members.map((one) => [one, laneOf(one)])), isPolled ? 5 : 15]
+  const lanes = Object.fromEntries(members.map((one) => [one, laneOf(one)]))
   const cluster = await db.addModel(model, { to, lanes, members, interval, isPolled })
   const scrapes = Array.from({ length: to / interval }, (_, index) => (index + 1) * interval).map((seconds) => {
     const running = members.filter((member) => !awayAt(member, seconds))
@@ -163,6 +164,23 @@ describe.each<[string, Options]>([
     const causes = await pages(inTurn(thrice(three)), { ...options, extra: () => [failedChecks(1)] })
     expect(causes[0]).toMatchObject({ ...loop, summary: expect.stringMatching(/About \d+ health checks failed/) })
   })
+})
+
+it.each([
+  ['livez', 'error', [loop]],
+  ['livez', 'success', []],
+  ['readyz', 'error', []],
+])('restarts in turn beside checks of /%s with the status %s', async (type, status, causes) => {
+  const checks = { ...failedChecks(1), metric: 'etcd_server_healthchecks_total', labels: { type, status } }
+  expect(await pages(inTurn(thrice(three)), { extra: () => [checks] })).toMatchObject(causes)
+})
+
+it.each([
+  ['a reboot between two scrapes', { from: 65, to: 115 }, 0],
+  ['a quick restart that only the next scrape shows to be over', { from: 59, start: 64, to: 120 }, 0],
+  ['a member that runs again and stays silent', { from: 65, start: 70, to: 1_000 }, 1],
+])('with one scrape a minute, %s notifies as expected', async (_, times, count) => {
+  expect(await pages([{ member: 'm2', ...times }], { isPolled: false, interval: 60, to: 240 })).toHaveLength(count)
 })
 
 it('health checks that fail only while a member starts do not count', async () => {

@@ -42,6 +42,7 @@ const table: Readonly<Record<string, WantedMetric>> = {
   etcd_debugging_auth_revision: gauge,
   etcd_server_health_success: counter,
   etcd_server_health_failures: counter,
+  etcd_server_healthchecks_total: sparseCounter,
   etcd_server_snapshot_apply_in_progress_total: gauge,
   etcd_disk_wal_fsync_duration_seconds: histogram,
   etcd_disk_backend_commit_duration_seconds: histogram,
