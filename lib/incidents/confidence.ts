@@ -115,7 +115,8 @@ function unexplainedBy(cause: DetectorFinding, { causes, effects, symptoms }: In
   const costsQuorum = effects.some(
     ({ kind, detector }) => kind === 'quorum-lost' && detector.effectOf?.includes(cause.kind),
   )
-  const isEverywhere = cause.detector.isClusterWide === true || cause.members.length === 0
+  // A cause that comes from writes explains no more because it is unknown which member they filled.
+  const isEverywhere = cause.detector.isClusterWide === true || (cause.members.length === 0 && measuredBy === undefined)
   const covers = ({ fromMs, toMs, members }: DetectorFinding | Symptom, spreads: boolean) =>
     contains(time, fromMs) &&
     contains(time, toMs) &&

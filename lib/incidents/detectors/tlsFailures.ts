@@ -157,7 +157,12 @@ function clientFailuresOf(timeline: Timeline): (Suspicion & { readonly hasEffect
   const peerFailures = rejections.length > 0 ? peerFailuresOf(timeline) : []
   const isFromPeer = ({ fields, atMs }: TimelineLogLine) =>
     fields.endpoint === undefined && peerFailures.some((one) => contains(widened(one, 2 * stepMs), atMs))
-  return episodesOfErrors(rejections.filter((one) => !isFromPeer(one))).map(({ lines, line, error, ...episode }) => {
+  const episodes = episodesOfErrors(rejections.filter((one) => !isFromPeer(one))).flatMap((episode) => {
+    // Health checks without a certificate do not make their member a part of a failure that has a named error.
+    const named = episodesOfErrors(episode.lines.filter((one) => !anonymous.test(textOf(one))))
+    return named.length > 0 ? named : [episode]
+  })
+  return episodes.map(({ lines, line, error, ...episode }) => {
     const client = heaviest(lines, remoteHostOf)
     const named = lines.filter((one) => !anonymous.test(textOf(one)))
     const drop = trafficDropsOf(timeline).find(
