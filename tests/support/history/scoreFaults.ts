@@ -7,6 +7,7 @@ import { createLogParser } from '../../../lib/logs/parse/logParser'
 import { type ClusterRef, openAuditStore, openReader, openWriter } from '../../../lib/store'
 import { analyzedQueries } from './analyzedQueries'
 import { emptyDatabase } from './emptyDatabase'
+import { falseConfirmations } from './falseStatements'
 import type { FaultRecording, Truth } from './faultRecording'
 import { replayFault } from './recordedFaults'
 
@@ -43,7 +44,7 @@ export async function scoreFaults(recordings: readonly FaultRecording[]) {
           { cluster: cluster.name, ...range },
         )
         verdicts.push(judge(truth, items))
-        wronglyConfirmed.push(...falseClaims(truth, items))
+        wronglyConfirmed.push(...falseConfirmations(items, truth).map((title) => `${cluster.name}: ${title}`))
       }
       await reader.close()
       return { ...summarize(title, verdicts), wronglyConfirmed }
@@ -63,18 +64,8 @@ export async function scoreFaults(recordings: readonly FaultRecording[]) {
   }
 }
 
-/** Lists the confirmed causes, at any rank and in any incident, that name something other than what was injected. */
-function falseClaims(truth: Truth, found: readonly Incident[]): string[] {
-  const isTarget = (member: string) => truth.members.length === 0 || truth.members.includes(member)
-  return found
-    .flatMap(({ causes }) => causes)
-    .filter(({ confidence, kind }) => confidence === 'confirmed' && !truth.vagueKinds.includes(kind))
-    .filter(({ kind, members }) => !truth.kinds.includes(kind) || !members.every(isTarget))
-    .map(({ title }) => `${truth.scenario}-${truth.seed}: ${title}`)
-}
-
 /** Grades the incident that overlaps the fault longest. A harmless scenario fails on any incident above `info`. */
-function judge(truth: Truth, found: readonly Incident[]): Verdict {
+export function judge(truth: Truth, found: readonly Incident[]): Verdict {
   const isHarmless = truth.kinds.length === 0
   const overlapMs = ({ from, to }: Incident) =>
     Math.min(to === null ? truth.toMs : Date.parse(to), truth.toMs) - Math.max(Date.parse(from), truth.faultFromMs)
