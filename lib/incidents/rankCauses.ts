@@ -1,3 +1,4 @@
+import type { CauseKind } from '../contract'
 import { groupBy } from '../core/groupBy'
 import { chained, hullOf, lengthOf, type TimeSpan, widened } from '../core/time/timeSpan'
 import { convincingScore, type DetectorFinding } from './finding'
@@ -9,6 +10,14 @@ const effectLagMs = 30_000
 const scoreMargin = 0.2
 /** A finding with this score, such as a lost quorum, is nearly certain. It ranks first even if it began last. */
 const decisiveScore = 0.95
+/** Routine work can bring a fault, but it does not explain what outlasts it. */
+const routineKinds: readonly CauseKind[] = [
+  'member-stopped',
+  'membership-change',
+  'defragmentation',
+  'compaction',
+  'snapshot-transfer',
+]
 
 const sharedMs = (a: TimeSpan, b: TimeSpan) => Math.min(a.toMs, b.toMs) - Math.max(a.fromMs, b.fromMs)
 
@@ -39,16 +48,20 @@ export function rankCauses(separate: readonly DetectorFinding[], incident: TimeS
     const coveredMs = same.reduce((sum, one) => sum + Math.max(0, sharedMs(one, incident)), 0)
     return Math.min(1, (coveredMs + 10_000) / (lengthOf(incident) + 10_000))
   }
-  // Routine work, such as a restart or a removal, can bring a fault, but it does not explain what outlasts it.
-  // A routine stop can last as long as a brief fault, but it is not why the incident was opened.
   const isOpenedByFinding = findings.some(({ opens }) => opens !== null)
-  const isIncidental = (same: readonly DetectorFinding[]) =>
-    same.every(({ opens }) => opens === null) &&
-    (coverageOf(same) < 0.5 || (isOpenedByFinding && same[0]?.kind === 'member-stopped'))
+  const isIncidental = (finding: DetectorFinding) => {
+    const same = sameAs(finding)
+    if (same.some(({ opens }) => opens !== null)) return false
+    // A routine stop can last as long as a brief fault, but it is not why the incident was opened.
+    if (isOpenedByFinding && finding.kind === 'member-stopped') return true
+    // Some metrics are reported only now and then, so a fault that was just seen may have lasted all along.
+    const mayLast = !routineKinds.includes(finding.kind) && hullOf(same).toMs >= incident.toMs - effectLagMs
+    return !mayLast && coverageOf(same) < 0.5
+  }
   const rankOf = (finding: DetectorFinding) => {
     const same = sameAs(finding)
     if (finding.score < convincingScore) return finding.score - 1
-    if (isIncidental(same)) return 0
+    if (isIncidental(finding)) return 0
     if (finding.score >= decisiveScore) return finding.score + 1
     const coverage = coverageOf(same)
     const isLate = same.every(({ fromMs }) => fromMs > incident.fromMs + effectLagMs / 2)
@@ -68,7 +81,7 @@ export function rankCauses(separate: readonly DetectorFinding[], incident: TimeS
       const chain = chained(all, 0).find((one) => one.includes(longest))
       const best = chain?.find(({ score }) => score === longest.score) ?? longest
       const finding = { ...best, ...hullOf(all), ...best.detector.combine?.(all) }
-      return { finding: { ...finding, isIncidental: isIncidental(sameAs(best)) }, rank: rankOf(best) }
+      return { finding: { ...finding, isIncidental: isIncidental(best) }, rank: rankOf(best) }
     })
     .sort((a, b) => b.rank - a.rank)
     .map(({ finding }) => finding)

@@ -75,9 +75,10 @@ function logged({ logLines, span }: Timeline): Fact[] {
 function states(timeline: Timeline): Fact[] {
   return timeline.histories.flatMap(({ name, memberId, down }) => {
     const unreached = timeline.blindness.filter(({ memberIds }) => memberIds.includes(memberId))
-    // Without polls or scrapes, a state is inferred from the log, and partly from the lines that it lacks.
+    // Without polls or scrapes of this member, its state is inferred from the log, and partly from the lines that it lacks.
     const isMeasured = (span: TimeSpan) =>
-      lengthOf(span) >= minStateMs && (timeline.hasMetrics(span) || timeline.total('connectError', name, span) > 0)
+      lengthOf(span) >= minStateMs &&
+      (timeline.hasMetrics(span, [name]) || timeline.total('connectError', name, span) > 0)
     return [
       ...[...down, ...unreached]
         .filter(isMeasured)

@@ -14,11 +14,10 @@ const maxFacts = 50
 /** A log line or a scrape can report an event this long after the incident's last step. */
 const lagMs = 5_000
 const quotations: readonly Fact['kind'][] = ['fatal-line', 'exit-line', 'signal', 'error-line', 'handshake-rejected']
-/** The text of these kinds has addresses, times or counts that differ each time. */
-const varying: readonly Fact['kind'][] = [...quotations, 'keys-deleted']
 
+/** A repeated line has addresses or times that differ each time. */
 const keyOf = ({ kind, members, text }: Pick<Fact, 'kind' | 'members' | 'text'>) =>
-  `${kind} ${members} ${varying.includes(kind) ? text.replace(/\d[\d,]*/g, '') : text}`
+  `${kind} ${members} ${quotations.includes(kind) ? text.replace(/\d+/g, '') : text}`
 
 export const factsAround = (incident: TimeSpan, facts: readonly Fact[]) =>
   facts.filter((one) => overlaps(one, widened(incident, logLeadMs, lagMs)))
@@ -46,11 +45,12 @@ export function mergedFacts(known: Listed, found: Listed, seesAll: boolean): Lis
   const all = new Map((seesAll ? [] : (known.facts ?? [])).map((one) => [keyOf(one), one]))
   for (const one of found.facts ?? []) {
     const { from, to, count } = all.get(keyOf(one)) ?? one
+    const isSeparate = to < one.from || one.to < from
     all.set(keyOf(one), {
       ...one,
       from: timeOf(Math.min(Date.parse(from), Date.parse(one.from))),
       to: timeOf(Math.max(Date.parse(to), Date.parse(one.to))),
-      count: Math.max(count, one.count),
+      count: isSeparate ? count + one.count : Math.max(count, one.count),
     })
   }
   return limited([...all.values()], found.omittedFacts)

@@ -8,8 +8,11 @@ import { factLines } from '@/lib/format/incidentFacts'
 import { assess } from '@/lib/incidents/confidence'
 import { detectorOf } from '@/lib/incidents/detectors'
 import { causesOf } from '@/lib/incidents/elections/causesOf'
+import { factsOf } from '@/lib/incidents/facts/factsOf'
 import { listFacts, mergedFacts } from '@/lib/incidents/facts/listFacts'
 import { isExplainedBy, rankCauses } from '@/lib/incidents/rankCauses'
+import { SampleGrid } from '@/lib/incidents/timeline/sampleGrid'
+import { readTimeline } from '@/lib/incidents/timeline/timeline'
 import { createLogParser } from '@/lib/logs/parse/logParser'
 import { report } from '@/lib/query/report/report'
 import { openAuditStore } from '@/lib/store'
@@ -172,7 +175,37 @@ it('a routine removal explains the election that follows, but not a replacement 
   expect(isExplainedBy(rankCauses([removal], span(-2, 0)))).toBe(true)
 })
 
+it.each([
+  ['cpu-starvation', 45, true],
+  ['cpu-starvation', 120, false],
+  ['member-stopped', 45, false],
+])('a finding of %s from 25 to 30 s explains an incident of %i s: %s', (kind, to, expected) => {
+  expect(isExplainedBy(rankCauses([finding(kind, 'm0', 25, 30, { opens: null })], span(0, to)))).toBe(expected)
+})
+
+it('a member that nobody polled or scraped is not said to have failed a check', async () => {
+  const { cluster, truth } = await replay('killed-member-1')
+  const kindsWith = async (keeps: (member: string) => boolean) => {
+    const samples = async (...query: unknown[]) =>
+      (await db.reader.samples(...query)).filter(({ labels }) => keeps(labels.member))
+    const timeline = await readTimeline({ ...db.reader, samples }, cluster, new SampleGrid(truth), truth.toMs)
+    return factsOf(timeline, []).map(({ kind }) => kind)
+  }
+  expect(await kindsWith(() => true)).toContain('no-response')
+  expect(await kindsWith((member) => member !== truth.members[0])).not.toContain('no-response')
+})
+
 describe('the list of facts', () => {
+  it('does not join separate periods into one', () => {
+    const [first, second] = [fact('no-response', 'm0', 0, 10), fact('no-response', 'm0', 9_000, 9_010)]
+    expect(mergedFacts(listFacts([first]), listFacts([second]), false).facts).toMatchObject([{ count: 2 }])
+  })
+
+  it('keeps deletions of different sizes apart', () => {
+    const deletions = [3_000, 500].map((keys) => fact('keys-deleted', '', keys, keys, `${keys} keys were deleted.`))
+    expect(listFacts(deletions).facts).toMatchObject([{ count: 1 }, { count: 1 }])
+  })
+
   it('has a fact once, although two chunks have it and its line repeats with other numbers', () => {
     const lines = [1, 2, 2, 3].map((at) => fact('handshake-rejected', 'm0', at, at, `from port 500${at}`))
     expect(listFacts(lines).facts).toMatchObject([
