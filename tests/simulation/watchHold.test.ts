@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { expect, it } from 'vitest'
 import { recordSession } from '@/lib/collector/recording/recorder'
@@ -16,6 +16,7 @@ async function record(seed: number, hold: WatchHold | undefined) {
   const time = installVirtualTime({ startMs: 1_000_000, random })
   const queue = new ItemQueue<WatchItem>({ bytes: 1e9, count: 1e9 }, () => {}, hold)
   const commits: { atMs: number; timesMs: [bigint, number][] }[] = []
+  const lagsMs: number[] = []
   const passedOnMs = new Set<number>()
   async function* session() {
     for await (const item of queue.drain()) {
@@ -52,7 +53,7 @@ async function record(seed: number, hold: WatchHold | undefined) {
       cluster: { id: 1, name: 'test' },
       ownership: () => ({}),
       nowMs: clock.nowMs,
-      onDurable() {},
+      onDurable: ({ lagMs }) => lagsMs.push(lagMs),
       onConnection() {},
       commitIntervalMs: 500,
       renewals: { tracker: new RenewalTracker([]), clock, canWait: true },
@@ -60,12 +61,13 @@ async function record(seed: number, hold: WatchHold | undefined) {
     },
   )
   await time.run(Promise.all([recording, produce()]), 120_000).finally(time.end)
-  return { commits, wakeUps: passedOnMs.size }
+  return { commits, lagsMs, wakeUps: passedOnMs.size }
 }
 
 it.each([1, 2, 3, 4, 5])('commits the same changes at the same times, with fewer wake-ups (seed %i)', async (seed) => {
   const [plain, held] = [await record(seed, undefined), await record(seed, new WatchHold())]
   expect(held.commits).toEqual(plain.commits)
+  expect(held.lagsMs).toEqual(plain.lagsMs)
   expect(held.commits.flatMap(({ timesMs }) => timesMs)).toHaveLength(1_600)
   expect(held.wakeUps).toBeLessThan(0.75 * plain.wakeUps)
 })

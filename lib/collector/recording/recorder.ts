@@ -85,8 +85,8 @@ export async function recordSession(
   /** The items that were allowed to wait. Those of one wait share the time at which it ended. */
   const waits = new WeakMap<object, { endedMs: number | null }>()
   let wait: { endedMs: number | null } | null = null
-  const endWait = () => {
-    if (wait !== null) wait.endedMs = context.nowMs()
+  const endWait = (atMs = context.nowMs()) => {
+    if (wait !== null) wait.endedMs = atMs
     wait = null
     renewals?.tracker.release()
   }
@@ -103,7 +103,10 @@ export async function recordSession(
             endWait()
             inbox.release()
           })
-        } else endWait()
+        } else {
+          // Events can be passed on long after they arrived, and that time is part of the lag.
+          endWait(item.kind === 'events' ? item.receivedAtMs : undefined)
+        }
         await inbox.put(item, weightOf(item), canWait)
       }
       inbox.end()
