@@ -33,15 +33,12 @@ const withPrograms = { maxWorkers: Math.min(8, availableParallelism()), sequence
 
 const timeoutMs = 300_000
 
-/** Like the tag of a program, each of these keeps a file out of `npm test`. */
-const tierTags = [
-  { name: 'slow', description: 'Takes more than about three seconds.' },
-  { name: 'replay', description: 'Is slow, and does not depend on real time, so it can run at a low priority.' },
-]
+/** Like the tag of a program, it keeps a file out of `npm test`. */
+const slowTag = { name: 'slow', description: 'Takes more than about three seconds.' }
 
 export default defineConfig({
   test: {
-    tags: [...tierTags, ...requirementTags()],
+    tags: [slowTag, ...requirementTags()],
     // A worker keeps its modules, because loading them takes longer than many files run.
     isolate: false,
     setupFiles: ['tests/support/eachFile.ts'],

@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { expect, it } from 'vitest'
 import { loadedOnce } from '../support/history/loadedOnce'

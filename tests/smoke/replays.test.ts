@@ -15,7 +15,7 @@ import { replaySource } from '../support/history/sourceReplay'
 import { truthOf } from '../support/history/sourceTruth'
 import { testDatabase } from '../unit/store/testDatabase'
 
-/** Replays one recording through each engine. The files with the tag `replay` cover all recordings. */
+/** Replays one recording through each engine. The files with the tag `slow` cover all recordings. */
 
 it('the collector records exactly what a simulated cluster with faults did', async () => {
   const database = await openSharedDatabase()

@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { unplannedLeaderChanges } from '@/lib/alerts/evaluation/states/leaderStates'

@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'

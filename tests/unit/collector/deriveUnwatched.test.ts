@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { deriveUnwatched } from '@/lib/collector/deriveUnwatched'

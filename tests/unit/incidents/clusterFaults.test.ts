@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'

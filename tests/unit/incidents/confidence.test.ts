@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { afterAll, describe, expect, it } from 'vitest'
 import { analyze } from '@/lib/incidents/analyze'

@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import path from 'node:path'
 import { expect, it } from 'vitest'

@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { afterAll, describe, expect, it } from 'vitest'
 import { builtInRules } from '@/lib/alerts/builtin'

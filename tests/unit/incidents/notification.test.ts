@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { randomUUID } from 'node:crypto'
 import { afterAll, expect, it, onTestFinished } from 'vitest'

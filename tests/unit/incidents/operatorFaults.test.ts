@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { createLogParser } from '@/lib/logs/parse/logParser'

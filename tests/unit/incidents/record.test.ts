@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { expect, it, onTestFinished } from 'vitest'
 import { incidentDetail } from '@/lib/contract'

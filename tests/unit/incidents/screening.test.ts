@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { afterAll, expect, it } from 'vitest'
 import { overlaps } from '@/lib/core/time/timeSpan'

@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { describe, expect, it } from 'vitest'
 import { falseStatements, findingsOf } from '../../support/history/sourceJudge'

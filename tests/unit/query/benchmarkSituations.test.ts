@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { explain } from '@/lib/query/explain/explain'

@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { limitedReader } from '@/lib/access/limitedReader'

@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { createHash } from 'node:crypto'
 import { inflateSync } from 'node:zlib'

@@ -1,4 +1,4 @@
-// @module-tag replay
+// @module-tag slow
 
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { decodeValue, encodeValue, hashOf } from '@/lib/store/value/encoding'
