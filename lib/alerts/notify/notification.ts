@@ -35,6 +35,8 @@ export const notifiedAlert = z.object({
   surroundings: z.string().optional(),
   /** In a correction, the title of the cause that the previous message gave. */
   earlierCause: z.string().optional(),
+  /** True if `earlierCause` is still a cause, and the message reports another one. */
+  isAddition: z.boolean().optional(),
   /** True if the cluster has lost its quorum or has a damaged member. The message then links to the recovery plan. */
   needsRecovery: z.boolean().optional(),
   acknowledged: z.object({ by: z.string(), note: z.string(), atMs: z.number() }).nullable(),
@@ -96,12 +98,16 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
 
 /** Current health, likely cause and the rule's description, in the order in which a reader needs them. */
 export function detailLines(alert: NotifiedAlert): string[] {
-  const { health, surroundings, earlierCause, annotations, firing, rule, labels } = alert
+  const { health, surroundings, earlierCause, isAddition, annotations, firing, rule, labels } = alert
   // A resolved alert omits a built-in description, because that describes the problem as ongoing.
   const description = firing || runbookOf(rule) === null ? annotations.description : undefined
   // For a Kubernetes object, its cause matters more than the health of etcd.
   const context = labels.kind === undefined ? [health, surroundings] : [surroundings, health]
-  const correction = earlierCause && `This corrects an earlier message, which said “${earlierCause}”.`
+  const correction =
+    earlierCause &&
+    (isAddition
+      ? `This adds to an earlier message, which said “${earlierCause}”. That is still a likely cause.`
+      : `This corrects an earlier message, which said “${earlierCause}”.`)
   return [correction, ...context, description].flatMap((line) => (line ? [line] : []))
 }
 

@@ -7,6 +7,7 @@ import {
   type CurrentCause,
   causeCheckMs,
   compared,
+  isAddedTo,
   isCorrectionDue,
   isSameCause,
   maxCorrections,
@@ -166,8 +167,8 @@ function planCorrection(
     .map(([one, isCorrected]) => [incidentOf(one), correctionsOf(group, one) + Number(isCorrected)])
   const withEarlierCause = ({ alert, stated }: GroupMember) => {
     const current = causes?.get(alert.id)
-    const wasWrong = stated && current && stated.kind !== 'unknown' && !isSameCause(stated, current)
-    return wasWrong ? { ...alert, earlierCause: stated.title } : alert
+    if (!stated || !current || stated.kind === 'unknown' || isSameCause(stated, current)) return alert
+    return { ...alert, earlierCause: stated.title, ...(isAddedTo(stated, current) && { isAddition: true }) }
   }
   const open = group.members.filter((one) => one.told && !one.endTold).map(({ alert }) => alert.severity)
   return {

@@ -250,7 +250,7 @@ export class Planner {
       else groups.push({ channelId: channel.id, groupKey, dueMs, document: group })
       if (message === null) continue
       const groupLabels = groupLabelsOf(message.alerts, groupKey, channel)
-      const alerts = await Promise.all(message.alerts.map(withContext))
+      const alerts = await Promise.all(message.alerts.map((alert) => withContext(alert, message.reason)))
       const notification: Notification = { ...message, alerts, groupKey, groupLabels }
       notifications.push({
         channelId: channel.id,

@@ -6,6 +6,7 @@ import { builtInRules } from '@/lib/alerts/builtin'
 import { ClusterRules } from '@/lib/alerts/engine/clusterRules'
 import { openClusterView } from '@/lib/alerts/evaluation/clusterView'
 import { createDeliver } from '@/lib/alerts/notify/deliver'
+import { recentIncidents } from '@/lib/alerts/notify/incidents/incidentAlerts'
 import { contextAt } from '@/lib/alerts/notify/message/withContext'
 import { systemResolve } from '@/lib/alerts/notify/network/checkedTarget'
 import { type NotifiedAlert, notification } from '@/lib/alerts/notify/notification'
@@ -148,6 +149,39 @@ it('a lost quorum ends while a member stays down, and a second loss notifies at 
   ])
   const ended = critical[1].alerts.find(({ status }) => status === 'resolved')
   expect(Date.parse(ended.endsAt)).toBeLessThanOrEqual(at(240))
+})
+
+it.each([
+  [140, 'Next step: Start m1 and m2 again, and remove no member.'],
+  [170, 'Next step: This condition has ended.'],
+])('an update at %i s gives the advice for a lost quorum only until it returns at 150 s', async (to, step) => {
+  const lanes: Lanes = {
+    m0: [
+      [0, 'leader'],
+      [100, 'no-leader'],
+      [150, 'leader', 3],
+    ],
+    m1: [
+      [0, 'follower'],
+      [100, 'down'],
+      [150, 'follower', 3],
+    ],
+    m2: [
+      [0, 'follower'],
+      [100, 'down'],
+    ],
+  }
+  const isDown = (member, seconds) => seconds > 100 && (member === 'm2' || (member === 'm1' && seconds < 150))
+  const model: Model = (_, member, seconds) => (isDown(member, seconds) ? null : undefined)
+  const cluster = await db.addModel(model, { to, interval: 10, lanes })
+  await db.analyze({ reader: db.reader, nowMs: at(to) }, cluster.name)
+  const [incident] = await recentIncidents(db.reader, cluster, at(to))
+  expect([incident.to, incident.causes[0].kind]).toEqual([null, 'quorum-lost'])
+  expect(incident.quietSince).toBeUndefined()
+  const labels = { incident: incident.id }
+  const alert = { cluster: cluster.name, rule: 'etcdIncident', firing: true, annotations: {}, labels }
+  const withContext = contextAt(db.reader, at(to), new FailureLog(() => {}))
+  expect((await withContext(alert as NotifiedAlert, 'updated')).surroundings).toContain(step)
 })
 
 it('a restore notifies although the lost quorum before it has already paged', async () => {

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import type { Incident } from '../../../contract'
+import type { ClusterRef, StoreReader } from '../../../store'
 
 /** Decides when the cause that a message gave for an incident has to be corrected. */
 
@@ -9,6 +10,8 @@ export const maxCorrections = 2
 export const causeCheckMs = 5_000
 /** A named cause is replaced only after it has been outdated for this long, so that a brief change uses no correction. */
 const settleMs = 15_000
+/** A member's state counts as current if it was seen this recently. */
+const currentMs = 10_000
 
 /** What a message said about the first cause of an incident. */
 export const statedCause = z.object({
@@ -21,16 +24,42 @@ export const statedCause = z.object({
 })
 export type StatedCause = z.infer<typeof statedCause>
 
+type Fault = Pick<StatedCause, 'kind' | 'members'>
+
 export interface CurrentCause extends StatedCause {
   /** True if the trouble has ended, although its alert is still firing. */
   readonly isOver: boolean
+  /** The other causes of the incident that are not rivals of this one, because they have other members or times. */
+  readonly separate?: readonly Fault[]
 }
+
+/** An incident as of now. If only a remainder of it lasts, `allCauses` has the causes of the whole. */
+export type RecentIncident = Incident & { readonly allCauses?: Incident['causes'] }
 
 export const unknownCause: StatedCause = { kind: 'unknown', members: [], title: '', nextStep: '' }
 
-export function currentCauseOf({ causes: [cause], to, quietSince }: Incident): CurrentCause {
-  const { kind, members, title, nextStep } = cause ?? unknownCause
-  return { kind, members: members.toSorted(), title, nextStep, isOver: Boolean(to ?? quietSince) }
+/** Whether the first cause has ended. A lost quorum stays first for a while after that, if a member is still down. */
+export async function hasCauseEnded(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  { causes: [cause], to, quietSince }: Incident,
+  nowMs: number,
+): Promise<boolean> {
+  if (to ?? quietSince) return true
+  if (cause?.kind !== 'quorum-lost') return false
+  const states = await reader.memberStates(cluster, nowMs - currentMs, nowMs).catch(() => [])
+  const changedMs = Math.max(...states.map(({ fromMs }) => fromMs))
+  return states.some(({ state, toMs }) => state === 'leader' && toMs > changedMs)
+}
+
+export function currentCauseOf({ causes, allCauses = causes }: RecentIncident, isOver: boolean): CurrentCause {
+  const { kind, members, title, nextStep } = causes[0] ?? unknownCause
+  const isAmong = (one: Fault, faults: readonly Fault[] = []) => faults.some((other) => isSameCause(one, other))
+  const separate = [
+    ...causes.filter((one) => isAmong(one, causes[0]?.unexplained)),
+    ...allCauses.filter((one) => one.kind !== 'unknown' && !isAmong(one, causes)),
+  ]
+  return { kind, members: members.toSorted(), title, nextStep, isOver, separate }
 }
 
 export const asStated = ({ kind, members, title, nextStep }: StatedCause): StatedCause => ({
@@ -40,14 +69,23 @@ export const asStated = ({ kind, members, title, nextStep }: StatedCause): State
   nextStep,
 })
 
-export const isSameCause = (a: StatedCause, b: StatedCause) => a.kind === b.kind && `${a.members}` === `${b.members}`
+export const isSameCause = (a: Fault, b: Fault) =>
+  a.kind === b.kind && `${a.members.toSorted()}` === `${b.members.toSorted()}`
+
+/** Whether another cause leaves the stated one true, because it is a second fault or has spread to more members. */
+export function isAddedTo(stated: StatedCause, { kind, members, separate = [] }: CurrentCause): boolean {
+  const hasSpread =
+    kind === stated.kind && stated.members.length > 0 && stated.members.every((one) => members.includes(one))
+  return hasSpread || separate.some((one) => isSameCause(one, stated))
+}
 
 /** Advice can quote a measurement, which changes all the time. */
 const withoutNumbers = (text: string) => text.replace(/\d[\d.,]*( ?[a-zµ]{1,3}\b)?/gi, '')
 
 function isBetter(current: CurrentCause, stated: StatedCause, corrections: number): boolean {
   if (current.kind === 'unknown') return false
-  if (!isSameCause(current, stated)) return true
+  // An addition that has already ended neither corrects anything nor leaves anything to do.
+  if (!isSameCause(current, stated)) return !(current.isOver && isAddedTo(stated, current))
   // The same cause can need another step, as a full database does after its quota was raised. The last correction is
   // kept for a different cause.
   const mayAdvise = !current.isOver && corrections < maxCorrections - 1

@@ -17,10 +17,19 @@ const effects: readonly (readonly [RegExp, Test])[] = [
   ],
 ]
 
+/** A lost quorum that a membership change caused is reported as that change, and is not listed as a cause itself. */
+const hasCostQuorum = ({ causes, impact }: Incident) =>
+  causes[0]?.kind === 'membership-change' &&
+  impact.level === 'unavailable' &&
+  // A drop in traffic, which names no member, and an alarm that blocks writes have the same level.
+  impact.members.length > 0 &&
+  !causes.some(({ kind }) => kind === 'quota-exceeded' || kind === 'corruption')
+
 /** The notification names only the first cause, so no other cause can stand in for an alert. */
-function isCaused(name: string, { causes: [cause] }: Incident, { member }: Labels): boolean {
+function isCaused(name: string, incident: Incident, { member }: Labels): boolean {
+  const [cause] = incident.causes
   if (cause === undefined || cause.kind === 'unknown') return false
-  return detectorOf[cause.kind].explains.some(
+  return detectorOf[hasCostQuorum(incident) ? 'quorum-lost' : cause.kind].explains.some(
     ({ inputs, isPerMember }) =>
       inputs.test(name) && (!isPerMember || member === undefined || cause.members.includes(member)),
   )

@@ -1,4 +1,3 @@
-import type { Incident } from '../../../contract'
 import { severityRank } from '../../../format/severity'
 import { findIncidents } from '../../../incidents/findIncidents'
 import { recurrenceMs } from '../../../incidents/groupIncidents'
@@ -11,7 +10,7 @@ import { labelsOf, type NotifiedAlert } from '../notification'
 import { isQuiet } from '../quietHours'
 import type { ChannelRoute } from '../routes'
 import type { Silencing } from '../silencing'
-import { type CurrentCause, currentCauseOf } from './corrections'
+import { type CurrentCause, currentCauseOf, hasCauseEnded, type RecentIncident } from './corrections'
 import { countsLeaderChanges, explains } from './explains'
 
 /** The longest time that an alert waits for the notification of an incident that explains it. */
@@ -25,9 +24,9 @@ export const recentIncidents = (
   reader: StoreReader,
   cluster: ClusterRef,
   nowMs: number,
-): Promise<readonly Incident[]> =>
+): Promise<readonly RecentIncident[]> =>
   findIncidents({ reader, nowMs }, cluster, { fromMs: nowMs - 2 * recurrenceMs, toMs: nowMs }, 50).then((all) =>
-    all.map(asOfNow),
+    all.map((one) => ({ ...asOfNow(one), allCauses: one.causes })),
   )
 
 export type IncidentAlerts = ReturnType<typeof incidentAlertsAt>
@@ -36,7 +35,7 @@ export type IncidentAlerts = ReturnType<typeof incidentAlertsAt>
 export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowMs: number, read = recentIncidents) {
   let open: Promise<readonly AcknowledgeableAlert[]> | undefined
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
-  const incidents = new Map<number, Promise<readonly Incident[]>>()
+  const incidents = new Map<number, Promise<readonly RecentIncident[]>>()
 
   async function effectiveNamed(name: string) {
     rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
@@ -44,7 +43,7 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
   }
   const ruleNamed = async (name: string) => (await effectiveNamed(name))?.rule
 
-  function incidentsOf(cluster: ClusterRef): Promise<readonly Incident[]> {
+  function incidentsOf(cluster: ClusterRef): Promise<readonly RecentIncident[]> {
     // An incident that cannot be read explains nothing, so the alert is sent by itself.
     const recent = incidents.get(cluster.id) ?? read(reader, cluster, nowMs).catch(() => [])
     incidents.set(cluster.id, recent)
@@ -100,7 +99,7 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
       for (const { id, firing, labels, cluster: name } of alerts) {
         const cluster = labels.incident !== undefined && firing ? await reader.cluster(name) : null
         const incident = cluster && (await incidentsOf(cluster)).find((one) => one.id === labels.incident)
-        if (incident) causes.set(id, currentCauseOf(incident))
+        if (incident) causes.set(id, currentCauseOf(incident, await hasCauseEnded(reader, cluster, incident, nowMs)))
       }
       return causes
     },

@@ -1,4 +1,4 @@
-import type { Cluster } from '../../../contract'
+import type { Cluster, Incident } from '../../../contract'
 import type { FailureLog } from '../../../core/failureLog'
 import { clusterHealth, clusterProblems, formatHealth, quotaProblems, timeToQuota } from '../../../format/clusterHealth'
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
@@ -10,15 +10,16 @@ import { builtInRules } from '../../builtin'
 import { quotaFullSummary } from '../../builtin/databaseRules'
 import { incidentDescription, incidentSummary } from '../../builtin/memberRules'
 import { effectiveRules } from '../../rules/effectiveRules'
+import { hasCauseEnded } from '../incidents/corrections'
 import { countsLeaderChanges, explains } from '../incidents/explains'
 import { recentIncidents } from '../incidents/incidentAlerts'
-import type { NotifiedAlert } from '../notification'
+import type { NotificationReason, NotifiedAlert } from '../notification'
 import { explain } from './explain'
 import { causeLine, incidentText, utcTime } from './incidentText'
 import { problemContext } from './problemContext'
 import { workloadContext } from './workloadContext'
 
-export type WithContext = (alert: NotifiedAlert) => Promise<NotifiedAlert>
+export type WithContext = (alert: NotifiedAlert, reason?: NotificationReason) => Promise<NotifiedAlert>
 
 /** The fields of an alert that are set or replaced once its likely cause is known. */
 type Explanation = Partial<Pick<NotifiedAlert, 'surroundings' | 'summary' | 'annotations' | 'needsRecovery'>>
@@ -38,7 +39,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
   const clusters = bestEffort<Cluster>(failureLog, 'cannot add cluster health to a notification')
   const explanations = bestEffort<Explanation | null>(failureLog, 'cannot add the cause to a notification')
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
-  const explained = async (alert: NotifiedAlert, cluster: Cluster): Promise<Explanation | null> => {
+  const explained = async (alert: NotifiedAlert, cluster: Cluster, isUpdate: boolean): Promise<Explanation | null> => {
     const { problem } = alert.annotations
     const ofProblem = problem === undefined ? null : await problemContext(scope, cluster.name, problem)
     if (ofProblem !== null) return { surroundings: ofProblem }
@@ -85,15 +86,18 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     // The incident's own text replaces the rule's generic description.
     const specific = Object.entries(annotations).filter(([, text]) => text !== incidentDescription)
     const recovery = incident.to === null && needsRecovery(incident) && { needsRecovery: true }
-    return { surroundings: incidentText(incident), summary, annotations: Object.fromEntries(specific), ...recovery }
+    const isOutdated = isUpdate && (await hasCauseEnded(reader, row, incident, nowMs))
+    const surroundings = incidentText(isOutdated ? withoutAdvice(incident) : incident)
+    return { surroundings, summary, annotations: Object.fromEntries(specific), ...recovery }
   }
-  return async (alert) => {
+  return async (alert, reason) => {
+    const isUpdate = reason === 'updated'
     const cluster = await clusters(alert.cluster, async () => clusterItem(scope, await clusterOf(scope, alert.cluster)))
     if (cluster === null) return alert
     const { incident, kind, member = null } = alert.labels
     const subject = alert.annotations.problem ?? incident ?? (kind === undefined ? member : alert.labels)
-    const key = JSON.stringify([alert.cluster, alert.rule, alert.severity, alert.startsMs, subject])
-    const explanation = alert.firing ? await explanations(key, () => explained(alert, cluster)) : null
+    const key = JSON.stringify([alert.cluster, alert.rule, alert.severity, alert.startsMs, subject, isUpdate])
+    const explanation = alert.firing ? await explanations(key, () => explained(alert, cluster, isUpdate)) : null
     return {
       ...alert,
       health: healthLine(cluster, nowMs, explanation?.surroundings ?? ''),
@@ -101,6 +105,12 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
       ...explanation,
     }
   }
+}
+
+/** The advice for a condition that has ended can contradict the repair that is under way. */
+function withoutAdvice(incident: Incident): Incident {
+  const nextStep = 'This condition has ended. Open the incident to see what is left to do.'
+  return { ...incident, causes: incident.causes.map((cause) => ({ ...cause, check: null, nextStep })) }
 }
 
 /** The line includes its time, because a receiver that was down gets the notification later. */

@@ -79,6 +79,7 @@ function triggerBody(
             status: alert.firing ? 'firing' : 'resolved',
             summary: alert.summary,
             earlierCause: alert.earlierCause,
+            isAddition: alert.isAddition,
             health: alert.health,
             surroundings: alert.surroundings,
             labels: alert.labels,

@@ -192,6 +192,33 @@ describe('the cause in a message', () => {
   })
 })
 
+describe('a new first cause', () => {
+  const paused = causeOf('cpu-starvation', ['m0'])
+  const second = { ...paused, unexplained: [crash] }
+  const [adds, corrects] = ['This adds to an earlier message', 'This corrects an earlier message']
+
+  it.each([
+    ['is a second fault', { causes: [second, crash] }, adds],
+    ['has spread to another member', { causes: [causeOf('member-crash', ['m2', 'm1'])] }, adds],
+    ['follows one that has ended', { causes: [paused], allCauses: [crash, paused] }, adds],
+    ['explains the same symptoms better', { causes: [disk, crash] }, corrects],
+    ['is left alone', { causes: [paused] }, corrects],
+    ['names another member instead', { causes: [causeOf('member-crash', ['m2'])] }, corrects],
+  ])('retracts only a wrong one if it %s', async (_how, next, wording) => {
+    const { incident, wait, received, channel } = await paged(crash)
+    Object.assign(incident, next)
+    await wait(30)
+    expect(messageText(channel, received[1]).parts[0]).toContain(`${wording}, which said “${crash.title}”.`)
+  })
+
+  it('is not added after it has ended', async () => {
+    const { incident, wait, sent } = await paged(crash)
+    Object.assign(incident, { causes: [second, crash], quietSince: '2027-01-01T00:00:00Z' })
+    await wait(60)
+    expect(sent()).toEqual([page])
+  })
+})
+
 describe('a correction', () => {
   it('does not replace a page that has not been delivered', async () => {
     const { becomes, sent, responders, rises } = await paged(disk)

@@ -260,6 +260,22 @@ it.each([
   expect(explained.map(({ name }) => name).join(' ')).toBe(names)
 })
 
+it.each([
+  ['cost the quorum', 'unavailable', ['m0', 'm1'], [], true],
+  ['left the quorum intact', 'degraded', ['m0', 'm1'], [], false],
+  ['came with a drop in traffic', 'unavailable', [], [], false],
+  ['came with a full database', 'unavailable', ['m0', 'm1'], [{ kind: 'quota-exceeded' }], false],
+])(
+  'tests whether a membership change that %s explains the alerts of a lost quorum',
+  (_how, level, members, more, is) => {
+    const { causes, ...rest } = incidentOf('membership-change', { members: ['654a'] })
+    const incident = { ...rest, causes: [...causes, ...more], impact: { level, members } }
+    const names = ['etcdNoLeader', 'etcdInsufficientMembers', 'etcdscopeSourceUnreachable']
+    const rules = builtInRules.filter(({ name }) => names.includes(name))
+    expect(rules.map(({ measure }) => explains(incident, measure, { member: 'm1' }))).toEqual([is, is, is])
+  },
+)
+
 it('words every cause as likely, in plain text', () => {
   const rest = 'Impact: No effect on clients was measured.\nNext step: Run df.'
   expect(incidentText(incidentOf('member-crash'))).toBe(`Likely cause: m1 failed.\n${rest}`)
