@@ -73,9 +73,21 @@ export const distributionOf = ({ distribution = 'plain' }: Facts) => distributio
 
 const installedOf = (facts: Facts) => ({ distribution: distributionOf(facts), members: facts.members })
 
-export const backupSteps = (facts: Facts): RecoveryStep[] => {
-  const source = facts.members.find(({ isHealthy, isLearner }) => isHealthy && !isLearner) ?? facts.members[0]
-  return source === undefined ? [] : printed([backUp(source, installedOf(facts))])
+const noSource = step(
+  "Run `etcdscope recover` before you save a backup, because no healthy member is known to have this cluster's data.",
+)
+
+/** A backup of the wrong data would be restored later, and can displace a good one. */
+export function backupSteps(facts: Facts): RecoveryStep[] {
+  const { members, alarms = [], foreign = [] } = facts
+  const fit = members.filter(
+    ({ hasTrustedData, clientUrls }) =>
+      (hasTrustedData ?? !alarms.includes('CORRUPT')) && !clientUrls.some((url) => foreign.includes(url)),
+  )
+  const hasDoubts = fit.length < members.length || foreign.length > 0
+  const source = fit.find(({ isHealthy, isLearner }) => isHealthy && !isLearner) ?? (hasDoubts ? undefined : fit[0])
+  if (source === undefined) return printed(hasDoubts ? [noSource] : [])
+  return printed([backUp(source, installedOf(facts))])
 }
 
 /** Saves a backup and defragments the members, or says what to wait for. */

@@ -30,6 +30,8 @@ export type MemberFacts = {
     isLearner: boolean
     isUnstarted: boolean
     isHealthy: boolean
+    /** Whether the recovery plan relies on its data. Unknown while nothing casts doubt on it. */
+    hasTrustedData: boolean
     /** Completes a sentence about the member, such as "has no leader". */
     problem: string
     version: string

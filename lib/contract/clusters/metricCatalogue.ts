@@ -98,6 +98,12 @@ const rows: readonly Row[] = [
     'gauge',
     'Whether the member matches a majority of the voters by revision and hash: 1 or 0. It is 0 without a member if they differ and no majority decides.',
   ],
+  [
+    'etcdscope_only_revision_differs',
+    'count',
+    'gauge',
+    '1 while the revision of the member differs from that of the majority, but no hash shows that its data does.',
+  ],
   ['etcdscope_members', 'count', 'gauge', 'Current voting members.'],
   ['etcdscope_members_unhealthy', 'count', 'gauge', 'Voting members that are down or have no leader.'],
   ['etcdscope_member_voting', 'ratio', 'gauge', '1 for each current voting member, 0 for each learner.'],

@@ -49,7 +49,11 @@ export function checkHosts(recovery: Recovery, programs: readonly string[], more
           `${where} open a shell as root in its home directory. The commands assume that etcd's data is in ${distribution.dataDirectory}.`,
         ]
   const all = installed(['tar', 'flock', ...programs])
-  const [room, test] = roomFor(3, recovery, ['.', distribution.dataDirectory === undefined ? dataDir : '/var/lib'])
+  const databases = recovery.hasDisagreement ? 4 : 3
+  const [room, test] = roomFor(databases, recovery, [
+    '.',
+    distribution.dataDirectory === undefined ? dataDir : '/var/lib',
+  ])
   return [
     step(setup.join(' ')),
     step(

@@ -32,24 +32,42 @@ export const snapshotOf = ({ token }: Recovery, { kind }: Source) => `${kind}-${
 /** A second attempt must not overwrite the copy with what the first one left. */
 export const saveOnce = (command: Shell, file: string) => sh`(set -C; umask 077; ${command} > ${file})`
 
+const archiveData = (recovery: Recovery, file: string) =>
+  saveOnce(sh`tar -C ${dataDirOf(recovery)} -czf - member`, file)
+
+/** Keeps data that is not compared on its host, in case the decision about it was wrong. */
+function keepOriginal(recovery: Recovery, host: Host): Step {
+  const file = `original-${archiveOf(recovery, host)}`
+  const copy = archiveData(recovery, file)
+  return step(
+    `On ${host.name}, copy the data directory as it is, because the members have different data. The command does not overwrite an earlier copy.`,
+    recovery.survivors.includes(host) ? copy : sh`${copy} || echo 'Nothing was copied. Continue.'`,
+    copies(dataOf(recovery, host), onHost(host, file)),
+  )
+}
+
 /**
  * The database lacks the writes that are only in the log, until the member has started once. A member that is no
- * survivor stops first, because it could lead and send its own data.
+ * survivor stops first, because it could lead and send its own data. If the members disagree, any of them could.
  */
-export function replayLogs({ hosts, survivors, distribution }: Recovery): Step[] {
+export function replayLogs(recovery: Recovery): Step[] {
+  const { hosts, survivors, distribution } = recovery
   const stopped = survivors.filter(({ state }) => state !== 'responding')
+  const start = (member: Host) =>
+    step(
+      `On ${member.name}, start etcd if it is stopped, and wait a minute. It then applies the committed writes in its log, although it answers no requests. If it fails to start, those writes are lost unless you fix that first.`,
+      distribution.start?.(member),
+      change,
+    )
+  if (recovery.hasDisagreement)
+    return stopped.flatMap((member, at) => [
+      ...stopEtcd({ ...recovery, hosts: at === 0 ? hosts : stopped.slice(at - 1, at) }),
+      keepOriginal(recovery, member),
+      start(member),
+    ])
   const rivals = stopped.length === 0 ? [] : hosts.filter((one) => one.isRunning && !survivors.includes(one))
   const stopRivals = `On ${namesOf(rivals)}, stop etcd, so that no survivor gets its data from there.`
-  return [
-    ...(rivals.length === 0 ? [] : [step(stopRivals, distribution.stop, change)]),
-    ...stopped.map((member) =>
-      step(
-        `On ${member.name}, start etcd if it is stopped, and wait a minute. It then applies the committed writes in its log, although it answers no requests. If it fails to start, those writes are lost unless you fix that first.`,
-        distribution.start?.(member),
-        change,
-      ),
-    ),
-  ]
+  return [...(rivals.length === 0 ? [] : [step(stopRivals, distribution.stop, change)]), ...stopped.map(start)]
 }
 
 /** etcd locks its database for as long as it runs. */
@@ -70,14 +88,16 @@ export function stopEtcd(recovery: Recovery, command = recovery.distribution.sto
 
 /** Copies the whole data directory of every stopped survivor to the operator's machine. */
 export function copySurvivors(recovery: Recovery): Step[] {
-  const { survivors } = recovery
+  const { survivors, hosts, hasDisagreement } = recovery
   if (survivors.length === 0) return []
+  const rejected = hasDisagreement ? hosts.filter((one) => one.state !== 'gone' && !survivors.includes(one)) : []
   const fileOf = (host: Host) => archiveOf(recovery, host)
   return [
+    ...rejected.map((host) => keepOriginal(recovery, host)),
     ...survivors.map((host) =>
       step(
         `On ${host.name}, copy the data directory. The command does not overwrite an earlier copy.`,
-        saveOnce(sh`tar -C ${dataDirOf(recovery)} -czf - member`, fileOf(host)),
+        archiveData(recovery, fileOf(host)),
         copies(dataOf(recovery, host), onHost(host, fileOf(host))),
       ),
     ),

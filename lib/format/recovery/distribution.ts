@@ -28,6 +28,8 @@ export interface Recovery {
   readonly token: string
   /** It exceeds every revision that a client can have seen. */
   readonly bump: bigint
+  /** True if the members are known to have different data. */
+  readonly hasDisagreement?: boolean
   /** True if the operator has said whose data is right, which the recorded history must not veto. */
   readonly overrulesHistory?: boolean
 }

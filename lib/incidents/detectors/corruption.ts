@@ -27,9 +27,10 @@ const compareFirst =
   'Do not stop or replace a member yet. Run `etcdscope recover`, whose steps save the data of every member and show the differences.'
 
 /** Whether a majority of the voters outvoted the member. Earlier releases also stored a 0 for both sides of a tie. */
-function wasOutvoted(timeline: Timeline, member: string, { fromMs, toMs }: TimeSpan): boolean {
+function wasOutvoted(timeline: Timeline, member: string, { fromMs, toMs }: TimeSpan, { byHash = false } = {}): boolean {
   for (let step = timeline.stepAt(fromMs); timeline.timeOf(step) < toMs; step++) {
     if (timeline.at('hashAgrees', member, step) !== 0 || timeline.at('hashAgrees', '', step) === 0) continue
+    if (byHash && timeline.at('onlyRevisionDiffers', member, step) > 0) continue
     const voters = timeline.members.filter(
       (one) =>
         timeline.at('voting', one, step) !== 0 &&
@@ -49,6 +50,8 @@ function divergences(timeline: Timeline): Suspicion[] {
   return joined([...episodesWhere(timeline, isAffected), ...clusterWide], handoverMs).map((episode) => {
     // An alarm blames nobody. It names a member that differs from the leader, even if the leader has the wrong data.
     const members = timeline.members.filter((member) => wasOutvoted(timeline, member, episode))
+    // Members with the same revision can still have different data, so only hashes make a majority that proves damage.
+    const damaged = members.filter((member) => wasOutvoted(timeline, member, episode, { byHash: true }))
     const names = listText(members)
     const hasAlarm = episode.members.some((member) => timeline.peak('corruptAlarm', member, episode) > 0)
     const wasCompared = episode.members.some((member) => timeline.within('hashAgrees', member, episode).includes(0))
@@ -63,12 +66,15 @@ function divergences(timeline: Timeline): Suspicion[] {
       ...episode,
       members,
       opens: hasAlarm ? 'critical' : 'warning',
-      damagedMemberIds: timeline.idsAt(members, episode.fromMs),
+      damagedMemberIds: timeline.idsAt(damaged, episode.fromMs),
       ...(members.length > 0
         ? {
             title: `Data of ${names} differs`,
             summary: `The members do not have the same data: ${names} differs. ${effect}`,
-            nextStep: `Keep clients away from ${names}. Then run \`etcdscope recover\`, whose steps save the data of every member and check the majority before they replace one.`,
+            nextStep:
+              damaged.length === 0
+                ? compareFirst
+                : `Keep clients away from ${names}. Then run \`etcdscope recover\`, whose steps save the data of every member and check the majority before they replace one.`,
           }
         : {
             title: 'The members have different data',

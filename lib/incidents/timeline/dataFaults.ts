@@ -60,8 +60,10 @@ const isMismatch = (line: TimelineLogLine) => /data inconsistency/.test(textOf(l
 export function exitReasonOf(lines: readonly TimelineLogLine[]): ExitReason | null {
   const since = lines.slice(lines.findLastIndex(({ kind }) => kind === 'ready') + 1)
   const last = since.findLast((line) => isMismatch(line) || (isExit(line) && kindOf(line) !== null))
-  if (last === undefined) return repeatedDatabasePanics(since.filter(isExit)).length > 0 ? 'own' : null
-  return isMismatch(last) ? 'mismatch' : kindOf(last) === 'empty' ? 'empty' : 'own'
+  if (last !== undefined && isMismatch(last)) return 'mismatch'
+  const exit = last ?? repeatedDatabasePanics(since.filter(isExit)).at(-1)
+  if (exit === undefined || looksElsewhere(changedSinceWorking(lines.slice(0, lines.indexOf(exit))))) return null
+  return kindOf(exit) === 'empty' ? 'empty' : 'own'
 }
 
 /** Returns the line with which a member refused to start during an outage, because a peer had another hash. */
@@ -81,18 +83,20 @@ export function dataFaultOf(timeline: Timeline, outage: MemberOutage): DataFault
   const afterwards = { fromMs: Math.max(...exits.map(({ atMs }) => atMs), line.atMs) + 1, toMs: toMs - survivedMs }
   const isCurrent = linesIn(timeline, { ...afterwards, members }, 'starting').length === 0
   const kind = kindOf(line) ?? 'damaged'
-  const before = linesIn(timeline, { fromMs: 0, toMs: line.atMs, members }, 'starting', 'ready').at(-1)
-  const found = kind === 'vanished' && before?.kind === 'starting' ? 'empty' : kind
-  const changed = changedSinceWorking(timeline, members, line.atMs)
-  // The member looks in another place, so the error says nothing about its data.
-  if (changed?.some((name) => name.endsWith('-dir'))) return null
+  const starts = linesIn(timeline, { fromMs: 0, toMs: line.atMs, members }, 'starting', 'ready')
+  const found = kind === 'vanished' && starts.at(-1)?.kind === 'starting' ? 'empty' : kind
+  const changed = changedSinceWorking(starts)
+  if (looksElsewhere(changed)) return null
   const isCertain = changed === null ? found !== 'empty' : !changed.includes('version')
   return { kind: found, line, isCurrent, isCertain }
 }
 
-/** Returns what differs between the last start that worked and the last one before `atMs`. Null if either is unknown. */
-function changedSinceWorking(timeline: Timeline, members: readonly string[], atMs: number): string[] | null {
-  const lines = linesIn(timeline, { fromMs: 0, toMs: atMs, members }, 'starting', 'ready')
+/** If the member looks in another place, its error says nothing about its data. */
+const looksElsewhere = (changed: readonly string[] | null) => changed?.some((name) => name.endsWith('-dir')) === true
+
+/** Returns what differs between the last start that worked and the last one of all. Null if either is unknown. */
+function changedSinceWorking(all: readonly TimelineLogLine[]): string[] | null {
+  const lines = all.filter(({ kind }) => kind === 'starting' || kind === 'ready')
   const worked = lines.findLast(({ kind }, index) => kind === 'starting' && lines[index + 1]?.kind === 'ready')
   const [before, now] = [worked, lines.findLast(({ kind }) => kind === 'starting')].map((line) => ({
     version: line?.fields.version,

@@ -158,6 +158,7 @@ export const signals = {
   noSpaceAlarm: signal('etcdscope_alarm', 'NOSPACE alarm', 'count', { where: ({ type }) => type === 'NOSPACE' }),
   corruptAlarm: signal('etcdscope_alarm', 'CORRUPT alarm', 'count', { where: ({ type }) => type === 'CORRUPT' }),
   hashAgrees: signal('etcdscope_hash_agrees', 'Data agrees with the majority', 'count'),
+  onlyRevisionDiffers: signal('etcdscope_only_revision_differs', 'Only the revision differs', 'count'),
   compactedRevision: signal('etcd_debugging_mvcc_compact_revision', 'Compacted revision', 'count', { as: 'last' }),
   compactedKeys: signal('etcd_debugging_mvcc_db_compaction_keys_total', 'Compacted revisions', '1/s'),
   /** Milliseconds per second for which compaction blocked writes. */

@@ -21,6 +21,8 @@ import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { snapshotOf, stalenessMessage } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import { installationOf } from '../recovery/installation'
+import { hasTrustedData } from '../recovery/roles'
+import { situationOf } from '../recovery/situation'
 import { readRow } from '../restore/exportTarget'
 import { recordedObject } from '../restore/recordedObject'
 import { clusterItem } from '../service/clusters'
@@ -60,11 +62,15 @@ export async function recordedFacts(scope: Scope, row: ClusterRow): Promise<Fact
   const point = lastGood?.revision && lastGood.epoch && { epoch: lastGood.epoch, revision: BigInt(lastGood.revision) }
   const expiries = await read('etcdscope_certificate_expiry_time_seconds', 'last', stepMs)
   const isCurrent = cluster.state !== 'stopped' && cluster.state !== 'archived'
-  const { distribution } = await installationOf(scope, row, items)
+  const installation = await installationOf(scope, row, items)
+  const { distribution } = installation
+  const known = { row, cluster, members: items, installation }
+  const situation = await situationOf(scope, known, { cluster: row.name, all: 'false' })
+  const members = items.map((one) => ({ ...memberFacts(one), hasTrustedData: hasTrustedData(situation, one.id) }))
   return {
     nowMs,
     origin: row.source,
-    members: await withMeasurements(reader, row, items.map(memberFacts), nowMs, 'in the last hour'),
+    members: await withMeasurements(reader, row, members, nowMs, 'in the last hour'),
     problems: [
       ...(isCurrent && hasFailingStorage(cluster) ? ['The API server reports that it cannot read from etcd.'] : []),
       ...cluster.diverged.map(({ name }) => `The data of ${name} differs from the others.`),

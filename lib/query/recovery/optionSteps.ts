@@ -152,6 +152,7 @@ function recoveryOf(situation: Situation): Recovery {
   return {
     ...situation,
     cluster: cluster.name,
+    hasDisagreement: situation.disagreement !== undefined,
     overrulesHistory: situation.disagreement?.overrulesHistory === true,
     members: [first, ...others],
     hosts: hostsOf(situation),

@@ -64,7 +64,7 @@ function summaryOf(situation: Situation): string {
   const voters = members.filter(({ isLearner }) => !isLearner)
   const older = members.some(({ origin }) => origin === 'empty') ? survivorsOf(situation) : []
   if (cluster.quorum.state === 'available' && situation.wasWiped && older.length > 0)
-    return `The cluster has a quorum, but only of members that started empty. Do not start or replace ${namesOf(older)}, which may still have the data. \`etcdscope recover --option rebuild\` prints how to use it.`
+    return `The cluster has a quorum, but only of members that started empty. Do not start or replace ${namesOf(older)}, which may still have the data. \`etcdscope recover --option rebuild\` prints how to use it. To keep the new data instead, mark a running member as intact.`
   if (cluster.quorum.state === 'available' && situation.wasWiped)
     return 'The cluster has a quorum, but it was reset and kept none of its recorded data. Restore a backup, or export the lost writes.'
   if (cluster.quorum.state === 'available' && situation.disagreement)

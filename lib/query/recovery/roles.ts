@@ -22,9 +22,9 @@ export const majorityOf = (situation: Situation) => quorumSize(votersOf(situatio
 
 export const hostsOf = ({ members }: Situation) => members.filter(hasHost)
 
-/** The operator has said whose data is right, and this member runs with data that is not known to be the same. */
-const isOverruled = ({ id, isRunning }: Candidate, { disagreement }: Situation) =>
-  isRunning === true && disagreement?.overrulesHistory === true && !disagreement.trustedIds.includes(id ?? '')
+/** The operator has said whose data is right, and the data of this member is not known to be the same. */
+const isOverruled = ({ id }: Candidate, { disagreement }: Situation) =>
+  disagreement?.overrulesHistory === true && !disagreement.trustedIds.includes(id ?? '')
 
 /** The members that may have usable data, learners included. The newest report comes first. */
 export const survivorsOf = (situation: Situation) =>
@@ -42,6 +42,12 @@ export function newMembersOf(situation: Situation): Candidate[] {
   const missing = votersOf(situation).filter((one) => !hasHost(one)).length
   const promoted = hosts.filter(({ isLearner }) => isLearner).slice(0, missing)
   return hosts.filter((one) => !one.isLearner || promoted.includes(one))
+}
+
+/** Whether a backup may come from the member. Undefined if nothing casts doubt on its data. */
+export function hasTrustedData({ members, disagreement }: Situation, id: string): boolean | undefined {
+  const isUnfit = members.some((one) => one.id === id && (one.origin !== undefined || !isIntact(one)))
+  return isUnfit ? false : disagreement?.trustedIds.includes(id)
 }
 
 export const canRebuild = (situation: Situation) => situation.distribution.canRebuild?.(situation) ?? true

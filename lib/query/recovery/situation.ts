@@ -7,11 +7,9 @@ import {
   type Member,
   type RecoveryMember,
 } from '../../contract'
-import { isDivergenceReason, isRestoreReason } from '../../core/cluster/epochReason'
 import { compareVersions } from '../../core/cluster/serverVersion'
 import { badRequest } from '../../core/errors'
 import { maxBigInt } from '../../core/int64'
-import { dayMs } from '../../core/time/lengths'
 import { disagreementOf, uncomparedHashes } from '../../format/recovery/disagreement'
 import type { Distribution } from '../../format/recovery/distribution'
 import { distributions } from '../../format/recovery/distributions'
@@ -20,12 +18,12 @@ import { isForeign } from '../../format/replaceMember'
 import { findIncidents } from '../../incidents/findIncidents'
 import type { ExitReason } from '../../incidents/timeline/dataFaults'
 import type { ClusterRow } from '../../store/store'
-import { snapshotOf } from '../common/recordedSnapshot'
 import type { Scope } from '../common/scope'
 import type { Installation } from './installation'
 import { loggedExits } from './loggedExits'
 import { named, namesIn, newAddressesOf, unknownIn } from './memberInput'
-import { restorePointOf } from './restorePoint'
+import { hasOtherHistory } from './otherHistory'
+import { lastResetOf, type Wipe, wipeOf } from './wipe'
 
 /** What is known about a cluster that may need recovery. */
 export interface Situation {
@@ -41,7 +39,7 @@ export interface Situation {
   readonly distribution: Distribution
   readonly isKubernetes: boolean
   readonly kubernetesVersion: string | null
-  /** True for a day after a reset that kept none of the recorded data. */
+  /** True after a reset that kept none of the recorded data, for a day or while a member may still have that data. */
   readonly wasWiped: boolean
   /** The lowest version among the members, which the operator's tools probably have. */
   readonly version: string | null
@@ -92,16 +90,18 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
   const intact = named(listed, input.intact, 'intact', isPlanned)
   const both = [...intact].filter((one) => damaged.has(one) || gone.has(one))
   if (both.length > 0) throw badRequest('intact', `${namesOf(both)} cannot be both intact and damaged or gone.`)
-  const idsOf = (marked: ReadonlySet<Candidate>) => [...marked].flatMap(({ id }) => id ?? [])
+  const idsOf = (marked: Iterable<Candidate>) => [...marked].flatMap(({ id }) => id ?? [])
   const disagreement = disagreementOf(cluster, known.members, {
     refusing: [...exits].flatMap(([id, reason]) => (reason === 'mismatch' ? id : [])),
-    hasOtherHistory: isDivergenceReason(row.epochs.at(-1)?.reason ?? null),
+    hasOtherHistory: await hasOtherHistory(scope, row, known.members),
     intact: idsOf(intact),
     damaged: idsOf(damaged),
     gone: idsOf(gone),
   })
-  const isWiped = await wasWiped(scope, row)
-  const emptied = emptiedOf(known, listed, isWiped)
+  const usableIds = idsOf(listed.filter((one) => isOwn(one) && !gone.has(one) && !damaged.has(one)))
+  const usable = known.members.filter(({ id }) => usableIds.includes(id))
+  const wipe = await wipeOf(scope, row, cluster, usable)
+  const emptied = emptiedOf(cluster, listed, wipe, intact)
   const moved = newAddressesOf(listed, input.newAddresses, isPlanned)
   const members = listed
     .map((old): Candidate => {
@@ -126,7 +126,7 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
     distribution: distributions[input.distribution ?? installation.distribution],
     isKubernetes: installation.isKubernetes,
     kubernetesVersion: installation.kubernetesVersion,
-    wasWiped: isWiped,
+    wasWiped: wipe !== null,
     version: versions.sort(compareVersions)[0] ?? null,
     newestRevision,
     highestRevision: row.epochs.map(({ storedRevision }) => storedRevision).reduce(maxBigInt, newestRevision),
@@ -148,30 +148,23 @@ function differenceOf({ id }: Candidate, disagreement: Disagreement | undefined)
   return `Its data differs from that of ${whose}.`
 }
 
-const restoredMsOf = (row: ClusterRow) => row.epochs.findLast(({ reason }) => isRestoreReason(reason))?.startedMs ?? 0
+const isOwn = ({ origin, name }: Candidate) => origin === undefined && name !== ''
 
 /**
- * Finds the members that started empty under the same cluster ID. After a wipe, those are all that have responded
- * since, unless no other member can still have the data.
+ * Finds the members that started empty under the same cluster ID. After a wipe, those are all but the ones that may
+ * still have the data, unless there is none or the operator accepts the new data.
  */
-function emptiedOf({ row, cluster }: Known, members: readonly Candidate[], isWiped: boolean): Candidate[] {
-  const own = members.filter(({ origin, name }) => origin === undefined && name !== '')
-  if (isWiped) {
-    const isNew = ({ isRunning, lastKnown }: Candidate) =>
-      isRunning || Date.parse(lastKnown?.at ?? '') >= restoredMsOf(row)
-    return own.every(isNew) ? [] : own.filter(isNew)
+function emptiedOf(cluster: Cluster, members: readonly Candidate[], wipe: Wipe | null, intact: ReadonlySet<Candidate>) {
+  const own = members.filter(isOwn)
+  if (wipe !== null) {
+    const renewed = own.filter(
+      ({ id, isRunning, lastKnown }) => (isRunning || lastKnown) && !wipe.holderIds.includes(id ?? ''),
+    )
+    return wipe.holderIds.length === 0 || renewed.some((one) => intact.has(one)) ? [] : renewed
   }
   // With a quorum, such a member is catching up.
   if (cluster.quorum.state === 'available' || BigInt(cluster.storedRevision ?? 0) <= 1n) return []
   return own.filter(({ isRunning, lastKnown }) => isRunning && lastKnown?.revision === '1')
-}
-
-async function wasWiped(scope: Scope, row: ClusterRow): Promise<boolean> {
-  const reset = row.epochs.findLast(({ reason }) => isRestoreReason(reason))
-  if (reset === undefined || scope.nowMs - reset.startedMs > dayMs) return false
-  // A restored cluster has no revision either, until it has been read.
-  if (reset.storedRevision === 0n && snapshotOf(row, scope.nowMs)?.document.state !== 'live') return false
-  return (await restorePointOf(scope, row))?.kept === 0n
 }
 
 /** A restore can keep the member IDs. Members are polled up to this long before its epoch starts. */
@@ -185,9 +178,12 @@ function candidateOf(
   exit: ExitReason | null | undefined,
 ): Candidate {
   const { id, name, isLearner, lastKnown, latencyMs } = member
-  const isCurrent = lastKnown !== undefined && Date.parse(lastKnown.at) >= restoredMsOf(known.row) - epochSlackMs
+  const resetMs = lastResetOf(known.row)?.startedMs ?? 0
+  const isCurrent = lastKnown !== undefined && Date.parse(lastKnown.at) >= resetMs - epochSlackMs
   const isDisplaced = isForeign(known.cluster, member)
-  const origin = isDisplaced ? 'foreign' : exit === 'empty' ? 'empty' : undefined
+  const reason = damageOf(member, open, exit)
+  // A changed setting causes the same error as an empty directory. Only the incident has ruled that out.
+  const origin = isDisplaced ? 'foreign' : exit === 'empty' && reason !== null ? 'empty' : undefined
   const silence = healthOf(member) === 'unknown' ? 'unknown' : 'silent'
   const urls = candidateOfPod({ node: name, flags })
   return {
@@ -196,7 +192,7 @@ function candidateOf(
     name: member.peerUrls.length === 0 ? (flags.name ?? name) : name,
     isLearner,
     state: latencyMs === null ? silence : 'responding',
-    reason: damageOf(member, open, exit),
+    reason,
     isRunning: latencyMs !== null || isDisplaced,
     ...(origin && { origin }),
     ...(isCurrent && { lastKnown }),

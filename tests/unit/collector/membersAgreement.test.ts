@@ -176,6 +176,16 @@ describe('agreementOf', () => {
     expect(samples.find(({ value }) => value === 0).labels).toEqual({})
   })
 
+  it.each([
+    [[], ['a']],
+    [[['a', hash(false)]], []],
+  ])('records that only a revision differs, unless a hash does too: %j', (hashes, expected) => {
+    const compared = { ...none, differences: [difference('b', 'a'), difference('c', 'a')], hashes: new Map(hashes) }
+    const samples = clusterSamples(members, compared, { alarms: [], alarmsKnown: false }, [])
+    const marked = samples.filter(({ metric }) => metric === 'etcdscope_only_revision_differs')
+    expect(marked.map(({ labels }) => labels.member_id)).toEqual(expected)
+  })
+
   it('marks a learner that differs from the voters, and none of them', () => {
     const all = [...members, { id: 'l', name: 'l', isLearner: true, status: {} }]
     const differences = members.map(({ id }) => difference(id, 'l'))

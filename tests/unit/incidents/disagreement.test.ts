@@ -18,13 +18,16 @@ const m1IsDown: Lanes = {
 }
 
 /** `agrees` has the verdict of each member from second 70 on. The empty name stands for the cluster. */
-async function causesWith(agrees: Record<string, number>, lanes: Lanes = {}, log: object[] = []) {
+async function causesWith(agrees: Record<string, number>, lanes: Lanes = {}, log: object[] = [], isByRevision = false) {
   const cluster = await db.addModel((_, member, seconds) => (lanes[member] && seconds > 60 ? null : undefined), {
     lanes,
   })
-  const samples = Object.entries(agrees).map(([member, value]) => {
+  const samples = Object.entries(agrees).flatMap(([member, value]) => {
     const labels = member === '' ? {} : { member, member_id: `id-${member}` }
-    return { metric: 'etcdscope_hash_agrees', labels, kind: 'gauge', value, spanMs: 0 }
+    const sample = { metric: 'etcdscope_hash_agrees', labels, kind: 'gauge', value, spanMs: 0 }
+    return isByRevision && value === 0
+      ? [sample, { ...sample, metric: 'etcdscope_only_revision_differs', value: 1 }]
+      : sample
   })
   await db.writer.importSamples(
     cluster,
@@ -50,6 +53,12 @@ it('names a member that a majority outvotes', async () => {
   expect(await causesWith({ m0: 1, m1: 1, m2: 0 })).toMatchObject([
     { kind: 'corruption', members: ['m2'], damagedMemberIds: ['id-m2'] },
   ])
+})
+
+it('names a member whose revision differs, but does not list it as damaged', async () => {
+  const causes = await causesWith({ m0: 1, m1: 1, m2: 0 }, {}, [], true)
+  expect(causes).toMatchObject([{ kind: 'corruption', members: ['m2'] }])
+  expect(causes[0].damagedMemberIds).toBeUndefined()
 })
 
 it.each([

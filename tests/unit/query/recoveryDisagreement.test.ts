@@ -2,11 +2,14 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { agreementOf } from '@/lib/collector/members/consistency/agreement'
 import { compareHashes } from '@/lib/collector/members/consistency/hashCheck'
 import type { Member } from '@/lib/contract'
+import { dayMs, hourMs } from '@/lib/core/time/lengths'
+import { backupSteps } from '@/lib/doctor/check'
 import { maintenanceProcedures } from '@/lib/format/maintenance'
 import { members as listMembers } from '@/lib/query/members/members'
+import { recordedFacts } from '@/lib/query/members/recordedFacts'
 import { recovery } from '@/lib/query/recovery/recovery'
 import { cluster as clusterItem } from '@/lib/query/service/clusters'
-import { eventsOf, recordPlain } from '../../support/history/plainHistory'
+import { eventsOf, recordPlain, startMs } from '../../support/history/plainHistory'
 import { member, unreachableMember } from '../ui/membersFixtures'
 
 /** What the plan concludes if members disagree. tests/integration/members/disagreement.test.ts runs its steps. */
@@ -43,9 +46,12 @@ interface Given {
   readonly epoch?: object
   /** The error with which m1 has exited. An open incident then lists m1 as damaged, as release 1.3.0 did for any. */
   readonly exit?: string
+  /** These replace fields of the cluster's row, and methods of the reader. */
+  readonly row?: object
+  readonly reads?: object
 }
 
-async function planOf(members: Member[], { input, document, epoch, exit }: Given = {}) {
+async function planOf(members: Member[], { input, document, epoch, exit, row: given, reads }: Given = {}) {
   const history = await recordPlain(eventsOf([['/app/a', '1']]))
   onTestFinished(() => history.dispose())
   const { reader, nowMs } = history.scope
@@ -56,6 +62,7 @@ async function planOf(members: Member[], { input, document, epoch, exit }: Given
     return {
       ...row,
       epochs,
+      ...given,
       snapshot: { ...row.snapshot, document: { ...row.snapshot.document, members, healthy, ...document } },
     }
   }
@@ -67,7 +74,7 @@ async function planOf(members: Member[], { input, document, epoch, exit }: Given
         ? [{ member, kind: 'fatal', message: 'discovery failed', fields: { error: exit } }]
         : [],
   }
-  const scope = { ...history.scope, reader: { ...reader, cluster, ...logged } }
+  const scope = { ...history.scope, reader: { ...reader, cluster, ...logged, ...reads } }
   const plan = await recovery(scope, { cluster: 'plain', all: 'false', ...input })
   const status = await clusterItem(scope, { cluster: 'plain' })
   const [repair] = maintenanceProcedures(status, (await listMembers(scope, { cluster: 'plain' })).items, plan)
@@ -75,11 +82,14 @@ async function planOf(members: Member[], { input, document, epoch, exit }: Given
     plan,
     status,
     repair,
+    doctorBackup: async () => backupSteps(await recordedFacts(scope, await cluster('plain'))),
     commands: repair?.steps.flatMap(({ command }) => command ?? []).join('\n'),
     damaged: plan.members.filter(({ state }) => state === 'damaged').map(({ name }) => name),
   }
 }
 
+const rebuilds = ({ options }) => options.map(({ id }) => id).filter((id) => id.startsWith('rebuild'))
+const corruptAlarm = { alarms: [{ memberId: 'a0', type: 'CORRUPT' }] }
 const mismatch = 'a1 found data inconsistency with peers'
 
 describe('without a majority of the voters', () => {
@@ -141,11 +151,20 @@ describe('with a majority', () => {
     expect((await planOf(membersWith('A-B'), { document, input: { intact: 'm0' } })).commands).toContain('disarm')
   })
 
-  it('lets the operator decide if the recorded history ended because of the majority', async () => {
-    const epoch = { reason: 'recorded from a member that has diverged: /app/a has another value', startedMs: 0 }
-    expect(await planOf(membersWith('ABB'), { epoch })).toMatchObject({
-      damaged: [],
-      repair: { title: 'Compare the members' },
+  it.each([
+    ['an hour ago', hourMs, [], 'Compare the members'],
+    ['months ago, if the member has differed ever since', 90 * dayMs, [0, 0], 'Compare the members'],
+    ['months ago', 90 * dayMs, [], 'Replace m0'],
+    ['hours ago, if the member has agreed since', 5 * hourMs, [0, 1, 0], 'Replace m0'],
+  ])('weighs a recorded history that ended because of the majority %s', async (_, ageMs, verdicts, title) => {
+    const startedMs = startMs - ageMs
+    const epoch = { reason: 'recorded from a member that has diverged: /app/a has another value', startedMs }
+    const points = verdicts.map((value, at) => [startedMs + at * hourMs, value])
+    const series = async (_, { metric }) =>
+      metric === 'etcdscope_hash_agrees' ? [{ labels: { member_id: 'a0' }, points }] : []
+    expect(await planOf(membersWith('ABB'), { epoch, reads: { series } })).toMatchObject({
+      damaged: title === 'Replace m0' ? ['m0'] : [],
+      repair: { title },
     })
   })
 })
@@ -228,7 +247,6 @@ describe('without a known disagreement', () => {
 
 describe("a member without this cluster's data", () => {
   const document = { foreign: [{ endpoint: 'http://m1:2379', clusterId: 'c2' }] }
-  const rebuilds = ({ options }) => options.map(({ id }) => id).filter((id) => id.startsWith('rebuild'))
 
   it('is saved before it is replaced, and is not called damaged', async () => {
     const { damaged, commands } = await planOf(membersWith('A-A'), { document })
@@ -255,4 +273,119 @@ describe("a member without this cluster's data", () => {
     const members = membersWith('?--').map((one, at) => (at === 0 ? { ...one, lastKnown } : one))
     expect(rebuilds((await planOf(members)).plan)).toEqual(['rebuild', 'rebuild:m1', 'rebuild:m2'])
   })
+})
+
+describe.each(['plain', 'k3s'])('a rebuild of %s while the members disagree', (distribution) => {
+  const stepsOf = ({ options }, option: string) => options.find(({ id }) => id === option).steps
+
+  it('uses only the data that the operator trusts, and keeps the rest', async () => {
+    const input = { intact: 'm0', distribution }
+    const { plan } = await planOf(membersWith('?--'), { document: corruptAlarm, input })
+    expect(rebuilds(plan)).toEqual(['rebuild:m0'])
+    const commands = stepsOf(plan, 'rebuild:m0').flatMap(({ command }) => command ?? [])
+    expect(commands.find((one) => one.includes('compare-copies'))).not.toMatch(/m[12]-/)
+    expect(commands.join().match(/original-m\d/g)).toEqual(['original-m1', 'original-m2'])
+  })
+
+  it.each([
+    ['A-B', ['stop m0, m1 and m2', 'copy m1', 'start m1', 'stop m0, m1 and m2']],
+    ['?--', ['stop m0, m1 and m2', 'copy m1', 'start m1', 'stop m1', 'copy m2', 'start m2', 'stop m0, m1 and m2']],
+  ])('copies each stopped survivor of %s before it starts alone', async (data, expected) => {
+    const { plan } = await planOf(membersWith(data), { document: corruptAlarm, input: { all: 'true', distribution } })
+    const actions = stepsOf(plan, 'rebuild').flatMap(({ text }) => {
+      const [, hosts, verb] =
+        /^On (.*?), (stop(?= etcd)|start(?= etcd if)|copy(?= the data directory as it is))/.exec(text) ?? []
+      return verb ? `${verb} ${hosts}` : []
+    })
+    expect(actions).toEqual(expected)
+  })
+})
+
+describe('a member that exits as if it were empty', () => {
+  const exit = 'member a1 has already been bootstrapped'
+  const input = { gone: 'm0,m2' }
+
+  it('stays a source while a changed setting could be the reason', async () => {
+    const { plan } = await planOf(membersWith('?--'), { exit, input, reads: { incidents: async () => [] } })
+    expect(rebuilds(plan)).toEqual(['rebuild:m1'])
+    expect(plan.notes.join()).not.toContain('without its data')
+  })
+
+  it.each([
+    ['/other', ['rebuild:m1']],
+    ['/wal', []],
+  ])('is judged by whether it had its WAL in %s before', async (walDir, expected) => {
+    const starting = (dir) => ({ kind: 'starting', fields: { details: { 'data-dir': '/data', 'wal-dir': dir } } })
+    const lines = [{ kind: 'fatal', fields: { error: exit } }, starting('/wal'), { kind: 'ready' }, starting(walDir)]
+    const logEntries = async (_, { member, kinds }) =>
+      member === 'm1' && kinds.includes('fatal')
+        ? lines.map((one) => ({ member, message: '', fields: {}, ...one }))
+        : []
+    expect(rebuilds((await planOf(membersWith('?--'), { exit, input, reads: { logEntries } })).plan)).toEqual(expected)
+  })
+})
+
+describe('after a majority has started empty', () => {
+  /** The old epoch ended at revision 500. m2 is down, and made its last report this long after the reset. */
+  function planAfter(ageMs: number, reportedAfterMs: number, revision: number, given: Given = {}) {
+    const startedMs = startMs - ageMs
+    const epoch = { etcdClusterId: 'c1', firstRevision: 1n, firstMs: 0, lastMs: startedMs }
+    const epochs = [
+      { ...epoch, epoch: 1, startedMs: 0, reason: null, storedRevision: 500n },
+      { ...epoch, epoch: 2, startedMs, reason: 'restored from a backup', storedRevision: 5n },
+    ]
+    const members = membersWith('AA-').map((one) => {
+      const [atMs, reported] = one.healthy ? [startMs, 5] : [startedMs + reportedAfterMs, revision]
+      const at = new Date(atMs).toISOString()
+      const lastKnown = { at, role: 'follower', raftIndex: '9', revision: `${reported}`, version: null, dbSizeBytes: 1 }
+      return { ...one, lastKnown }
+    })
+    return planOf(members, { ...given, row: { epochs } })
+  }
+
+  it.each([
+    ['an hour later', hourMs, -60_000, 500],
+    ['25 hours later', 25 * hourMs, -60_000, 500],
+    ['if it responded once more', hourMs, 5_000, 500],
+    ['if it responded once more, and was behind', hourMs, 5_000, 480],
+  ])('does not replace the member with the old data %s', async (_, ageMs, reportedAfterMs, revision) => {
+    const { plan, repair } = await planAfter(ageMs, reportedAfterMs, revision)
+    expect(repair).toBeUndefined()
+    expect(plan.summary).toContain('Do not start or replace m2')
+  })
+
+  it('replaces a member that had the new data, even if it was ahead of the recording', async () => {
+    expect((await planAfter(hourMs, 60_000, 7)).repair.title).toMatch(/^Replace m2/)
+  })
+
+  it.each([{ gone: 'm2' }, { damaged: 'm2' }, { intact: 'm0,m1' }])('is overruled by %o', async (input) => {
+    const document = { alarms: [{ memberId: 'a0', type: 'NOSPACE' }] }
+    expect((await planAfter(hourMs, -60_000, 500, { input, document })).repair?.title).toBe('Clear the NOSPACE alarm')
+  })
+
+  it('gives doctor no member to back up', async () => {
+    const { doctorBackup } = await planAfter(hourMs, -60_000, 500)
+    expect(await doctorBackup()).toEqual([{ text: expect.stringContaining('etcdscope recover') }])
+  })
+})
+
+describe('the backup step of doctor', () => {
+  const foreign = { foreign: [{ endpoint: 'http://m0:2379', clusterId: 'c2' }] }
+
+  it.each([
+    ['AAA', {}, 'from m0'],
+    ['---', {}, 'from m0'],
+    ['BAA', {}, 'from m1'],
+    ['ABC', {}, 'etcdscope recover'],
+    ['???', corruptAlarm, 'etcdscope recover'],
+    ['---', foreign, 'etcdscope recover'],
+  ])('for %s with %j has "%s"', async (data, document, text) => {
+    const { doctorBackup } = await planOf(membersWith(data), { document })
+    expect(await doctorBackup()).toMatchObject([{ text: expect.stringContaining(text) }])
+  })
+})
+
+it('says that a cluster recorded through a kubeconfig had no hashes compared', async () => {
+  const { plan } = await planOf(membersWith('?-?'), { row: { source: 'apiserver' } })
+  expect(plan.notes).toEqual([expect.stringMatching(/hashes were not compared.*needs a direct connection to etcd/)])
 })

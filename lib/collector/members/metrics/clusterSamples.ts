@@ -29,6 +29,8 @@ export function clusterSamples(
     samples.push(...alarmTypes.flatMap((type) => alarm({ member: name }, id, type)))
     const agrees = status === null ? null : agreementOf(id, members, compared).agrees
     if (agrees !== null) samples.push(gauge('etcdscope_hash_agrees', agrees, { member: name, member_id: id }))
+    if (agrees === false && compared.hashes.get(id)?.agrees !== false)
+      samples.push(gauge('etcdscope_only_revision_differs', 1, { member: name, member_id: id }))
   }
   // Without a majority, the difference belongs to the cluster and not to a member.
   if (members.some(({ id }) => agreementOf(id, members, compared).isDisputed))
