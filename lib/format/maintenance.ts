@@ -34,6 +34,7 @@ export function maintenanceProcedures(
   if (members.some((one) => one.healthy && planned(one)?.origin === 'empty')) return []
   const installed = { distribution: distributions[plan?.distribution.id ?? 'plain'], members }
   const disagreement = plan?.disagreement ?? disagreementOf(cluster, members)
+  if (disagreement && members.some(({ name, latencyMs }) => name === '' && latencyMs !== null)) return [awaitJoining]
   const [source, ...others] = members
     .filter((one) => one.healthy && !one.isLearner && (disagreement?.trustedIds.includes(one.id) ?? true))
     .sort((a, b) => Number(a.isLeader) - Number(b.isLeader))
@@ -50,6 +51,14 @@ export function maintenanceProcedures(
     reclaimSpace(cluster, trusted, source, installed, disagreement !== undefined),
     { title: 'Back up', isUrgent: false, isRepair: false, steps: [backUp(source, installed)] },
   ])
+}
+
+/** A member can respond before the member list has its name and client URL, without which no step can save its data. */
+const awaitJoining: Procedure = {
+  title: 'Wait for the new member',
+  isUrgent: true,
+  isRepair: true,
+  steps: [{ text: 'A member is still joining. Run `etcdscope recover` again in a minute, with the same flags.' }],
 }
 
 const decide =

@@ -130,3 +130,22 @@ it('does not trust two corrupt members that form the majority, and replaces both
   }
   await expectRightValues()
 })
+
+it.each([
+  ['the history', false, /original-m2/],
+  ['the operator', true, /original-m2.*original-m3/],
+])('rebuilds beside a corrupt leader and a stopped member, if %s decides', async (_, isVouched, originals) => {
+  const { etcd, operator, planWhen, tamper, expectRightValues } = await startWithValues()
+  const [intact, stopped, corrupt] = etcd.members
+  const [flags, option] = isVouched ? [['--intact', intact.name], `rebuild:${intact.name}`] : [[], 'rebuild']
+  await tamper(corrupt)
+  await etcd.makeLeader(corrupt)
+  await stopped.stop()
+  await planWhen('the tie', ({ disagreement }) => disagreement?.decidedBy === null && disagreement.facts.length === 2)
+  const plan = await planWhen('the rebuild', ({ options }) => options.length > 0, '--option', 'rebuild', ...flags)
+  const { steps } = plan.options.find(({ id }) => id === option)
+
+  expect(steps.map(({ command }) => command).join()).toMatch(originals)
+  expect(await operator.follow(steps.slice(0, -1))).not.toContain('Nothing was copied')
+  await expectRightValues()
+})

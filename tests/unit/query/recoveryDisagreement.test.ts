@@ -144,6 +144,11 @@ describe('with a majority', () => {
     )
   })
 
+  it('waits for the address of a member that has just joined', async () => {
+    const members = membersWith('AAB').map((one, at) => (at === 1 ? { ...one, name: '', clientUrls: [] } : one))
+    expect(await planOf(members)).toMatchObject({ repair: { title: 'Wait for the new member' }, commands: '' })
+  })
+
   it('disarms the alarm only with the last of two wrong members', async () => {
     const document = { alarms: [{ memberId: '0', type: 'CORRUPT' }] }
     expect((await planOf(membersWith('AAABB'), { document })).commands).not.toContain('disarm')
