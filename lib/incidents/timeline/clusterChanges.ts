@@ -17,6 +17,14 @@ export const changesOf = (timeline: Timeline) => [
   ...membershipOf(timeline).map((one) =>
     change('membership', one.member, one.atMs, `Member ${one.member} ${verbOf(timeline, one)}.`),
   ),
+  ...timeline.renames.map(({ id, from, to, step }) =>
+    change(
+      'setting',
+      timeline.distinctName(to, id),
+      timeline.timeOf(step),
+      `Member ${id} changed its name from ${from} to ${to}.`,
+    ),
+  ),
   ...timeline.members.flatMap((member) => settingChangesOf(timeline, member)),
 ]
 
@@ -43,8 +51,8 @@ export function membershipOf(timeline: Timeline): MembershipChange[] {
 
 /** A member is listed under its ID until it has started, and under its name afterwards. */
 function listChangesOf(timeline: Timeline): MembershipChange[] {
-  const listings = timeline
-    .namesOf('voting', 'member')
+  const listings = [...new Set([...timeline.namesOf('voting', 'member'), ...timeline.members])]
+    .sort()
     .map((member) => ({ member, values: timeline.values('voting', member) }))
   const steps = [...Array(timeline.length).keys()].filter((step) =>
     listings.some(({ values }) => !Number.isNaN(values[step])),
@@ -55,10 +63,33 @@ function listChangesOf(timeline: Timeline): MembershipChange[] {
       const [from, to] = [seatOf(values[steps[index - 1] ?? step]), seatOf(values[step])]
       const hasStarted = to === null && timeline.histories.some(({ memberId }) => memberId === member)
       if (from === to || hasStarted || (from === 'voter' && to === 'learner')) return []
+      if (
+        to === null
+          ? staysListed(timeline, member, steps[index - 1] ?? step, step)
+          : from === null && wasListed(timeline, member, step)
+      )
+        return []
       return { member, atMs: timeline.timeOf(step), from, to, isListed: true }
     }),
   )
 }
+
+/** Returns the listings, under any name that the member gave itself, of the IDs that had this name in a step. */
+function listingsOf({ listings, distinctName }: Timeline, member: string, step: number) {
+  const own = listings.filter(({ id, name, steps }) => distinctName(name, id) === member && steps.includes(step))
+  return listings.filter(({ id, name }) => name !== id && own.some((one) => one.id === id))
+}
+
+/** A member is removed only if its ID leaves the list. etcd never uses an ID again. */
+const staysListed = (timeline: Timeline, member: string, lastStep: number, step: number) =>
+  listingsOf(timeline, member, lastStep).some(
+    ({ name, id, steps }) => timeline.distinctName(name, id) !== member && steps.some((one) => one >= step),
+  )
+
+const wasListed = (timeline: Timeline, member: string, step: number) =>
+  listingsOf(timeline, member, step).some(
+    ({ name, id, steps }) => timeline.distinctName(name, id) !== member && steps.some((one) => one < step),
+  )
 
 function settingChangesOf(timeline: Timeline, member: string) {
   return [...settingsOf(timeline, member)].flatMap(([name, readings]) =>

@@ -25,6 +25,7 @@ const slowObservationS = 0.016
 /** One series. Its value in a step is the amount divided by the weight. */
 interface Track {
   readonly member: string
+  readonly memberId: string | undefined
   readonly peer: string | undefined
   readonly isGauge: boolean
   readonly amounts: Float64Array
@@ -61,10 +62,16 @@ export class SampleGrid {
   }
 
   /** Returns the first `length` values of a signal, with NaN where there is none. Without `peer`, sums all peers. */
-  values(signal: Signal, member: string, peer: string | undefined, length: number): Float64Array {
+  values(
+    signal: Signal,
+    member: string,
+    peer: string | undefined,
+    length: number,
+    nameOf: (name: string, id: string | undefined) => string = (name) => name,
+  ): Float64Array {
     const values = new Float64Array(length).fill(Number.NaN)
     for (const track of this.#tracks.get(signal)?.values() ?? []) {
-      if (track.member !== member || (peer !== undefined && track.peer !== peer)) continue
+      if (nameOf(track.member, track.memberId) !== member || (peer !== undefined && track.peer !== peer)) continue
       for (let step = 0; step < length; step++) {
         const weight = track.weights[step] ?? 0
         if (weight > 0) values[step] = (values[step] || 0) + (track.amounts[step] ?? 0) / weight
@@ -75,6 +82,15 @@ export class SampleGrid {
 
   namesOf(signal: Signal, label: 'member' | 'peer'): string[] {
     return [...new Set([...(this.#tracks.get(signal)?.values() ?? [])].flatMap((track) => track[label] ?? []))].sort()
+  }
+
+  /** Returns the steps in which the member list had each ID under each name. */
+  listings(length: number) {
+    return [...(this.#tracks.get('voting')?.values() ?? [])].flatMap(({ member, memberId, weights }) => {
+      const steps: number[] = []
+      for (let step = 0; step < length; step++) if ((weights[step] ?? 0) > 0) steps.push(step)
+      return memberId === undefined ? [] : { id: memberId, name: member, steps }
+    })
   }
 
   everyTrack(holds: (signal: Signal, track: Track) => boolean): boolean {
@@ -133,6 +149,7 @@ export class SampleGrid {
     const length = (this.span.toMs - this.span.fromMs) / stepMs
     const track = tracks.get(id) ?? {
       member: labels.member ?? '',
+      memberId: labels.member_id,
       peer: peer ? labels[peer] : partOf?.(labels),
       isGauge: kind === 'gauge',
       amounts: new Float64Array(length),

@@ -7,8 +7,9 @@ import { membershipKinds, readLine } from '../../members/readLine'
 import type { MemberStateInterval } from '../../store/interfaces/metricImport'
 import type { ClusterRef, LeaderChangeInput, StoreReader } from '../../store/store'
 import { type Blindness, blindnessOf } from './blindness'
+import { distinctNames, type Listing, type Rename, renamesIn } from './listings'
 import { readLogLines, type TimelineLogLine, underMemberNames } from './logLines'
-import { type MemberHistory, memberHistory } from './memberHistory'
+import { type MemberHistory, memberHistory, sameStartMs } from './memberHistory'
 import { type Restore, readRestores } from './restores'
 import { type SampleGrid, stepMs } from './sampleGrid'
 import type { Signal } from './signals'
@@ -24,6 +25,8 @@ export const baselineMs = 10 * 60_000
 /** A new process reads its database and catches up, so its metrics are unusual for this long. */
 const warmUpMs = 10_000
 const cutOffMs = 20_000
+/** A new process publishes its name within this time. */
+const publishMs = 60_000
 
 export interface Recorded {
   readonly states: readonly MemberStateInterval[]
@@ -63,6 +66,11 @@ export class Timeline {
   readonly seatChanges: readonly SeatChange[]
   /** The periods in which etcdscope may have been cut off. The members' states in them are unknown. */
   readonly blindness: readonly Blindness[]
+  readonly listings: readonly Listing[]
+  /** The changes of name that came with a new process. Any other is only a change in what etcdscope knows. */
+  readonly renames: readonly (Rename & { readonly startSeconds: number })[]
+  /** Returns the name that this timeline uses for a listed member. */
+  readonly distinctName: ReturnType<typeof distinctNames>
   readonly #grid: SampleGrid
   readonly #values = new Map<Signal, { member: string; peer: string | undefined; values: Float64Array }[]>()
 
@@ -75,9 +83,16 @@ export class Timeline {
     this.length = Math.max(0, Math.round((toMs - fromMs) / stepMs))
     this.scrapeMs = grid.scrapeMs()
     this.intervalMs = grid.intervalMs()
+    this.listings = grid.listings(this.length)
+    this.distinctName = distinctNames(this.listings)
+    this.renames = renamesIn(this.listings).flatMap((one) => {
+      const span = { fromMs: this.timeOf(one.step), toMs: this.timeOf(one.step) + publishMs }
+      const [startSeconds = Number.NaN] = this.within('processStart', this.distinctName(one.to, one.id), span)
+      return Math.abs(span.fromMs - startSeconds * 1000) <= publishMs ? { ...one, startSeconds } : []
+    })
     const named = states
       .filter((one) => one.name !== '' && one.fromMs <= toMs)
-      .map((one) => ({ ...one, toMs: Math.min(one.toMs, toMs) }))
+      .map((one) => ({ ...one, name: this.distinctName(one.name, one.memberId), toMs: Math.min(one.toMs, toMs) }))
     this.members = [...new Set(named.map(({ name }) => name))].sort()
     this.logLines = logLines
     this.blindness = blindnessOf(this, named)
@@ -100,14 +115,20 @@ export class Timeline {
   /** A member reports its start by its own clock, but the start is compared with times from etcdscope's clock. */
   #processStartsOf(member: string): Float64Array {
     const offset = middle(this.within('clockOffset', member, this.span)) || 0
-    return this.values('processStart', member).map((seconds) => seconds - offset)
+    // A process is scraped under the old name of its ID until it has published its own. That is no restart of the old one.
+    const renames = this.renames.filter(({ id, from }) => this.distinctName(from, id) === member)
+    return this.values('processStart', member).map((seconds) =>
+      renames.some(({ startSeconds }) => Math.abs(seconds - startSeconds) * 1000 < sameStartMs)
+        ? Number.NaN
+        : seconds - offset,
+    )
   }
 
   values(signal: Signal, member: string, peer?: string): Float64Array {
     const known = this.#values.get(signal) ?? []
     // Detectors call this for every time step, so a cache hit must not allocate.
     for (const one of known) if (one.member === member && one.peer === peer) return one.values
-    const values = this.#grid.values(signal, member, peer, this.length)
+    const values = this.#grid.values(signal, member, peer, this.length, this.distinctName)
     this.#values.set(signal, [...known, { member, peer, values }])
     return values
   }
