@@ -1,4 +1,5 @@
 import type { Cluster, Disagreement, Member, RecoveryPlan, RecoveryStep as Step } from '../contract/plain'
+import { limits } from '../core/cluster/limits'
 import { hasFreeSpace, isFullOfLiveKeys, wasNeverCompacted } from './clusterHealth'
 import { etcdctl, longTimeout } from './etcdctl'
 import {
@@ -15,6 +16,8 @@ import { copyRefusing, keepStopped, savedFileOf, saveEach, showDifferences } fro
 import { disagreementOf } from './recovery/disagreement'
 import { distributions } from './recovery/distributions'
 import { replaceMember } from './replaceMember'
+import { distinctName } from './sharedIdentity'
+import { formatBytes } from './units'
 
 /** Maintenance procedures as etcdctl commands for the operator to run. etcdscope never runs them. */
 
@@ -98,7 +101,7 @@ function reclaimSpace(
   cluster: Cluster,
   healthyVoters: readonly Member[],
   source: Member,
-  installed: Installed,
+  installed: Installed & { readonly members: readonly Member[] },
   isDiverged: boolean,
 ): Procedure {
   const isFull = hasAlarm(cluster, 'NOSPACE')
@@ -114,6 +117,8 @@ function reclaimSpace(
   const wait = waitBeforeDefragmenting({ isWeakened, isDiverged, isFull })
   if (wait !== null) return procedure(wait)
   if (isFull && hasFreeSpace(cluster)) return procedure(disarm(healthyVoters))
+  const raise = isFull ? raiseSmallerQuotas(cluster, installed.members, healthyVoters) : []
+  if (raise.length > 0) return procedure(...raise, disarm(healthyVoters))
   const autoCompaction = 'This cluster has never been compacted. Set --auto-compaction-retention on every member.'
   const deleteKeys =
     'Delete unneeded keys or raise --quota-backend-bytes, because compaction does not free live keys. Then open these steps again, so that the compaction includes the deletions.'
@@ -130,6 +135,35 @@ function reclaimSpace(
     ...(isFull ? [disarm(healthyVoters)] : []),
     ...(wasNeverCompacted(cluster) ? [{ text: autoCompaction }] : []),
   )
+}
+
+/** One member's quota stops the whole cluster. If the data fits the quota of another, nothing needs to be discarded. */
+function raiseSmallerQuotas(cluster: Cluster, members: readonly Member[], healthyVoters: readonly Member[]): Step[] {
+  const { dbSizeBytes, quorum } = cluster
+  if (dbSizeBytes === null) return []
+  const quotas = members.flatMap((member) => {
+    const bytes = member.noQuota ? Number.POSITIVE_INFINITY : member.quotaBytes
+    return bytes === null ? [] : { member, bytes, hasRoom: dbSizeBytes < bytes * limits.quotaShare.disarm }
+  })
+  const [enough] = quotas.filter(({ hasRoom }) => hasRoom).sort((a, b) => a.bytes - b.bytes)
+  const small = quotas
+    .filter(({ hasRoom }) => !hasRoom)
+    .sort((a, b) => Number(a.member.isLeader) - Number(b.member.isLeader))
+  if (enough === undefined || small.length === 0) return []
+  const [value, larger] = enough.member.noQuota ? [-1, 'none'] : [enough.bytes, formatBytes(enough.bytes)]
+  const risk = healthyVoters.length > quorum.needed ? '' : ' The cluster can have no quorum until it is back.'
+  return small.flatMap(({ member, bytes }) => {
+    const name = distinctName(member, members)
+    return [
+      {
+        text: `${name} has a quota of ${formatBytes(bytes)}, but ${distinctName(enough.member, members)} has ${larger}, and the largest database has ${formatBytes(dbSizeBytes)}. Set --quota-backend-bytes=${value} on ${name}, and restart it.${risk} No keys or history need to be deleted.`,
+      },
+      {
+        text: `Check that ${name} responds again, and repeat the command until it does.`,
+        command: etcdctl([member], 'endpoint', 'status', '--write-out=table'),
+      },
+    ]
+  })
 }
 
 /** Compacts only what is already recorded, so that the history gets no gap. */

@@ -30,6 +30,19 @@ describe('maintenance procedures', () => {
     ])
   })
 
+  it.each([
+    [{ quotaBytes: 8000 }, '8000'],
+    [{ quotaBytes: null, noQuota: true }, '-1'],
+  ])('raises a quota that is smaller than the others (%o), and discards nothing', (quota, value) => {
+    const members = [member('a', quota), member('b', quota), member('c', { quotaBytes: 500 })]
+    const [{ steps }] = maintenanceProcedures(clusterOf(members, { alarms, quotaBytes: 500 }), members)
+    expect(steps.map(({ text, command }) => command ?? text)).toEqual([
+      expect.stringMatching(`^etcd-c has a quota of 500 B.*--quota-backend-bytes=${value} on etcd-c`),
+      expect.stringContaining('endpoint status'),
+      expect.stringContaining('alarm disarm'),
+    ])
+  })
+
   it('suggests no step besides disarming the alarm if space is available', () => {
     expect(proceduresOf(threeMembers(), { alarms })[0]?.commands).toEqual([disarm])
   })
