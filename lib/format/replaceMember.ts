@@ -22,6 +22,7 @@ import {
 } from './recovery/comparison'
 import { uncomparedHashes } from './recovery/disagreement'
 import { namesOf, step } from './recovery/step'
+import { identityChecks, sharedIdentity } from './sharedIdentity'
 import { option, sh } from './shellQuote'
 
 /** Replaces at most one member of a cluster that has its quorum, because membership must change one member at a time. */
@@ -59,6 +60,8 @@ function targetOf(repair: Repair): Member | undefined {
 export function replaceMember(repair: Repair): Procedure[] {
   const { cluster, members, disagreement, distribution } = repair
   const member = targetOf(repair)
+  const confusion = member && tellApart(repair, member)
+  if (confusion) return [confusion]
   if (member === undefined || (member.peerUrls.length === 0 && distribution.replace === undefined)) return []
   const { id, name } = member
   const isWrong = disagreement !== undefined && isDamaged(repair, member)
@@ -103,6 +106,18 @@ export function replaceMember(repair: Repair): Procedure[] {
   const isListExact = (isStarting || alsoDown.length === 0) && members.every((one) => one.name !== '')
   const leading = disagreement ? [lead(leader, voters, `you add ${name} again`, repair)] : []
   return procedure(...preparation, ...addAgain(repair, member, { isListExact, leading }), ...ending)
+}
+
+/** A step that names a failed member must not lead the operator to a voter that the quorum needs. */
+function tellApart({ members }: Repair, target: Member): Procedure | undefined {
+  const voters = members.filter(({ latencyMs, isLearner }) => latencyMs !== null && !isLearner)
+  const [fact] = members
+    .filter((one) => one === target || healthOf(one) === 'unhealthy')
+    .flatMap((one) => sharedIdentity(one, voters, members) ?? [])
+  if (fact === undefined) return undefined
+  const warning = `${fact} The second is a responding voter. Do not stop or remove either, and leave their data directories in place, because that can cost the quorum.`
+  const steps = [warning, ...identityChecks].map((text) => ({ text }))
+  return { title: 'Tell the members apart before you replace one', isUrgent: true, isRepair: true, steps }
 }
 
 const compareAgain =

@@ -12,6 +12,7 @@ import { clusterOf, type Scope } from '../common/scope'
 import { membersOf } from '../members/members'
 import { clusterItem } from '../service/clusters'
 import { type Installation, installationOf } from './installation'
+import { namesakeNotes } from './namesakes'
 import { addMemberPointer, bumps, firstSteps, nameMembers } from './optionSteps'
 import { ago, recoveryOptions } from './recoveryOptions'
 import { canRebuild, canVote, majorityOf, newMembersOf, survivorsOf } from './roles'
@@ -41,7 +42,11 @@ export async function recovery(scope: Scope, input: InputOf<'recovery'>): Promis
       return { id, name, isLearner, state, reason, ...(origin && { origin }), lastKnown }
     }),
     ...(situation.disagreement && { disagreement: situation.disagreement }),
-    notes: [...dataNotesOf(situation, isPlanned), ...(isPlanned ? notesOf(scope, row, situation, canRestore) : [])],
+    notes: [
+      ...namesakeNotes(situation.members, isPlanned),
+      ...dataNotesOf(situation, isPlanned),
+      ...(isPlanned ? notesOf(scope, row, situation, canRestore) : []),
+    ],
     first: isPlanned ? printed(firstSteps(situation)) : [],
     options: isPlanned && canRestore ? await recoveryOptions(scope, planned, input) : [],
   }

@@ -8,6 +8,7 @@ import { formatSpan, plural } from '../../format/units'
 import type { Scope } from '../common/scope'
 import { backups } from '../members/backupChecks'
 import { restorePreview } from '../restore/restorePreview'
+import { isAmbiguous } from './namesakes'
 import { canStart, historySteps, newClusterSteps, startSteps, walLoss } from './optionSteps'
 import { canRebuild, canVote, majorityOf, survivorsOf } from './roles'
 import type { Candidate, Situation } from './situation'
@@ -15,6 +16,8 @@ import type { Candidate, Situation } from './situation'
 /** Lists the ways to get the cluster back. The least loss comes first, and an unknown loss last. */
 export async function recoveryOptions(scope: Scope, situation: Situation, input: InputOf<'recovery'>) {
   const { cluster, distribution } = situation
+  const start = cluster.quorum.state !== 'available' && canStart(situation) ? [startOption(situation)] : []
+  if (isAmbiguous(situation.members)) return start
   const previews = new Map<string, Promise<RestorePreview | null>>()
   /** Most members have the same revision. */
   function previewAt(revision: string, epoch = cluster.epoch) {
@@ -28,7 +31,7 @@ export async function recoveryOptions(scope: Scope, situation: Situation, input:
   const survivors = canRebuild(situation) && (!isEmptied || hasOlderData) ? survivorsOf(situation) : []
   const rebuilds = await Promise.all(survivors.map((one) => rebuildOption(scope, situation, one, previewAt)))
   const options = [
-    ...(cluster.quorum.state !== 'available' && canStart(situation) ? [startOption(situation)] : []),
+    ...start,
     ...(survivors.length > 1 ? [await newestOption(situation, survivors, previewAt)] : []),
     ...rebuilds,
     await backupOption(scope, situation, input, previewAt),

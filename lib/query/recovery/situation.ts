@@ -22,6 +22,7 @@ import type { Scope } from '../common/scope'
 import type { Installation } from './installation'
 import { loggedExits } from './loggedExits'
 import { named, namesIn, newAddressesOf, unknownIn } from './memberInput'
+import { withDistinctNames } from './namesakes'
 import { hasOtherHistory } from './otherHistory'
 import { lastResetOf, type Wipe, wipeOf } from './wipe'
 
@@ -53,6 +54,8 @@ export interface Situation {
 
 export interface Candidate extends RecoveryMember, Pick<Member, 'clientUrls' | 'peerUrls'> {
   readonly dataDirectory: string | null
+  /** The name in etcd's member list, if another member has it too. `name` then includes the ID. */
+  readonly listedName?: string
   /** True if etcd responds at its address, whatever its data. */
   readonly isRunning?: boolean
   /** True if the URLs are those that the operator gave for the new cluster. */
@@ -83,7 +86,7 @@ export async function situationOf(scope: Scope, known: Known, input: InputOf<'re
   )
   const pods =
     installation.pods.length > 0 ? installation.pods : namesIn(input.members).map((node) => ({ node, flags: {} }))
-  const listed = observed.length > 0 ? observed : pods.map(candidateOfPod)
+  const listed = observed.length > 0 ? withDistinctNames(observed) : pods.map(candidateOfPod)
   // A page that was open during the recovery still names the members that were left out.
   const gone = named(listed, input.gone, 'gone', isPlanned)
   const damaged = named(listed, input.damaged, 'damaged', isPlanned)
