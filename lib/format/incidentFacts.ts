@@ -4,21 +4,33 @@ import { exactNumber, plural } from './units'
 
 export const factsHeading = 'Observed'
 
-/** Selects up to `limit` facts, oldest first. Every kind has one before any kind has two. */
+/**
+ * Selects up to `limit` facts, oldest first. Every member has its most important fact before any has two. Then every
+ * kind has one, and a further fact of the same kind about the same member comes last.
+ */
 export function mainFacts(facts: readonly IncidentFact[], limit: number): IncidentFact[] {
-  const byTime = (a: IncidentFact, b: IncidentFact) => a.from.localeCompare(b.from)
-  const seen = new Map<IncidentFact['kind'], number>()
-  return facts
-    .toSorted(byTime)
-    .map((fact) => {
-      const earlier = seen.get(fact.kind) ?? 0
-      seen.set(fact.kind, earlier + 1)
-      return { fact, rank: earlier * factKinds.length + factKinds.indexOf(fact.kind) }
-    })
-    .sort((a, b) => a.rank - b.rank)
+  const counts = new Map<string, number>()
+  const countEarlier = (key: string) => {
+    const earlier = counts.get(key) ?? 0
+    counts.set(key, earlier + 1)
+    return earlier
+  }
+  const ranked = facts
+    .toSorted((a, b) => a.from.localeCompare(b.from))
+    .map((fact, position) => ({ fact, position }))
+    .sort((a, b) => factKinds.indexOf(a.fact.kind) - factKinds.indexOf(b.fact.kind))
+    .map(({ fact, position }) => ({
+      fact,
+      position,
+      ofMember: Math.min(1, countEarlier(`member ${fact.members}`)),
+      ofBoth: countEarlier(`both ${fact.kind} ${fact.members}`),
+      ofKind: countEarlier(`kind ${fact.kind}`),
+    }))
+  return ranked
+    .sort((a, b) => a.ofMember - b.ofMember || a.ofBoth - b.ofBoth || (a.ofMember && a.ofKind - b.ofKind))
     .slice(0, limit)
+    .sort((a, b) => a.position - b.position)
     .map(({ fact }) => fact)
-    .sort(byTime)
 }
 
 /** Returns "09:15:02", "09:15:02 to 09:15:27" or "at least 4 times, 09:15:02 to 09:16:10". */

@@ -14,11 +14,16 @@ import { withDifferences } from './differences'
 import { type Fact, factsOf } from './facts/factsOf'
 import { type DetectorFinding, findingOf } from './finding'
 import { type Symptom, symptomsOf } from './symptoms'
-import { changesOf } from './timeline/clusterChanges'
+import { datedChangesOf } from './timeline/datedChanges'
 import { outagesOf } from './timeline/outages'
 import type { Timeline } from './timeline/timeline'
 
-type TimedOperation = TimeSpan & Pick<Operation, 'kind' | 'summary'> & { readonly members: readonly string[] }
+type TimedOperation = TimeSpan &
+  Pick<Operation, 'kind' | 'summary'> & {
+    readonly members: readonly string[]
+    /** The time to show for a change. See `datedChanges.ts`. */
+    readonly knownMs?: number
+  }
 
 /** The results of all detectors for a period. The results are small, so they are cached instead of the samples. */
 export interface Analysis {
@@ -102,7 +107,7 @@ function operationsOf(timeline: Timeline): TimedOperation[] {
             : `restarted${one.isClean ? ' after a clean shutdown' : ''}.${downtime}`
         return operation('restart', { ...one, fromMs: one.toMs }, `${one.member} ${text}`)
       }),
-    ...changesOf(timeline),
+    ...datedChangesOf(timeline),
     ...snapshotsOf(timeline).map((one) =>
       operation('snapshot', one, `${one.sender} sent a snapshot to ${one.receiver ?? 'a client'}.`),
     ),

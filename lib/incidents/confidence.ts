@@ -97,8 +97,7 @@ export function assess(
     const statedTitle = statedTitles[kind]?.(listText(members)) ?? title
     return { confidence: 'confirmed', check: null, title: statedTitle, summary, ...common }
   }
-  const [alternatives, check = 'Check whether the problem ends when this condition alone has ended.'] =
-    (fact ? null : rivalsOf(cause)) ?? []
+  const [alternatives, check = null] = (fact ? null : rivalsOf(cause)) ?? []
   return {
     confidence: 'possible',
     check,

@@ -93,6 +93,8 @@ function causeOf(finding: DetectorFinding, incident: IncidentGroup, facts: reado
   return { kind, score, ...assess(finding, incident, facts), ...names, evidence: [...evidence], nextStep }
 }
 
+const shownMs = ({ fromMs, knownMs = fromMs }: { readonly fromMs: number; readonly knownMs?: number }) => knownMs
+
 function changesBefore(
   { fromMs, causes }: IncidentGroup,
   { operations, leaderChanges, findings }: Analysis,
@@ -118,9 +120,10 @@ function changesBefore(
     ...deletions.values(),
   ]
     .filter((one) => one.fromMs >= fromMs - precedingMs && one.fromMs <= fromMs + stepMs)
-    .sort((a, b) => a.fromMs - b.fromMs)
+    .map((one) => ({ ...one, atMs: shownMs(one) }))
+    .sort((a, b) => a.atMs - b.atMs)
     .slice(-maxObservations)
-    .map(({ fromMs, kind, summary }) => ({ at: timeOf(fromMs), kind, summary }))
+    .map(({ atMs, kind, summary }) => ({ at: timeOf(atMs), kind, summary }))
 }
 
 function unknownTitle({ isFromLog }: IncidentGroup, members: readonly string[]): string {

@@ -1,10 +1,11 @@
-import { overlaps, widened } from '../../core/time/timeSpan'
+import { overlaps, type TimeSpan, widened } from '../../core/time/timeSpan'
 import { memberFailure } from '../explainedInputs'
 import { type Detector, logClue, metricClue, type Suspicion, stateClue } from '../finding'
 import { membershipOf } from '../timeline/clusterChanges'
 import { episodesOf, sustainedMs } from '../timeline/episodes'
 import { foreignOwnersOf } from '../timeline/foreignOwners'
 import { linesIn } from '../timeline/logLines'
+import { stepMs } from '../timeline/sampleGrid'
 import type { Timeline } from '../timeline/timeline'
 import { failedJoinsOf, unstartedOf } from '../timeline/unstarted'
 import { describeFailedStart } from './failedStart'
@@ -58,16 +59,30 @@ function unstartedVoters(timeline: Timeline): Suspicion[] {
         clues: [stateClue(0.35, listed), logClue(0.6, line)],
       }
     }
+    const refusal = refusedStartIn(timeline, episode)
+    const start = refusal
+      ? `${refusal.member} starts with the data of a removed member. If it is the added member, move its data directory aside, and start it with an empty one and \`--initial-cluster-state=existing\`. Start any member that is down.`
+      : 'Start it with the peer URL under which it was added, and start any member that is down.'
     return {
       ...episode,
       opens: episode.activeMs >= startWithinMs ? 'warning' : episode.activeMs >= sustainedMs ? 'info' : null,
       title: isLost ? 'Quorum lost: an added member has not started' : 'An added member has not started',
       rivals: null,
       summary: failure ? `${added} ${failure.summary}` : added,
-      nextStep: `Start it with the peer URL under which it was added, and start any member that is down. ${isLost ? 'If that is not possible, run `etcdscope recover`.' : `While the cluster has a quorum, \`etcdctl member remove ${id}\` undoes the change.`}`,
-      clues: [stateClue(0.5, listed), isLost && stateClue(0.49, 'The cluster had no quorum.')],
+      nextStep: `${start} ${isLost ? 'If that is not possible, run `etcdscope recover`.' : `While the cluster has a quorum, \`etcdctl member remove ${id}\` undoes the change.`}`,
+      clues: [stateClue(0.5, listed), isLost && stateClue(0.49, 'The cluster had no quorum.'), logClue(0, refusal)],
     }
   })
+}
+
+/** Returns the line with which a process said, after its latest start in a period, that its member was removed. */
+function refusedStartIn(timeline: Timeline, { fromMs, toMs }: TimeSpan) {
+  const line = linesIn(timeline, { fromMs, toMs }, 'member-removed').at(-1)
+  if (line === undefined) return undefined
+  const starts = linesIn(timeline, { fromMs, toMs, members: [line.member] }, 'starting')
+  // A process that has only just started has not had the time to log it again.
+  const isOutdated = starts.some(({ atMs }) => atMs > line.atMs && atMs < toMs - stepMs)
+  return starts.some(({ atMs }) => atMs <= line.atMs) && !isOutdated ? line : undefined
 }
 
 /** A removal is routine, so it opens no incident. It explains the exit of the member and the election that follows. */

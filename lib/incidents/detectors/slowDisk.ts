@@ -105,7 +105,10 @@ function hangOf(timeline: Timeline, episode: Episode, hungMs: number): Suspicion
     summary: isMeasured ? `The disk of ${names} hung. ${stall}` : `The disk of ${names} may hang. ${stall}`,
     rivals: isMeasured
       ? null
-      : ['a log pipe that nothing reads', 'A disk that hangs has requests in `iostat -x 1`, but completes none.'],
+      : [
+          'a log pipe that nothing reads',
+          'A disk that hangs has requests in `iostat -x 1`, but completes none. If the log pipe is full, `grep pipe_write /proc/PID/task/*/wchan` finds a thread of etcd.',
+        ],
     nextStep: `Keep clients away from ${names}. Check the volume and its storage backend, and look for I/O errors with \`journalctl -k\`.`,
     clues: [
       metricClue(0.75, 'fsyncRate', stall),

@@ -11,6 +11,7 @@ import { leaderlessSpans, outagesOf, unservedAfterStart } from '../timeline/outa
 import { stepMs } from '../timeline/sampleGrid'
 import type { Timeline } from '../timeline/timeline'
 import { networkErrorOf } from './memberIsolated'
+import { tlsAdvice } from './tlsAdvice'
 import { trafficDropsOf } from './trafficDrop'
 
 /** Matches only certificate errors. Other errors, such as EOF, also come from port scans and TCP health checks. */
@@ -120,7 +121,7 @@ export const peerTls: Detector = {
         members,
         title: `Peer TLS fails for ${listText(members)}`,
         summary: `Peer connections of ${listText(members)} fail in the TLS handshake: ${error}.`,
-        nextStep: `Check the expiry date, the CA and the names of every member's peer certificate with \`openssl x509 -text\`, starting with ${listText(members)}. Do not restart another member before that. Open connections outlive an invalid certificate, so a restart can cost the quorum.`,
+        nextStep: `${tlsAdvice(error, line?.member ?? listText(members))} Do not restart another member before the peer connections of ${listText(members)} work. Open connections outlive an invalid certificate, so a restart can cost the quorum.`,
         clues: [logClue(weight, line), excluded.length > 0 && stateClue(0.11, `${listText(excluded)} had no leader.`)],
       }
     }),
@@ -181,8 +182,7 @@ function clientFailuresOf(timeline: Timeline): (Suspicion & { readonly hasEffect
       holdMs: 30_000,
       title: `Client TLS fails on ${listText(episode.members)}`,
       summary: `At least ${plural(lines.length, 'client connection')} to ${listText(episode.members)} failed in the TLS handshake${client ? `, mostly from ${client}` : ''}: ${error}.`,
-      nextStep:
-        "Check the expiry date and the CA of the client's certificate and of etcd's server certificate with `openssl x509 -text`.",
+      nextStep: tlsAdvice(error, line?.member ?? listText(episode.members)),
       clues: [logClue(0.75, line), drop !== undefined && metricClue(0.15, drop.signal, drop.text)],
     }
   })

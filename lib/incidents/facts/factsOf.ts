@@ -6,7 +6,7 @@ import { exactNumber } from '../../format/units'
 import type { LeaderChangeInput } from '../../store/store'
 import type { MassDeletion } from '../deletions/deletionTracker'
 import { certificatesOf } from '../timeline/certificates'
-import { changesOf, membershipOf } from '../timeline/clusterChanges'
+import { datedChangesOf, datedMembershipOf } from '../timeline/datedChanges'
 import { episodesOf } from '../timeline/episodes'
 import { foreignOwnersOf } from '../timeline/foreignOwners'
 import { linesIn, textOf } from '../timeline/logLines'
@@ -66,7 +66,8 @@ function logged({ logLines, span }: Timeline): Fact[] {
     if (alarm) return fact(alarm, [], at(atMs), alarmText(fields.alarm ?? ''))
     const kind = quotedAs[line.kind]
     // Port probes and health checks close their connections before any handshake.
-    if (kind === undefined || (kind === 'handshake-rejected' && !/tls|x509/.test(fields.error ?? ''))) return []
+    if (kind === undefined || (kind === 'handshake-rejected' && !/tls|x509|certificate/.test(fields.error ?? '')))
+      return []
     const source = kind === 'exit-line' ? `The service manager of ${member}` : member
     return fact(kind, [member], at(atMs), `${source} logged “${shortenError(textOf(line))}”.`)
   })
@@ -109,11 +110,22 @@ function starts(timeline: Timeline): Fact[] {
 /** Returns the states that etcd or the API server reported to the collector. */
 function reported(timeline: Timeline): Fact[] {
   const spansOf = (signal: Signal, member: string, isTrue = (value: number) => value > 0, part?: string) =>
-    episodesOf(timeline, member, (step) => isTrue(timeline.at(signal, member, step, part)))
+    episodesOf(timeline, member, (step) => isTrue(timeline.at(signal, member, step, part))).map(({ fromMs, toMs }) => {
+      const seenMs = timeline.seenAt(signal, fromMs)
+      return { fromMs: seenMs, toMs: Math.max(seenMs, toMs) }
+    })
+  // The log reports an alarm before the next poll does, and both are one occurrence.
+  const sinceLogged = (span: TimeSpan, name: string) => {
+    const before = { fromMs: span.fromMs - timeline.intervalMs - stepMs, toMs: span.fromMs }
+    const line = linesIn(timeline, before, 'alarm').find(({ fields }) => fields.alarm === name)
+    return { ...span, fromMs: line?.atMs ?? span.fromMs }
+  }
   const alarm = (kind: Fact['kind'], signal: Signal, name: string) =>
     timeline
       .namesOf(signal, 'member')
-      .flatMap((member) => spansOf(signal, member).map((span) => fact(kind, [], span, alarmText(name))))
+      .flatMap((member) =>
+        spansOf(signal, member).map((span) => fact(kind, [], sinceLogged(span, name), alarmText(name))),
+      )
   return [
     ...alarm('nospace-alarm', 'noSpaceAlarm', 'NOSPACE'),
     ...alarm('corrupt-alarm', 'corruptAlarm', 'CORRUPT'),
@@ -174,12 +186,17 @@ function expiries(timeline: Timeline): Fact[] {
 
 function changes(timeline: Timeline): Fact[] {
   return [
-    ...changesOf(timeline).flatMap((one) =>
+    ...datedChangesOf(timeline).flatMap((one) =>
       one.kind === 'membership'
         ? []
-        : fact(one.kind === 'version' ? 'version-changed' : 'setting-changed', one.members, one, one.summary),
+        : fact(
+            one.kind === 'version' ? 'version-changed' : 'setting-changed',
+            one.members,
+            at(one.knownMs),
+            one.summary,
+          ),
     ),
-    ...membershipOf(timeline).flatMap(({ member, atMs, from, to }) => {
+    ...datedMembershipOf(timeline).flatMap(({ member, knownMs: atMs, from, to }) => {
       if (to === null) return fact('member-removed', [member], at(atMs), `Member ${member} was removed.`)
       if (from !== null) return fact('member-promoted', [member], at(atMs), `Member ${member} was promoted to a voter.`)
       return fact('member-added', [member], at(atMs), `Member ${member} appeared in the member list as a ${to}.`)

@@ -28,11 +28,11 @@ export async function changedResults(
   for (const { fromMs: atMs } of chunksOf({ fromMs: range.fromMs, toMs: chunkStartOf(range.toMs) + chunkMs })) {
     const document = operations
       .filter(({ toMs }) => chunkStartOf(toMs) === atMs)
-      .map(({ kind, members, fromMs, toMs, summary }) => ({
+      .map(({ kind, members, fromMs, toMs, knownMs, summary }) => ({
         kind,
         members: [...members],
-        from: timeOf(fromMs),
-        to: timeOf(toMs),
+        from: timeOf(knownMs ?? fromMs),
+        to: timeOf(knownMs ?? toMs),
         summary,
       }))
     const isFinal = stored.has(atMs) && !hasRawSamples(atMs, nowMs)

@@ -1,6 +1,6 @@
 import { formatBytes } from '../../format/units'
 import { linesIn, type TimelineLogLine } from './logLines'
-import { signals } from './signals'
+import { type Signal, signals } from './signals'
 import type { Timeline } from './timeline'
 
 /** The settings, limits, version and addresses of a member over time, from its metrics and the line it logs at startup. */
@@ -8,6 +8,8 @@ import type { Timeline } from './timeline'
 export interface Reading {
   /** When the member was first seen with this value. */
   readonly atMs: number
+  /** Set if `atMs` is the start of a step. It is the time of the log line or the sample that had the value. */
+  readonly knownMs?: number
   readonly text: string
   /** Set for a measured number. */
   readonly value?: number
@@ -31,6 +33,8 @@ export const isAddress = (name: string) => name in addresses || /(^|-)urls?$/.te
 const notASetting =
   /^(go-|member-(dir|initialized)$|initial-cluster|wal-dir-dedicated$|auto-compaction-interval$|name$|quota-(backend|size)-bytes$|(initial-advertise|listen)-peer-urls$|(advertise|listen)-client-urls$)/
 const unset = 'not set'
+/** A process is normally scraped within this time after its start. */
+const startupMs = 30_000
 
 /** A field that is empty is not stored. Another version can also lack a field, so only a directory then counts as unset. */
 function settingsOfLine(lines: readonly TimelineLogLine[], { fields }: TimelineLogLine): [string, string][] {
@@ -52,15 +56,19 @@ export function settingsOf(timeline: Timeline, member: string): Map<string, Read
     const known = settings.get(name) ?? []
     if (known.at(-1)?.text !== reading.text) settings.set(name, [...known, reading])
   }
-  const limit = (name: 'quota' | 'maxFiles' | 'authRevision', atMs: number, value: number) => {
-    if (value > 0) note(name, { atMs, value, text: name === 'quota' ? formatBytes(value) : String(value) })
+  const limit = (
+    name: 'quota' | 'maxFiles' | 'authRevision',
+    time: Pick<Reading, 'atMs' | 'knownMs'>,
+    value: number,
+  ) => {
+    if (value > 0) note(name, { ...time, value, text: name === 'quota' ? formatBytes(value) : String(value) })
   }
   const isScraped = timeline.within('quota', member, timeline.span).length > 0
   const starts = linesIn(timeline, { ...timeline.span, fromMs: 0, members: [member] }, 'starting')
   for (const line of starts) {
     const { atMs, fields } = line
     const { details = {}, version } = fields
-    if (!isScraped || atMs < timeline.span.fromMs) limit('quota', atMs, Number(details['quota-backend-bytes']))
+    if (!isScraped || atMs < timeline.span.fromMs) limit('quota', { atMs }, Number(details['quota-backend-bytes']))
     // A version that fails to start is never scraped.
     if (version !== undefined) note('version', { atMs, text: version })
     for (const [name, text] of settingsOfLine(starts, line)) note(name, { atMs, text })
@@ -70,16 +78,26 @@ export function settingsOf(timeline: Timeline, member: string): Map<string, Read
         note(name, { atMs, text: `${advertised}, ${listened}`, urls: { advertised, listened } })
     }
   }
+  /** A value that came with a start is dated by the line of that start. */
+  const timeOf = (signal: Signal, step: number, hasValue: (line: TimelineLogLine) => boolean) => {
+    const atMs = timeline.timeOf(step)
+    const seenMs = timeline.seenAt(signal, atMs)
+    const start = starts.findLast((line) => line.atMs <= seenMs)
+    return { atMs, knownMs: start && start.atMs >= atMs - startupMs && hasValue(start) ? start.atMs : seenMs }
+  }
   for (const name of ['quota', 'maxFiles', 'authRevision'] as const) {
     timeline.values(name, member).forEach((value, step, values) => {
-      if (value !== values[step - 1]) limit(name, timeline.timeOf(step), value)
+      if (!(value > 0) || value === values[step - 1]) return
+      const hasValue = ({ fields }: TimelineLogLine) =>
+        name === 'quota' && Number(fields.details?.['quota-backend-bytes']) === value
+      limit(name, timeOf(name, step, hasValue), value)
     })
   }
   const [versions, logged = []] = [timeline.namesOf('version', 'peer'), settings.get('version')]
-  const scraped = Array.from({ length: timeline.length }, (_, step) => ({
-    atMs: timeline.timeOf(step),
-    text: versions.find((one) => timeline.at('version', member, step, one) > 0) ?? '',
-  })).filter(({ text }) => text !== '')
+  const scraped = Array.from({ length: timeline.length }, (_, step) => {
+    const text = versions.find((one) => timeline.at('version', member, step, one) > 0)
+    return text ? { ...timeOf('version', step, ({ fields }) => fields.version === text), text } : []
+  }).flat()
   settings.delete('version')
   for (const one of [...logged, ...scraped].sort((a, b) => a.atMs - b.atMs)) note('version', one)
   return settings

@@ -36,6 +36,8 @@ export class SampleGrid {
   readonly span: TimeSpan
   readonly #wanted: readonly Signal[]
   readonly #tracks = new Map<Signal, Map<number, Track>>()
+  /** For each gauge, the time of the newest sample in each step. */
+  readonly #seenMs = new Map<Signal, Float64Array>()
   /** The time of each series' newest sample, and the interval before it. */
   readonly #newestMs = new Map<number, number>()
   readonly #intervalsMs = new Map<number, number>()
@@ -80,6 +82,10 @@ export class SampleGrid {
     return values
   }
 
+  seenAt(signal: Signal, step: number): number | undefined {
+    return this.#seenMs.get(signal)?.[step] || undefined
+  }
+
   namesOf(signal: Signal, label: 'member' | 'peer'): string[] {
     return [...new Set([...(this.#tracks.get(signal)?.values() ?? [])].flatMap((track) => track[label] ?? []))].sort()
   }
@@ -113,7 +119,7 @@ export class SampleGrid {
     const { id } = series
     const fed = signalsOf(series)
       .filter((name) => this.#wanted.includes(name))
-      .map((name) => ({ source: signals[name], track: this.#trackOf(name, series) }))
+      .map((name) => ({ source: signals[name], track: this.#trackOf(name, series), seenMs: this.#seenMs.get(name) }))
     if (fed.length === 0) {
       // No signal uses the series, so it is not read again.
       this.#newestMs.set(id, Number.POSITIVE_INFINITY)
@@ -124,19 +130,22 @@ export class SampleGrid {
       if (intervalMs <= 0) continue
       // A gauge sample covers one usual scrape interval, so that it cannot fill a gap in which the member was down.
       const coveredMs = rollupMs ?? (sample.spanMs || Math.min(intervalMs, this.#intervalsMs.get(id) ?? stepMs))
+      // The first sample has no interval yet. A gap after it would look like the removal of a new member.
+      const isNewlyListed = !this.#newestMs.has(id) && series.metric === signals.voting.metric
       this.#newestMs.set(id, sample.atMs)
-      this.#intervalsMs.set(id, intervalMs)
+      this.#intervalsMs.set(id, isNewlyListed ? maxScrapeMs : intervalMs)
       if (sample.bucket === undefined) this.#scrapeIntervalsMs.set(id, intervalMs)
       const last = Math.round((sample.atMs - this.span.fromMs) / stepMs) - 1
       const first = Math.min(last, Math.round((sample.atMs - coveredMs - this.span.fromMs) / stepMs))
       const share = series.kind === 'gauge' ? 1 : 1 / (last - first + 1)
-      for (const { source, track } of fed) {
+      for (const { source, track, seenMs } of fed) {
         const [amount, weight] = fractionOf(source, series, sample)
         const kept = source.as === 'last' ? 0 : 1
         const end = Math.min(last + 1, track.amounts.length)
         for (let step = Math.max(0, first); step < end; step++) {
           track.amounts[step] = kept * (track.amounts[step] ?? 0) + amount * share
           track.weights[step] = kept * (track.weights[step] ?? 0) + weight * share
+          if (seenMs) seenMs[step] = Math.max(seenMs[step] ?? 0, sample.atMs)
         }
       }
     }
@@ -156,6 +165,7 @@ export class SampleGrid {
       weights: new Float32Array(length),
     }
     tracks.set(id, track)
+    if (track.isGauge && !this.#seenMs.has(signal)) this.#seenMs.set(signal, new Float64Array(length))
     return track
   }
 }

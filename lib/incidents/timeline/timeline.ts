@@ -158,6 +158,12 @@ export class Timeline {
     return this.span.fromMs + step * stepMs
   }
 
+  /** Returns when a gauge's value in the step at `atMs` was read. The step itself can begin before the value was true. */
+  seenAt(signal: Signal, atMs: number): number {
+    const step = this.stepAt(atMs)
+    return this.#grid.seenAt(signal, step) ?? this.timeOf(step + 1)
+  }
+
   stepAt(atMs: number): number {
     return Math.floor((atMs - this.span.fromMs) / stepMs)
   }

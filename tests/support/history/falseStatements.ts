@@ -27,10 +27,15 @@ export function falseConfirmations(found: readonly Incident[], ...truths: readon
 /** States and samples are placed on steps of five seconds. */
 const slackMs = 5_000
 
+/** A change that no stored line dates has the time of the sample that showed it. A start and a poll can take this long. */
+export const sampledWithinMs = 15_000
+export const isChange = (kind: string) =>
+  /^(setting-changed|version-changed|member-(added|removed|promoted))$/.test(kind)
+
 type Check = (fact: IncidentFact, evidence: Evidence) => boolean
 
-const isNear = ({ from, to }: IncidentFact, fromMs: number, toMs = fromMs) =>
-  fromMs <= Date.parse(to) + slackMs && toMs >= Date.parse(from) - slackMs
+const isNear = ({ kind, from, to }: IncidentFact, fromMs: number, toMs = fromMs) =>
+  fromMs <= Date.parse(to) + slackMs && toMs >= Date.parse(from) - (isChange(kind) ? sampledWithinMs : slackMs)
 
 /** etcd 3.4 logs text, and later versions log JSON. The recordings were made in UTC. */
 function timeOfLine(line: string): number {
@@ -112,6 +117,20 @@ const checks: Partial<Record<IncidentFact['kind'], Check>> = {
   'member-promoted': loggedByAny(/"msg":"promote member"/),
 }
 
+/** The lines with which etcd logs the events that samples show later. */
+const eventLines: Partial<Record<IncidentFact['kind'], RegExp>> = {
+  'nospace-alarm': /alarm.*raised/,
+  'member-removed': /removed member/,
+  'member-promoted': /"msg":"promote member"/,
+}
+
+/** Whether a fact is dated before the first line of its event. Stored times have no fraction of a millisecond. */
+function isEarly({ kind, from }: IncidentFact, evidence: Evidence): boolean {
+  const pattern = eventLines[kind]
+  const times = pattern ? Object.keys(evidence.rawLogs).flatMap((member) => timesOf(evidence, member, pattern)) : []
+  return times.length > 0 && times.every((atMs) => Date.parse(from) < atMs - 1)
+}
+
 /** A scenario lists the kinds that answer it. What the driver did and saw on the way there is true too, but vague. */
 export function wholeTruthOf(evidence: Evidence): Truth {
   const { truth, rawLogs } = evidence
@@ -134,6 +153,7 @@ export function falseStatements(evidence: Evidence, found: readonly Incident[], 
     (truth.members.length === 0 || states.some(({ memberId, name }) => memberId === id && truth.members.includes(name)))
   return [
     ...facts.filter((one) => !isTrue(one)).map(({ kind, text }) => `observed (${kind}) ${text}`),
+    ...facts.filter((one) => isEarly(one, evidence)).map(({ from, text }) => `too early (${from}): ${text}`),
     ...falseConfirmations(views, wholeTruthOf(evidence)).map((title) => `confirmed ${title}`),
     ...causes
       .filter((one) => one.confidence === 'confirmed' && !one.fact)

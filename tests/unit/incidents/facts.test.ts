@@ -158,6 +158,12 @@ describe('a stop of m0 for a minute', () => {
   })
 })
 
+it('a cause without alternatives has no check', () => {
+  const failure = finding('client-tls', 'm0', 0, 60)
+  const assessed = assess(failure, { causes: [failure], effects: [], symptoms: [] }, [])
+  expect(assessed).toMatchObject({ confidence: 'possible', check: null })
+})
+
 it('a confirmed loss of the quorum does not carry the guess of its detector into the title', () => {
   const loss = finding('quorum-lost', 'm0', 0, 60, { title: 'Quorum lost: the data of m0 is damaged' })
   const facts = [fact('no-response', 'm0', 0, 60), fact('no-leader', 'm1', 0, 60)]
@@ -222,6 +228,17 @@ describe('the list of facts', () => {
       'setting-changed (now).',
       '79 more facts are not listed.',
     ])
+  })
+
+  it('names a second member and its fault before it repeats itself about the first', () => {
+    const errors = ['a', 'b', 'c'].map((text, at) => fact('fatal-line', 'm2', at, at, text))
+    const others = [fact('no-response', 'm2', 4), fact('process-started', 'm2', 5), fact('no-leader', 'm1', 7)]
+    const listed = listFacts([...errors, ...others, fact('no-response', 'm0', 6, 6, 'm0 is silent')])
+    expect(factLines(listed, () => 'now', 5)).toEqual([
+      ...['a', 'no-response', 'process-started', 'm0 is silent', 'no-leader'].map((text) => `${text} (now).`),
+      '2 more facts are not listed.',
+    ])
+    expect(factLines(listed, () => 'now', 2)).toContain('m0 is silent (now).')
   })
 
   it('keeps the beginning of a long incident that a later analysis no longer sees', () => {

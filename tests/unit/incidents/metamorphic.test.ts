@@ -20,7 +20,13 @@ import {
   withoutMetrics,
 } from '../../support/history/changeEvidence'
 import { analysisOf, incidentsOf, replayLive } from '../../support/history/diagnoseEvidence'
-import { falseConfirmations, falseStatements, wholeTruthOf } from '../../support/history/falseStatements'
+import {
+  falseConfirmations,
+  falseStatements,
+  isChange,
+  sampledWithinMs,
+  wholeTruthOf,
+} from '../../support/history/falseStatements'
 import { type Evidence, storeAllFaults } from '../../support/history/faultEvidence'
 import { faultFixtures } from '../../support/history/faultRecording'
 import { judge } from '../../support/history/scoreFaults'
@@ -264,7 +270,7 @@ describe('less evidence', () => {
       const same = analysis.facts.filter((one) => one.kind === kind && `${one.members}` === `${members}`)
       return (
         same.some((one) => one.fromMs <= Date.parse(from) + 5_000) &&
-        same.some((one) => one.toMs >= Date.parse(to) - 5_000)
+        same.some((one) => one.toMs >= Date.parse(to) - (isChange(kind) ? sampledWithinMs : 5_000))
       )
     }
     expectNone(
