@@ -1,10 +1,12 @@
-import { distinctName, identityChecks, sharedIdentity } from '../../format/sharedIdentity'
-import type { Candidate } from './situation'
+import type { RecoveryMember } from '../../contract'
+import { distinctName, type Identified, identityChecks, sharedIdentity } from '../../format/sharedIdentity'
 
 /** Keeps a plan from confusing members that have the same name or client URL. */
 
+type Candidate = Identified & Pick<RecoveryMember, 'state'> & { readonly listedName?: string }
+
 /** Steps, files and option IDs are named after the members, so their names must be unique. */
-export const withDistinctNames = (members: readonly Candidate[]): Candidate[] =>
+export const withDistinctNames = <One extends Candidate>(members: readonly One[]): One[] =>
   members.map((one) => {
     const name = distinctName(one, members)
     return name === one.name ? one : { ...one, name, listedName: one.name }
