@@ -16,12 +16,15 @@ export interface Login {
   /** Notes that a call with this token timed out at the endpoint. */
   doubt(token: string | null, endpoint: string): void
   /** Replaces a token that is doubted at the endpoint. It stays if the login fails, because a login needs a quorum. */
-  renew(endpoint: string, connection: LoginConnection): Promise<void>
+  renew(connection: LoginConnection): Promise<void>
   /** True if the token is so new that a lagging member may not know it yet. */
   isNew(token: string | null, nowMs: number): boolean
+  /** True if the token is the current one, and another endpoint has issued it. */
+  isFromOther(token: string | null, endpoint: string): boolean
 }
 
 export interface LoginConnection {
+  readonly endpoint: string
   authenticate(): Promise<string | null>
   readonly clock: Clock
   readonly signal?: AbortSignal | undefined
@@ -37,17 +40,17 @@ const propagationMs = 1_000
 const renewalMs = 10_000
 
 export function createLogin(): Login {
-  let current: { readonly token: string | null; readonly atMs: number } | null = null
+  let current: { readonly token: string | null; readonly atMs: number; readonly endpoint: string } | null = null
   let running: Promise<string | null> | null = null
   let rejection: { readonly error: unknown; readonly atMs: number } | null = null
   const doubted = new Map<string, string>()
 
-  async function authenticate({ authenticate, clock }: LoginConnection): Promise<string | null> {
+  async function authenticate({ endpoint, authenticate, clock }: LoginConnection): Promise<string | null> {
     const attempt = authenticate()
     running = attempt
     try {
       const token = await attempt
-      current = { token, atMs: clock.nowMs() }
+      current = { token, atMs: clock.nowMs(), endpoint }
       rejection = null
       return token
     } catch (error) {
@@ -87,15 +90,18 @@ export function createLogin(): Login {
     doubt(token, endpoint) {
       if (token !== null) doubted.set(endpoint, token)
     },
-    async renew(endpoint, { authenticate, clock }) {
+    async renew({ endpoint, authenticate, clock }) {
       if (current === null || doubted.get(endpoint) !== current.token) return
       if (Math.abs(clock.nowMs() - current.atMs) < renewalMs) return
       doubted.delete(endpoint)
       const renewed = await authenticate().catch(() => undefined)
-      if (renewed !== undefined) current = { token: renewed, atMs: clock.nowMs() }
+      if (renewed !== undefined) current = { token: renewed, atMs: clock.nowMs(), endpoint }
     },
     isNew(token, nowMs) {
       return token !== null && current?.token === token && nowMs - current.atMs < propagationMs
+    },
+    isFromOther(token, endpoint) {
+      return current?.token === token && current.endpoint !== endpoint
     },
   }
 }

@@ -130,7 +130,7 @@ export function connectMember(
   }
 
   const tokenFor = async (signal?: AbortSignal) =>
-    auth ? await login.token({ authenticate: () => authenticate(signal), clock, signal }) : null
+    auth ? await login.token({ endpoint: endpointUrl, authenticate: () => authenticate(signal), clock, signal }) : null
 
   async function sendOnce<Response>(
     send: Send<Response>,
@@ -159,7 +159,7 @@ export function connectMember(
 
   async function unary<Response>(method: string, send: Send<Response>, options: CallOptions = {}): Promise<Response> {
     // The login runs beside this call, because the caller of the one that timed out may have closed its connection.
-    void login.renew(endpointUrl, { authenticate: () => authenticate(closed.signal), clock })
+    void login.renew({ endpoint: endpointUrl, authenticate: () => authenticate(closed.signal), clock })
     let awaitedToken: string | null | undefined
     for (let attempt = 1; ; attempt++) {
       const token = attempt === 1 && openMethods.has(method) ? login.cachedToken : await tokenFor(options.signal)
@@ -173,8 +173,9 @@ export function connectMember(
       if (attempt === 1 && login.isNew(token, clock.nowMs())) {
         awaitedToken = token
         await clock.sleep(newTokenWaitMs, options.signal)
-      } else if (token === awaitedToken && login === loginOf(settings)) {
-        // Members with different signing keys would otherwise keep replacing each other's token.
+      } else if (token === awaitedToken && login.isFromOther(token, endpointUrl)) {
+        // Members with different signing keys would otherwise keep replacing each other's token. A member that
+        // rejects its own token has revoked it, so that token is dropped for all connections.
         login = createLogin()
       } else login.drop(token)
     }
