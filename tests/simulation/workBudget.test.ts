@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest'
 import { loadedOnce } from '../support/history/loadedOnce'
-import { measureWork, type Phases } from './support/work/measureWork'
+import { measureWork, type Phases } from './support/budget/measureWork'
 
 /** A commit that raises one of these numbers must say why. Lower a number when the work has become less. */
 const budgets: Phases = {

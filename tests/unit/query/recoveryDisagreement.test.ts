@@ -222,7 +222,7 @@ describe('the operator', () => {
     expect(commands).not.toContain('member remove')
   })
 
-  it('is told about a contradiction and about an unknown name', async () => {
+  it('gets an error for a contradiction and for an unknown name', async () => {
     await expect(planOf(membersWith('AAB'), { input: { intact: 'm0', damaged: 'm0' } })).rejects.toThrow(
       'cannot be both',
     )
