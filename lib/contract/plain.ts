@@ -5,6 +5,7 @@
 
 export * from './access/permissions'
 export * from './alerts/alertStates'
+export * from './alerts/changeEvent'
 export * from './alerts/channelKinds'
 export * from './alerts/leaderChurn'
 export * from './api/constants'
