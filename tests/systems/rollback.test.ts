@@ -91,3 +91,52 @@ it('reverts exactly what its diff shows, and does not overwrite an edited file',
   await plane.kubectl(['set', 'image', 'deployment/web', 'web=web:2'])
   await expect(rollBack('deploy/default/web', '--at', revision)).rejects.toThrow('already exists with other content')
 })
+
+/** Applies a merge patch, and returns its revision. Each edit has its own manager, so none share an operation. */
+let edits = 0
+async function edit(object: string, patch: object) {
+  const args = ['patch', object, `--field-manager=editor-${edits++}`, '-p', JSON.stringify(patch), '-o', 'json']
+  return JSON.parse(await plane.kubectl(args)).metadata.resourceVersion
+}
+const read = async (object: string) => JSON.parse(await plane.kubectl(['get', object, '-o', 'json']))
+
+it('restores any text with a patch, and advises the same restart as the other ways do', async () => {
+  const latin1 = String.fromCharCode(...Array.from({ length: 256 }, (_, code) => code))
+  const text = `${latin1} \u2028 \u2029 \ufeff\ufffe\uffff 日本語 🚀 <a&b> `
+  await plane.kubectl(['create', 'configmap', 'pool', '--from-literal=size=10'])
+  await plane.kubectl(['create', 'deployment', 'reader', '--image=web:1'])
+  await plane.kubectl(['set', 'env', 'deployment/reader', '--from=configmap/pool'])
+  const good = await edit('cm/pool', { data: { text } })
+  const bad = await edit('cm/pool', { data: { size: '1', text: `${text}!` } })
+  await edit('cm/pool', { data: { later: 'kept' } })
+
+  const restart = 'rollout restart deployments/reader -n default'
+  await plane.kubectl(restart.split(' '))
+  const patched = await rollBack('cm/default/pool', '--undo', bad, '--patch')
+  expect(patched.exitCodes).toEqual([0])
+  expect((await read('cm/pool')).data).toEqual({ size: '10', text, later: 'kept' })
+  expect(patched.err).toContain(`kubectl ${restart}`)
+  expect(patched.err).not.toContain('also reverts')
+
+  for (const point of [`--undo=${bad}`, `--at=${good}`]) {
+    await edit('cm/pool', { data: { size: '2' } })
+    expect((await rollBack('cm/default/pool', point)).err).toContain(`kubectl ${restart}`)
+    expect((await read('cm/pool')).data).toEqual({ size: '10', text })
+  }
+})
+
+it('restores a removed probe with a patch, but not into a probe that was added later', async () => {
+  await plane.kubectl(['create', 'deployment', 'probed', '--image=web:1'])
+  const setProbe = (livenessProbe: object | null) =>
+    edit('deploy/probed', { spec: { template: { spec: { containers: [{ name: 'web', livenessProbe }] } } } })
+  await setProbe({ httpGet: { port: 80 } })
+  const { spec } = await read('deploy/probed')
+  const removal = await setProbe(null)
+  await setProbe({ exec: { command: ['true'] } })
+  const undo = () => rollBack('deploy/default/probed', '--undo', removal, '--patch')
+  await expect(undo()).rejects.toThrow('changed again: /spec/template/spec/containers/0/livenessProbe.')
+
+  await setProbe(null)
+  expect((await undo()).exitCodes).toEqual([0])
+  expect((await read('deploy/probed')).spec).toEqual(spec)
+})

@@ -9,6 +9,7 @@ import { queryState } from '@/app/_ui/States'
 import type { RollbackResponse } from '@/lib/contract'
 import { DiffTable } from '../history/object/DiffTable'
 import { parseUnified } from '../history/object/prepareLines'
+import { AdviceList } from './AdviceList'
 import { PatchSteps } from './PatchSteps'
 import { Steps } from './Steps'
 
@@ -28,18 +29,12 @@ export function ManifestSteps({ cluster, what }: { cluster: string; what: QueryP
     },
   )
   if (query.data === undefined) return queryState(query, { failed: 'The rollback could not be prepared' })
-  const { file, commands, objects, unchanged, truncated, warnings, patch } = query.data
+  const { file, commands, objects, unchanged, truncated, advice, patch } = query.data
   const save = ({ name, text, exportQuery }: NonNullable<typeof file>) =>
     text === null ? download(endpointHref('export', { cluster, ...exportQuery })) : saveFile(name, text)
   return (
     <Steps onDownload={file === null ? null : () => save(file)} command={commands.join('\n')}>
-      {warnings.length > 0 && (
-        <ul className="roll-back-warnings" aria-label="Warnings">
-          {warnings.map((warning) => (
-            <li key={warning}>{warning}</li>
-          ))}
-        </ul>
-      )}
+      <AdviceList label="Warnings" advice={advice} />
       {patch && <PatchSteps patch={patch} />}
       {objects.map((object) => (
         <ObjectPreview key={object.title} object={object} isOpen={objects.length <= MAX_OPEN_PREVIEWS} />

@@ -5,6 +5,7 @@ import { CopyButton } from '@/app/_ui/CopyButton'
 import { saveFile } from '@/app/_ui/SaveButton'
 import type { RollbackResponse } from '@/lib/contract'
 import { patchConflictText } from '@/lib/format/patchConflict'
+import { AdviceList } from './AdviceList'
 
 /** Offers the patch that undoes one change, as an alternative to the whole rollback. */
 export function PatchSteps({ patch }: { patch: NonNullable<RollbackResponse['patch']> }) {
@@ -19,6 +20,7 @@ export function PatchSteps({ patch }: { patch: NonNullable<RollbackResponse['pat
         This patch keeps all later changes. It fails if one of its fields has changed again. Skip the steps below if you
         use it.
       </p>
+      <AdviceList label="Advice for the patch" advice={patch.advice} />
       <pre>{file.text}</pre>
       <Button icon="download" onClick={() => saveFile(file.name, file.text)}>
         Download the patch

@@ -1,7 +1,7 @@
 'use client'
 
 import dynamic from 'next/dynamic'
-import { useRef, useState } from 'react'
+import { type KeyboardEvent, useRef, useState } from 'react'
 import { Button, IconButton } from '@/app/_ui/Button'
 import type { RollBackTarget } from './RollBackSteps'
 import './rollBack.css'
@@ -20,12 +20,24 @@ export function RollBack({
     setOpen(true)
     dialog.current?.showModal()
   }
+  const closeOnEscape = (event: KeyboardEvent) => {
+    if (event.key !== 'Escape') return
+    // Otherwise, the key also closes the side panel that contains the dialog.
+    event.preventDefault()
+    dialog.current?.close()
+  }
   return (
     <>
       <Button {...(isPrimary && { tone: 'ink' })} onClick={open}>
         Roll back…
       </Button>
-      <dialog ref={dialog} className="roll-back" aria-label="Roll back" onClose={() => setOpen(false)}>
+      <dialog
+        ref={dialog}
+        className="roll-back"
+        aria-label="Roll back"
+        onKeyDown={closeOnEscape}
+        onClose={() => setOpen(false)}
+      >
         <div className="panel-head">
           <h2>Roll back to {when}</h2>
           <div className="panel-actions">

@@ -58,12 +58,11 @@ export const rollback = queryCommand(
     const response = await source.request('rollback', { cluster: name, ...(keyName ?? { namespace, app }), ...point })
     if (asJson) return printJson(response)
 
-    const { file, commands, objects, warnings, truncated, patch } = response
+    const { file, commands, objects, warnings, advice, truncated, patch } = response
     if (more.patch) {
+      if (patch?.file) await terminal.write(visibleLines(patch.file.text))
+      for (const warning of patch?.advice ?? []) terminal.note(visibleLines(`Warning: ${warning.text}`))
       if (patch?.file == null) throw badRequest('--patch', patch ? patchConflictText(patch) : noPatchMessage)
-      await terminal.write(visibleLines(patch.file.text))
-      for (const warning of warnings.filter((text) => /may undo|will undo/.test(text)))
-        terminal.note(visibleLines(`Warning: ${warning}`))
       if (!more['dry-run']) {
         await save(patch.file.name, patch.file.text)
         terminal.note(`Saved ${patch.file.name}. Read it before you apply it.`)
@@ -73,7 +72,7 @@ export const rollback = queryCommand(
     await terminal.write(colorizeDiff(visibleLines(objects.map(({ unified }) => unified).join('')), terminal.paint))
     if (truncated) terminal.note('The diff is incomplete. Read the file for the other objects.')
     for (const warning of warnings) terminal.note(visibleLines(`Warning: ${warning}`))
-    if (patch?.file && warnings.some((text) => text.includes('also reverts')))
+    if (patch?.file && advice.some(({ kind }) => kind === 'later-changes'))
       terminal.note(`To keep the later changes, use --undo ${patch.revision} --patch.`)
     if (file !== null && !more['dry-run']) {
       await save(basename(file.name), file.text ?? source.download('export', { ...file.exportQuery, cluster: name }))

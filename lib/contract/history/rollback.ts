@@ -13,6 +13,14 @@ export const rollbackQuery = exportQuery.omit({ format: true, owned: true }).ext
     ),
 })
 
+const advice = z.object({
+  kind: z
+    .enum(['outdated', 'overwrite', 'restart', 'helm', 'operation', 'later-changes', 'manual', 'manifest'])
+    .describe('What the warning is about. The rollback guide describes each kind.'),
+  text: z.string(),
+})
+export type RollbackAdvice = z.infer<typeof advice>
+
 export const rollbackResponse = z.object({
   file: z
     .object({
@@ -37,6 +45,7 @@ export const rollbackResponse = z.object({
   unchanged: z.number().int().describe('The number of objects in the file that already have this state.'),
   truncated: z.boolean().describe('True if the file changes more objects than are listed, or may do so.'),
   warnings: z.array(z.string()).describe('What to know first, such as a GitOps tool that would undo the rollback.'),
+  advice: z.array(advice).default([]).describe('The same warnings, each with its kind.'),
   patch: z
     .object({
       revision: int64,
@@ -44,6 +53,7 @@ export const rollbackResponse = z.object({
       file: z.object({ name: z.string(), text: z.string() }).nullable().describe('A JSON patch. Null with conflicts.'),
       command: z.string().nullable(),
       conflicts: z.array(z.string()).describe('The JSON pointers of the fields that have changed again.'),
+      advice: z.array(advice).default([]).describe('What to know before applying the patch instead of the commands.'),
     })
     .nullish()
     .describe('Undoes only the change that `undo` names, or the first edit of `key` after `at`, and keeps later ones.'),

@@ -96,8 +96,11 @@ const nonStringPatterns = [
 
 function quoted(text: string): string {
   const isSingle = text.includes('"') && !text.includes("'") && !text.includes('\n') && printable.test(text)
-  return isSingle ? `'${text}'` : JSON.stringify(text).replace(unescaped, escaped)
+  return isSingle ? `'${text}'` : yamlSafeJson(JSON.stringify(text))
 }
+
+/** Escapes JSON text so that a YAML parser reads the same strings from it. */
+export const yamlSafeJson = (json: string): string => json.replace(unescaped, escaped)
 
 /** Characters that JSON does not escape, but that YAML forbids or treats as line breaks. */
 const unescaped = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g

@@ -24,8 +24,16 @@ interface Versions<T = unknown> {
   readonly live: T
 }
 
-/** Others add entries to these maps at any time. */
-const openMaps = /\/(labels|annotations|data|binaryData|nodeSelector)$/
+/** The entries of these maps are independent of each other. */
+const openMaps = /\/(labels|annotations|data|binaryData|nodeSelector|limits|requests)$/
+/** Others add entries to these maps at any time, and the API server drops them when they are empty. */
+const sharedMaps = /^\/metadata\/(labels|annotations)$/
+/** Optional fields of which a structure can have only one. */
+const alternatives = [
+  ['value', 'valueFrom'],
+  ['minAvailable', 'maxUnavailable'],
+  ['subPath', 'subPathExpr'],
+]
 /** Elements without a merge key, such as the rules of a Role, are matched by their whole value. */
 const byValue = { name: '', of: (item: unknown) => stringifyExactJson(item) }
 
@@ -35,8 +43,23 @@ const pointer = (path: string, name: string | number) =>
   `${path}/${String(name).replaceAll('~', '~0').replaceAll('/', '~1')}`
 
 function userFields({ status: _status, ...object }: JsonObject): JsonObject {
-  const { labels, annotations } = userMetadata(metadataOf(object))
-  return { ...object, metadata: { labels, annotations } }
+  const { labels, annotations, finalizers } = userMetadata(metadataOf(object))
+  return { ...object, metadata: { labels, annotations, finalizers } }
+}
+
+/** Whether a later edit has put another field in the place of one that the change removed, such as a probe's handler. */
+function isDisplaced({ before, after, live }: Versions): boolean {
+  const onlyIn = (one: unknown, ...others: unknown[]) =>
+    Object.keys(one ?? {}).filter(
+      (name) => ownField(one, name) !== undefined && others.every((other) => ownField(other, name) === undefined),
+    )
+  const [removed, newer] = [onlyIn(before, after, live), onlyIn(live, before, after)]
+  if (removed.length === 0 || newer.length === 0) return false
+  const isReplacedAgain = onlyIn(after, before, live).length > 0
+  return (
+    isReplacedAgain ||
+    alternatives.some((names) => [removed, newer].every((some) => some.some((name) => names.includes(name))))
+  )
 }
 
 /** `conflicts` has the paths of the fields that were changed again. The patch is incomplete if there are any. */
@@ -49,9 +72,13 @@ export function undoPatch({ before, after, live }: Versions<JsonObject>, identit
     const { before, after, live } = versions
     if (isDeepStrictEqual(before, after) || isDeepStrictEqual(before, live)) return
     // A structure that the change added is removed as a whole, because an empty one can be invalid.
+    const isAdded = before === undefined && isDeepStrictEqual(after, live) && !sharedMaps.test(path)
     const isMap = [before, after].every((one) => one === undefined || isJsonObject(one)) && isJsonObject(live)
-    const isAddedStructure = before === undefined && isDeepStrictEqual(after, live) && !openMaps.test(path)
-    if (isMap && !isAddedStructure) {
+    // Merging into a structure that someone has since rebuilt would give a value that never existed.
+    const isRebuilt =
+      isMap && !openMaps.test(path) && (before === undefined || after === undefined || isDisplaced(versions))
+    if (isAdded || isRebuilt) undoValue(path, versions)
+    else if (isMap) {
       for (const name of new Set([before, after].flatMap((one) => Object.keys(one ?? {})))) {
         const fields = { before: ownField(before, name), after: ownField(after, name), live: ownField(live, name) }
         undo(pointer(path, name), fields)
@@ -60,7 +87,7 @@ export function undoPatch({ before, after, live }: Versions<JsonObject>, identit
   }
 
   function undoValue(path: string, { before, after, live }: Versions): void {
-    if (!isDeepStrictEqual(after, live)) return void conflicts.push(path)
+    if (!isDeepStrictEqual(after, live)) return void conflicts.push(path || '/')
     // The API server accepts a test for null if the field is absent.
     tests.push({ op: 'test', path, value: after ?? null })
     if (before === undefined) edits.push({ op: 'remove', path })
@@ -77,6 +104,8 @@ export function undoPatch({ before, after, live }: Versions<JsonObject>, identit
     if (hasDuplicates || !isDeepStrictEqual(keptOf(was), keptOf(is))) return false
     // A value that has gone may have been edited again, and the place of a value can matter, as in `args`.
     if (identity === byValue && !isDeepStrictEqual(now.slice(0, is.length), is)) return false
+    // A list that was removed and written again, such as a `command`, is a new value.
+    if (identity === byValue && after.length === 0) return false
     for (const id of keptOf(was)) {
       const [old, edited, at] = [before[was.indexOf(id)], after[is.indexOf(id)], now.indexOf(id)]
       if (isDeepStrictEqual(old, edited)) continue

@@ -1,3 +1,4 @@
+import type { RollbackAdvice } from '../../contract'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
 import { objectAt, textAt } from '../../kubernetes/decode/fields'
 import { controllerOf, labelsIn, metadataOf } from '../../kubernetes/decode/identity'
@@ -12,7 +13,7 @@ export async function overwriteWarnings(
   scope: Scope,
   cluster: ClusterRow,
   objects: readonly JsonObject[],
-): Promise<string[]> {
+): Promise<RollbackAdvice[]> {
   const now = cluster.epochs.at(-1)
   const definitions = new Map<string, JsonObject | null>()
   const definitionOf = async (source: SyncSource) => {
@@ -41,7 +42,7 @@ export async function overwriteWarnings(
     else if (release !== undefined)
       warnings.add(`The next upgrade of Helm release ${release} may undo this rollback. Fix its chart or values too.`)
   }
-  return [...warnings]
+  return [...warnings].map((text) => ({ kind: 'overwrite', text }))
 }
 
 function gitopsWarning({ tool, kind, name }: SyncSource, spec: JsonObject): string {

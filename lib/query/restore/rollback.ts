@@ -3,9 +3,8 @@ import { AppError, badRequest } from '../../core/errors'
 import { keyIfGiven, keyRange } from '../../core/text/keyBytes'
 import { printYaml } from '../../core/text/printYaml'
 import { readObjectChange } from '../../explain/lastBreak'
-import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
+import type { ObjectHistory } from '../../explain/objectHistory'
 import { operationOf } from '../../explain/operation'
-import { workloadResources } from '../../explain/ownership'
 import { lastDeployed, releaseIn } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
@@ -23,16 +22,24 @@ import { exportSourceOf, fileStem } from '../changes/export'
 import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import { snapshotOf } from '../common/recordedSnapshot'
 import { clusterOf, type Scope } from '../common/scope'
-import { historyFor } from '../explain/explain'
 import { unifiedDiff } from '../values/unifiedDiff'
 import { deleteCommandOf } from './deleteCommand'
+import { epochHistory } from './epochHistory'
 import { type ExportTarget, latestStateOf } from './exportTarget'
 import { overwriteWarnings } from './overwriteWarnings'
 import { prefixOfInstances } from './prerequisites'
 import { recordedObject } from './recordedObject'
 import { restorePieces, waitCommandOf } from './restoreFile'
 import { discardedEdits, editsAfter, patchFor } from './singleChange'
-import { helmTargetOf, isAppliedByHelm, restartWarnings } from './undoAdvice'
+import {
+  adviceOf,
+  helmCommandOf,
+  helmTargetOf,
+  isAppliedByHelm,
+  operationAdvice,
+  type Rewrite,
+  restartWarnings,
+} from './undoAdvice'
 
 /** Prepares a rollback. The preview, the warnings and the commands are all derived from the documents of its file. */
 
@@ -42,33 +49,45 @@ const maxNotes = 20
 
 type Input = InputOf<'rollback'>
 type Preview = RollbackResponse['objects'][number]
+type Plan = Omit<RollbackResponse, 'warnings'> & { readonly rewrites?: readonly Rewrite[] }
 
 const nothingToApply = { file: null, commands: [], objects: [], unchanged: 0, truncated: false }
 
 export async function rollback(scope: Scope, input: Input): Promise<RollbackResponse> {
   const cluster = await clusterOf(scope, input.cluster)
-  const found = await prepare(scope, cluster, input)
-  const outdated = outdatedObjectsWarning(snapshotOf(cluster, scope.nowMs)?.document.unreadable)
-  return outdated === null ? found : { ...found, warnings: [outdated, ...found.warnings] }
+  const { rewrites = [], patch, ...found } = await prepare(scope, cluster, input)
+  const unreadable = outdatedObjectsWarning(snapshotOf(cluster, scope.nowMs)?.document.unreadable)
+  const outdated = unreadable === null ? [] : adviceOf('outdated', unreadable)
+  const restarts = rewrites[0] ? await restartWarnings(epochHistory(scope, cluster, rewrites[0].row.key), rewrites) : []
+  const advice = [...outdated, ...found.advice, ...restarts]
+  return {
+    ...found,
+    advice,
+    warnings: advice.map(({ text }) => text),
+    ...(patch && { patch: { ...patch, advice: [...outdated, ...patch.advice] } }),
+  }
 }
 
-async function prepare(scope: Scope, cluster: ClusterRow, input: Input): Promise<RollbackResponse> {
+async function prepare(scope: Scope, cluster: ClusterRow, input: Input): Promise<Plan> {
   if (input.undo !== undefined) return undo(scope, cluster, input, BigInt(input.undo))
   const found = await restore(scope, cluster, input)
   const [key, point] = [keyIfGiven(input), found.file?.exportQuery]
   if (key === null || point?.at === undefined || found.objects.length === 0) return found
   const [first] = await editsAfter(scope, cluster, { key, epoch: Number(point.epoch), revision: BigInt(point.at) })
-  const discarded = first && (await discardedEdits(scope, cluster, first))
-  if (first === undefined || !discarded) return found
-  return { ...found, warnings: [...found.warnings, discarded], patch: await patchFor(scope, cluster, first) }
+  if (first === undefined) return found
+  const history = epochHistory(scope, cluster, key, first.epoch)
+  const aboutOperation = await operationAdvice(history, await readObjectChange(history, first))
+  const advice = [...aboutOperation, ...found.advice]
+  const discarded = await discardedEdits(scope, cluster, first)
+  if (discarded === null) return { ...found, advice }
+  const patch = await patchFor(scope, cluster, first, aboutOperation)
+  return { ...found, advice: [...advice, ...adviceOf('later-changes', discarded)], patch }
 }
 
-async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: bigint): Promise<RollbackResponse> {
+async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: bigint): Promise<Plan> {
   const key = keyIfGiven(input)
   if (key === null) throw badRequest('key', 'key is required when undo is specified.')
-  const epoch = input.epoch ?? cluster.epochs.at(-1)?.epoch ?? 1
-  const stored = cluster.epochs.find((one) => one.epoch === epoch)?.storedRevision ?? revision
-  const history = historyFor(scope, cluster, { epoch, revision: stored, atMs: scope.nowMs }, keyTextOf({ key }))
+  const history = epochHistory(scope, cluster, key, input.epoch)
   const [row] = await history.changes({ key, toRevision: revision }, 1)
   if (row?.revision !== revision)
     throw new AppError('NOT_FOUND', `Revision ${revision} did not change this key.`, { subject: 'undo' })
@@ -77,7 +96,7 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
   let found = await helmRollback(scope, history, change, writes)
   if (found === null) {
     const rankOf = (one: ObjectChange) => restoreRank(one.row.key, kubernetesPrefixesOf(scope, cluster))
-    const parts: RollbackResponse[] = []
+    const parts: Plan[] = []
     for (const write of firstWrites(writes).sort((a, b) => rankOf(a) - rankOf(b))) {
       const selection = write.key === change.key ? input : { cluster: input.cluster, at: input.at, key: write.key }
       parts.push(await undoWrite(scope, cluster, selection, write))
@@ -85,19 +104,22 @@ async function undo(scope: Scope, cluster: ClusterRow, input: Input, revision: b
     found = combined(parts, `rollback-r${revision}.yaml`)
   }
   if (found.commands.length === 0) return { ...found, file: null }
-  const patch = await patchFor(scope, cluster, row)
-  return {
-    ...found,
-    warnings: [...found.warnings, ...(await restartWarnings(history, writes))],
-    ...(patch && { patch }),
-  }
+  const present = epochHistory(scope, cluster, key)
+  const rewrites = await Promise.all(
+    firstWrites(writes).map(async (write) => ({
+      row: write.row,
+      live: (await present.at(write.key, present.now.revision))?.object ?? null,
+      restored: write.before?.object ?? null,
+    })),
+  )
+  return { ...found, rewrites, patch: await patchFor(scope, cluster, row, await operationAdvice(history, change)) }
 }
 
 const firstWrites = (writes: readonly ObjectChange[]) =>
   writes.filter((one) => one === writes.find(({ key }) => key === one.key))
 
 /** Joins the rollbacks of an operation's writes into one file and one list of commands. */
-function combined(parts: readonly RollbackResponse[], name: string): RollbackResponse {
+function combined(parts: readonly Plan[], name: string): Plan {
   if (parts.length === 1 && parts[0] !== undefined) return parts[0]
   const files = parts.flatMap(({ file, commands }) => (file === null || commands.length === 0 ? [] : [file]))
   if (files.some(({ text }) => text === null))
@@ -111,15 +133,16 @@ function combined(parts: readonly RollbackResponse[], name: string): RollbackRes
   const commands = [...new Set(lists.flat().filter((one) => !longest.includes(one))), ...longest]
   const objects = parts.flatMap((one) => one.objects)
   const isMixed = ['create', 'replace'].every((wanted) => objects.some(({ action }) => action === wanted))
+  const advice = [...parts.flatMap((one) => one.advice), ...(isMixed ? adviceOf('manifest', mixedWarning) : [])]
   return {
     file: files[0] === undefined ? null : { ...files[0], name, text: files.map(({ text }) => text).join('---\n') },
     commands,
     objects: objects.slice(0, maxObjects),
     unchanged: commands.length === 0 ? parts.reduce((sum, one) => sum + one.unchanged, 0) : 0,
     truncated: objects.length > maxObjects || parts.some(({ truncated }) => truncated),
-    warnings: [
-      `One operation wrote ${parts.length} objects, so the rollback covers them all.`,
-      ...new Set([...parts.flatMap(({ warnings }) => warnings), ...(isMixed ? [mixedWarning] : [])]),
+    advice: [
+      ...adviceOf('operation', `One operation wrote ${parts.length} objects, so the rollback covers them all.`),
+      ...new Map(advice.map((one) => [one.text, one])).values(),
     ],
   }
 }
@@ -129,7 +152,7 @@ async function undoWrite(
   cluster: ClusterRow,
   input: Input,
   { row: change, before }: ObjectChange,
-): Promise<RollbackResponse> {
+): Promise<Plan> {
   const { key, epoch } = change
   const latestUpTo = async (toRevision: bigint) =>
     (await scope.reader.changes(cluster, { key, epoch, toRevision }, { order: 'desc', limit: 1, after: null }))[0]
@@ -150,7 +173,7 @@ async function undoWrite(
   if (found.objects.length === 0 || !(await isEditedAfter(scope, cluster, change))) return found
   const discarded = (await discardedEdits(scope, cluster, change)) ?? 'The rollback also reverts those changes.'
   const warning = `The object has changed again since then. ${discarded}`
-  return { ...found, warnings: [...found.warnings, warning] }
+  return { ...found, advice: [...found.advice, ...adviceOf('later-changes', warning)] }
 }
 
 async function isEditedAfter(scope: Scope, cluster: ClusterRow, change: ChangeRow): Promise<boolean> {
@@ -189,36 +212,37 @@ async function helmRollback(
   history: ObjectHistory,
   change: ObjectChange,
   writes: readonly ObjectChange[],
-): Promise<RollbackResponse | null> {
+): Promise<Plan | null> {
   const release = await helmTargetOf(history, change)
   if (release === null) return null
-  const { name, namespace, version, target } = release
-  if (target === null) {
-    const warnings = [`Helm release ${name} has no deployed revision before ${version}. Uninstall or upgrade it.`]
-    return releaseIn(change.row) === null ? null : { ...nothingToApply, warnings }
+  const { name, version, target } = release
+  const command = await helmCommandOf(history, change, writes)
+  if (command === null) {
+    const warning = `Helm release ${name} has no deployed revision before ${version}. Uninstall or upgrade it.`
+    return releaseIn(change.row) === null ? null : { ...nothingToApply, advice: adviceOf('helm', warning) }
   }
   const edits = firstWrites(writes)
   if ((await Promise.all(edits.map((one) => isReverted(history, one)))).every(Boolean))
-    return { ...nothingToApply, unchanged: edits.length, warnings: [] }
+    return { ...nothingToApply, unchanged: edits.length, advice: [] }
   const now = history.now.revision
   const stored = edits.filter(({ row }) => row.resource !== 'secrets' && row.fingerprint === null)
   const live = await Promise.all(stored.map(async ({ key }) => (await history.at(key, now))?.object ?? null))
   const objects = stored.map(({ before }, index) =>
     previewOf(live[index] ?? null, before && (restorableObject(before.object, live[index] ?? null)?.object ?? null)),
   )
-  const workloads = await Promise.all(workloadResources.map((one) => history.all(one, namespace, now)))
-  const members = workloads
-    .flat()
-    .filter(({ object }) => objectIn(object, 'metadata.annotations')['meta.helm.sh/release-name'] === name)
-  const isForced = [...live, ...members.map(({ object }) => object)].some(isAppliedByHelm)
   const newest = (await lastDeployed(history, { ...release, version: Number.POSITIVE_INFINITY }, now)) ?? version
   return {
     ...nothingToApply,
-    commands: [`helm rollback ${name} ${target} -n ${namespace}${isForced ? ' --force-conflicts' : ''}`],
+    commands: [command],
     objects: objects.filter(({ before, after }) => before !== after).slice(0, maxObjects),
-    warnings: [
-      `Helm restores all of revision ${target} of release ${name}, including fields that were since edited by hand. ${objects.length === 0 ? 'There is no preview.' : 'The preview is an estimate.'}`,
-      ...(newest > version ? [`The rollback also reverts the later revisions, up to ${newest}.`] : []),
+    advice: [
+      ...adviceOf(
+        'helm',
+        `Helm restores all of revision ${target} of release ${name}, including fields that were since edited by hand. ${objects.length === 0 ? 'There is no preview.' : 'The preview is an estimate.'}`,
+      ),
+      ...(newest > version
+        ? adviceOf('later-changes', `The rollback also reverts the later revisions, up to ${newest}.`)
+        : []),
       ...(await overwriteWarnings(
         scope,
         history.cluster,
@@ -228,30 +252,29 @@ async function helmRollback(
   }
 }
 
-async function undoCreation(scope: Scope, cluster: ClusterRow, change: ChangeRow): Promise<RollbackResponse> {
+async function undoCreation(scope: Scope, cluster: ClusterRow, change: ChangeRow): Promise<Plan> {
   const row = await scope.reader.valueAt(cluster, change.epoch, change.key, change.revision)
   const live = await latestStateOf(scope, { cluster }, change)
-  if (row === null || !live.isExisting) return { ...nothingToApply, warnings: ['The object has already been deleted.'] }
+  if (row === null || !live.isExisting)
+    return { ...nothingToApply, advice: adviceOf('manual', 'The object has already been deleted.') }
   const command = deleteCommandOf(row, kubernetesPrefixesOf(scope, cluster))
-  const warnings = await overwriteWarnings(scope, cluster, live.object === null ? [] : [live.object])
+  const advice = await overwriteWarnings(scope, cluster, live.object === null ? [] : [live.object])
   if (!command?.isCommand) {
     const reason =
       command === null
         ? 'Delete it manually if its owner does not need it.'
         : 'Deleting it also deletes its contents, so review them first.'
-    return { ...nothingToApply, warnings: [`This change created the object. ${reason}`, ...warnings] }
+    return {
+      ...nothingToApply,
+      advice: [...adviceOf('manual', `This change created the object. ${reason}`), ...advice],
+    }
   }
   const objects = live.object === null ? [] : [previewOf(live.object, null)]
-  return { ...nothingToApply, commands: [command.text], objects, warnings }
+  return { ...nothingToApply, commands: [command.text], objects, advice }
 }
 
 /** Restores the state at `input.at`. `alsoKey` adds one object to a prefix or namespace. */
-async function restore(
-  scope: Scope,
-  cluster: ClusterRow,
-  input: Input,
-  alsoKey?: Uint8Array,
-): Promise<RollbackResponse> {
+async function restore(scope: Scope, cluster: ClusterRow, input: Input, alsoKey?: Uint8Array): Promise<Plan> {
   const source = await exportSourceOf(scope, cluster, input)
   const isExtended = alsoKey !== undefined && input.namespace === undefined
   const target = isExtended ? { ...source, selections: [keyRange(alsoKey), ...source.selections] } : source
@@ -290,7 +313,8 @@ async function restore(
     objects: listed.map(({ live, document }) => previewOf(live, document)),
     unchanged,
     truncated: text === null || changed.length > listed.length,
-    warnings: [
+    rewrites: changed.flatMap(({ row, live, recorded }) => (live === null ? [] : { row, live, restored: recorded })),
+    advice: [
       ...(
         await overwriteWarnings(
           scope,
@@ -298,11 +322,14 @@ async function restore(
           changed.map(({ live, recorded }) => live ?? recorded),
         )
       ).slice(0, maxNotes),
-      ...notes.slice(0, maxNotes),
-      ...(notes.length > maxNotes ? [`The comments in the file have ${notes.length - maxNotes} more notes.`] : []),
-      ...(wait === null ? [] : [definitionWarning]),
-      ...(isMixed ? [mixedWarning] : []),
-      ...(hasOwners ? [text === null ? 'Run the next Helm upgrade with --force-conflicts.' : ownershipWarning] : []),
+      ...adviceOf(
+        'manifest',
+        ...notes.slice(0, maxNotes),
+        ...(notes.length > maxNotes ? [`The comments in the file have ${notes.length - maxNotes} more notes.`] : []),
+        ...(wait === null ? [] : [definitionWarning]),
+        ...(isMixed ? [mixedWarning] : []),
+        ...(hasOwners ? [text === null ? 'Run the next Helm upgrade with --force-conflicts.' : ownershipWarning] : []),
+      ),
     ],
   }
 }
@@ -315,6 +342,7 @@ const definitionWarning =
   'second creates those objects. Expect "already exists" errors from the second.'
 
 interface Changed {
+  readonly row: ValueRow
   readonly isExisting: boolean
   readonly live: JsonObject | null
   readonly recorded: JsonObject
@@ -348,7 +376,7 @@ async function readFile(scope: Scope, target: ExportTarget) {
       continue
     }
     if (document !== undefined && recorded !== null)
-      found.changed.push({ isExisting: live.isExisting, live: live.object, recorded, document })
+      found.changed.push({ row, isExisting: live.isExisting, live: live.object, recorded, document })
     else if (needsCompletion) found.toFillIn.push(live)
     found.notes.push(...remarks.map((remark) => `${title}: ${remark}`))
   }

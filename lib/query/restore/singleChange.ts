@@ -1,20 +1,28 @@
-import type { RollbackResponse } from '../../contract'
+import type { RollbackAdvice, RollbackResponse } from '../../contract'
 import { stringifyExactJson } from '../../core/json/exactJson'
+import { yamlSafeJson } from '../../core/text/printYaml'
 import { authorOf } from '../../format/author'
 import { sh } from '../../format/shellQuote'
 import { plural } from '../../format/units'
+import { isUndecodedName } from '../../kubernetes/decode/undecoded'
+import { obstaclesOf } from '../../kubernetes/restore/obstacles'
 import { undoPatch } from '../../kubernetes/restore/undoPatch'
 import type { ChangeRow, ClusterRow } from '../../store/store'
 import { authorsOf } from '../audit/auditItem'
 import type { Scope } from '../common/scope'
 import { identityOf } from '../values/structuralDiff'
+import { epochHistory } from './epochHistory'
 import { latestStateOf } from './exportTarget'
+import { overwriteWarnings } from './overwriteWarnings'
 import { recordedObject } from './recordedObject'
+import { adviceOf, isAppliedByHelm, restartWarnings } from './undoAdvice'
 
 /** Separates one change of an object from the edits that followed it. */
 
 const maxListedEdits = 5
 const maxCountedEdits = 100
+const helmConflictWarning =
+  'kubectl becomes the owner of the patched fields. A Helm upgrade that changes them needs --force-conflicts.'
 
 /** The first edits of a key after a revision. Metadata that the control plane maintains does not count. */
 export async function editsAfter(
@@ -52,6 +60,7 @@ export async function patchFor(
   scope: Scope,
   cluster: ClusterRow,
   change: ChangeRow,
+  aboutOperation: readonly RollbackAdvice[],
 ): Promise<RollbackResponse['patch']> {
   const { key, epoch, revision, name, namespace } = change
   if (change.op !== 'update' || change.origin !== 'watch' || name === null) return null
@@ -66,14 +75,25 @@ export async function patchFor(
   if (before.apiVersion !== live.apiVersion || after.apiVersion !== live.apiVersion) return null
   const { operations, conflicts } = undoPatch({ before, after, live }, identityOf)
   const subject = { revision: String(revision), summary: change.summary ?? '', conflicts }
-  if (conflicts.length > 0) return { ...subject, file: null, command: null }
+  if (conflicts.length > 0) return { ...subject, file: null, command: null, advice: [...aboutOperation] }
   if (operations.length === 0) return null
+  // The API server would drop a field whose name could not be decoded.
+  if (obstaclesOf({ operations }).length > 0 || operations.some(({ path }) => path.split('/').some(isUndecodedName)))
+    return null
+  const advice = [
+    ...aboutOperation,
+    ...(await overwriteWarnings(scope, cluster, [live])),
+    ...(isAppliedByHelm(live) ? adviceOf('helm', helmConflictWarning) : []),
+    // The patch leaves later edits alone, so only the fields of this change can need a restart.
+    ...(await restartWarnings(epochHistory(scope, cluster, key), [{ row: change, live: after, restored: before }])),
+  ]
   const [version, group] = String(live.apiVersion).split('/').reverse()
   const type = [String(live.kind).toLowerCase(), ...(group === undefined ? [] : [version, group])].join('.')
   const file = {
     name: `undo-r${revision}${change.ordinal === 0 ? '' : `-${change.ordinal}`}.json`,
-    text: `[\n${operations.map((operation) => `  ${stringifyExactJson(operation)}`).join(',\n')}\n]\n`,
+    // kubectl reads a patch as YAML.
+    text: `[\n${operations.map((operation) => `  ${yamlSafeJson(stringifyExactJson(operation))}`).join(',\n')}\n]\n`,
   }
   const target = [`${type}/${name}`, namespace === null ? [] : ['-n', namespace]]
-  return { ...subject, file, command: sh`kubectl patch ${target} --type=json --patch-file ${file.name}`.text }
+  return { ...subject, advice, file, command: sh`kubectl patch ${target} --type=json --patch-file ${file.name}`.text }
 }

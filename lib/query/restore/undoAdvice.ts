@@ -1,15 +1,22 @@
-import type { ObjectHistory } from '../../explain/objectHistory'
+import type { RollbackAdvice } from '../../contract'
+import { keyTextOf, type ObjectHistory } from '../../explain/objectHistory'
+import { operationOf } from '../../explain/operation'
 import { workloadResources } from '../../explain/ownership'
 import { lastDeployed, releaseIn, releaseOf } from '../../explain/rules/release'
 import { isReverted } from '../../explain/suspects'
 import type { ObjectChange } from '../../explain/version'
 import { sh } from '../../format/shellQuote'
+import { plural } from '../../format/units'
 import type { JsonObject } from '../../kubernetes/decode/decodeObject'
-import { isSame, labelsOf, objectsIn } from '../../kubernetes/dependencies/paths'
+import { isSame, labelsOf, objectIn, objectsIn } from '../../kubernetes/dependencies/paths'
 import { entriesOf, podSpecOf, referencesOf, templateOf } from '../../kubernetes/dependencies/podSpec'
+import type { ChangeRow } from '../../store/store'
 import { deleteCommandOf, isShellSafe } from './deleteCommand'
 
 /** Decides how a change can be undone, and what else its rollback needs. */
+
+export const adviceOf = (kind: RollbackAdvice['kind'], ...texts: string[]): RollbackAdvice[] =>
+  texts.map((text) => ({ kind, text }))
 
 /** Helm 4 uses server-side apply, which fails on a field that another manager has set. */
 export const isAppliedByHelm = (object: JsonObject | null | undefined): boolean =>
@@ -27,6 +34,32 @@ export async function helmTargetOf(history: ObjectHistory, change: ObjectChange)
     target !== null &&
     (await lastDeployed(history, { ...release, version: target + 1 }, history.now.revision)) === target
   return { ...release, target: isKept ? target : null }
+}
+
+/** Returns the `helm rollback` command that undoes a change with its operation's `writes`, or null if there is none. */
+export async function helmCommandOf(history: ObjectHistory, change: ObjectChange, writes: readonly ObjectChange[]) {
+  const release = await helmTargetOf(history, change)
+  if (release?.target == null) return null
+  const { name, namespace, target } = release
+  const now = history.now.revision
+  const written = await Promise.all(writes.map(({ key }) => history.at(key, now)))
+  const workloads = await Promise.all(workloadResources.map((one) => history.all(one, namespace, now)))
+  const members = workloads
+    .flat()
+    .filter(({ object }) => objectIn(object, 'metadata.annotations')['meta.helm.sh/release-name'] === name)
+  const isForced = [...written, ...members].some((one) => isAppliedByHelm(one?.object))
+  return `helm rollback ${name} ${target} -n ${namespace}${isForced ? ' --force-conflicts' : ''}`
+}
+
+/** Says how to undo the whole operation of a change, for a patch or a manifest that covers only its object. */
+export async function operationAdvice(history: ObjectHistory, change: ObjectChange): Promise<RollbackAdvice[]> {
+  const writes = await operationOf(history, change)
+  const command = await helmCommandOf(history, change, writes)
+  if (command !== null)
+    return adviceOf('helm', `Helm made this change. To undo it for the whole release instead, run: ${command}`)
+  const others = new Set(writes.map(({ key }) => key)).size - 1
+  if (others === 0) return []
+  return adviceOf('operation', `The same operation wrote ${plural(others, 'other object')}, which this does not undo.`)
 }
 
 export async function canRollBack(history: ObjectHistory, change: ObjectChange): Promise<boolean> {
@@ -47,10 +80,17 @@ export async function canRollBack(history: ObjectHistory, change: ObjectChange):
 /** Admission reads these when it creates a Pod. */
 const admissionInputs = ['limitranges', 'mutatingwebhookconfigurations', 'serviceaccounts']
 
-/** Names the Pods that keep the effect of these writes after their rollback. */
-export async function restartWarnings(history: ObjectHistory, writes: readonly ObjectChange[]): Promise<string[]> {
-  const alters = ({ before, after }: ObjectChange, part: (object: JsonObject) => unknown) =>
-    before !== null && after !== null && !isSame(part(before.object), part(after.object))
+/** What a rollback does to one object. A side is null if the object does not exist there. */
+export interface Rewrite {
+  readonly row: Pick<ChangeRow, 'key' | 'resource' | 'namespace' | 'name'>
+  readonly live: JsonObject | null
+  readonly restored: JsonObject | null
+}
+
+/** Names the Pods that these writes do not reach. */
+export async function restartWarnings(history: ObjectHistory, writes: readonly Rewrite[]): Promise<RollbackAdvice[]> {
+  const alters = ({ live, restored }: Rewrite, part: (object: JsonObject) => unknown) =>
+    live !== null && restored !== null && !isSame(part(live), part(restored))
   const rolledOut = writes.filter((one) => alters(one, templateOf))
   const warnings = rolledOut
     .filter(({ row }) => row.resource === 'statefulsets' || row.resource === 'cronjobs')
@@ -68,7 +108,7 @@ export async function restartWarnings(history: ObjectHistory, writes: readonly O
     const lists = await Promise.all(workloadResources.map((one) => history.all(one, namespace, history.now.revision)))
     for (const one of lists.flat()) {
       const reads = referencesOf(podSpecOf(one.object)).some((used) => used.resource === resource && used.name === name)
-      if (!reads || rolledOut.some(({ key }) => key === one.key)) continue
+      if (!reads || rolledOut.some(({ row }) => keyTextOf(row) === one.key)) continue
       const command =
         one.resource === 'statefulsets'
           ? `delete those Pods of StatefulSet ${one.name}.`
@@ -76,5 +116,5 @@ export async function restartWarnings(history: ObjectHistory, writes: readonly O
       warnings.push(`Pods that read the changed values keep them until they restart. Afterwards, ${command}`)
     }
   }
-  return [...new Set(warnings)]
+  return adviceOf('restart', ...new Set(warnings))
 }

@@ -22,6 +22,7 @@ import { AuthorRows } from './AuthorRows'
 import { ChangeSummary, ChangeTime, Manager, OpMark, unknownManagerReason } from './ChangeParts'
 import { FieldList } from './FieldList'
 import { GitopsRows } from './GitopsRows'
+import { UndoButton } from './UndoButton'
 
 interface ChangePanelProps {
   readonly cluster: string
@@ -110,6 +111,7 @@ function ChangeDetails({ cluster, change, newestEpoch, onClose }: ChangeDetailsP
           <a className="btn" data-tone="ink" href={openDiff}>
             Open diff
           </a>
+          <UndoButton key={formatChangeId(change, newestEpoch)} cluster={cluster} change={change} />
           <Button
             icon="filter"
             onClick={() => writeParams({ key: null, keyBase64: null, ...keyParams(change) }, 'push')}

@@ -8,6 +8,7 @@ import { useRange } from '@/app/_client/range'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
 import { ExportLinks } from '@/app/_screens/compare/ExportLinks'
 import { RollBack } from '@/app/_screens/compare/RollBack'
+import { RollBackChange } from '@/app/_screens/compare/RollBackChange'
 import { Bytes, Time } from '@/app/_ui/Figures'
 import { Icon } from '@/app/_ui/Icon'
 import { NotFound } from '@/app/_ui/NotFound'
@@ -18,6 +19,7 @@ import { type KeyName, screenHref } from '@/lib/contract/plain'
 import { isKubernetesObject } from '@/lib/core/cluster/resourceLabel'
 import { CausePanel } from '../../explanation/CausePanel'
 import { WhatChangedPanel } from '../../explanation/WhatChangedPanel'
+import { onlyChangeBetween } from '../change/undoable'
 import type { ChangeLogState } from '../log/useLog'
 import { objectNameParts } from '../objectNames'
 import { ConfigAtStart } from './ConfigAtStart'
@@ -72,7 +74,7 @@ function KeyHistory({ cluster, named }: { cluster: string; named: KeyName }) {
       <Breadcrumb cluster={cluster} named={title}>
         <CurrentState cluster={cluster} newest={newest} />
         <WorkloadLink cluster={cluster} objectKey={newest.key} />
-        <RollBackVersion cluster={cluster} named={named} version={selection.compared.from} />
+        <RollBackVersion cluster={cluster} named={named} versions={versions} compared={selection.compared} />
         <ExportVersion cluster={cluster} named={named} version={selection.compared.to} />
       </Breadcrumb>
       {isKubernetesObject(newest) && newest.key !== undefined && (
@@ -135,8 +137,17 @@ function ExportVersion({ cluster, named, version }: { cluster: string; named: Ke
   return <ExportLinks cluster={cluster} what={named} at={version.revision} epoch={version.epoch} when={when} />
 }
 
-/** Offers a rollback to the version selected as From. */
-function RollBackVersion({ cluster, named, version }: { cluster: string; named: KeyName; version: Change | null }) {
+interface RollBackVersionProps {
+  readonly cluster: string
+  readonly named: KeyName
+  readonly versions: readonly Change[]
+  readonly compared: { readonly from: Change | null; readonly to: Change | null }
+}
+
+/** Offers a rollback to the version selected as From. If the diff shows one change, that is the undo of this change. */
+function RollBackVersion({ cluster, named, versions, compared: { from: version, to } }: RollBackVersionProps) {
+  const only = version && onlyChangeBetween(versions, version, to)
+  if (only?.key !== undefined) return <RollBackChange cluster={cluster} change={{ ...only, key: only.key }} isProven />
   if (version === null || version.op === 'delete' || version.redacted) return null
   const when = formatTimestamp(Date.parse(version.at), Date.now())
   const fileName = `${(version.name ?? 'key').replace(/[^\w.-]+/g, '-')}-r${version.revision}`

@@ -1,0 +1,12 @@
+import type { RollbackAdvice } from '@/lib/contract'
+
+export function AdviceList({ label, advice }: { label: string; advice: readonly RollbackAdvice[] }) {
+  if (advice.length === 0) return null
+  return (
+    <ul className="roll-back-warnings" aria-label={label}>
+      {advice.map(({ text }) => (
+        <li key={text}>{text}</li>
+      ))}
+    </ul>
+  )
+}
