@@ -1,3 +1,4 @@
+import { isChangeEvent } from '../../contract'
 import type { Clock } from '../../core/clock'
 import type { Log } from '../../core/log'
 import { dayMs } from '../../core/time/lengths'
@@ -155,7 +156,8 @@ export class ChannelWorker {
     if (outcome.ok) {
       this.#failed.delete(row.id)
       this.#lastSentMs = atMs
-      await writer.recordSent(row, atMs)
+      // A change is in only one message. It is recorded apart from its group, so that no older message is dropped.
+      await writer.recordSent(this.#reportsChanges(row) ? { ...row, groupKey: row.key } : row, atMs)
       return outcome
     }
     const before = this.#failed.get(row.id)
@@ -174,6 +176,11 @@ export class ChannelWorker {
       isMessageSpecific || outcome.refused ? null : atMs + (outcome.retryAfterMs ?? this.#backoffMs(failures))
     await writer.recordFailure(row, { atMs, error, giveUp, failures: isMessageSpecific ? 0 : failures, nextTryMs })
     return outcome
+  }
+
+  #reportsChanges({ document }: NotificationRow): boolean {
+    const { alerts = [] } = notification.safeParse(document).data ?? {}
+    return this.#channel.target.kind !== 'alertmanager' && alerts.some(isChangeEvent)
   }
 
   async #send(row: NotificationRow): Promise<SendOutcome> {

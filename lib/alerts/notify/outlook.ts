@@ -3,7 +3,6 @@ import { timeOrNull } from '../../core/time/instant'
 import type { AcknowledgeableAlert, StoreReader } from '../../store'
 import type { DecryptedChannel } from './channels/decryptedChannel'
 import { labelsOf } from './notification'
-import { flushTime, type GroupMember, isKnownProblem } from './planGroup'
 import { quietUntil } from './quietHours'
 import { documentOf, routesOf } from './routes'
 
@@ -27,7 +26,7 @@ export function deliveryOutlook(reader: StoreReader, channels: readonly Decrypte
     if (matching.length === 0 && notified.length === 0) {
       unsent.push({ channel: null, reason: routes.length === 0 ? 'no-channel' : 'no-match', at: null })
     }
-    for (const { channel, rules } of matching) {
+    for (const { channel } of matching) {
       const add = (reason: Unsent[number]['reason'], atMs: number | null) =>
         unsent.push({ channel: channel.name, reason, at: timeOrNull(atMs) })
       const state = notified.find(({ channelId }) => channelId === channel.id)?.state
@@ -45,15 +44,12 @@ export function deliveryOutlook(reader: StoreReader, channels: readonly Decrypte
       const quietEndMs = quietEnds.get(key) ?? null
       if (quietEndMs !== nowMs) add('quiet-hours', quietEndMs)
       else if (found === undefined) add('scheduled', null)
-      else if (found.group.newsSinceMs === null && isKnownProblem(found.member, found.group.members)) {
-        add('known-problem', null)
-      } else add('scheduled', flushTime(found.group, found.group.members.filter(isWaiting), rules))
+      else if (found.group.newsSinceMs === null && found.member.wasCovered) add('known-problem', null)
+      else add('scheduled', found.group.flushMs ?? null)
     }
     return unsent
   }
 }
-
-const isWaiting = ({ told, supersededBy }: GroupMember) => !told && supersededBy === null
 
 async function readMembers(reader: StoreReader) {
   const entries = (await reader.notifyGroups()).flatMap((row) => {

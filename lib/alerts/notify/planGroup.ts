@@ -1,20 +1,28 @@
-import { z } from 'zod'
 import { severityRank } from '../../format/severity'
 import { runbookOf } from '../builtin'
 import { incidentRule } from '../builtin/memberRules'
+import type { GroupDocument, GroupMember, GroupRules, Mute } from './groupDocument'
 import {
   asStated,
-  type CurrentCause,
   causeCheckMs,
   compared,
   isAddedTo,
   isCorrectionDue,
   isSameCause,
-  maxCorrections,
-  statedCause,
+  outdated,
   unknownCause,
 } from './incidents/corrections'
-import { type Notification, type NotificationReason, notifiedAlert } from './notification'
+import {
+  type Causes,
+  hasNews,
+  hasWorseCause,
+  incidentOf,
+  isCriticalIncident,
+  lastRankOf,
+  ranksOf,
+  statedKindsAfter,
+} from './news'
+import type { Notification, NotificationReason } from './notification'
 
 /**
  * Decides what to send to a channel for one alert group. It is pure and level-triggered: it compares the current alerts
@@ -22,65 +30,11 @@ import { type Notification, type NotificationReason, notifiedAlert } from './not
  * possible.
  */
 
-const member = z.object({
-  alert: notifiedAlert,
-  /** True if the channel was notified of this alert. */
-  told: z.boolean(),
-  /** True if the channel was notified of the acknowledgement. */
-  toldAcknowledged: z.boolean(),
-  /** True if the channel was notified of the resolution. With `keepAlive`, the resolution is resent for a while. */
-  endTold: z.boolean().default(false),
-  /** The cause that the channel was last given for this alert's incident. If absent, the next one seen is assumed. */
-  stated: statedCause.optional().catch(undefined),
-  /** The ID of the more severe alert of the same series that inhibits this one. */
-  supersededBy: z.string().nullable(),
-})
-export type GroupMember = z.infer<typeof member>
-
-/** Earlier releases stored only whether the message had called the cause unknown. */
-const storedMember = member
-  .extend({ awaitsCause: z.boolean().optional() })
-  .transform(({ awaitsCause, ...one }): GroupMember => (awaitsCause ? { ...one, stated: unknownCause } : one))
-
-export const groupDocument = z.object({
-  members: z.array(storedMember),
-  /** When the group first had unsent changes, or null if it has none. */
-  newsSinceMs: z.number().nullable(),
-  /** When the last message was queued. A correction does not count, so that it delays no other message. */
-  lastMs: z.number().nullable(),
-  /** The highest severity in the last message, including its resolved alerts. */
-  lastSeverity: notifiedAlert.shape.severity.optional(),
-  /** The `firingSeverities` of the last message. */
-  firingSeverities: z.array(notifiedAlert.shape.severity).optional(),
-  /** See `Notification.relapses`. */
-  relapses: z.number().optional(),
-  /** The number of corrections that were sent, by the ID of the incident. */
-  corrections: z.record(z.string(), z.number()).optional(),
-})
-export type GroupDocument = z.infer<typeof groupDocument>
-
-/** Why an alert is muted, and when to check again. */
-export interface Mute {
-  readonly by: 'silence' | 'quiet hours' | 'inhibition' | 'incident'
-  readonly untilMs: number
-}
-
-export interface GroupRules {
-  readonly groupWaitMs: number
-  readonly groupIntervalMs: number
-  readonly repeatIntervalMs: number
-  readonly sendResolved: boolean
-  /** If true, muted and acknowledged alerts are repeated too, because the receiver would otherwise expire them. */
-  readonly keepAlive: boolean
-  /** If true, the receiver is notified when all firing alerts are acknowledged. */
-  readonly sendAcknowledged: boolean
-}
-
 export interface GroupContext {
   readonly nowMs: number
   readonly muteOf: (member: GroupMember) => Mute | null
   /** The first cause of each incident that could be read, by the ID of its alert. */
-  readonly causes?: ReadonlyMap<string, CurrentCause> | undefined
+  readonly causes?: Causes
   /** True if a message of this group is still in the outbox, which makes a repeat redundant. */
   readonly waiting: boolean
   /** True if the channel's outbox is full. Nothing is queued, and the changes are sent together later. */
@@ -98,29 +52,29 @@ export interface GroupPlan {
 const resendResolvedForMs = 15 * 60_000
 /** How soon to plan again when the outbox prevents a message. */
 const outboxRetryMs = 5_000
+/** The alert of an incident resolves well within this time after the trouble has ended. */
+const maxFadeMs = 90_000
 
 export function planGroup(stored: GroupDocument, rules: GroupRules, context: GroupContext): GroupPlan {
   const { nowMs } = context
   const group = withCausesCompared(clampTimes(stored, nowMs), context)
+  const { members: kept, muted: mutes } = sortOut(group, rules.sendResolved, context)
+  // A muted incident is not repeated, so it cannot stand in for the alerts that have joined it.
+  const covering = kept.filter((one) => one.alert.rule !== incidentRule || !mutes.has(one))
   const muted = new Map<GroupMember, Mute>()
-  const members = group.members.filter((one) => {
-    const mute = context.muteOf(one)
-    if (mute !== null) muted.set(one, mute)
-    if (one.alert.firing) return true
-    if (one.told) return rules.sendResolved
-    // This alert ended before the channel was notified of it. Send it anyway, unless it is silenced or inhibited. Quiet
-    // hours and the wait for an incident only delay it.
-    return mute === null || mute.by === 'quiet hours' || mute.by === 'incident'
+  const unsent: GroupMember[] = []
+  const members = kept.map((before) => {
+    const mute = mutes.get(before)
+    const isCovered = mute?.by === 'aftermath' || (!rules.keepAlive && isKnownProblem(before, covering))
+    const one = isCovered ? { ...before, wasCovered: true } : before
+    if (mute !== undefined) muted.set(one, mute)
+    else if (!isCovered && (one.alert.firing ? !one.told : !one.endTold)) unsent.push(one)
+    return one
   })
   const unmuted = members.filter((one) => !muted.has(one))
-  // A muted incident is not repeated, so it cannot stand in for the alerts that have joined it.
-  const covering = members.filter((one) => one.alert.rule !== incidentRule || !muted.has(one))
-  const unsent = unmuted.filter(
-    (one) => (one.alert.firing ? !one.told : !one.endTold) && (rules.keepAlive || !isKnownProblem(one, covering)),
-  )
   const newsSinceMs = unsent.length === 0 ? null : (group.newsSinceMs ?? nowMs)
-  const next = { ...group, members, newsSinceMs }
-  const flushMs = flushTime(next, unsent, rules)
+  const flushMs = flushTime({ ...group, members, newsSinceMs }, unsent, rules, context.causes)
+  const next = { ...group, members, newsSinceMs, flushMs }
 
   if (flushMs !== null && flushMs <= nowMs && !context.full)
     return planMessage(next, reasonOf(unsent, members), muted, rules, context)
@@ -136,7 +90,23 @@ export function planGroup(stored: GroupDocument, rules: GroupRules, context: Gro
   return { ...planWait(correction?.group ?? next, times, muted, rules, nowMs), message: correction?.message ?? null }
 }
 
-const incidentOf = ({ alert }: GroupMember) => alert.labels.incident ?? ''
+/** Drops the ended alerts that need no message, and finds the mutes of the others. */
+export function sortOut(group: GroupDocument, sendResolved: boolean, { muteOf }: GroupContext) {
+  const muted = new Map<GroupMember, Mute>()
+  const members = group.members.filter((one) => {
+    const mute = muteOf(one)
+    if (mute !== null) muted.set(one, mute)
+    if (one.alert.firing) return true
+    if (one.told) return sendResolved
+    // This was only the last stage of a more severe alert that the channel knows.
+    if (one.wasSuperseded && lastRankOf(one.alert, group) > severityRank[one.alert.severity]) return false
+    // This alert ended before the channel was notified of it. Send it anyway, unless it is silenced or inhibited. Quiet
+    // hours and the wait for an incident only delay it.
+    return mute === null || mute.by === 'quiet hours' || mute.by === 'incident'
+  })
+  return { members, muted }
+}
+
 const correctionsOf = ({ corrections }: GroupDocument, one: GroupMember) => corrections?.[incidentOf(one)] ?? 0
 
 function withCausesCompared(group: GroupDocument, { causes, nowMs }: GroupContext): GroupDocument {
@@ -144,6 +114,11 @@ function withCausesCompared(group: GroupDocument, { causes, nowMs }: GroupContex
     const current = causes?.get(one.alert.id)
     // While a more severe alert stands for the incident, the first cause is that alert's.
     if (current === undefined || !one.told || one.supersededBy !== null) return one
+    // A group from an earlier release does not say what it has stated.
+    const isRecorded = (one.stated ?? group.statedKinds) !== undefined
+    // A worse cause is news, so the limit on corrections does not apply.
+    if (isRecorded && hasWorseCause(one, group, causes))
+      return { ...one, stated: outdated(one.stated ?? unknownCause, nowMs) }
     return { ...one, stated: compared(one.stated ?? current, current, correctionsOf(group, one), nowMs) }
   })
   return { ...group, members }
@@ -175,6 +150,7 @@ function planCorrection(
     group: {
       ...group,
       members: withCausesStated(group.members, told, causes),
+      statedKinds: statedKindsAfter(group, told, causes),
       corrections: Object.fromEntries(counts),
     },
     message: {
@@ -211,7 +187,7 @@ function withCausesStated(
  * `problem` annotation and at least the same severity was already sent. The unsent alert then triggers no message, but
  * is included in the group's next message. The same holds for any alert that has joined the group of an incident.
  */
-export function isKnownProblem({ alert, told }: GroupMember, members: readonly GroupMember[]): boolean {
+function isKnownProblem({ alert, told }: GroupMember, members: readonly GroupMember[]): boolean {
   const { problem } = alert.annotations
   const hasSameCause = (other: GroupMember['alert']) =>
     other.rule === incidentRule
@@ -225,36 +201,34 @@ export function isKnownProblem({ alert, told }: GroupMember, members: readonly G
   return !told && members.some(covers)
 }
 
-const isCriticalIncident = ({ alert }: GroupMember) =>
-  alert.firing && alert.rule === incidentRule && alert.severity === 'critical'
-
 /** Clamps the stored times to now, so that a clock that was set back does not delay messages. */
-function clampTimes(group: GroupDocument, nowMs: number): GroupDocument {
+export function clampTimes(group: GroupDocument, nowMs: number): GroupDocument {
   const limited = (ms: number | null) => (ms === null ? null : Math.min(ms, nowMs))
   return { ...group, newsSinceMs: limited(group.newsSinceMs), lastMs: limited(group.lastMs) }
 }
 
 /** When the unsent changes of a group are due, or null if it has none. */
-export function flushTime(group: GroupDocument, unsent: readonly GroupMember[], rules: GroupRules): number | null {
+function flushTime(
+  group: GroupDocument,
+  unsent: readonly GroupMember[],
+  rules: GroupRules,
+  causes: Causes,
+): number | null {
   const { newsSinceMs, lastMs } = group
   if (newsSinceMs === null) return null
-  // An escalation to a higher severity does not wait for the group interval.
-  if (lastMs === null || isEscalation(unsent, group)) return newsSinceMs + rules.groupWaitMs
-  return Math.max(newsSinceMs, lastMs + rules.groupIntervalMs)
+  if (lastMs === null || hasNews(unsent, group, rules, causes)) return newsSinceMs + rules.groupWaitMs
+  const fadeMs = !rules.keepAlive && isFading(group, causes) ? maxFadeMs : 0
+  return Math.max(newsSinceMs + fadeMs, lastMs + rules.groupIntervalMs)
 }
 
 /**
- * Tests whether a new alert is more severe than every alert that the channel still considers firing. If the channel
- * considers none firing, the last message's severity is used instead, so that a flapping alert is not an escalation.
+ * Tests whether the severity has fallen only because the alerts of an incident that is over resolve one by one. The
+ * channel then gets one resolution, instead of a milder alert that is already over.
  */
-function isEscalation(unsent: readonly GroupMember[], { members, lastSeverity = 'info' }: GroupDocument): boolean {
-  const rankOf = ({ alert }: GroupMember) => severityRank[alert.severity]
-  // An incident becomes critical again only after it had recovered, and the channel may not know of that yet.
-  if (unsent.some(isCriticalIncident)) return true
-  const notifiedRanks = members.filter((one) => one.told && !one.endTold).map(rankOf)
-  const newRanks = unsent.filter((one) => one.alert.firing).map(rankOf)
-  const knownRank = notifiedRanks.length > 0 ? Math.max(...notifiedRanks) : severityRank[lastSeverity]
-  return Math.max(...newRanks, -1) > knownRank
+function isFading(group: GroupDocument, causes: Causes): boolean {
+  return group.members.some(
+    ({ alert }) => causes?.get(alert.id)?.hasEnded && lastRankOf(alert, group) > severityRank[alert.severity],
+  )
 }
 
 function repeatTime(group: GroupDocument, unmuted: readonly GroupMember[], rules: GroupRules): number | null {
@@ -265,7 +239,7 @@ function repeatTime(group: GroupDocument, unmuted: readonly GroupMember[], rules
   return due && group.lastMs !== null ? group.lastMs + rules.repeatIntervalMs : null
 }
 
-function isNewlyAcknowledged(unmuted: readonly GroupMember[]): boolean {
+export function isNewlyAcknowledged(unmuted: readonly GroupMember[]): boolean {
   const firing = unmuted.filter((one) => one.told && one.alert.firing)
   return firing.every((one) => one.alert.acknowledged !== null) && firing.some((one) => !one.toldAcknowledged)
 }
@@ -296,6 +270,7 @@ function planMessage(
         : {
             ...one,
             told: true,
+            statedElections: causes?.get(one.alert.id)?.elections,
             endTold: !one.alert.firing,
             toldAcknowledged: reason === 'acknowledged' ? true : one.toldAcknowledged,
           },
@@ -307,7 +282,8 @@ function planMessage(
   const isRelapse = wasCritical && included.some((one) => !one.told && isCriticalIncident(one))
   const relapses = isRelapse ? (group.relapses ?? 0) + 1 : group.relapses
   const sent = { lastMs: nowMs, lastSeverity, firingSeverities, relapses }
-  const next = { ...group, ...sent, members: remaining, newsSinceMs: null }
+  const stated = { lastRanks: ranksOf(included), statedKinds: statedKindsAfter(group, included, causes) }
+  const next = { ...group, ...sent, ...stated, members: remaining, newsSinceMs: null, flushMs: null }
   const unmuted = remaining.filter(({ alert }) => !mutedIds.has(alert.id))
   const planned = planWait(next, [repeatTime(next, unmuted, rules)], muted, rules, nowMs)
   return {
@@ -336,7 +312,7 @@ function rank({ firing, rule, severity }: GroupMember['alert']): number {
   return (firing ? 0 : 10) + (rule === incidentRule ? 0 : 5) - severityRank[severity]
 }
 
-function planWait(
+export function planWait(
   group: GroupDocument,
   times: readonly (number | null)[],
   muted: ReadonlyMap<GroupMember, Mute>,
@@ -345,12 +321,11 @@ function planWait(
 ): GroupPlan {
   const forgetMs = group.lastMs === null ? nowMs : group.lastMs + rules.groupIntervalMs
   if (group.members.length === 0 && forgetMs <= nowMs) return { group: null, dueMs: null, message: null }
-  const mayBeCorrected = (one: GroupMember) =>
-    one.alert.firing && one.stated !== undefined && correctionsOf(group, one) < maxCorrections
+  const hasCause = (one: GroupMember) => one.alert.firing && incidentOf(one) !== ''
   const due = [
     ...times.filter((timeMs) => timeMs !== null).map((timeMs) => (timeMs <= nowMs ? nowMs + outboxRetryMs : timeMs)),
     ...[...muted.values()].map((mute) => mute.untilMs),
-    ...(group.members.some(mayBeCorrected) ? [nowMs + causeCheckMs] : []),
+    ...(group.members.some(hasCause) ? [nowMs + causeCheckMs] : []),
     // An empty group is kept until its group interval has passed, because the interval still delays the next message.
     ...(group.members.length === 0 ? [forgetMs] : []),
   ]

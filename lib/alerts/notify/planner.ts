@@ -3,11 +3,14 @@ import type { AcknowledgeableAlert, NotifyGroupRow, NotifyWriter, Ownership, Sto
 import { incidentRule } from '../builtin/memberRules'
 import { firingAlerts } from '../handlers/firingAlerts'
 import type { DecryptedChannel } from './channels/decryptedChannel'
+import { allowancesAt } from './events/allowance'
+import { eventRuleOf, planEvents, usesAllowance } from './events/planEvents'
+import type { GroupDocument, GroupMember, Mute } from './groupDocument'
 import type { CurrentCause } from './incidents/corrections'
 import { type IncidentAlerts, incidentAlertsAt, type recentIncidents } from './incidents/incidentAlerts'
 import type { WithContext } from './message/withContext'
 import { commonLabels, labelsOf, type Notification, notifiedAlertOf } from './notification'
-import { type GroupDocument, type GroupMember, type Mute, planGroup } from './planGroup'
+import { planGroup } from './planGroup'
 import { isQuiet, quietStepMs } from './quietHours'
 import { type ChannelRoute, documentOf, emptyGroup, routesOf } from './routes'
 import { compileSilences, type Silencing } from './silencing'
@@ -88,7 +91,7 @@ export class Planner {
       await this.#reconcile(touched)
     }
     for (const { kind, alert } of transitions) {
-      if (kind !== 'pending' && kind !== 'cancelled') await this.#routeAlert(touched, alert)
+      if (kind !== 'pending' && kind !== 'cancelled') await this.#routeAlert(touched, alert, kind === 'resolved')
     }
     // When an incident starts, the alerts that wait for it go into its first message.
     const hasIncident = transitions.some(({ kind, alert }) => kind === 'firing' && alert.rule === incidentRule)
@@ -98,11 +101,12 @@ export class Planner {
     for (const group of touched.values())
       group.causes = await incidents.causesOf(group.document.members.map(({ alert }) => alert))
     const through = transitions.at(-1)?.seq ?? cursor
-    const planned = await this.#commit(touched, { fromCursor: cursor, cursor: through, nowMs, ownership })
+    const isBehind = transitions.length === transitionsPerCycle
+    const planned = await this.#commit(touched, { fromCursor: cursor, cursor: through, nowMs, ownership, isBehind })
     // The revision is saved last, so that a failed cycle reconciles again.
     this.#revision = revision
     return {
-      more: transitions.length === transitionsPerCycle,
+      more: isBehind,
       dueMs: await writer.nextDueMs(this.#channelIds()),
       channelIds: planned,
     }
@@ -143,7 +147,7 @@ export class Planner {
   }
 
   /** Updates the alert in its group for every channel that it is routed to. */
-  async #routeAlert(touched: Map<string, TouchedGroup>, alert: AcknowledgeableAlert): Promise<void> {
+  async #routeAlert(touched: Map<string, TouchedGroup>, alert: AcknowledgeableAlert, isEnd = false): Promise<void> {
     if (alert.phase === 'pending' || alert.phase === 'cancelled') return
     const labels = labelsOf(alert)
     for (const route of this.#routes) {
@@ -151,6 +155,8 @@ export class Planner {
       const member = known.document.members.some((one) => one.alert.id === alert.id)
       // An alert stays in its group after the channel's filters change. Otherwise its resolution would never be sent.
       if (!member && !route.accepts(alert.severity, labels)) continue
+      // A group can see the end of an alert before its transition is read. The alert must not return as a new one.
+      if (!member && isEnd) continue
       merge(known, notifiedAlertOf(alert), alert.supersededBy)
       touched.set(`${route.channel.id}\n${known.groupKey}`, known)
     }
@@ -198,8 +204,8 @@ export class Planner {
     nowMs: number,
   ): Promise<void> {
     const { route, document } = group
-    // Alertmanager does its own grouping.
-    const mayJoin = !route.rules.keepAlive && !document.members.some(({ alert }) => alert.rule === incidentRule)
+    const groupOf = async (alert: AcknowledgeableAlert) => (await this.#groupOf(touched, route, alert)).document
+    const mayJoin = !document.members.some(({ alert }) => alert.rule === incidentRule)
     group.incidentMutes = new Map()
     for (const { alert, told, supersededBy } of document.members) {
       const silence = await incidents.silenceOf(alert)
@@ -210,7 +216,18 @@ export class Planner {
         })
         continue
       }
-      const incident = mayJoin && !told && supersededBy === null ? await incidents.toJoin(alert, route) : null
+      // Alertmanager does its own grouping.
+      if (told || supersededBy !== null || route.rules.keepAlive) continue
+      if (await incidents.isAboutToRise(alert, route)) {
+        group.incidentMutes.set(alert.id, { by: 'incident', untilMs: nowMs + incidentCheckMs })
+        continue
+      }
+      const aftermathEndMs = await incidents.aftermathEndOf(alert, route)
+      if (aftermathEndMs !== null) {
+        group.incidentMutes.set(alert.id, { by: 'aftermath', untilMs: aftermathEndMs })
+        continue
+      }
+      const incident = mayJoin ? await incidents.toJoin(alert, route, groupOf) : null
       if (incident === 'wait') group.incidentMutes.set(alert.id, { by: 'incident', untilMs: nowMs + incidentCheckMs })
       if (incident === 'wait' || incident === null) continue
       const target = await this.#groupOf(touched, route, incident)
@@ -223,9 +240,9 @@ export class Planner {
 
   async #commit(
     touched: ReadonlyMap<string, TouchedGroup>,
-    cycle: { fromCursor: number; cursor: number; nowMs: number; ownership: Ownership },
+    cycle: { fromCursor: number; cursor: number; nowMs: number; ownership: Ownership; isBehind: boolean },
   ): Promise<ReadonlySet<string>> {
-    const { fromCursor, cursor, nowMs, ownership } = cycle
+    const { fromCursor, cursor, nowMs, ownership, isBehind } = cycle
     if (touched.size === 0 && cursor === fromCursor) return new Set()
     const waiting = new Map<string, { groups: ReadonlySet<string>; notifications: number }>()
     const groups: NotifyGroupRow[] = []
@@ -233,18 +250,30 @@ export class Planner {
     const notifications = []
     const withContext = this.#options.contextAt(nowMs)
     const plans = new Map<TouchedGroup, GroupDocument | null>()
+    const allowances = allowancesAt(this.#options.writer, nowMs)
     for (const one of touched.values()) {
       const { route, groupKey, document } = one
       const { channel, rules } = route
+      if (document.allowanceFullMs !== undefined) {
+        if (document.allowanceFullMs <= nowMs) removedGroups.push({ channelId: channel.id, groupKey })
+        continue
+      }
       const outbox = waiting.get(channel.id) ?? (await this.#options.writer.waitingGroups(channel.id))
       waiting.set(channel.id, outbox)
-      const { group, dueMs, message } = planGroup(document, rules, {
+      const context = {
         nowMs,
-        muteOf: (member) => one.incidentMutes?.get(member.alert.id) ?? this.#muteOf(member, channel, nowMs),
+        muteOf: (member: GroupMember) =>
+          one.incidentMutes?.get(member.alert.id) ?? this.#muteOf(member, channel, nowMs),
         causes: one.causes,
         waiting: outbox.groups.has(groupKey),
         full: outbox.notifications >= outboxLimit,
-      })
+      }
+      const eventRule = eventRuleOf(document, rules)
+      const allowance = eventRule === undefined ? null : await allowances.of(channel.id, eventRule)
+      const { group, dueMs, message } = allowance
+        ? planEvents(document, rules, { ...context, isBehind, availableMs: allowance.availableMs })
+        : planGroup(document, rules, context)
+      if (message?.reason === 'firing' && usesAllowance(rules)) allowance?.spend()
       plans.set(one, group)
       if (group === null) removedGroups.push({ channelId: channel.id, groupKey })
       else groups.push({ channelId: channel.id, groupKey, dueMs, document: group })
@@ -262,6 +291,7 @@ export class Planner {
       })
       waiting.set(channel.id, { ...outbox, notifications: outbox.notifications + 1 })
     }
+    groups.push(...allowances.rows())
     await this.#options.writer.commitPlan({ ownership, fromCursor, cursor, groups, removedGroups, notifications })
     this.#saveGroupKeys(plans)
     return new Set(notifications.map(({ channelId }) => channelId))
@@ -290,11 +320,9 @@ function merge(group: TouchedGroup, alert: GroupMember['alert'], supersededBy: s
   const { members } = group.document
   const known = members.find((one) => one.alert.id === alert.id)
   const next: GroupMember = {
+    ...(known ?? { told: false, toldAcknowledged: false, endTold: false }),
+    ...(supersededBy !== null && { wasSuperseded: true }),
     alert: known !== undefined && !known.alert.firing ? known.alert : alert,
-    told: known?.told ?? false,
-    toldAcknowledged: known?.toldAcknowledged ?? false,
-    stated: known?.stated,
-    endTold: known?.endTold ?? false,
     supersededBy: alert.firing ? supersededBy : (supersededBy ?? known?.supersededBy ?? null),
   }
   group.document = {

@@ -3,7 +3,7 @@ import { severityRank } from '../../format/severity'
 import type { NotifyGroupRow } from '../../store'
 import { compileMatchers } from '../rules/labelMatch'
 import type { DecryptedChannel } from './channels/decryptedChannel'
-import { type GroupDocument, type GroupRules, groupDocument } from './planGroup'
+import { type GroupDocument, type GroupRules, groupDocument } from './groupDocument'
 import { resendMs } from './senders/alertmanager'
 
 /** An enabled channel with its filter and timing. */
@@ -31,10 +31,12 @@ function rulesOf(channel: DecryptedChannel): GroupRules {
   const { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, target } = channel
   if (target.kind === 'alertmanager') {
     const immediate = { groupWaitMs: 0, groupIntervalMs: 0, repeatIntervalMs: resendMs }
-    return { ...immediate, sendResolved, keepAlive: true, sendAcknowledged: false }
+    return { ...immediate, sendResolved, keepAlive: true, sendAcknowledged: false, tracksAlerts: true }
   }
   const sendAcknowledged = target.kind === 'pagerduty' || target.kind === 'opsgenie'
-  return { groupWaitMs, groupIntervalMs, repeatIntervalMs, sendResolved, keepAlive: false, sendAcknowledged }
+  const tracksAlerts = sendAcknowledged || target.kind === 'webhook'
+  const timing = { groupWaitMs, groupIntervalMs, repeatIntervalMs }
+  return { ...timing, sendResolved, keepAlive: false, sendAcknowledged, tracksAlerts }
 }
 
 export const emptyGroup: GroupDocument = { members: [], newsSinceMs: null, lastMs: null }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { type AlertRuleInput, alertRuleInput } from '../../contract'
 import type { AlertRuleRow } from '../../store/interfaces/alerts'
 
@@ -9,8 +10,10 @@ import type { AlertRuleRow } from '../../store/interfaces/alerts'
 export interface EffectiveRule {
   readonly id: string
   readonly source: 'builtin' | 'database' | 'settings'
-  /** True for a built-in rule that a user has edited. */
+  /** True for a built-in rule that a user has saved, even if only to switch it on or off. */
   readonly modified: boolean
+  /** True if the rule differs from the built-in one of its name in nothing but `enabled`. */
+  readonly isAsBuiltIn: boolean
   readonly rule: AlertRuleInput
   readonly updatedMs: number | null
   /** The reason why the rule is not evaluated, or null if it is used. */
@@ -18,7 +21,14 @@ export interface EffectiveRule {
 }
 
 /** Whether a user has written or edited the rule. Its first alert is then never left to another rule's notification. */
-export const isUsersRule = ({ source, modified }: EffectiveRule) => source !== 'builtin' || modified
+export const isUsersRule = ({ isAsBuiltIn }: EffectiveRule) => !isAsBuiltIn
+
+/** The original is converted as if it had been stored, which fills in defaults and drops undefined fields. */
+function isOnlySwitched(rule: AlertRuleInput, original: AlertRuleInput | undefined): boolean {
+  if (original === undefined) return false
+  const stored: unknown = JSON.parse(JSON.stringify({ ...original, enabled: rule.enabled }))
+  return isDeepStrictEqual(rule, alertRuleInput.safeParse(stored).data)
+}
 
 export const builtinId = (name: string) => `builtin-${name}`
 export const settingsId = (name: string) => `settings-${name}`
@@ -47,6 +57,7 @@ export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readon
         id,
         source: 'builtin',
         modified: edit !== undefined,
+        isAsBuiltIn: edit === undefined || isOnlySwitched(edit.rule, original),
         // The original name is kept, because a built-in rule is identified by its name.
         rule: edit === undefined ? original : { ...edit.rule, name: original.name },
         updatedMs: edit?.row.updatedMs ?? null,
@@ -60,6 +71,10 @@ export function effectiveRules(builtins: readonly AlertRuleInput[], rows: readon
       id: row.id,
       source: row.source,
       modified: false,
+      isAsBuiltIn: isOnlySwitched(
+        rule,
+        builtins.find(({ name }) => name === rule.name),
+      ),
       rule,
       updatedMs: row.updatedMs,
       unused: row.source === 'database' ? shadowedReason(rule.name, inSettings, builtinNames) : null,

@@ -5,7 +5,7 @@ import type { ClusterRef, StoreReader } from '../../../store'
 /** Decides when the cause that a message gave for an incident has to be corrected. */
 
 /** How many corrections a channel receives for one incident, at all of its severities together. */
-export const maxCorrections = 2
+const maxCorrections = 2
 /** How often a cause is checked again. No alert transition marks that it has changed. */
 export const causeCheckMs = 5_000
 /** A named cause is replaced only after it has been outdated for this long, so that a brief change uses no correction. */
@@ -29,6 +29,10 @@ type Fault = Pick<StatedCause, 'kind' | 'members'>
 export interface CurrentCause extends StatedCause {
   /** True if the trouble has ended, although its alert is still firing. */
   readonly isOver: boolean
+  /** True if nothing is left of the whole incident. */
+  readonly hasEnded: boolean
+  /** The number of unplanned elections, which a message about the incident states. */
+  readonly elections: number
   /** The other causes of the incident that are not rivals of this one, because they have other members or times. */
   readonly separate?: readonly Fault[]
 }
@@ -52,14 +56,17 @@ export async function hasCauseEnded(
   return states.some(({ state, toMs }) => state === 'leader' && toMs > changedMs)
 }
 
-export function currentCauseOf({ causes, allCauses = causes }: RecentIncident, isOver: boolean): CurrentCause {
+export function currentCauseOf(incident: RecentIncident, isOver: boolean, nowMs: number): CurrentCause {
+  const { causes, allCauses = causes, leaderChanges, to, quietSince } = incident
   const { kind, members, title, nextStep } = causes[0] ?? unknownCause
   const isAmong = (one: Fault, faults: readonly Fault[] = []) => faults.some((other) => isSameCause(one, other))
   const separate = [
     ...causes.filter((one) => isAmong(one, causes[0]?.unexplained)),
     ...allCauses.filter((one) => one.kind !== 'unknown' && !isAmong(one, causes)),
   ]
-  return { kind, members: members.toSorted(), title, nextStep, isOver, separate }
+  const elections = leaderChanges.filter(({ planned, at }) => !planned && Date.parse(at) <= nowMs).length
+  const hasEnded = Boolean(to ?? quietSince)
+  return { kind, members: members.toSorted(), title, nextStep, isOver, hasEnded, elections, separate }
 }
 
 export const asStated = ({ kind, members, title, nextStep }: StatedCause): StatedCause => ({
@@ -79,6 +86,8 @@ export function isAddedTo(stated: StatedCause, { kind, members, separate = [] }:
   return hasSpread || separate.some((one) => isSameCause(one, stated))
 }
 
+export const mayCorrect = (corrections: number) => corrections < maxCorrections
+
 /** Advice can quote a measurement, which changes all the time. */
 const withoutNumbers = (text: string) => text.replace(/\d[\d.,]*( ?[a-zµ]{1,3}\b)?/gi, '')
 
@@ -94,7 +103,11 @@ function isBetter(current: CurrentCause, stated: StatedCause, corrections: numbe
 
 /** Notes since when a stated cause has been outdated. `corrections` is the number that the incident has already had. */
 export function compared(stated: StatedCause, current: CurrentCause, corrections: number, nowMs: number): StatedCause {
-  if (corrections >= maxCorrections || !isBetter(current, stated, corrections)) return asStated(stated)
+  if (!mayCorrect(corrections) || !isBetter(current, stated, corrections)) return asStated(stated)
+  return outdated(stated, nowMs)
+}
+
+export function outdated(stated: StatedCause, nowMs: number): StatedCause {
   return { ...stated, outdatedSinceMs: Math.min(stated.outdatedSinceMs ?? nowMs, nowMs) }
 }
 

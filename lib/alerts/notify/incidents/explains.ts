@@ -2,6 +2,7 @@ import type { AlertMeasure, Incident } from '../../../contract'
 import { detectorOf } from '../../../incidents/detectors'
 import { ruleDependencies } from '../../evaluation/dependencies'
 import { expressionOf } from '../../rules/expressionOf'
+import type { StatedCause } from './corrections'
 
 type Labels = Readonly<Record<string, string>>
 type Test = (incident: Incident, labels: Labels) => boolean
@@ -53,3 +54,17 @@ export function explains(incident: Incident, measure: AlertMeasure, labels: Labe
     isCaused(name, incident, labels) || effects.some(([pattern, test]) => pattern.test(name) && test(incident, labels))
   return readsOnly(measure, labels, isSymptom)
 }
+
+/** Like `explains`, but with the first cause that a message gave. */
+export function explainsAsStated(
+  incident: Incident,
+  { kind, members }: StatedCause,
+  measure: AlertMeasure,
+  labels: Labels,
+): boolean {
+  const [first, ...others] = incident.causes
+  const causes = first !== undefined && isDetected(kind) ? [{ ...first, kind, members }, ...others] : []
+  return explains({ ...incident, causes }, measure, labels)
+}
+
+const isDetected = (kind: string): kind is keyof typeof detectorOf => Object.hasOwn(detectorOf, kind)

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { severityRank } from '../../../format/severity'
 import { findIncidents } from '../../../incidents/findIncidents'
 import { recurrenceMs } from '../../../incidents/groupIncidents'
@@ -6,18 +7,22 @@ import type { AcknowledgeableAlert, ClusterRef, SilenceRow, StoreReader } from '
 import { builtInRules } from '../../builtin'
 import { incidentRule } from '../../builtin/memberRules'
 import { effectiveRules, isUsersRule } from '../../rules/effectiveRules'
-import { labelsOf, type NotifiedAlert } from '../notification'
+import type { GroupDocument } from '../groupDocument'
+import { labelsOf, type NotifiedAlert, notifiedAlertOf } from '../notification'
 import { isQuiet } from '../quietHours'
 import type { ChannelRoute } from '../routes'
 import type { Silencing } from '../silencing'
-import { type CurrentCause, currentCauseOf, hasCauseEnded, type RecentIncident } from './corrections'
-import { countsLeaderChanges, explains } from './explains'
+import { aftermathMsOf } from './aftermath'
+import { type CurrentCause, currentCauseOf, hasCauseEnded, mayCorrect, type RecentIncident } from './corrections'
+import { countsLeaderChanges, explains, explainsAsStated } from './explains'
 
 /** The longest time that an alert waits for the notification of an incident that explains it. */
 const maxWaitMs = 45_000
 /** These rules fire at once, before the incident that always follows them has been detected. */
 const earlyRules = ['etcdAlarm', 'etcdHashDivergence']
 const detectionMs = 25_000
+/** The longest time that an alert waits for a more severe one of its series that is pending. */
+const maxRiseMs = 20_000
 
 /** Returns the incidents whose alerts can still be open. An alert resolves only after `recurrenceMs`. */
 export const recentIncidents = (
@@ -29,13 +34,18 @@ export const recentIncidents = (
     all.map((one) => ({ ...asOfNow(one), allCauses: one.causes })),
   )
 
+type Labels = NotifiedAlert['labels']
+
+const mayShareGroup = ({ channel }: ChannelRoute, a: Labels, b: Labels) =>
+  channel.groupBy.every((name) => a[name] === b[name])
+
 export type IncidentAlerts = ReturnType<typeof incidentAlertsAt>
 
 /** Relates alerts to the incidents that explain them. Its reads are cached, so create one per cycle or request. */
 export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowMs: number, read = recentIncidents) {
-  let open: Promise<readonly AcknowledgeableAlert[]> | undefined
+  const alerts = new Map<string, Promise<readonly AcknowledgeableAlert[]>>()
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
-  const incidents = new Map<number, Promise<readonly RecentIncident[]>>()
+  const incidents = new Map<string, Promise<readonly RecentIncident[]>>()
 
   async function effectiveNamed(name: string) {
     rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
@@ -43,11 +53,45 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
   }
   const ruleNamed = async (name: string) => (await effectiveNamed(name))?.rule
 
-  function incidentsOf(cluster: ClusterRef): Promise<readonly RecentIncident[]> {
+  async function builtInNamed(name: string) {
+    const effective = await effectiveNamed(name)
+    return effective === undefined || isUsersRule(effective) ? undefined : effective.rule
+  }
+
+  function alertsOf(rule: string, ...phases: AcknowledgeableAlert['phase'][]) {
+    const key = `${rule}\n${phases}`
+    const found = alerts.get(key) ?? reader.alerts({ rule, phases }, { limit: 1_000, after: null })
+    alerts.set(key, found)
+    return found
+  }
+
+  function incidentsOf(cluster: ClusterRef, atMs = nowMs): Promise<readonly RecentIncident[]> {
+    const key = `${cluster.id} ${atMs}`
     // An incident that cannot be read explains nothing, so the alert is sent by itself.
-    const recent = incidents.get(cluster.id) ?? read(reader, cluster, nowMs).catch(() => [])
-    incidents.set(cluster.id, recent)
+    const recent = incidents.get(key) ?? read(reader, cluster, atMs).catch(() => [])
+    incidents.set(key, recent)
     return recent
+  }
+
+  const deliveryOf = async ({ id }: AcknowledgeableAlert, { channel }: ChannelRoute) =>
+    (await reader.notifiedOf([id])).find(({ channelId }) => channelId === channel.id)?.state
+
+  const isAudible = ({ channel, accepts }: ChannelRoute, severity: NotifiedAlert['severity'], labels: Labels) =>
+    accepts(severity, labels) && silencing.of(labels, nowMs) === null && !isQuiet(channel.quietHours, severity, nowMs)
+
+  /** Whether a more severe alert of the same series will fire within seconds. Sending both would page twice. */
+  async function isAboutToRise(alert: NotifiedAlert, route: ChannelRoute): Promise<boolean> {
+    if (!alert.firing || Math.abs(nowMs - alert.startsMs) >= maxRiseMs) return false
+    const { thresholds = [] } = (await builtInNamed(alert.rule)) ?? {}
+    for (const { severity, forMs } of thresholds) {
+      const labels = { ...alert.labels, severity }
+      if (severityRank[severity] <= severityRank[alert.severity] || !isAudible(route, severity, labels)) continue
+      const next = (await alertsOf(alert.rule, 'pending', 'firing')).find((one) =>
+        isDeepStrictEqual(labelsOf(one), labels),
+      )
+      if (next !== undefined && next.activeMs + forMs < alert.startsMs + maxRiseMs) return true
+    }
+    return false
   }
 
   /** Whether the alert counts a leader change that is not analyzed yet, or whose incident is about to raise an alert. */
@@ -66,8 +110,7 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
   /** Returns the open alerts of the incidents that explain an alert and are at least as severe. */
   async function explaining(alert: NotifiedAlert): Promise<AcknowledgeableAlert[]> {
     if (alert.rule === incidentRule) return []
-    open ??= reader.alerts({ rule: incidentRule, phases: ['pending', 'firing'] }, { limit: 1_000, after: null })
-    const candidates = (await open).filter(
+    const candidates = (await alertsOf(incidentRule, 'pending', 'firing')).filter(
       ({ cluster, severity, supersededBy }) =>
         cluster.name === alert.cluster &&
         supersededBy === null &&
@@ -80,26 +123,54 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
     return candidates.filter(({ labels }) => found.some(({ id }) => id === labels.incident))
   }
 
-  /** An incident that was sent after one election says nothing about the churn that followed it. */
+  /** Whether the messages about an incident cover an alert. The incident may have grown since they were written. */
   async function isStatedBy(
-    { cluster, labels, startsMs }: AcknowledgeableAlert,
+    { id, cluster, labels }: AcknowledgeableAlert,
+    group: GroupDocument,
     alert: NotifiedAlert,
   ): Promise<boolean> {
     const rule = await ruleNamed(alert.rule)
-    if (rule === undefined || alert.threshold <= 1 || !countsLeaderChanges(rule.measure)) return true
-    const incident = (await incidentsOf(cluster)).find(({ id }) => id === labels.incident)
-    const stated = incident?.leaderChanges.filter(({ planned, at }) => !planned && Date.parse(at) <= (startsMs ?? 0))
-    return (stated?.length ?? 0) >= alert.threshold
+    const { stated, statedElections = 0 } = group.members.find((one) => one.alert.id === id) ?? {}
+    const incident = (await incidentsOf(cluster)).find((one) => one.id === labels.incident)
+    if (rule === undefined || incident === undefined) return false
+    if (countsLeaderChanges(rule.measure)) return alert.threshold <= 1 || statedElections >= alert.threshold
+    if (stated === undefined || mayCorrect(group.corrections?.[incident.id] ?? 0)) return true
+    return explainsAsStated(incident, stated, rule.measure, alert.labels)
   }
 
   return {
+    isAboutToRise,
+
+    /**
+     * If the alert only shows an incident that has ended and that the channel was told of, returns when that incident
+     * has left the rule's window. An alert that is still firing then has a reason of its own.
+     */
+    async aftermathEndOf(alert: NotifiedAlert, route: ChannelRoute): Promise<number | null> {
+      const rule = await builtInNamed(alert.rule)
+      const windowMs = rule === undefined ? 0 : aftermathMsOf(rule.measure)
+      if (rule === undefined || windowMs === 0) return null
+      const activeMs = alert.startsMs - (rule.thresholds.find((one) => one.severity === alert.severity)?.forMs ?? 0)
+      for (const one of await alertsOf(incidentRule, 'resolved')) {
+        const { cluster, severity, labels, endsMs } = one
+        if (endsMs === null || endsMs < activeMs || endsMs + windowMs <= (alert.endsMs ?? nowMs)) continue
+        if (cluster.name !== alert.cluster || severityRank[severity] < severityRank[alert.severity]) continue
+        if (!mayShareGroup(route, labelsOf(one), alert.labels)) continue
+        const incident = (await incidentsOf(cluster, endsMs)).find(({ id }) => id === labels.incident)
+        if (!incident?.to || !explains(incident, rule.measure, alert.labels)) continue
+        const delivery = await deliveryOf(one, route)
+        if (delivery === 'sent' || delivery === 'waiting') return endsMs + windowMs
+      }
+      return null
+    },
+
     /** Returns the first cause of each firing alert that stands for an incident, by the ID of the alert. */
     async causesOf(alerts: readonly NotifiedAlert[]): Promise<Map<string, CurrentCause>> {
       const causes = new Map<string, CurrentCause>()
       for (const { id, firing, labels, cluster: name } of alerts) {
         const cluster = labels.incident !== undefined && firing ? await reader.cluster(name) : null
         const incident = cluster && (await incidentsOf(cluster)).find((one) => one.id === labels.incident)
-        if (incident) causes.set(id, currentCauseOf(incident, await hasCauseEnded(reader, cluster, incident, nowMs)))
+        if (incident)
+          causes.set(id, currentCauseOf(incident, await hasCauseEnded(reader, cluster, incident, nowMs), nowMs))
       }
       return causes
     },
@@ -113,23 +184,24 @@ export function incidentAlertsAt(reader: StoreReader, silencing: Silencing, nowM
     /** Returns the incident's alert whose notification an alert joins, `wait` if one is expected shortly, or null. */
     async toJoin(
       alert: NotifiedAlert,
-      { channel, accepts }: ChannelRoute,
+      route: ChannelRoute,
+      groupOf: (incident: AcknowledgeableAlert) => Promise<GroupDocument>,
     ): Promise<AcknowledgeableAlert | 'wait' | null> {
       const effective = await effectiveNamed(alert.rule)
       if (effective !== undefined && isUsersRule(effective)) return null
-      const reaches = (severity: NotifiedAlert['severity'], labels: Record<string, string>) =>
-        accepts(severity, labels) &&
-        channel.groupBy.every((name) => labels[name] === alert.labels[name]) &&
-        silencing.of(labels, nowMs) === null &&
-        !isQuiet(channel.quietHours, severity, nowMs)
+      const reaches = (severity: NotifiedAlert['severity'], labels: Labels) =>
+        isAudible(route, severity, labels) && mayShareGroup(route, labels, alert.labels)
       const ageMs = Math.abs(nowMs - alert.startsMs)
       const candidates = (await explaining(alert)).filter((one) => reaches(one.severity, labelsOf(one)))
       for (const one of candidates.filter(({ phase }) => phase === 'firing')) {
-        const delivery = (await reader.notifiedOf([one.id])).find(({ channelId }) => channelId === channel.id)
-        // If nothing is queued yet, both alerts are sent in the same message.
-        if (delivery === undefined) return one
-        if (!(await isStatedBy(one, alert))) return null
-        if (delivery.state === 'sent') return one
+        const group = await groupOf(one)
+        if (group.members.some((member) => member.told && member.alert.id === one.id)) {
+          if (!(await isStatedBy(one, group, alert))) return null
+          if ((await deliveryOf(one, route)) === 'sent') return one
+        } else if (!(await isAboutToRise(notifiedAlertOf(one), route))) {
+          // The alert is news to the incident's group, so both are sent at once in the same message.
+          return one
+        }
       }
       if (candidates.length > 0) return ageMs < maxWaitMs ? 'wait' : null
       const { cluster, severity } = alert

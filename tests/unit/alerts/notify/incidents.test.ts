@@ -226,7 +226,11 @@ describe.each([
 ])('a rule that a user has %s', (_how, source, name) => {
   async function withRule() {
     const fixture = await running([fakeChannel('hook', { groupIntervalMs: 5 * minuteMs })])
-    const document = { ...builtInRules.find((rule) => rule.name === 'etcdUnexplainedLeaderChurn'), name }
+    const document = {
+      ...builtInRules.find((rule) => rule.name === 'etcdUnexplainedLeaderChurn'),
+      name,
+      labels: { team: 'storage' },
+    }
     await fixture.restartAfter(() =>
       fixture.operator.saveAlertRule({ id: `${source}-${name}`, name, source, document }),
     )

@@ -25,7 +25,7 @@ export interface NotifyFixture {
   readonly reader: Awaited<ReturnType<typeof testDatabase>>['reader']
   /** Writes an alert and its transition. */
   alert(id: string, kind: StoredPhase, overrides?: Partial<AlertInput>): Promise<void>
-  alerts(ids: readonly string[], kind: StoredPhase): Promise<void>
+  alerts(ids: readonly string[], kind: StoredPhase, overrides?: Partial<AlertInput>): Promise<void>
   /** Records a leader change at the current time. */
   changeLeader(planned: boolean): Promise<void>
   setChannels(channels: readonly DecryptedChannel[]): Promise<void>
@@ -120,7 +120,7 @@ export async function notifyFixture(
     operator,
     reader: record.reader,
     alert: (id, kind, overrides = {}) => write([alertOf(id, kind, overrides)]),
-    alerts: (ids, kind) => write(ids.map((id) => alertOf(id, kind))),
+    alerts: (ids, kind, overrides) => write(ids.map((id) => alertOf(id, kind, overrides))),
     changeLeader: (planned) =>
       record.writer.recordLeaderChange(record.cluster, {
         atMs: clock.nowMs(),
