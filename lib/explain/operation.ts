@@ -1,11 +1,14 @@
+import type { Change } from '../contract'
+import { type OperationTool, operationPauseMs, splitIntoOperations } from '../core/cluster/operations'
 import { controllerOf, labelsIn, metadataOf } from '../kubernetes/decode/identity'
 import { isGone } from '../kubernetes/dependencies/paths'
 import { syncSourceOf, toolManagers } from '../kubernetes/dependencies/syncs'
 import type { CausalStep } from './chain'
 import { isByPerson } from './follow'
+import { annotatedRelease, helmRunOf } from './helmRun'
 import { readObjectChange } from './lastBreak'
 import type { ObjectHistory } from './objectHistory'
-import { lastDeployed, releaseIn, releaseOf } from './rules/release'
+import { lastDeployed, releaseIn } from './rules/release'
 import type { ObjectChange } from './version'
 
 /** Groups writes into operations: a Helm revision with its retries, a GitOps sync, or one command. */
@@ -20,9 +23,8 @@ export const derivedResources = [
   'endpoints',
   'endpointslices',
 ]
-/** The longest pause between two writes of one operation. */
-const pauseMs = { helm: 3_600_000, sync: 30_000, command: 1_000 }
-const maxWrites = 100
+/** The limits on each side of a change. More are scanned than read, because other writers can be in between. */
+const [maxWrites, maxScanned] = [100, 500]
 
 export async function changeAt(
   history: ObjectHistory,
@@ -32,38 +34,70 @@ export async function changeAt(
   return row && readObjectChange(history, row)
 }
 
+/** Rules out the writes of controllers without reading their values. {@link writerOf} decides about the others. */
+export function mayJoinOperation({ manager, by }: Pick<Change, 'manager' | 'by'>): boolean {
+  if (manager === null || (by !== undefined && !by.user.startsWith('system:'))) return true
+  return /kubectl|helm/i.test(`${manager} ${by?.tool}`) || Object.values(toolManagers).some((one) => one.test(manager))
+}
+
 /** Identifies who made a write, and with what. Null if nothing ties the write to others. */
-async function writerOf(history: ObjectHistory, change: ObjectChange) {
+export async function writerOf(history: ObjectHistory, change: ObjectChange) {
   const { row, revision, before, after } = change
   const object = (after ?? before)?.object ?? {}
-  if (history.isRelisted(row) || releaseIn(row) !== null || controllerOf(object) !== null) return null
+  if (history.isRelisted(row) || controllerOf(object) !== null) return null
   const request = await history.requestOf(revision)
-  const writer = (tool: keyof typeof pauseMs, ...parts: unknown[]) => ({
+  const manager = row.manager ?? request?.agent.split('/')[0] ?? ''
+  const run = await helmRunOf(history, change, manager)
+  const author = [request?.user, request?.actingAs]
+  const writer = (tool: OperationTool, title: string, ...parts: unknown[]) => ({
     tool,
-    id: JSON.stringify([tool, request?.user, request?.actingAs, parts]),
+    title,
+    author,
+    run,
+    id: JSON.stringify([tool, author, parts]),
     atMs: request?.atMs ?? row.atMs,
   })
-  const release = await releaseOf(history, change)
-  // A retry starts from the same deployed revision as the attempt that failed.
-  if (release !== null) return writer('helm', release.name, await lastDeployed(history, release, revision))
+  if (run !== null) return writer('helm', `Helm ${run.action} of ${run.name}, revision ${run.version}`, run)
   // The estimated times of backfilled changes cannot show that two writes were close together.
-  if (request === null && row.atSource !== 'observed') return null
+  if (releaseIn(row) !== null || (request === null && row.atSource !== 'observed')) return null
   const metadata = metadataOf(object)
   const source = syncSourceOf(row.name, labelsIn(metadata, 'labels'), labelsIn(metadata, 'annotations'))
-  const manager = row.manager ?? request?.agent.split('/')[0] ?? ''
-  if (source !== null && toolManagers[source.tool].test(manager)) return writer('sync', source)
+  if (source !== null && toolManagers[source.tool].test(manager))
+    return writer('sync', `${source.tool} sync of ${source.name}`, source)
+  // Where Secrets are not recorded, only the annotations and the time tie the writes of Helm together.
+  const release = /helm/i.test(manager) ? annotatedRelease(change) : null
+  if (release !== null) return writer('sync', `Helm release ${release.name}`, release)
   if (!(await isByPerson(history, change))) return null
-  return writer('command', request?.agent, request?.from, isGone(after?.object ?? null) || manager)
+  const isDeletion = isGone(after?.object ?? null)
+  const command = manager.replace(/^kubectl-(client-side-)?/, 'kubectl ') || 'Command'
+  return writer(
+    'command',
+    isDeletion ? `${command} delete` : command,
+    request?.agent,
+    request?.from,
+    isDeletion || manager,
+  )
+}
+
+/** Describes a write for a rollback, which leaves out Helm's own Secrets and undoes a run together with its retries. */
+async function undoneWrite(history: ObjectHistory, change: ObjectChange) {
+  const found = releaseIn(change.row) === null ? await writerOf(history, change) : null
+  // Helm does not roll back hooks, CRDs or the namespace.
+  if (found === null || (found.run !== null && annotatedRelease(change) === null)) return null
+  const { tool, atMs, run, author, id } = found
+  // A retry starts from the same deployed revision as the attempt that failed.
+  const writer =
+    run === null ? id : JSON.stringify([author, run.name, await lastDeployed(history, run, change.revision)])
+  return { change, writer, tool, atMs, key: change.key, isCreation: false }
 }
 
 /** Returns the writes in a change's namespace that belong to its operation, oldest first. They include the change. */
 export function operationOf(history: ObjectHistory, change: ObjectChange): Promise<ObjectChange[]> {
   return history.cached(`operation ${change.revision}`, async () => {
     const { revision, atMs, row } = change
-    const own = await writerOf(history, change)
-    const writes = [change]
-    if (own === null) return writes
-    const spanMs = Math.min(pauseMs.helm, 20 * pauseMs[own.tool])
+    const own = await undoneWrite(history, change)
+    if (own === null) return [change]
+    const spanMs = Math.min(operationPauseMs.helm, 20 * operationPauseMs[own.tool])
     const filter = {
       notResources: derivedResources,
       significances: ['spec', 'metadata'] as const,
@@ -71,25 +105,17 @@ export function operationOf(history: ObjectHistory, change: ObjectChange): Promi
       toMs: atMs + spanMs,
       ...(row.namespace !== null && { namespaces: [row.namespace] }),
     }
-    for (const order of ['desc', 'asc'] as const) {
+    const writesOn = async (order: 'asc' | 'desc') => {
       const side = order === 'asc' ? { fromRevision: revision + 1n } : { toRevision: revision - 1n }
-      const rows = await history.changes({ ...filter, ...side }, maxWrites, order)
-      const similar = rows.filter(
-        (one) => one.namespace === row.namespace && (one.manager ?? row.manager) === (row.manager ?? one.manager),
-      )
-      const others = await Promise.all(similar.map((one) => readObjectChange(history, one)))
-      const writers = await Promise.all(others.map((one) => writerOf(history, one)))
-      let lastMs = own.atMs
-      for (const [index, other] of others.entries()) {
-        const writer = writers[index]
-        if (writer?.id !== own.id) continue
-        // A command or a sync writes each object once, so a second write belongs to another one.
-        const isRepeated = own.tool !== 'helm' && writes.some(({ key }) => key === other.key)
-        if (isRepeated || Math.abs(writer.atMs - lastMs) > pauseMs[own.tool]) break
-        writes.push(other)
-        lastMs = writer.atMs
-      }
+      const similar = (await history.changes({ ...filter, ...side }, maxScanned, order))
+        .filter(
+          (one) => one.namespace === row.namespace && (one.manager ?? row.manager) === (row.manager ?? one.manager),
+        )
+        .slice(0, maxWrites)
+      return Promise.all(similar.map(async (one) => undoneWrite(history, await readObjectChange(history, one))))
     }
-    return writes.sort((a, b) => Number(a.revision - b.revision))
+    const writes = [...(await writesOn('desc')).reverse(), own, ...(await writesOn('asc'))]
+    const operation = splitIntoOperations(writes, (write) => write).find((one) => one.includes(own)) ?? [own]
+    return operation.flatMap((write) => write?.change ?? [])
   })
 }

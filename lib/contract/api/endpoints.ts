@@ -100,6 +100,7 @@ import {
   verifyResponse,
 } from '../history/change'
 import { compareQuery, compareResponse, exportQuery } from '../history/compare'
+import { groupingParams } from '../history/grouping'
 import { probableCredentialsResponse, redactionResponse } from '../history/redaction'
 import { aboutResponse, retentionPolicy, retentionPreview, retentionResponse } from '../history/retention'
 import { rollbackQuery, rollbackResponse } from '../history/rollback'
@@ -277,7 +278,7 @@ export const endpoints = {
   allChanges: jsonEndpoint(
     routes.allChanges,
     'List changes across clusters, newest first',
-    allChangesQuery,
+    allChangesQuery.extend(groupingParams),
     allChangesResponse,
   ),
   searchClusters: jsonEndpoint(
@@ -434,7 +435,7 @@ export const endpoints = {
   },
   ledger: clusterEndpoint(routes.ledger, 'List top writers', topWritersQuery, pageOf(ledgerRow)),
   search: clusterEndpoint(routes.search, 'Search objects, revisions and leader changes', searchQuery, searchResponse),
-  changes: clusterEndpoint(routes.changes, 'List changes', changesQuery, changesResponse),
+  changes: clusterEndpoint(routes.changes, 'List changes', changesQuery.extend(groupingParams), changesResponse),
   keys: clusterEndpoint(routes.keys, 'List the keys under a prefix at a point in time', keysQuery, keysResponse),
   value: clusterEndpoint(routes.value, 'Get the value of a key at a point in time', valueQuery, valueResponse),
   history: clusterEndpoint(routes.history, 'List the versions of a key, newest first', historyQuery, historyResponse),

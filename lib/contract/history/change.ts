@@ -14,6 +14,7 @@ import {
   revisionParam,
   time,
 } from '../api/common'
+import { changeGrouping } from './grouping'
 import { presetNames } from './presets'
 import { removedChanges, thinned } from './retention'
 
@@ -68,6 +69,7 @@ export const change = z.object({
     })
     .optional()
     .describe('The user who made the request, if known from the audit log.'),
+  grouping: changeGrouping.optional().describe('Set with `grouping=true` if the change can share a row with others.'),
 })
 export type Change = z.infer<typeof change>
 

@@ -26,6 +26,8 @@ export interface ChangeInput {
   readonly name: string | null
   readonly manager: string | null
   readonly significance: Significance
+  /** Set if the write matches the cluster's `heartbeats` setting. */
+  readonly isNamedHeartbeat?: true | undefined
   /** A one-line description of at most 300 characters. Null if it would add nothing to `op`. */
   readonly summary: string | null
 }

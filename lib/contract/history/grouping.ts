@@ -1,0 +1,31 @@
+import { z } from 'zod'
+
+/** What a change has in common with others. `lib/format/changeEntries.ts` builds the entries of a list from it. */
+export const changeGrouping = z.object({
+  operation: z
+    .object({
+      writer: z.string().describe('Equal for writes by one author with one client, for one release or application.'),
+      tool: z.enum(['helm', 'sync', 'command']),
+      title: z.string(),
+      atMs: z.number().describe('The time of the request if it is known, or else of the change.'),
+    })
+    .optional(),
+  rewrite: z
+    .object({
+      id: z.string().describe('Equal for updates of the same fields of one resource by one writer.'),
+      fields: z.array(z.string()),
+      heartbeat: z
+        .enum(['named', 'possible'])
+        .optional()
+        .describe('Whether the `heartbeats` setting named this write, or could name it.'),
+    })
+    .optional(),
+})
+export type ChangeGrouping = z.infer<typeof changeGrouping>
+
+export const groupingParams = {
+  grouping: z
+    .enum(['true', 'false'])
+    .optional()
+    .describe('Adds `grouping` to the changes. All of them are still listed.'),
+}

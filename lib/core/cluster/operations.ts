@@ -1,0 +1,41 @@
+/** Decides which writes form one operation. The overview, History, messages and rollbacks all use this rule. */
+
+/** The longest pause between two writes of one operation. */
+export const operationPauseMs = { helm: 3_600_000, sync: 30_000, command: 1_000 }
+export type OperationTool = keyof typeof operationPauseMs
+
+export interface OperationWrite {
+  /** Equal for writes by one author with one client, for one release or application. */
+  readonly writer: string
+  readonly tool: OperationTool
+  readonly atMs: number
+  readonly key: string
+  readonly isCreation: boolean
+}
+
+/** Splits items, oldest first, into operations. An item for which `writeOf` returns null is left out. */
+export function splitIntoOperations<T>(items: readonly T[], writeOf: (item: T) => OperationWrite | null): T[][] {
+  const operations: T[][] = []
+  const open = new Map<string, { items: T[]; keys: Set<string>; lastMs: number }>()
+  for (const item of items) {
+    const write = writeOf(item)
+    if (write === null) continue
+    const { writer, tool, atMs, key } = write
+    // A command or a sync writes each object once. Helm can write one again, but creates it once.
+    const isOnce = tool !== 'helm' || write.isCreation
+    let operation = open.get(writer)
+    if (
+      operation === undefined ||
+      (isOnce && operation.keys.has(key)) ||
+      Math.abs(atMs - operation.lastMs) > operationPauseMs[tool]
+    ) {
+      operation = { items: [], keys: new Set(), lastMs: atMs }
+      open.set(writer, operation)
+      operations.push(operation.items)
+    }
+    operation.items.push(item)
+    operation.lastMs = atMs
+    if (isOnce) operation.keys.add(key)
+  }
+  return operations
+}

@@ -1,0 +1,71 @@
+import type { Change } from '../contract'
+import { splitIntoOperations } from '../core/cluster/operations'
+
+/** Turns a list of changes into the entries that are displayed. Every change is in exactly one entry. */
+
+export interface ChangeEntry<T extends Change = Change> {
+  readonly kind: 'change' | 'operation' | 'rewrites'
+  /** The newest of `changes`, which gives the entry its place in the list. */
+  readonly change: T
+  /** Newest first. */
+  readonly changes: readonly T[]
+}
+
+/** How often an object's fields must be rewritten to be folded. Writes that a person can have made need more. */
+const minRewrites = { automation: 3, other: 10 }
+/** An operator with many objects fills a page before it returns to the first one. */
+const minRewrittenObjects = 20
+/** Two quick commands look like one, and two rows say more than their count. */
+const minWrites = { helm: 2, sync: 2, command: 3 }
+
+const keyOf = (change: Change): string => change.key ?? change.keyBase64 ?? ''
+
+export const countObjects = (changes: readonly Change[]): number => new Set(changes.map(keyOf)).size
+
+function groupsOf<T>(items: readonly T[], idOf: (item: T) => string | undefined): T[][] {
+  const groups = new Map<string, T[]>()
+  for (const item of items) {
+    const id = idOf(item)
+    if (id === undefined) continue
+    const group = groups.get(id) ?? []
+    if (group.push(item) === 1) groups.set(id, group)
+  }
+  return [...groups.values()]
+}
+
+/** Returns the operations with several writes. `changes` and each operation are sorted newest first. */
+export function operationsIn<T extends Change>(changes: readonly T[]): T[][] {
+  return splitIntoOperations(changes.toReversed(), (change) => {
+    const operation = change.grouping?.operation
+    return operation === undefined ? null : { ...operation, key: keyOf(change), isCreation: change.op === 'create' }
+  })
+    .filter((writes) => writes.length >= minWrites[writes[0]?.grouping?.operation?.tool ?? 'command'])
+    .map((writes) => writes.reverse())
+}
+
+function rewritesIn<T extends Change>(changes: readonly T[]): T[][] {
+  const isAutomation = ({ grouping, manager }: T) => grouping?.operation === undefined && manager !== null
+  return groupsOf(changes, ({ grouping }) => grouping?.rewrite?.id).map((similar) => {
+    const byObject = groupsOf(similar, keyOf)
+    const writer = similar.every(isAutomation) ? 'automation' : 'other'
+    if (writer === 'automation' && byObject.length >= minRewrittenObjects) return similar
+    const repeated = new Set(byObject.filter(({ length }) => length >= minRewrites[writer]).flat())
+    return similar.filter((change) => repeated.has(change))
+  })
+}
+
+/** `changes` must be sorted newest first. */
+export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<T>[] {
+  const groups = new Map<T, ChangeEntry<T>>()
+  const add = (kind: ChangeEntry['kind'], group: readonly T[]) => {
+    const entry = group[0] && { kind, change: group[0], changes: group }
+    if (entry !== undefined) for (const change of group) groups.set(change, entry)
+  }
+  const related = changes.filter(({ grouping }) => grouping !== undefined)
+  // Rewrites come first, because each round of a script that runs kubectl is also a command.
+  for (const group of rewritesIn(related)) add('rewrites', group)
+  for (const group of operationsIn(related.filter((change) => !groups.has(change)))) add('operation', group)
+  return changes
+    .filter((change) => (groups.get(change)?.change ?? change) === change)
+    .map((change) => groups.get(change) ?? { kind: 'change', change, changes: [change] })
+}

@@ -1,0 +1,113 @@
+import { hash } from 'node:crypto'
+import type { Change } from '../../contract'
+import { candidatesOf } from '../../contract/history/authors'
+import type { ChangeGrouping } from '../../contract/history/grouping'
+import { isByAutomation } from '../../contract/history/heartbeats'
+import { createBoundedCache } from '../../core/boundedCache'
+import { isKubernetesObject } from '../../core/cluster/resourceLabel'
+import { readObjectChange } from '../../explain/lastBreak'
+import type { ObjectHistory } from '../../explain/objectHistory'
+import { mayJoinOperation, writerOf } from '../../explain/operation'
+import { changedPaths, maxChangedPaths } from '../../kubernetes/describe/changedPaths'
+import { changeOfObject } from '../../kubernetes/describe/objectChange'
+import type { ChangeRow, ClusterRow } from '../../store/store'
+import { mapInBatches } from '../common/mapInBatches'
+import { perReader } from '../common/readerCache'
+import { snapshotOf } from '../common/recordedSnapshot'
+import type { Scope } from '../common/scope'
+import { changedFields } from '../evidence/changedFields'
+import { historyFor } from '../explain/explain'
+
+/** Open lists ask again after every commit, and decoding two versions of each change is the main cost. */
+const cache = perReader(() => createBoundedCache<string, ChangeGrouping>(16 * 1024 * 1024))
+/** Helm's Secret can be stored after the objects of its run, so a recent write by Helm is examined again. */
+const [settleMs, recheckMs] = [120_000, 2_000]
+/** A history keeps every version that it has read, so each serves only this many changes. */
+const changesPerHistory = 64
+/** A plain key's values are compared only if the list has this many of its changes. */
+const minPlainWrites = 3
+
+const digestOf = (...parts: unknown[]) => hash('sha256', JSON.stringify(parts), 'base64url').slice(0, 16)
+
+/** Adds `grouping` to the configuration changes among `items`, which belong to one cluster. */
+export async function withGrouping<T extends Change>(scope: Scope, cluster: ClusterRow, items: readonly T[]) {
+  const known = cache(scope.reader)
+  const automation = snapshotOf(cluster, scope.nowMs)?.document.automation ?? []
+  const writes = new Map<Change['key'], number>()
+  for (const { key } of items) writes.set(key, (writes.get(key) ?? 0) + 1)
+  const histories = new Map<string, ObjectHistory>()
+  let examined = 0
+  function historyOf(epoch: number, key: string) {
+    if (examined++ % changesPerHistory === 0) histories.clear()
+    const revision = cluster.epochs.find((one) => one.epoch === epoch)?.storedRevision ?? 0n
+    const fresh = historyFor(scope, cluster, { epoch, revision, atMs: scope.nowMs }, key)
+    const id = `${epoch} ${fresh.root}`
+    if (!histories.has(id)) histories.set(id, fresh)
+    return histories.get(id) ?? fresh
+  }
+
+  return mapInBatches(items, async (item): Promise<T> => {
+    const { epoch, revision, ordinal, significance, manager } = item
+    if (significance !== 'spec' && significance !== 'metadata') return item
+    if (!isKubernetesObject(item) && (item.op !== 'update' || (writes.get(item.key) ?? 0) < minPlainWrites)) return item
+    const isSettled = scope.nowMs - Date.parse(item.at) > settleMs || !/helm/i.test(manager ?? 'helm')
+    const age = isSettled || !isKubernetesObject(item) ? null : Math.floor(scope.nowMs / recheckMs)
+    // A new redaction rule changes `redacted` or the summary, so the names of hidden fields are not served again.
+    const id = digestOf(
+      cluster.id,
+      epoch,
+      revision,
+      ordinal,
+      item.at,
+      item.by,
+      item.redacted,
+      item.summary,
+      automation,
+      age,
+    )
+    let grouping = known.get(id)
+    if (grouping === undefined) {
+      scope.signal?.throwIfAborted()
+      grouping =
+        typeof item.key === 'string' ? await groupingOf(historyOf(epoch, item.key), item, item.key, automation) : {}
+      known.set(id, grouping, JSON.stringify(grouping).length)
+    }
+    return grouping.operation || grouping.rewrite ? { ...item, grouping } : item
+  })
+}
+
+async function groupingOf(history: ObjectHistory, item: Change, key: string, automation: readonly string[]) {
+  const grouping: ChangeGrouping = {}
+  const isObject = isKubernetesObject(item)
+  const mayJoin = isObject && mayJoinOperation(item)
+  const row = mayJoin || item.op === 'update' ? await history.rowAt(key, BigInt(item.revision)) : null
+  if (row === null || String(row.revision) !== item.revision || history.isRelisted(row)) return grouping
+  const authors = item.by && candidatesOf(item.by).map(({ user, actingAs }) => [user, actingAs])
+  const idOf = (...parts: unknown[]) => digestOf(history.cluster.id, item.epoch, history.root, authors, parts)
+  const writer = mayJoin ? await writerOf(history, await readObjectChange(history, row)) : null
+  if (writer !== null) {
+    const { tool, title, atMs } = writer
+    grouping.operation = { writer: idOf(writer.id), tool, title, atMs }
+  }
+  if (item.op !== 'update' || writer?.tool === 'helm') return grouping
+  const fields = await (isObject ? fieldsOfObject : fieldsOfPlainKey)(history, row)
+  if (fields === null) return grouping
+  // Without a field manager, nothing says that two keys have the same writer.
+  const id = idOf(item.manager ?? [key], item.resource, fields)
+  grouping.rewrite = { id, fields }
+  if (!item.redacted && isByAutomation(item, automation))
+    grouping.rewrite.heartbeat = row.isNamedHeartbeat ? 'named' : 'possible'
+  return grouping
+}
+
+async function fieldsOfObject(history: ObjectHistory, row: ChangeRow): Promise<string[] | null> {
+  const { before, after } = await readObjectChange(history, row)
+  return before && after && changedPaths(changeOfObject(before.object, after.object))
+}
+
+/** A value without fields is never folded, because an edit of it looks like any other write. */
+async function fieldsOfPlainKey({ scope, cluster }: ObjectHistory, row: ChangeRow): Promise<string[] | null> {
+  const { fields } = await changedFields(scope.reader, cluster, row)
+  if (fields.some(({ path }) => path === '' || path === 'base64')) return null
+  return fields.length === 0 || fields.length > maxChangedPaths ? null : fields.map(({ path }) => path).sort()
+}
