@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import {
   type Channel,
   type ChannelInput,
+  channelPlaceholders,
   channelTarget,
   type InputOf,
   missingField,
@@ -16,7 +17,6 @@ import { isSecretSet, keepSecrets, splitTarget } from '../notify/channels/channe
 import type { DecryptedChannel } from '../notify/channels/decryptedChannel'
 import { decryptChannel, loadChannels } from '../notify/channels/loadChannels'
 import { sealSecrets } from '../notify/channels/sealedSecrets'
-import { channelPlaceholders } from '../notify/message/messageText'
 import { policyOf } from '../notify/network/addressRules'
 import { blockedTarget } from '../notify/network/blockedTarget'
 import { systemResolve } from '../notify/network/checkedTarget'

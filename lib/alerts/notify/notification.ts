@@ -24,6 +24,8 @@ export const notifiedAlert = z.object({
   threshold: z.number(),
   comparison: z.string(),
   unit: z.string(),
+  /** The earliest time at which the rule's measure shows the problem. */
+  activeMs: z.number().optional(),
   startsMs: z.number(),
   endsMs: z.number().nullable(),
   runbookUrl: z.string().nullable(),
@@ -33,6 +35,12 @@ export const notifiedAlert = z.object({
   health: z.string().optional(),
   /** The likely cause or related events. Payloads and channel templates also call this field `surroundings`. */
   surroundings: z.string().optional(),
+  /** When the incident or the elections began and ended. An alert fires and resolves later than that. */
+  event: z.object({ fromMs: z.number(), toMs: z.number().nullable() }).optional(),
+  /** The line of `surroundings` that reports an incident's leader churn. A shortened message keeps it. */
+  churn: z.string().optional(),
+  /** The operation that a change belongs to, such as a Helm upgrade. */
+  operation: z.object({ id: z.string(), title: z.string() }).optional(),
   /** In a correction, the title of the cause that the previous message gave. */
   earlierCause: z.string().optional(),
   /** True if `earlierCause` is still a cause, and the message reports another one. */
@@ -89,6 +97,7 @@ export function notifiedAlertOf(alert: AcknowledgeableAlert): NotifiedAlert {
     threshold: alert.threshold,
     comparison: alert.comparison,
     unit: alert.unit,
+    activeMs: alert.activeMs,
     startsMs: alert.startsMs ?? alert.activeMs,
     endsMs: alert.endsMs,
     runbookUrl: alert.runbookUrl,
@@ -116,13 +125,15 @@ export function detailLines(alert: NotifiedAlert): string[] {
  * a custom rule are passed on unchanged.
  */
 export function annotationsOf(alert: NotifiedAlert): Record<string, string> {
-  const { summary, health, surroundings, annotations } = alert
+  const { summary, health, surroundings, event, annotations } = alert
   const isCustom = annotations.description !== undefined && runbookOf(alert.rule) === null
   const description = isCustom ? '' : detailLines(alert).join('\n')
   return {
     summary,
     ...(health && { health }),
     ...(surroundings && { surroundings }),
+    ...(event && { began_at: isoOf(event.fromMs) }),
+    ...(event?.toMs != null && { ended_at: isoOf(event.toMs) }),
     ...annotations,
     ...(description && { description }),
   }

@@ -4,6 +4,7 @@ import { time } from '../api/common'
 import { labelMatcher } from './alertExpression'
 import { severity } from './alertRule'
 import { type ChannelField, type ChannelTarget, channelKindNames, fieldsOf } from './channelKinds'
+import { jsonBodyProblem } from './channelTemplate'
 
 /**
  * Schemas for notification channels. Secrets are write-only. A response contains `secretSet` instead, and a PUT without
@@ -27,6 +28,18 @@ const fieldSchemas: Readonly<Record<ChannelField['type'], z.ZodType>> = {
       .string('a positive integer')
       .trim()
       .regex(/^[1-9]\d{0,14}$/, 'a positive integer'),
+  ),
+  json: z.preprocess(
+    // YAML parses JSON without quotes around it as a mapping.
+    (value) => (typeof value === 'object' && value !== null ? JSON.stringify(value) : value),
+    z
+      .string()
+      .trim()
+      .max(8_000, { abort: true })
+      .superRefine((body, context) => {
+        const message = jsonBodyProblem(body)
+        if (message !== null) context.addIssue({ code: 'custom', message })
+      }),
   ),
   host: z.string('a mail server host name is required').min(1, 'a mail server host name is required').max(253),
   port: z.number().int().min(1).max(65_535).default(587),
@@ -133,6 +146,13 @@ export const channelInput = z.strictObject({
     .max(10)
     .default([])
     .describe('Periods without notifications. Delayed notifications are sent when the period ends.'),
+  timeZone: z
+    .string()
+    .trim()
+    .max(60)
+    .refine(isTimeZone, 'a time zone such as Europe/Berlin')
+    .optional()
+    .describe('IANA time zone of the times in a message, such as Europe/Berlin. Defaults to UTC.'),
   template: z
     .object({
       title: z.string().max(1_000).optional().describe('Template for the notification title.'),

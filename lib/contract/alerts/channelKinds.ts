@@ -25,6 +25,8 @@ interface FieldTypes {
   readonly id: string
   /** A positive integer, kept as text. */
   readonly numericId: string
+  /** A JSON document with placeholders. */
+  readonly json: string
   readonly host: string
   readonly port: number
   readonly encryption: 'starttls' | 'implicit' | 'none'
@@ -59,6 +61,13 @@ export const channelKinds = {
         type: 'text',
         hint: 'Key for the HMAC-SHA256 signature of the timestamp and body.',
         secret: 'kept',
+        optional: true,
+      },
+      {
+        name: 'body',
+        label: 'JSON body',
+        type: 'json',
+        hint: 'Replaces the Alertmanager format, for services such as Google Chat, DingTalk and Feishu. Inserted values are escaped.',
         optional: true,
       },
     ],

@@ -22,6 +22,7 @@ export interface ChannelDraft {
   readonly repeatInterval: string
   readonly sendResolved: boolean
   readonly quietHours: readonly QuietHours[]
+  readonly timeZone: string
   readonly title: string
   readonly body: string
 }
@@ -42,6 +43,7 @@ export const newChannel: ChannelDraft = {
   repeatInterval: '4 h',
   sendResolved: true,
   quietHours: [],
+  timeZone: '',
   title: '',
   body: '',
 }
@@ -68,6 +70,7 @@ export function draftOf(channel: Channel): ChannelDraft {
     repeatInterval: formatInterval(channel.repeatIntervalMs),
     sendResolved: channel.sendResolved,
     quietHours: channel.quietHours,
+    timeZone: channel.timeZone ?? '',
     title: channel.template.title ?? '',
     body: channel.template.body ?? '',
   }
@@ -89,6 +92,7 @@ export function bodyOf(draft: ChannelDraft): Input<'createChannel'>['body'] {
     repeatIntervalMs: parseIntervalMs(draft.repeatInterval) ?? draft.repeatInterval,
     sendResolved: draft.sendResolved,
     quietHours: draft.quietHours,
+    timeZone: draft.timeZone.trim() || undefined,
     template: { ...(title === '' ? {} : { title }), ...(body === '' ? {} : { body }) },
   }
   return fields as Input<'createChannel'>['body']

@@ -22,9 +22,9 @@ export function splitTarget(target: ChannelTarget): SplitTarget {
   for (const [name, value] of Object.entries(target)) {
     if (value === undefined) continue
     if (names.includes(name)) secrets[name] = String(value)
-    else if (name === 'url' && new URL(String(value)).search !== '') {
+    else if (name === 'url' && shownUrl(String(value), target) !== value) {
       secrets.url = String(value)
-      shown.url = shownUrl(String(value))
+      shown.url = shownUrl(String(value), target)
     } else shown[name] = value
   }
   return { shown: { ...shown, kind: target.kind }, secrets }
@@ -51,8 +51,12 @@ export function keepSecrets(
   const before = new Map<string, unknown>(Object.entries(stored))
   const target = new Map<string, unknown>(Object.entries(changed))
   const storedUrl = before.get('url')
-  if (typeof storedUrl === 'string' && target.get('url') === shownUrl(storedUrl)) target.set('url', storedUrl)
   let moved: string | null = null
+  if (typeof storedUrl === 'string' && target.get('url') === shownUrl(storedUrl, stored)) {
+    target.set('url', storedUrl)
+    // Otherwise, removing the body would reveal the path.
+    if (hasSecretPath(stored) && !hasSecretPath(changed) && new URL(storedUrl).pathname !== '/') moved = 'url'
+  }
   for (const { name, secret } of fieldsOf(changed.kind)) {
     if (secret === undefined || target.get(name) !== undefined || before.get(name) === undefined) continue
     target.set(name, before.get(name))
@@ -61,8 +65,12 @@ export function keepSecrets(
   return { target: Object.fromEntries(target), moved }
 }
 
-function shownUrl(url: string): string {
+/** A webhook with its own body usually posts to a chat service, and some of those have their token in the path. */
+const hasSecretPath = (target: ChannelTarget) => target.kind === 'webhook' && target.body !== undefined
+
+function shownUrl(url: string, target: ChannelTarget): string {
   const parsed = new URL(url)
+  if (hasSecretPath(target) && parsed.pathname !== '/') return `${parsed.origin}/…`
   return parsed.search === '' ? url : `${parsed.origin}${parsed.pathname}?…`
 }
 
@@ -77,7 +85,9 @@ export function secretsIn(target: ChannelTarget): string[] {
   const values = secretNames(target.kind).map((name) => Reflect.get(target, name))
   const url = 'url' in target && target.url !== undefined ? new URL(target.url) : null
   const parts = url === null ? [] : [url.search.slice(1), url.pathname.slice(1), ...url.searchParams.values()]
-  return [...values, ...parts].filter((text) => typeof text === 'string' && text.length >= minSecretLength)
+  // A short last segment is a word such as "send" instead of a token.
+  const token = hasSecretPath(target) ? url?.pathname.match(/[^/]{12,}$/)?.[0] : undefined
+  return [...values, ...parts, token].filter((text) => typeof text === 'string' && text.length >= minSecretLength)
 }
 
 /** Redacting shorter strings would remove ordinary words. */

@@ -6,12 +6,13 @@ import { factsHeading } from '../../../format/incidentFacts'
 import { formatBytes } from '../../../format/units'
 import { causesOf } from '../../../incidents/elections/causesOf'
 import type { ElectionCause } from '../../../incidents/elections/rankElection'
+import { findIncidents } from '../../../incidents/findIncidents'
 import { mainPrefix } from '../../../query/members/quota'
 import type { ClusterRow, LeaderChangeInput, StoreReader } from '../../../store'
 import { windowMsOf } from '../../rules/ruleWindow'
 import { topicOf } from '../../rules/topicOf'
 import type { NotifiedAlert } from '../notification'
-import { utcTime } from './incidentText'
+import type { TimeFormat } from './zonedTime'
 
 interface ExplainInput {
   readonly reader: StoreReader
@@ -20,6 +21,7 @@ interface ExplainInput {
   readonly rule: AlertRuleInput
   readonly alert: NotifiedAlert
   readonly nowMs: number
+  readonly clock: TimeFormat
 }
 
 /** How long a rule's condition can lag behind the event that caused it, because metrics are scraped at intervals. */
@@ -64,15 +66,31 @@ async function leaderChurnCause(input: ExplainInput): Promise<string | null> {
   const unknown = commonest ? 'The cause of most changes is unknown.' : 'The cause is unknown.'
   const elections = candidates.map((change, at) => {
     const own = causeOfEach[at]
-    return `- ${describeLeaderChange(change)} ${own ? causeText(own) : 'The cause is unknown.'}`
+    return `- ${describeLeaderChange(change, input.clock)} ${own ? causeText(own) : 'The cause is unknown.'}`
   })
+  const explained = cause && candidates[causeOfEach.indexOf(cause)]
+  const check = (explained && (await findingInLog(input, explained))) ?? cause?.check
   const overall = [
     cause === undefined ? unknown : causeText(cause),
-    ...(cause?.check ? [cause.check.replaceAll('`', '')] : []),
+    ...(check ? [check.replaceAll('`', '')] : []),
     // The summary has the count from when the alert fired, which can be minutes before it is sent.
-    `Changes by now (${utcTime(input.nowMs)}): ${counts.join(', ')}.`,
+    `Changes by now (${input.clock(input.nowMs)}): ${counts.join(', ')}.`,
   ].join(' ')
   return [overall, ...elections].join('\n')
+}
+
+/** If an incident has already drawn on the old leader's log, its finding replaces the advice to read that log. */
+async function findingInLog(input: ExplainInput, { atMs, fromName }: LeaderChangeInput): Promise<string | undefined> {
+  const range = { fromMs: atMs - detectionLagMs, toMs: atMs + detectionLagMs }
+  const incidents = await findIncidents(input, input.row, range, 20).catch(() => [])
+  const cause = incidents
+    .filter(({ leaderChanges }) => leaderChanges.some(({ at }) => Date.parse(at) === atMs))
+    .flatMap(({ causes }) => causes)
+    .find(
+      ({ members, evidence }) =>
+        members.includes(fromName ?? '') && evidence.some(({ source, supports }) => source === 'log' && supports),
+    )
+  return cause && `From the log of ${fromName}: ${cause.title}. ${cause.check ?? cause.nextStep}`
 }
 
 /** Lists the member failures and the leader change just before the alert fired. They may be its cause or its effect. */
@@ -87,8 +105,8 @@ async function memberEvents(input: ExplainInput): Promise<string | null> {
     (one) => one.state === 'down' && one.fromMs > fromMs && one.fromMs <= alert.startsMs,
   )
   const sentences = [
-    ...down.map((one) => `${one.name} stopped responding at ${utcTime(one.fromMs)}.`),
-    ...(change === undefined ? [] : [describeLeaderChange(change)]),
+    ...down.map((one) => `${one.name} stopped responding at ${input.clock(one.fromMs)}.`),
+    ...(change === undefined ? [] : [describeLeaderChange(change, input.clock)]),
     ...(cause === null ? [] : [causeText(cause)]),
   ]
   return sentences.length === 0 ? null : `Related events: ${sentences.join(' ')}`
@@ -127,7 +145,7 @@ async function firstCause({ reader, row, nowMs }: ExplainInput, change: LeaderCh
 const causeText = ({ fact, evidence }: ElectionCause) =>
   `${fact ? `${factsHeading}: ${fact.text} ` : ''}${likelyCauseLabel}: ${evidence}.`
 
-function describeLeaderChange({ fromName, toName, atMs }: LeaderChangeInput): string {
+function describeLeaderChange({ fromName, toName, atMs }: LeaderChangeInput, clock: TimeFormat): string {
   const event = fromName === null || fromName === toName ? 'was elected' : `replaced ${fromName} as`
-  return `${toName} ${event} leader at ${utcTime(atMs)}.`
+  return `${toName} ${event} leader at ${clock(atMs)}.`
 }

@@ -1,155 +1,93 @@
-import { escapeBidi } from '../../../core/text/escapeBidi'
-import { fillTemplate, valueText } from '../../rules/template'
-import {
-  alertUrl,
-  changeUrlOf,
-  type DecryptedChannel,
-  type Delivery,
-  recoveryUrlOf,
-  runbookUrlOf,
-} from '../channels/decryptedChannel'
-import { commonLabels, detailLines, isoOf, type NotifiedAlert } from '../notification'
+import type { DecryptedChannel, Delivery } from '../channels/decryptedChannel'
+import { detailLines, type NotifiedAlert } from '../notification'
+import { churnLines, omissionLines } from './closingText'
+import { byImportance, type Entry, entriesOf } from './entries'
+import { entryText, oneLine } from './entryText'
+import { shorten } from './shorten'
+import { titleText } from './titleText'
 
 /** A notification as plain text, for receivers that display text. */
 export interface MessageText {
   /** A single line. */
   readonly title: string
-  /** One text per alert. */
-  readonly parts: readonly string[]
-  /** The number of alerts that the title counts but `parts` omits. */
-  readonly omitted: number
+  /** What the title is about. A link for the whole message leads to its alert. */
+  readonly lead: Entry
+  readonly entries: readonly EntryText[]
+  /** Accounts for what the entries omit. It is empty if they omit nothing. */
+  readonly closing: string
 }
 
-/** A message lists at most this many alerts, and only counts the rest. */
-const partsLimit = 20
-const titleLimit = 250
+interface EntryText {
+  readonly alert: NotifiedAlert
+  /** A single line for the title of a card. */
+  readonly heading: string
+  readonly text: string
+}
 
-/** The placeholders of a channel template, in addition to `labels.NAME`. */
-export const channelPlaceholders = [
-  'value',
-  'threshold',
-  'cluster',
-  'rule',
-  'severity',
-  'status',
-  'summary',
-  'health',
-  'surroundings',
-  'count',
-  'startsAt',
-  'endsAt',
-  'url',
-  'runbookUrl',
-] as const
+interface MessageLimits {
+  readonly titleLength?: number
+  /** Whether the service accepts the message. A sender measures it after escaping, in the service's own unit. */
+  readonly fits?: (message: MessageText) => boolean
+}
 
-export function messageText(channel: DecryptedChannel, { notification, externalUrl }: Delivery): MessageText {
-  const { reason } = notification
-  const alerts = newestChangesFirst(notification.alerts)
-  const firing = alerts.filter((alert) => alert.firing).length
-  const state =
-    reason === 'test' ? 'TEST' : reason === 'updated' ? 'UPDATE' : firing > 0 ? `FIRING:${firing}` : 'RESOLVED'
-  const [first] = alerts
-  const { title, body } = channel.template
-  const filled = (text: string, alert: NotifiedAlert) =>
-    fillTemplate(text, { plain: templateValues(alert, alerts.length, externalUrl), labels: alert.labels })
-  const isTest = reason === 'test'
-  const subject = isTest ? first?.summary : subjectOf(alerts)
-  // A correction is marked even with a template, because it would otherwise look like a second page.
-  const mark = reason === 'updated' ? `[${state}] ` : ''
-  const rawTitle = title === undefined || first === undefined ? `[${state}] ${subject}` : mark + filled(title, first)
-  // Line breaks would end an e-mail header.
-  const line = truncate(
-    escapeBidi(rawTitle)
-      .replace(/[\p{Cc}\s]+/gu, ' ')
-      .trim(),
-    titleLimit,
-  )
-  const isInTitle = ({ summary }: NotifiedAlert) => title === undefined && alerts.length === 1 && line.endsWith(summary)
-  // Alerts of one group usually have the same health and cause lines, so print those only for the first alert.
-  const firstDetails = first === undefined ? [] : detailLines(first)
-  const linesOf = (alert: NotifiedAlert) => [
-    ...(isInTitle(alert) ? [] : [`${alert.firing ? 'FIRING' : 'RESOLVED'} ${alert.severity}: ${alert.summary}`]),
-    ...detailLines(alert).filter((detail) => alert === first || !firstDetails.includes(detail)),
-    ...(isTest ? [`Details: ${alertUrl(externalUrl, alert)}`] : referenceLines(alert, externalUrl)),
-  ]
-  const shown = alerts.slice(0, partsLimit)
-  return {
-    title: line,
-    parts: shown.map((alert) => escapeBidi(body === undefined ? linesOf(alert).join('\n') : filled(body, alert))),
-    omitted: alerts.length - shown.length,
+/** A message lists at most this many entries, and only counts the rest. */
+const entriesLimit = 20
+const lineLength = 250
+/** The numbers of characters that are tried in turn for the prose of an entry. */
+const rooms = [16_000, 8_000, 4_000, 3_000, 2_200, 1_600, 1_100, 700, 400, 200, 100]
+
+/**
+ * Writes the fullest message that fits. This is the only place that decides what a message omits. It gives up whole
+ * entries first, then the details of the last one left, and only then the names of authors.
+ */
+export function messageText(
+  channel: DecryptedChannel,
+  delivery: Delivery,
+  { titleLength = lineLength, fits = () => true }: MessageLimits = {},
+): MessageText {
+  const context = { ...delivery, channel }
+  const { alerts } = delivery.notification
+  const all = entriesOf(alerts)
+  const ranked = byImportance(all)
+  const [lead] = ranked
+  if (lead === undefined) throw new Error('A notification needs at least one alert.')
+  const title = titleText(lead, context, titleLength)
+  const inTitle = channel.template.title === undefined && all.length === 1 && title.endsWith(lead.summary)
+
+  const written = (entry: Entry, room: number): EntryText => {
+    // Alerts of one group usually have the same health and cause lines, so only the first has them.
+    const stated = entry !== lead ? detailLines(lead.alert) : inTitle ? [lead.summary] : []
+    const heading = shorten(oneLine(entry.summary), lineLength)
+    return { alert: entry.alert, heading, text: entryText(entry, context, stated, room) }
   }
-}
-
-/** A later message of a rule about changes must lead with its news, because it still has the earlier changes. */
-function newestChangesFirst(alerts: readonly NotifiedAlert[]): readonly NotifiedAlert[] {
-  if (alerts.some(({ annotations }) => annotations.change_id === undefined)) return alerts
-  return alerts.toSorted((a, b) => Number(b.firing) - Number(a.firing) || b.startsMs - a.startsMs)
-}
-
-/** Cuts text to a length, but not inside a surrogate pair. Receivers reject half a character as invalid Unicode. */
-export function truncate(text: string, length: number): string {
-  return text.slice(0, length).replace(/[\ud800-\udbff]$/, '')
-}
-
-function subjectOf(alerts: readonly NotifiedAlert[]): string {
-  const [only] = alerts.length === 1 ? alerts : []
-  const lead = alerts.find(({ firing }) => firing) ?? alerts[0]
-  if (lead?.summary.startsWith(`${lead.cluster}: `)) {
-    // The severities of one incident are separate alerts, but one problem.
-    const isOther = (one: NotifiedAlert) =>
-      one !== lead && (lead.labels.incident === undefined || one.labels.incident !== lead.labels.incident)
-    const others = alerts.filter((one) => one.firing === lead.firing && isOther(one)).length
-    return others === 0 ? lead.summary : `${lead.summary} (and ${others} more)`
+  /** `texts` belong to the first entries of `ranked`. */
+  const messageOf = (texts: readonly EntryText[], maxAuthors = alerts.length): MessageText => {
+    const byEntry = new Map(texts.map((text, at) => [ranked[at], text]))
+    const omitted = ranked.slice(texts.length).flatMap((entry) => entry.alerts)
+    const closing = [
+      ...omissionLines(omitted, delivery.externalUrl, maxAuthors),
+      ...churnLines(alerts, texts.map(({ text }) => text).join('\n')),
+    ].join('\n')
+    return { title, lead, entries: all.flatMap((entry) => byEntry.get(entry) ?? []), closing }
   }
-  const { alertname, cluster } = commonLabels(alerts.map((alert) => alert.labels))
-  const rules = new Set(alerts.map((alert) => alert.rule)).size
-  const subject = alertname ?? `${rules} rules`
-  const where = cluster === undefined ? '' : ` on ${cluster}`
-  return only === undefined ? `${subject}${where}` : `${subject}${where}: ${only.summary}`
-}
 
-function referenceLines(alert: NotifiedAlert, externalUrl: string): string[] {
-  const limit =
-    alert.comparison === 'any' ? '' : `, threshold ${alert.comparison} ${valueText(alert.threshold, alert.unit)}`
-  const measured = valueText(alert.value, alert.unit) + limit
-  const { acknowledged, firing, startsMs, endsMs } = alert
-  const period =
-    firing || endsMs === null ? `Firing since ${isoOf(startsMs)}` : `Fired from ${isoOf(startsMs)} to ${isoOf(endsMs)}`
-  const runbookUrl = runbookUrlOf(externalUrl, alert)
-  const recoveryUrl = recoveryUrlOf(externalUrl, alert)
-  const changeUrl = changeUrlOf(externalUrl, alert)
-  return [
-    ...(changeUrl === null ? [] : [`Diff: ${changeUrl}`]),
-    ...(recoveryUrl === null ? [] : [`Recovery plan: ${recoveryUrl}`]),
-    `Details: ${alertUrl(externalUrl, alert)}`,
-    ...(runbookUrl === null ? [] : [`Runbook: ${runbookUrl}`]),
-    `Rule: ${alert.rule} (${alert.severity}) on ${alert.cluster}, value ${measured}`,
-    period,
-    ...(acknowledged === null
-      ? []
-      : [`Acknowledged by ${acknowledged.by}${acknowledged.note === '' ? '' : `: ${acknowledged.note}`}`]),
-  ]
-}
-
-function templateValues(
-  alert: NotifiedAlert,
-  count: number,
-  externalUrl: string,
-): Record<(typeof channelPlaceholders)[number], string> {
-  return {
-    value: valueText(alert.value, alert.unit),
-    threshold: valueText(alert.threshold, alert.unit),
-    cluster: alert.cluster,
-    rule: alert.rule,
-    severity: alert.severity,
-    status: alert.firing ? 'firing' : 'resolved',
-    summary: alert.summary,
-    health: alert.health ?? '',
-    surroundings: alert.surroundings ?? '',
-    count: String(count),
-    startsAt: isoOf(alert.startsMs),
-    endsAt: alert.endsMs === null ? '' : isoOf(alert.endsMs),
-    url: alertUrl(externalUrl, alert),
-    runbookUrl: runbookUrlOf(externalUrl, alert) ?? '',
+  const minRoom = Math.min(...rooms)
+  const texts = ranked.slice(0, entriesLimit).map((entry) => {
+    const fitsAlone = (text: EntryText) =>
+      fits(entry === lead ? messageOf([text]) : { title, lead, entries: [text], closing: '' })
+    return written(entry, rooms.find((room) => fitsAlone(written(entry, room))) ?? minRoom)
+  })
+  for (let count = texts.length; count > 0; count--) {
+    const message = messageOf(texts.slice(0, count))
+    if (fits(message)) return message
   }
+  for (let authors = alerts.length; authors > 0; authors = Math.floor(authors * 0.9)) {
+    const message = messageOf(texts.slice(0, 1), authors)
+    if (fits(message)) return message
+  }
+  return messageOf([], 0)
 }
+
+/** The message without its title, for receivers that have no cards. */
+export const bodyText = ({ entries, closing }: MessageText): string =>
+  [...entries.map(({ text }) => text), ...(closing === '' ? [] : [closing])].join('\n\n')

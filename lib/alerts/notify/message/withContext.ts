@@ -1,8 +1,9 @@
-import type { Cluster, Incident } from '../../../contract'
+import { type Cluster, type Incident, isChangeEvent } from '../../../contract'
 import type { FailureLog } from '../../../core/failureLog'
 import { clusterHealth, clusterProblems, formatHealth, quotaProblems, timeToQuota } from '../../../format/clusterHealth'
 import { needsRecovery } from '../../../format/recovery/needsRecovery'
 import { severityRank } from '../../../format/severity'
+import { operationsOfChanges } from '../../../query/changes/operationsOfChanges'
 import { clusterOf } from '../../../query/common/scope'
 import { clusterItem } from '../../../query/service/clusters'
 import type { StoreReader } from '../../../store'
@@ -14,15 +15,27 @@ import { hasCauseEnded } from '../incidents/corrections'
 import { countsLeaderChanges, explains } from '../incidents/explains'
 import { recentIncidents } from '../incidents/incidentAlerts'
 import type { NotificationReason, NotifiedAlert } from '../notification'
+import { type EventTimes, eventTimes } from './eventTimes'
 import { explain } from './explain'
-import { causeLine, incidentText, utcTime } from './incidentText'
+import { causeLine, churnLine, incidentText } from './incidentText'
 import { problemContext } from './problemContext'
 import { workloadContext } from './workloadContext'
+import { clockIn, type TimeFormat } from './zonedTime'
 
-export type WithContext = (alert: NotifiedAlert, reason?: NotificationReason) => Promise<NotifiedAlert>
+/** The message that an alert is part of. */
+interface Message {
+  readonly timeZone?: string | undefined
+  readonly alerts: readonly NotifiedAlert[]
+}
+
+export type WithContext = (
+  alert: NotifiedAlert,
+  reason?: NotificationReason,
+  message?: Message,
+) => Promise<NotifiedAlert>
 
 /** The fields of an alert that are set or replaced once its likely cause is known. */
-type Explanation = Partial<Pick<NotifiedAlert, 'surroundings' | 'summary' | 'annotations' | 'needsRecovery'>>
+type Explanation = Partial<Pick<NotifiedAlert, 'surroundings' | 'summary' | 'annotations' | 'needsRecovery' | 'churn'>>
 
 const problemsLimit = 3
 /** The timeout is long because the first read of a cause also loads Prisma, which takes seconds on a busy machine. */
@@ -39,14 +52,38 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
   const clusters = bestEffort<Cluster>(failureLog, 'cannot add cluster health to a notification')
   const explanations = bestEffort<Explanation | null>(failureLog, 'cannot add the cause to a notification')
   let rules: Promise<ReturnType<typeof effectiveRules>> | undefined
-  const explained = async (alert: NotifiedAlert, cluster: Cluster, isUpdate: boolean): Promise<Explanation | null> => {
+  const ruleOf = async (alert: NotifiedAlert) => {
+    rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
+    return (await rules).find((one) => one.unused === null && one.rule.name === alert.rule)?.rule
+  }
+  const times = bestEffort<EventTimes>(failureLog, 'cannot add the times of an event to a notification')
+  const timesOf = (alert: NotifiedAlert) => {
+    const { cluster, rule, threshold, activeMs, endsMs, labels } = alert
+    return times(JSON.stringify([cluster, rule, threshold, activeMs, endsMs, labels.incident]), async () =>
+      eventTimes(reader, await clusterOf(scope, cluster), alert, (await ruleOf(alert))?.measure),
+    )
+  }
+  const operations = bestEffort<ReadonlyMap<string, NotifiedAlert['operation']>>(
+    failureLog,
+    'cannot group the changes of a notification',
+  )
+  const operationOf = async ({ cluster, annotations }: NotifiedAlert, { alerts }: Message) => {
+    const ids = alerts.filter((one) => one.cluster === cluster).flatMap((one) => one.annotations.change_id ?? [])
+    const found = await operations(`${cluster} ${ids}`, () => operationsOfChanges(scope, cluster, ids))
+    return found?.get(annotations.change_id ?? '')
+  }
+  const explained = async (
+    alert: NotifiedAlert,
+    cluster: Cluster,
+    isUpdate: boolean,
+    clock: TimeFormat,
+  ): Promise<Explanation | null> => {
     const { problem } = alert.annotations
     const ofProblem = problem === undefined ? null : await problemContext(scope, cluster.name, problem)
     if (ofProblem !== null) return { surroundings: ofProblem }
     const ofWorkload = await workloadContext(scope, alert)
     if (ofWorkload !== null) return { surroundings: ofWorkload }
-    rules ??= reader.alertRules().then((rows) => effectiveRules(builtInRules, rows))
-    const rule = (await rules).find((one) => one.unused === null && one.rule.name === alert.rule)?.rule
+    const rule = await ruleOf(alert)
     const row = await clusterOf(scope, cluster.name)
     if (rule === undefined) return null
     // Replace the summary too, because the cause or forecast may have changed since the rule was evaluated.
@@ -63,7 +100,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
           !countsLeaderChanges(rule.measure) &&
           explains(one, rule.measure, alert.labels),
       )
-      const lines = [milder && causeLine(milder), await explain({ reader, row, cluster, rule, alert, nowMs })]
+      const lines = [milder && causeLine(milder), await explain({ reader, row, cluster, rule, alert, nowMs, clock })]
       const surroundings = lines.filter((line) => line).join('\n') || null
       const forecast = rule.annotations.summary === quotaFullSummary ? timeToQuota(cluster, nowMs) : null
       return surroundings === null
@@ -87,22 +124,32 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const specific = Object.entries(annotations).filter(([, text]) => text !== incidentDescription)
     const recovery = incident.to === null && needsRecovery(incident) && { needsRecovery: true }
     const isOutdated = isUpdate && (await hasCauseEnded(reader, row, incident, nowMs))
-    const surroundings = incidentText(isOutdated ? withoutAdvice(incident) : incident)
-    return { surroundings, summary, annotations: Object.fromEntries(specific), ...recovery }
+    const surroundings = incidentText(isOutdated ? withoutAdvice(incident) : incident, clock)
+    return { surroundings, churn: churnLine(incident), summary, annotations: Object.fromEntries(specific), ...recovery }
   }
-  return async (alert, reason) => {
+  return async (alert, reason, message = { alerts: [alert] }) => {
+    const clock = clockIn(message.timeZone)
     const isUpdate = reason === 'updated'
     const cluster = await clusters(alert.cluster, async () => clusterItem(scope, await clusterOf(scope, alert.cluster)))
     if (cluster === null) return alert
     const { incident, kind, member = null } = alert.labels
     const subject = alert.annotations.problem ?? incident ?? (kind === undefined ? member : alert.labels)
-    const key = JSON.stringify([alert.cluster, alert.rule, alert.severity, alert.startsMs, subject, isUpdate])
-    const explanation = alert.firing ? await explanations(key, () => explained(alert, cluster, isUpdate)) : null
+    const key = JSON.stringify([
+      alert.cluster,
+      alert.rule,
+      alert.severity,
+      alert.startsMs,
+      subject,
+      isUpdate,
+      message.timeZone,
+    ])
+    const explanation = alert.firing ? await explanations(key, () => explained(alert, cluster, isUpdate, clock)) : null
     return {
       ...alert,
-      health: healthLine(cluster, nowMs, explanation?.surroundings ?? ''),
+      health: healthLine(cluster, nowMs, explanation?.surroundings ?? '', clock),
       ...(alert.firing && cluster.quorum.state === 'lost' && { needsRecovery: true }),
       ...explanation,
+      ...(isChangeEvent(alert) ? { operation: await operationOf(alert, message) } : await timesOf(alert)),
     }
   }
 }
@@ -114,7 +161,7 @@ function withoutAdvice(incident: Incident): Incident {
 }
 
 /** The line includes its time, because a receiver that was down gets the notification later. */
-function healthLine(current: Cluster, nowMs: number, surroundings: string): string {
+function healthLine(current: Cluster, nowMs: number, surroundings: string, clock: TimeFormat): string {
   // Omit the quota forecast from the health line if `surroundings`, the next line, already contains it.
   const isRepeated = quotaProblems(current, nowMs).some(({ label }) => surroundings.includes(label))
   const cluster = isRepeated ? { ...current, quota: { ...current.quota, fullAt: null } } : current
@@ -123,7 +170,7 @@ function healthLine(current: Cluster, nowMs: number, surroundings: string): stri
   const sentences = findings.map((one, at) =>
     findings.slice(0, at).some((earlier) => formatHealth(earlier).includes(one.label)) ? one.detail : formatHealth(one),
   )
-  return `Current health (${utcTime(nowMs)}): ${sentences.join('. ')}.`
+  return `Current health (${clock(nowMs)}): ${sentences.join('. ')}.`
 }
 
 /** Reads once per key. A failure or a timeout is logged and results in null. */

@@ -23,6 +23,8 @@ export interface PostRequest {
   readonly method?: 'POST' | 'PUT'
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
+  /** Recognizes an error in the body of a response whose status means success. */
+  readonly reportsError?: (response: string) => boolean
 }
 
 /** A response is read only up to this size, because only its start is quoted. */
@@ -68,7 +70,10 @@ export async function postJson(request: PostRequest, network: Network): Promise<
       },
       body,
     })
-    return outcomeOf(response, await textOf(response), receiver, network.nowMs())
+    const text = await textOf(response)
+    const outcome = outcomeOf(response, text, receiver, network.nowMs())
+    if (!outcome.ok || !request.reportsError?.(text)) return outcome
+    return { ...notSent(`${receiver} rejected the message: ${quote(text)}.`), status: outcome.status }
   } catch (error) {
     if (error instanceof BlockedTargetError) return notSent(error.message)
     if (timeout.aborted) return notSent(`${receiver} did not respond within ${network.timeoutMs / 1_000} s.`)
@@ -93,16 +98,19 @@ async function textOf(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString('utf8')
 }
 
+const quote = (text: string) =>
+  text
+    .replace(/[\p{Cc}\s]+/gu, ' ')
+    .trim()
+    .slice(0, quotedCharacters)
+
 function outcomeOf(response: IncomingMessage, text: string, host: string, nowMs: number): SendOutcome {
   const status = response.statusCode ?? 0
   if (status >= 200 && status < 300) return sent(status, `${host} returned HTTP ${status}.`)
   if (status >= 300 && status < 400) {
     return notSent(`${host} returned HTTP ${status}. Redirects are not followed, so use the final URL.`, { status })
   }
-  const quoted = text
-    .replace(/[\p{Cc}\s]+/gu, ' ')
-    .trim()
-    .slice(0, quotedCharacters)
+  const quoted = quote(text)
   return notSent(`${host} returned HTTP ${status}${quoted === '' ? '' : `: ${quoted}`}.`, {
     status,
     refused: permanentFailureStatuses.has(status),

@@ -1,45 +1,47 @@
 import { alertUrl, type Sender } from '../channels/decryptedChannel'
-import { messageText, truncate } from '../message/messageText'
+import { type MessageText, messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { notSent } from '../sendOutcome'
 
-/** Discord accepts at most ten embeds and 6,000 characters in total. */
+/** Discord accepts ten embeds with 6,000 characters in total, and 4,096 in one description. */
 const embedsLimit = 10
-const charactersLimit = 5_500
-const titleLimit = 256
+const charactersLimit = 6_000
+const descriptionLimit = 4_096
 /** The message flag SUPPRESS_NOTIFICATIONS. */
 const silentFlag = 1 << 12
 const colours = { info: 0x1565c0, warning: 0xb26a00, critical: 0xb3261e, resolved: 0x2e7d32 }
 
-/** Posts a title and one embed per alert to an incoming webhook. Alert text cannot create mentions or links. */
+/** Posts a title and one embed per entry to an incoming webhook. Alert text cannot create mentions or links. */
 export const sendDiscord: Sender<'discord'> = async (channel, delivery, network) => {
   const { url } = channel.target
   if (url === undefined) return notSent('The incoming webhook URL is not set.')
-  const { title, parts } = messageText(channel, delivery)
-  const { alerts } = delivery.notification
-  const charactersPerEmbed = Math.floor(charactersLimit / Math.min(embedsLimit, Math.max(1, parts.length)))
   // Discord rejects a message if a link's host has no dot. The link is then omitted, but the text still has the URL.
   const isLinkable = /\../.test(new URL(delivery.externalUrl).hostname)
-  const embeds = parts.slice(0, embedsLimit).flatMap((part, i) => {
-    const alert = alerts[i]
-    if (alert === undefined) return []
-    const name = truncate(alert.summary, Math.min(titleLimit, charactersPerEmbed >> 1))
-    return {
-      title: name,
+  const embedsOf = ({ entries, closing }: MessageText): { title?: string; description: string }[] => [
+    ...entries.map(({ alert, heading, text }) => ({
+      title: heading,
       ...(isLinkable && { url: alertUrl(delivery.externalUrl, alert) }),
       color: colours[alert.firing ? alert.severity : 'resolved'],
-      // A code block prevents labels from being rendered as Markdown.
-      description: `\`\`\`\n${truncate(part.replaceAll('`', '´'), charactersPerEmbed - name.length - 8)}\n\`\`\``,
-    }
-  })
-  const omitted = alerts.length - embeds.length
+      description: codeBlock(text),
+    })),
+    ...(closing === '' ? [] : [{ description: codeBlock(closing) }]),
+  ]
+  const fits = (message: MessageText) => {
+    const embeds = embedsOf(message)
+    return (
+      embeds.length <= embedsLimit &&
+      embeds.every(({ description }) => description.length <= descriptionLimit) &&
+      embeds.reduce((sum, { title = '', description }) => sum + title.length + description.length, 0) <= charactersLimit
+    )
+  }
+  const message = messageText(channel, delivery, { fits })
   return postJson(
     {
       url,
       headers: {},
       body: JSON.stringify({
-        content: omitted === 0 ? escapeMarkdown(title) : `${escapeMarkdown(title)} (and ${omitted} more)`,
-        embeds,
+        content: escapeMarkdown(message.title),
+        embeds: embedsOf(message),
         allowed_mentions: { parse: [] },
         ...(delivery.notification.reason === 'updated' && { flags: silentFlag }),
       }),
@@ -47,5 +49,8 @@ export const sendDiscord: Sender<'discord'> = async (channel, delivery, network)
     network,
   )
 }
+
+/** A code block prevents labels from being rendered as Markdown. */
+const codeBlock = (text: string) => `\`\`\`\n${text.replaceAll('`', '´')}\n\`\`\``
 
 const escapeMarkdown = (text: string) => text.replace(/[\\*_~`|>[\]()#]/g, '\\$&')

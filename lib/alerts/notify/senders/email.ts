@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { connect } from 'node:net'
 import { tlsIdentity } from '../../../core/outbound/tlsIdentity'
 import type { Sender } from '../channels/decryptedChannel'
-import { messageText } from '../message/messageText'
+import { bodyText, messageText } from '../message/messageText'
 import { BlockedTargetError, checkedAddresses, pinnedLookup } from '../network/checkedTarget'
 import { caOptions } from '../network/postJson'
 import { describeConnectionError, maxRetryDelayMs, notSent, type SendOutcome, sent } from '../sendOutcome'
@@ -22,7 +22,7 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
   const { host, port, tls, from, user, password } = channel.target
   const accepted = acceptedBy.get(delivery.key) ?? new Set()
   const to = channel.target.to.filter((address) => !accepted.has(address))
-  const { title, parts, omitted: leftOut } = messageText(channel, delivery)
+  const message = messageText(channel, delivery)
   const deadline = AbortSignal.timeout(network.timeoutMs)
   const timedOut = new Promise<never>((_resolve, reject) => {
     deadline.addEventListener('abort', () => reject(deadline.reason), { once: true })
@@ -66,12 +66,12 @@ export const sendEmail: Sender<'email'> = async (channel, delivery, network) => 
       transport.sendMail({
         from,
         to,
-        subject: title,
+        subject: message.title,
         messageId: `<${delivery.key}@etcdscope>`,
         references: thread,
         inReplyTo: thread,
         headers: { 'X-Etcdscope-Key': delivery.key, 'Auto-Submitted': 'auto-generated' },
-        text: [...parts, ...(leftOut === 0 ? [] : [`and ${leftOut} more`])].join('\n\n'),
+        text: bodyText(message),
       }),
     ])
     return recipientsOutcome(delivery.key, host, to, info)

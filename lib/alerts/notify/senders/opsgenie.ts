@@ -1,5 +1,6 @@
 import { alertUrl, type Sender } from '../channels/decryptedChannel'
-import { messageText, truncate } from '../message/messageText'
+import { bodyText, messageText } from '../message/messageText'
+import { shorten } from '../message/shorten'
 import { postJson } from '../network/postJson'
 import { notSent, type SendOutcome, sent } from '../sendOutcome'
 import { type IncidentStep, incidentSteps } from './incident'
@@ -7,6 +8,8 @@ import { type IncidentStep, incidentSteps } from './incident'
 const apiUrl = 'https://api.opsgenie.com'
 const messageLimit = 130
 const descriptionLimit = 15_000
+/** Opsgenie keeps 8,000 characters of details. The rest is left for the names and the link. */
+const labelValuesLimit = 4_000
 const priorities = { critical: 'P1', warning: 'P3', info: 'P5' } as const
 /** The key or the receiver does not allow edits. Retrying one would delay the pages that follow it. */
 const cannotEditStatuses = new Set<number | null>([403, 404, 405, 501])
@@ -15,19 +18,24 @@ const cannotEditStatuses = new Set<number | null>([403, 404, 405, 501])
 export const sendOpsgenie: Sender<'opsgenie'> = async (channel, delivery, network) => {
   const { apiKey, url = apiUrl } = channel.target
   if (apiKey === undefined) return notSent('The API key is not set.')
-  const { title, parts, omitted } = messageText(channel, delivery)
-  const { alerts, groupLabels } = delivery.notification
-  const [first] = alerts
-  const description = [...parts, ...(omitted === 0 ? [] : [`and ${omitted} more`])].join('\n\n')
+  const message = messageText(channel, delivery, {
+    titleLength: messageLimit,
+    fits: (one) => bodyText(one).length <= descriptionLimit,
+  })
+  const first = message.lead.alert
+  const labels = Object.entries(delivery.notification.groupLabels).map(([name, value], _at, { length }) => [
+    name,
+    shorten(value, Math.floor(labelValuesLimit / length)),
+  ])
   const alertOf = ({ key, severity }: IncidentStep) => ({
-    message: truncate(title, messageLimit),
+    message: message.title,
     alias: key,
-    description: truncate(description, descriptionLimit),
+    description: bodyText(message),
     priority: priorities[severity],
     source: 'etcdscope',
-    entity: first?.cluster ?? '',
+    entity: first.cluster,
     tags: ['etcdscope', severity],
-    details: { ...groupLabels, ...(first === undefined ? {} : { url: alertUrl(delivery.externalUrl, first) }) },
+    details: { ...Object.fromEntries(labels), url: alertUrl(delivery.externalUrl, first) },
   })
   const request = (path: string, body: object, method: 'POST' | 'PUT' = 'POST') =>
     postJson(

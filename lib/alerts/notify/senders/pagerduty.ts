@@ -7,16 +7,17 @@ import {
   runbookUrlOf,
   type Sender,
 } from '../channels/decryptedChannel'
-import { messageText, truncate } from '../message/messageText'
+import { bodyText, messageText } from '../message/messageText'
+import { shorten } from '../message/shorten'
 import { postJson } from '../network/postJson'
 import { isoOf } from '../notification'
 import { notSent, type SendOutcome, sent } from '../sendOutcome'
 import { type IncidentStep, incidentSteps } from './incident'
 
 const eventsUrl = 'https://events.pagerduty.com/v2/enqueue'
-const summaryLimit = 1_024
 /** PagerDuty accepts at most 512 KB. */
 const bodyLimit = 500_000
+const textBytes = 50_000
 const listedAlerts = 50
 
 /** Uses the Events API v2. */
@@ -47,9 +48,8 @@ function triggerBody(
 ): string {
   const { notification, externalUrl } = delivery
   const { alerts, groupKey, groupLabels } = notification
-  const { title } = messageText(channel, delivery)
-  const [first] = alerts
-  if (first === undefined) return JSON.stringify(event)
+  const message = messageText(channel, delivery, { fits: (one) => Buffer.byteLength(bodyText(one)) <= textBytes })
+  const first = message.lead.alert
   for (let listed = Math.min(alerts.length, listedAlerts); ; listed >>= 1) {
     const shown = alerts.slice(0, listed)
     const body = JSON.stringify({
@@ -66,15 +66,17 @@ function triggerBody(
         .filter(({ href }) => href !== null)
         .slice(0, listedAlerts),
       payload: {
-        summary: truncate(title, summaryLimit),
+        summary: message.title,
         source: first.cluster,
         severity,
         timestamp: isoOf(Math.min(...alerts.map((alert) => alert.startsMs))),
-        group: truncate(groupKey, 255),
+        group: shorten(groupKey, 255),
         class: first.rule,
         custom_details: {
           key: delivery.key,
+          text: bodyText(message),
           labels: groupLabels,
+          truncatedAlerts: alerts.length - shown.length,
           alerts: shown.map((alert) => ({
             status: alert.firing ? 'firing' : 'resolved',
             summary: alert.summary,

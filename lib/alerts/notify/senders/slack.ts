@@ -1,36 +1,34 @@
 import type { Sender } from '../channels/decryptedChannel'
-import { messageText, truncate } from '../message/messageText'
+import { type MessageText, messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import type { NotifiedAlert } from '../notification'
 import { notSent } from '../sendOutcome'
 
-const partCharacters = 2_800
+/** Slack allows 3,000 characters in a block of text, and truncates a message after 40,000. */
+const attachmentCharacters = 3_000
+const messageCharacters = 40_000
 
-/** Posts a title and one coloured attachment per alert to an incoming webhook. */
+/** Posts a title and one coloured attachment per entry to an incoming webhook. */
 export const sendSlack: Sender<'slack'> = async (channel, delivery, network) => {
   const { url, channel: slackChannel } = channel.target
   if (url === undefined) return notSent('The incoming webhook URL is not set.')
-  const { title, parts, omitted } = messageText(channel, delivery)
-  const alerts = delivery.notification.alerts
-  return postJson(
-    {
-      url,
-      headers: { 'idempotency-key': delivery.key },
-      body: JSON.stringify({
-        text: escaped(title),
-        ...(slackChannel === undefined ? {} : { channel: slackChannel }),
-        attachments: [
-          ...parts.map((part, i) => ({
-            color: colourOf(alerts[i]),
-            fallback: escaped(title),
-            text: escaped(truncate(part, partCharacters)),
-          })),
-          ...(omitted === 0 ? [] : [{ color: '#888888', text: `and ${omitted} more` }]),
-        ],
-      }),
-    },
-    network,
-  )
+  const payloadOf = ({ title, entries, closing }: MessageText) => ({
+    text: escaped(title),
+    ...(slackChannel === undefined ? {} : { channel: slackChannel }),
+    attachments: [
+      ...entries.map(({ alert, text }) => ({ color: colourOf(alert), fallback: escaped(title), text: escaped(text) })),
+      ...(closing === '' ? [] : [{ color: '#888888', text: escaped(closing) }]),
+    ],
+  })
+  const fits = (message: MessageText) => {
+    const payload = payloadOf(message)
+    return (
+      payload.attachments.every(({ text }) => text.length <= attachmentCharacters) &&
+      JSON.stringify(payload).length <= messageCharacters
+    )
+  }
+  const body = JSON.stringify(payloadOf(messageText(channel, delivery, { fits })))
+  return postJson({ url, headers: { 'idempotency-key': delivery.key }, body }, network)
 }
 
 /** Escapes Slack's control characters. Otherwise a label such as `<!channel>` would notify everyone. */
@@ -38,7 +36,7 @@ function escaped(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 }
 
-function colourOf(alert: NotifiedAlert | undefined): string {
-  if (alert === undefined || !alert.firing) return '#2e7d32'
+function colourOf(alert: NotifiedAlert): string {
+  if (!alert.firing) return '#2e7d32'
   return { info: '#1565c0', warning: '#b26a00', critical: '#b3261e' }[alert.severity]
 }

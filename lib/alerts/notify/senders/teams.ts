@@ -1,9 +1,9 @@
 import { alertUrl, type Sender } from '../channels/decryptedChannel'
-import { messageText } from '../message/messageText'
+import { type MessageText, messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { notSent } from '../sendOutcome'
 
-/** Teams accepts at most 28 KB. */
+/** Teams accepts at most 28 KB, and can measure that after converting the card to UTF-16. */
 const bodyLimit = 27_000
 const colours = { info: 'accent', warning: 'warning', critical: 'attention', resolved: 'good' } as const
 
@@ -18,10 +18,7 @@ interface Line {
 export const sendTeams: Sender<'teams'> = async (channel, delivery, network) => {
   const { url } = channel.target
   if (url === undefined) return notSent('The workflow URL is not set.')
-  const { title, parts } = messageText(channel, delivery)
-  const { alerts } = delivery.notification
-  const [first] = alerts
-  const cardOf = (shown: number) =>
+  const cardOf = ({ title, lead, entries, closing }: MessageText) =>
     JSON.stringify({
       type: 'message',
       attachments: [
@@ -35,25 +32,23 @@ export const sendTeams: Sender<'teams'> = async (channel, delivery, network) => 
             msteams: { width: 'Full' },
             body: [
               block([{ text: title, weight: 'bolder', size: 'medium' }]),
-              ...parts.slice(0, shown).map((part, i) => {
-                const alert = alerts[i]
-                const color = colours[alert?.firing === true ? alert.severity : 'resolved']
+              ...entries.map(({ alert, text: part }) => {
+                const color = colours[alert.firing ? alert.severity : 'resolved']
                 const lines = part.split('\n').map((text, line): Line => (line === 0 ? { text, color } : { text }))
                 return { type: 'Container', separator: true, items: lines.map((line) => block([line])) }
               }),
-              ...(shown === alerts.length ? [] : [block([{ text: `and ${alerts.length - shown} more` }])]),
+              ...(closing === '' ? [] : closing.split('\n').map((text) => block([{ text }]))),
             ],
-            actions:
-              first === undefined
-                ? []
-                : [{ type: 'Action.OpenUrl', title: 'Open', url: alertUrl(delivery.externalUrl, first) }],
+            actions: [{ type: 'Action.OpenUrl', title: 'Open', url: alertUrl(delivery.externalUrl, lead.alert) }],
           },
         },
       ],
     })
-  let shown = parts.length
-  while (shown > 0 && Buffer.byteLength(cardOf(shown)) > bodyLimit) shown--
-  return postJson({ url, headers: {}, body: cardOf(shown) }, network)
+  const fits = (message: MessageText) => {
+    const card = cardOf(message)
+    return Math.max(Buffer.byteLength(card), Buffer.byteLength(card, 'utf16le')) <= bodyLimit
+  }
+  return postJson({ url, headers: {}, body: cardOf(messageText(channel, delivery, { fits })) }, network)
 }
 
 const block = (lines: readonly Line[]) => ({

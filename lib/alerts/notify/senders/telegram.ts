@@ -1,5 +1,5 @@
 import type { Sender } from '../channels/decryptedChannel'
-import { messageText, truncate } from '../message/messageText'
+import { bodyText, type MessageText, messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { notSent } from '../sendOutcome'
 
@@ -10,8 +10,8 @@ const textLimit = 4_096
 export const sendTelegram: Sender<'telegram'> = async (channel, delivery, network) => {
   const { botToken, chat, topic, url = apiUrl } = channel.target
   if (botToken === undefined) return notSent('The bot token is not set.')
-  const { title, parts, omitted } = messageText(channel, delivery)
-  const rest = omitted === 0 ? [] : [`and ${omitted} more`]
+  const textOf = (message: MessageText) => `${message.title}\n\n${bodyText(message)}`
+  const text = textOf(messageText(channel, delivery, { fits: (message) => textOf(message).length <= textLimit }))
   return postJson(
     {
       url: `${url.replace(/\/+$/, '')}/bot${encodeURIComponent(botToken)}/sendMessage`,
@@ -19,7 +19,7 @@ export const sendTelegram: Sender<'telegram'> = async (channel, delivery, networ
       body: JSON.stringify({
         chat_id: chat,
         ...(topic !== undefined && { message_thread_id: Number(topic) }),
-        text: truncate([title, ...parts, ...rest].join('\n\n'), textLimit),
+        text,
         link_preview_options: { is_disabled: true },
         ...(delivery.notification.reason === 'updated' && { disable_notification: true }),
       }),

@@ -1,4 +1,5 @@
 import { createHmac } from 'node:crypto'
+import { isChangeEvent } from '../../../contract'
 import {
   alertUrl,
   type ChannelOf,
@@ -8,11 +9,12 @@ import {
   runbookUrlOf,
   type Sender,
 } from '../channels/decryptedChannel'
-import { messageText } from '../message/messageText'
+import { bodyText, messageText } from '../message/messageText'
 import { postJson } from '../network/postJson'
 import { annotationsOf, commonLabels, isoOf } from '../notification'
+import { customBody, reportsError } from './customBody'
 
-/** A payload lists at most this many alerts. The others are only counted in `truncatedAlerts`. */
+/** A payload lists every change, but at most this many other alerts. The rest are only counted in `truncatedAlerts`. */
 const alertsLimit = 500
 /** Go's zero time, which receivers of Alertmanager webhooks expect for an alert without an end. */
 const noEnd = '0001-01-01T00:00:00Z'
@@ -23,13 +25,15 @@ const noEnd = '0001-01-01T00:00:00Z'
  * receiver should reject old timestamps, and deduplicate retries by their idempotency key.
  */
 export const sendWebhook: Sender<'webhook'> = (channel, delivery, network) => {
-  const body = JSON.stringify(webhookBody(channel, delivery))
+  const { url, secret, body: template } = channel.target
+  const body =
+    template === undefined ? JSON.stringify(webhookBody(channel, delivery)) : customBody(template, channel, delivery)
   const timestamp = String(Math.floor(network.nowMs() / 1_000))
-  const { url, secret } = channel.target
   return postJson(
     {
       url,
       body,
+      ...(template !== undefined && { reportsError }),
       headers: {
         'idempotency-key': delivery.key,
         'x-etcdscope-timestamp': timestamp,
@@ -47,16 +51,16 @@ export function signatureOf(secret: string, timestamp: string, body: string): st
 function webhookBody(channel: ChannelOf<'webhook'>, delivery: Delivery) {
   const { notification, key, externalUrl } = delivery
   const { alerts, groupKey, groupLabels, reason } = notification
-  const shown = alerts.slice(0, alertsLimit)
-  const { title, parts, omitted } = messageText(channel, delivery)
+  const shown = alerts.filter((alert, at) => at < alertsLimit || isChangeEvent(alert))
+  const message = messageText(channel, delivery)
   return {
     version: '4',
     key,
     reason,
     status: alerts.some((alert) => alert.firing) ? 'firing' : 'resolved',
     receiver: channel.name,
-    title,
-    text: [...parts, ...(omitted === 0 ? [] : [`and ${omitted} more`])].join('\n\n'),
+    title: message.title,
+    text: bodyText(message),
     groupKey,
     groupLabels,
     commonLabels: commonLabels(alerts.map((alert) => alert.labels)),

@@ -165,14 +165,14 @@ describe('a notification', () => {
 
   it('uses a finding as the title of a group, and includes shared context once', async () => {
     const alerts = await Promise.all(['m1', 'm2'].map((id) => withContext({ id, summary: `prod: ${id} is full` })))
-    const { title, parts } = messageText(fakeChannel('hook'), {
+    const { title, entries } = messageText(fakeChannel('hook'), {
       key: 'k',
       externalUrl,
       notification: { reason: 'firing', groupKey: 'g', groupLabels, stillFiring: true, firingSeverities: [], alerts },
     })
     expect(title).toBe('[FIRING:2] prod: m1 is full (and 1 more)')
-    expect(parts.map((part) => part.includes('Current health'))).toEqual([true, false])
-    expect(parts[1]).toContain('m2 is full')
+    expect(entries.map(({ text }) => text.includes('Current health'))).toEqual([true, false])
+    expect(entries[1].text).toContain('m2 is full')
   })
 
   /** The database grows by 1 MiB per minute. Pods get the most writes, but only `/reports` adds to the live data. */

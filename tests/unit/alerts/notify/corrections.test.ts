@@ -187,8 +187,8 @@ describe('the cause in a message', () => {
     await becomes(disk)
     const [first, second] = received.map((delivery) => messageText(channel, delivery))
     expect([first.title, second.title]).toEqual(['Wake up', '[UPDATE] Wake up'])
-    expect(first.parts[0]).not.toContain(network.title)
-    expect(second.parts[0]).toContain(network.title)
+    expect(first.entries[0].text).not.toContain(network.title)
+    expect(second.entries[0].text).toContain(network.title)
   })
 })
 
@@ -208,7 +208,7 @@ describe('a new first cause', () => {
     const { incident, wait, received, channel } = await paged(crash)
     Object.assign(incident, next)
     await wait(30)
-    expect(messageText(channel, received[1]).parts[0]).toContain(`${wording}, which said “${crash.title}”.`)
+    expect(messageText(channel, received[1]).entries[0].text).toContain(`${wording}, which said “${crash.title}”.`)
   })
 
   it('is not added after it has ended', async () => {

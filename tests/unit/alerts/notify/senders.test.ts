@@ -296,8 +296,15 @@ describe('the chat senders', () => {
     receiver.responses.push({ status: 204 })
     expect(await deliver()(channel, delivery({ alerts: many }))).toMatchObject({ ok: true })
     const embeds = bodyOf(receiver.requests[1]).embeds as { title: string; description: string }[]
-    expect(embeds).toHaveLength(10)
-    const characters = embeds.reduce((sum, { title, description }) => sum + title.length + description.length, 0)
+    expect(embeds.map(({ description }) => description.includes(many[0].summary))).toEqual([
+      true,
+      true,
+      true,
+      true,
+      false,
+    ])
+    expect(embeds[4].description).toContain('and 26 more')
+    const characters = embeds.reduce((sum, { title = '', description }) => sum + title.length + description.length, 0)
     expect(characters).toBeLessThan(6_000)
   })
 
@@ -383,7 +390,7 @@ describe('the e-mail sender', () => {
     expect(mail?.data).toContain('Message-ID: <key-1@etcdscope>')
     expect(mail?.data).toContain('Subject: [FIRING:1] etcdNoLeader on prod: etcd-1 sees no leader')
     expect(mail?.data).toContain('X-Etcdscope-Key: key-1')
-    expect(mail?.data).toContain('since 2026-11-28T11:59:00.000Z')
+    expect(mail?.data).toContain('since 2026-11-28 11:59:00 UTC')
   })
 
   it('retries only the recipients that were deferred', async () => {

@@ -1,0 +1,31 @@
+import type { AlertRuleInput } from '../../../contract'
+import { incidentOf } from '../../../incidents/findIncidents'
+import type { ClusterRef, StoreReader } from '../../../store'
+import { windowMsOf } from '../../rules/ruleWindow'
+import { countsLeaderChanges } from '../incidents/explains'
+import type { NotifiedAlert } from '../notification'
+
+export type EventTimes = Pick<NotifiedAlert, 'event' | 'activeMs'>
+
+/** Finds when the event behind an alert began and ended. The result is empty if only the alert's own times are known. */
+export async function eventTimes(
+  reader: StoreReader,
+  cluster: ClusterRef,
+  { labels, firing, startsMs, activeMs, endsMs, comparison, threshold }: NotifiedAlert,
+  measure: AlertRuleInput['measure'] | undefined,
+): Promise<EventTimes> {
+  if (labels.incident !== undefined) {
+    const found = await reader.incident(cluster, labels.incident)
+    if (found === null) return {}
+    const { from, to, quietSince } = incidentOf(found.record)
+    const end = to ?? quietSince
+    return { event: { fromMs: Date.parse(from), toMs: end === undefined ? null : Date.parse(end) } }
+  }
+  if (measure?.kind !== 'state' || activeMs === undefined || !comparison.startsWith('>')) return {}
+  // These states measure how long a problem has lasted, so it is older than the alert by at least the threshold.
+  if (measure.state.endsWith('-seconds')) return { activeMs: activeMs - threshold * 1_000 }
+  if (!countsLeaderChanges(measure)) return {}
+  const changes = await reader.leaderChanges(cluster, activeMs - windowMsOf(measure), endsMs ?? startsMs)
+  const times = changes.filter(({ planned }) => !planned || measure.state === 'leader-changes').map(({ atMs }) => atMs)
+  return times.length === 0 ? {} : { event: { fromMs: Math.min(...times), toMs: firing ? null : Math.max(...times) } }
+}

@@ -1,0 +1,42 @@
+import { listText } from '../../../core/text/listText'
+import { plural } from '../../../format/units'
+import { fillTemplate } from '../../rules/template'
+import { commonLabels, type NotifiedAlert } from '../notification'
+import { authorOf, type Entry } from './entries'
+import { oneLine, type TextContext, templateValues } from './entryText'
+import { shorten } from './shorten'
+
+/** Returns a single line, because a line break would end an e-mail header. The count of other alerts is never cut. */
+export function titleText(lead: Entry, context: TextContext, length: number): string {
+  const { reason, alerts } = context.notification
+  const { title } = context.channel.template
+  const line = (text: string, end = '') => shorten(oneLine(text), length - end.length) + end
+  // A correction is marked even with a template, because it would otherwise look like a second page.
+  if (title !== undefined)
+    return line((reason === 'updated' ? '[UPDATE] ' : '') + fillTemplate(title, templateValues(lead, context)))
+  if (reason === 'test') return line(`[TEST] ${lead.summary}`)
+  const firing = alerts.filter((alert) => alert.firing).length
+  const state = reason === 'updated' ? 'UPDATE' : firing > 0 ? `FIRING:${firing}` : 'RESOLVED'
+  const { subject, others = 0 } = subjectOf(lead, alerts)
+  return line(`[${state}] ${subject}`, others === 0 ? '' : ` (and ${others} more)`)
+}
+
+function subjectOf(lead: Entry, alerts: readonly NotifiedAlert[]): { subject: string; others?: number } {
+  const { alert, summary } = lead
+  const alike = alerts.filter(({ firing }) => firing === alert.firing)
+  const authors = alike.flatMap((one) => authorOf(one) ?? [])
+  if (authors.length === alike.length && new Set(authors).size > 1) {
+    const changes = `${plural(alike.length, 'change')} by ${listText([...new Set(authors)])}`
+    return { subject: `${alert.cluster}: ${alert.rule}: ${changes}` }
+  }
+  if (summary.startsWith(`${alert.cluster}: `)) {
+    // The severities of one incident are separate alerts, but one problem.
+    const { incident } = alert.labels
+    const same = incident === undefined ? lead.alerts : alike.filter(({ labels }) => labels.incident === incident)
+    return { subject: summary, others: alike.length - same.length }
+  }
+  const { alertname, cluster } = commonLabels(alerts.map(({ labels }) => labels))
+  const rules = alertname ?? `${new Set(alerts.map(({ rule }) => rule)).size} rules`
+  const where = cluster === undefined ? '' : ` on ${cluster}`
+  return { subject: alerts.length === 1 ? `${rules}${where}: ${summary}` : `${rules}${where}` }
+}
