@@ -67,7 +67,7 @@ export function MembersScreen({ cluster: name }: { cluster: string }) {
           <MembersTable
             cluster={cluster}
             members={ordered}
-            leaderSince={leaderSince(cluster, changes.data ?? noChanges)}
+            leaderSince={leaderSince(cluster, changes.data ?? noChanges, range.following)}
           />
           <LeaderPanel
             cluster={name}

@@ -23,6 +23,8 @@ export interface MembersSummaryInput {
   readonly changes: readonly LeaderChange[] | undefined
   /** The formatted length of that range, such as "6 h". */
   readonly rangeLabel: string
+  /** True if that range ends now, so that it includes the latest change. */
+  readonly following?: boolean
   readonly nowMs: number
 }
 
@@ -61,23 +63,29 @@ export function alarmMessages({ alarms }: SteadyCluster, members: readonly Membe
  * Returns when the current leader was elected, or null if that was not observed. Falls back to the recorded leader
  * changes for an election before the collector started.
  */
-export function leaderSince(cluster: SteadyCluster, changes: readonly LeaderChange[]): string | null {
+export function leaderSince(
+  cluster: SteadyCluster,
+  changes: readonly LeaderChange[],
+  following = false,
+): string | null {
   const { leader, raftTerm } = cluster
   if (leader === null || leader.since !== null) return leader?.since ?? null
   // A restore resets the term, so an earlier epoch can have another election with the same term and leader.
   const epoch = cluster.epochs.at(-1)
   const earliestMs = epoch === undefined || epoch.reason === null ? 0 : Date.parse(epoch.startedAt)
-  const election = changes.find(
-    ({ term, toMemberId, at }) => term === raftTerm && toMemberId === leader.memberId && Date.parse(at) >= earliestMs,
+  // Metrics have no Raft term, so only the order of the changes identifies the election.
+  const latest = following ? changes.toSorted((a, b) => a.at.localeCompare(b.at)).slice(-1) : []
+  const election = (raftTerm === null ? latest : changes.filter(({ term }) => term === raftTerm)).find(
+    ({ toMemberId, at }) => toMemberId === leader.memberId && Date.parse(at) >= earliestMs,
   )
   return election?.at ?? null
 }
 
-function describeLeader({ cluster, changes, nowMs }: MembersSummaryInput): MembersSummary['leader'] {
+function describeLeader({ cluster, changes, following, nowMs }: MembersSummaryInput): MembersSummary['leader'] {
   if (cluster.leader === null) return null
   const term = cluster.raftTerm === null ? '' : `, term ${cluster.raftTerm}`
   const { name, memberId } = cluster.leader
-  const since = leaderSince(cluster, changes ?? [])
+  const since = leaderSince(cluster, changes ?? [], following)
   if (since === null) return { name: name || memberId, text: `since an unobserved election${term}` }
   const sinceMs = Date.parse(since)
   const clock = formatTimestamp(sinceMs, nowMs)

@@ -50,12 +50,10 @@ export async function pollStorageMetrics(context: StorageContext): Promise<void>
     const { samples, storage } = sample(storageScrape(text, atMs), providerBytes ?? null)
     hasRates = storage !== null && samples.some(({ kind }) => kind !== 'gauge')
     const noSize = { what: `${storageMetricsMessage}: the API server reports no database size`, remedy: null }
-    view.setStorage(storage, storage === null ? [noSize] : [])
-    // Prometheus and the metrics ports supply each member's size and real quota, so the estimates are not stored.
-    const stored =
-      settings.prometheus === undefined && !hasMetricsPorts(settings)
-        ? samples
-        : samples.filter(({ labels }) => !('member' in labels))
+    // Prometheus and the metrics ports supply each member's size and real quota, so the estimates are not needed.
+    const isOnlySource = settings.prometheus === undefined && !hasMetricsPorts(settings)
+    view.setStorage(storage, storage === null && isOnlySource ? [noSize] : [])
+    const stored = isOnlySource ? samples : samples.filter(({ labels }) => !('member' in labels))
     await writer.writeSamples(cluster, atMs, stored)
   }
 

@@ -80,17 +80,22 @@ export const memberCrash: Detector = {
       crashes.sort((a, b) => a.fromMs - b.fromMs),
       ({ members }) => `${members}`,
     )
-    const counts = listText(
-      [...byMember].map(([name, { length }]) => `${name} ${['once', 'twice'][length - 1] ?? `${length} times`}`),
-    )
+    const times = (count: number) => ['once', 'twice'][count - 1] ?? `${count} times`
+    const counts = listText([...byMember].map(([name, { length }]) => `${name} ${times(length)}`))
+    const [only] = byMember.size === 1 ? byMember.keys() : []
+    const total = times(crashes.length)
     const areLogged = crashes.every(({ suspectedTitle }) => suspectedTitle === undefined)
-    const title = `${crashes.length} ${areLogged ? 'crashes' : 'exits without a known shutdown'}: ${counts}`
+    const title = only
+      ? `${only} ${areLogged ? `crashed ${total}` : `exited ${total} without a known shutdown`}`
+      : `${crashes.length} ${areLogged ? 'crashes' : 'exits without a known shutdown'}: ${counts}`
     return {
       members: [...byMember.keys()].sort(),
       title,
       suspectedTitle: areLogged ? undefined : title,
-      summary: `An etcd process ended ${crashes.length} times, and no shutdown was seen: ${counts}.`,
-      nextStep: nextStepFor('each member'),
+      summary: only
+        ? `The etcd process on ${only} ended ${total}, and no shutdown was seen.`
+        : `An etcd process ended ${crashes.length} times, and no shutdown was seen: ${counts}.`,
+      nextStep: nextStepFor(only ?? 'each member'),
       evidence: [...new Map(crashes.flatMap(({ evidence }) => evidence).map((one) => [one.text, one])).values()],
     }
   },

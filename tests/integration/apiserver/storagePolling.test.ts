@@ -17,14 +17,8 @@ etcd_request_duration_seconds_sum{operation="get"} ${requests}
 etcd_request_duration_seconds_count{operation="get"} ${requests}
 `
 
-it.each([
-  [1, [2, 60, 60, 60]],
-  [3, [2, 4, 8, 60]],
-])('scrapes %i API servers in quick succession only until it has a rate', async (servers, expectedSeconds) => {
-  let scrapes = 0
-  const server = createServer(({ url }, response) =>
-    response.end(url === '/metrics' ? metricsOf(1 + (scrapes % servers), ++scrapes) : '{}'),
-  )
+async function poll(metrics: () => string, rounds: number, metricsUrls: string[] = []) {
+  const server = createServer(({ url }, response) => response.end(url === '/metrics' ? metrics() : '{}'))
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void server.close())
   const folder = await mkdtemp(path.join(tmpdir(), 'etcdscope-storage-'))
@@ -40,11 +34,11 @@ it.each([
   async function sleep(ms: number, signal?: AbortSignal) {
     if (ms === apiLimits.responseTimeoutMs) return systemClock.sleep(ms, signal)
     nowMs += ms
-    if (seconds.push(ms / 1_000) === expectedSeconds.length) abort.abort()
+    if (seconds.push(ms / 1_000) === rounds) abort.abort()
   }
   await pollStorageMetrics({
     kubernetes: { kubeconfig, context: 'test' },
-    settings: { metricsIntervalMs: 60_000, metricsUrls: [] },
+    settings: { metricsIntervalMs: 60_000, metricsUrls },
     cluster: { id: 1, name: 'test' },
     view,
     writer: { writeSamples: async () => undefined },
@@ -52,5 +46,22 @@ it.each([
     signal: abort.signal,
     log: () => undefined,
   })
+  return { seconds, restrictions: view.view().restrictions }
+}
+
+it.each([
+  [1, [2, 60, 60, 60]],
+  [3, [2, 4, 8, 60]],
+])('scrapes %i API servers in quick succession only until it has a rate', async (servers, expectedSeconds) => {
+  let scrapes = 0
+  const { seconds } = await poll(() => metricsOf(1 + (scrapes % servers), ++scrapes), expectedSeconds.length)
   expect(seconds).toEqual(expectedSeconds)
+})
+
+it('reports a missing database size only if the members do not supply it', async () => {
+  const withoutSize = () => 'process_start_time_seconds 1\n'
+  expect((await poll(withoutSize, 1)).restrictions).toMatchObject([
+    { what: expect.stringContaining('no database size') },
+  ])
+  expect((await poll(withoutSize, 1, ['http://etcd.test:2381'])).restrictions).toEqual([])
 })

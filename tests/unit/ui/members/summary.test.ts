@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { formatLeaderChangeCounts, prepareMembersSummary } from '@/app/_screens/members/prepareMembersSummary'
+import {
+  formatLeaderChangeCounts,
+  leaderSince,
+  prepareMembersSummary,
+} from '@/app/_screens/members/prepareMembersSummary'
 import { type Cluster, type LeaderChange, type Member, quorumOf } from '@/lib/contract'
 import {
   clusterOf,
@@ -230,6 +234,15 @@ describe('members summary', () => {
     const leader = { memberId: '1b', name: 'etcd-b', since: null }
     const tenure = (changes: readonly LeaderChange[]) => summarize(threeMembers(), { leader }, changes).leader?.text
 
+    it('takes the start time from the latest change if the source has no terms', () => {
+      const scraped = { leader, raftTerm: null, epochs: [] }
+      const [first, away, back] = ['1b', '1c', '1b'].map((toMemberId, at) =>
+        leaderChange({ toMemberId, at: new Date(NOW_MS + at).toISOString() }),
+      )
+      expect(leaderSince(scraped, [first, back, away], true)).toBe(back.at)
+      expect(leaderSince(scraped, [first, away], true)).toBeNull()
+      expect(leaderSince(scraped, [first], false)).toBeNull()
+    })
     it('takes the start time from the recorded change to this term', () => {
       expect(tenure([leaderChange()])).toMatch(/^since \d\d:\d\d:\d\d, 41 min, term 118$/)
     })
