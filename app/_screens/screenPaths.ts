@@ -107,6 +107,9 @@ export function findScreen(requested: string): FoundScreen | null {
   if (globalPath !== undefined) return { path: globalPath, cluster: null, parts: [] }
   const [, root, cluster, ...segments] = pathname.split('/')
   if (root !== 'c' || !cluster || segments.length === 0) return null
+  // Users shorten the link of an alert to reach the list.
+  if (/^alerts\/firing\/?$/.test(segments.join('/')))
+    return { path: 'alerts', cluster: decodeUrlPart(cluster), parts: [] }
   for (const path of clusterScreens.keys()) {
     const pattern = path.split('/')
     const matches =

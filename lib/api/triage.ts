@@ -16,7 +16,7 @@ import { parseRange } from '../core/time/instant'
 import { objectName, stepAuthor, stepText } from '../format/explanation'
 import { impactLabels, incidentDuration, isStatedByFact, unexplainedText } from '../format/incident'
 import { mainFacts } from '../format/incidentFacts'
-import { oncePerChangeRule, severityRank, unsuppressed } from '../format/severity'
+import { countedAlerts, severityRank, unsuppressed } from '../format/severity'
 import { plural } from '../format/units'
 import { findIncidents, openIncidents } from '../incidents/findIncidents'
 import { snapshotOf, stalenessMessage } from '../query/common/recordedSnapshot'
@@ -178,7 +178,7 @@ function alertItems(
   if (worst === undefined) return []
   const href = alertsHref(cluster, 'firing')
   const subject = {
-    text: `${nextCursor === null ? '' : 'At least '}${plural(oncePerChangeRule(firing).length, 'alert')} firing`,
+    text: `${nextCursor === null ? '' : 'At least '}${plural(countedAlerts(firing).length, 'alert')} firing`,
     href,
   }
   const related = [...groupBy(firing, ({ rule }) => rule)].map(([rule, [first = worst, ...others]]) =>

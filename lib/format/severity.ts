@@ -20,13 +20,14 @@ export function highestSeverity(alerts: readonly Pick<Alert, 'severity'>[]): Sev
   return severitiesDescending.find((one) => alerts.some(({ severity }) => severity === one)) ?? null
 }
 
-/** The alerts of a rule about changes are events, so together they count as one problem. */
-export function oncePerChangeRule<T extends Pick<Alert, 'ruleId' | 'severity' | 'annotations'>>(
-  alerts: readonly T[],
-): T[] {
+/**
+ * Returns the alerts that every count of firing alerts includes. The alerts of a rule about changes are events, so
+ * together they count as one.
+ */
+export function countedAlerts(firing: readonly Alert[]): Alert[] {
   const seen = new Set<string>()
-  return alerts.filter(({ ruleId, severity, annotations }) => {
-    const id = `${ruleId} ${severity}`
+  return unsuppressed(firing).filter(({ cluster, ruleId, severity, annotations }) => {
+    const id = `${cluster} ${ruleId} ${severity}`
     return annotations.change_id === undefined || (!seen.has(id) && seen.add(id))
   })
 }

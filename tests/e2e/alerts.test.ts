@@ -69,6 +69,7 @@ const openPage = (route: string, width = 1440) =>
 
 const screens = [
   { path: '/c/default/alerts', readyText: /alerts? fires? on default|No alerts are firing on default/ },
+  { path: '/c/default/alerts/firing', readyText: /firing on default/ },
   { path: '/c/default/alerts/rules', readyText: /etcdInsufficientMembers/ },
   { path: '/c/default/alerts/rules/new', readyText: /Would (not )?have fired/ },
   { path: '/c/default/alerts/silences', readyText: /silence/i },

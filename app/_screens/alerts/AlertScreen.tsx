@@ -49,7 +49,7 @@ function AlertDetails({ alert }: { alert: Alert }) {
   // Hide an annotation that repeats the runbook's mitigation. Unedited built-in rules have such an annotation.
   const annotations = Object.entries(alert.annotations).filter(
     ([name, text]) =>
-      name !== 'summary' && name !== 'change_id' && text !== '' && text !== runbook?.mitigation.join(' '),
+      !/^(summary|change_(id|at|author))$/.test(name) && text !== '' && text !== runbook?.mitigation.join(' '),
   )
   return (
     <div className="stack">
@@ -85,6 +85,14 @@ function AlertDetails({ alert }: { alert: Alert }) {
                 {alert.comparison !== 'any' &&
                   `, threshold ${alert.comparison} ${formatMetric(alert.threshold, alert.unit)}`}
               </dd>
+              {alert.annotations.change_at !== undefined && (
+                <>
+                  <dt>Changed</dt>
+                  <dd>
+                    <Time value={alert.annotations.change_at} /> by <bdi>{alert.annotations.change_author}</bdi>
+                  </dd>
+                </>
+              )}
               <dt>Active since</dt>
               <dd>
                 <Time value={alert.activeAt} />

@@ -8,7 +8,7 @@ import { Panel } from '@/app/_ui/Panel'
 import { queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Alert } from '@/lib/contract'
-import { alertHref } from '@/lib/contract/plain'
+import { alertHref, isChangeEvent } from '@/lib/contract/plain'
 import { severityTone, unsuppressed } from '@/lib/format/severity'
 import { formatCount, plural } from '@/lib/format/units'
 import { AlertActions } from './AlertActions'
@@ -68,7 +68,11 @@ function FiringGroup({ group }: { group: AlertGroup }) {
         <div className="alert-head">
           <b>
             <bdi>{only === undefined ? group.rule : <AlertLink alert={only}>{group.rule}</AlertLink>}</bdi>
-            {only === undefined && <span className="alert-count">{formatCount(alerts.length)}</span>}
+            {only === undefined && (
+              <span className="alert-count">
+                {isChangeEvent(group.newest) ? plural(alerts.length, 'change') : formatCount(alerts.length)}
+              </span>
+            )}
           </b>
           <span className="visually-hidden">{group.severity}</span>
           <time dateTime={group.since}>{alertDurationText({ startsAt: group.since, endsAt: null }, nowMs)}</time>
@@ -108,7 +112,9 @@ function GroupRows({ alerts }: { alerts: readonly Alert[] }) {
       {alerts.length > ROWS_SHOWN && (
         <li>
           <button type="button" className="link" aria-expanded={all} onClick={() => setAll(!all)}>
-            {all ? 'Show fewer' : `${plural(alerts.length - ROWS_SHOWN, 'more alert')}`}
+            {all
+              ? 'Show fewer'
+              : plural(alerts.length - ROWS_SHOWN, alerts.every(isChangeEvent) ? 'more change' : 'more alert')}
           </button>
         </li>
       )}

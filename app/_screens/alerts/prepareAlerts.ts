@@ -1,7 +1,14 @@
 import { formatCount, formatRoundedDuration, formatTimestamp, plural } from '@/app/_client/format'
 import type { Alert, Channel, Silence } from '@/lib/contract'
 import type { HeadlineText } from '@/lib/format/overviewSummary'
-import { highestSeverity, severitiesDescending, severityRank, severityTone, unsuppressed } from '@/lib/format/severity'
+import {
+  countedAlerts,
+  highestSeverity,
+  severitiesDescending,
+  severityRank,
+  severityTone,
+  unsuppressed,
+} from '@/lib/format/severity'
 
 /** Sorts by severity, then newest first. Alerts that are silenced or superseded by a more severe one come last. */
 export function sortAlerts(alerts: readonly Alert[]): readonly Alert[] {
@@ -24,8 +31,9 @@ export function alertsSummary(input: {
   readonly nowMs: number
 }): HeadlineText {
   const { cluster, firing, pending, nowMs } = input
-  const active = unsuppressed(firing)
+  const active = countedAlerts(firing.toSorted((a, b) => a.startsAt.localeCompare(b.startsAt)))
   const notes = [...severityNotes(active, nowMs), ...silenceNotes(firing, input.silences, nowMs)]
+  if (active.length < unsuppressed(firing).length) notes.push('A rule about changes counts once')
   if (pending > 0) notes.push(`${formatCount(pending)} pending`)
   if (input.channels !== undefined && input.channels.filter(({ enabled }) => enabled).length === 0)
     notes.push('No notification channel is enabled')

@@ -9,7 +9,7 @@ import { EmptyState, queryState } from '@/app/_ui/States'
 import { StatusMark } from '@/app/_ui/StatusMark'
 import type { Cluster } from '@/lib/contract'
 import { alertHref, alertsHref } from '@/lib/contract/plain'
-import { severityTone, unsuppressed } from '@/lib/format/severity'
+import { countedAlerts, severityTone, unsuppressed } from '@/lib/format/severity'
 import { formatSpan, plural } from '@/lib/format/units'
 
 const MAX_GROUPS = 6
@@ -31,7 +31,7 @@ export function FiringNow({ clusters }: { clusters: readonly Cluster[] }) {
       actions={
         first !== undefined && (
           <a className="link text-xs" href={alertsHref(first.cluster, 'firing', shared)}>
-            {plural(alerts.length, 'alert')}
+            {plural(countedAlerts(alerts).length, 'alert')}
           </a>
         )
       }

@@ -3,7 +3,7 @@
 import { useFiringAlerts } from '@/app/_client/queries'
 import type { OverviewItem } from '@/lib/contract'
 import type { ClusterFacts } from '@/lib/format/overviewSummary'
-import { oncePerChangeRule, unsuppressed } from '@/lib/format/severity'
+import { countedAlerts } from '@/lib/format/severity'
 import { useOverview } from './useOverview'
 
 export interface OverviewFacts extends ClusterFacts {
@@ -23,10 +23,7 @@ export function useClusterFacts(): (cluster: string) => OverviewFacts {
       leaderChanges: item?.leaderChanges,
       workloads: counts == null ? counts : { healthCounts: counts },
       written: item?.written,
-      alerts:
-        alerts === undefined
-          ? undefined
-          : oncePerChangeRule(unsuppressed(alerts.items.filter((alert) => alert.cluster === name))),
+      alerts: alerts === undefined ? undefined : countedAlerts(alerts.items.filter((alert) => alert.cluster === name)),
     }
   }
 }

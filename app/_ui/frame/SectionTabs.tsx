@@ -8,7 +8,7 @@ import { useSharedSearch } from '@/app/_client/useUrlState'
 import { useClusterRules } from '@/app/_screens/alerts/rules/useClusterRules'
 import type { ScreenPath } from '@/app/_screens/screenPaths'
 import { endpointDenialReason, routes, screenHref } from '@/lib/contract/plain'
-import { unsuppressed } from '@/lib/format/severity'
+import { countedAlerts } from '@/lib/format/severity'
 import { Tabs } from '../Tabs'
 import { type NavSection, needsKubernetes } from './navSections'
 
@@ -27,7 +27,7 @@ function AlertTabs(props: SectionTabsProps) {
   const silences = useApiItems('silences', {}, { enabled: useDenialReason('silences') === null })
   const firing = useFiringAlerts(props.cluster).data?.items
   const counts = {
-    alerts: firing && unsuppressed(firing).length,
+    alerts: firing && countedAlerts(firing).length,
     'alerts/rules': useClusterRules(props.cluster).rules?.length,
     'alerts/silences': silences.data?.filter(({ state }) => state !== 'expired').length,
     'alerts/channels': useApiItems('channels', {}, { enabled: useDenialReason('channels') === null }).data?.length,

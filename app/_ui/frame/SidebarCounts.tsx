@@ -5,7 +5,7 @@ import { useClusters, useFiringAlerts } from '@/app/_client/queries'
 import { useWorkloadCounts } from '@/app/_client/workloadQueries'
 import { useOverview } from '@/app/_screens/overview/useOverview'
 import type { HealthCounts } from '@/lib/contract'
-import { highestSeverity, oncePerChangeRule, severityTone, unsuppressed } from '@/lib/format/severity'
+import { countedAlerts, highestSeverity, severityTone } from '@/lib/format/severity'
 import { StatusMark } from '../StatusMark'
 
 /** The props of a sidebar badge that counts items needing attention. A null cluster means all clusters. */
@@ -14,7 +14,7 @@ interface CountProps {
 }
 
 export function AlertCount({ cluster }: CountProps) {
-  const alerts = oncePerChangeRule(unsuppressed(useFiringAlerts(cluster).data?.items ?? []))
+  const alerts = countedAlerts(useFiringAlerts(cluster).data?.items ?? [])
   const worst = highestSeverity(alerts)
   if (worst === null) return null
   return (

@@ -21,7 +21,7 @@ import { attentionReasons, incidentProblems } from '../../format/overviewSummary
 import type { Procedure } from '../../format/procedures'
 import { prometheusNote } from '../../format/prometheusStatus'
 import { factsOfSilent, lastKnownText } from '../../format/recovery/lastKnown'
-import { severitiesDescending, unsuppressed } from '../../format/severity'
+import { countedAlerts, severitiesDescending, unsuppressed } from '../../format/severity'
 import type { StatusTone } from '../../format/statusTone'
 import { formatBytes, formatDuration, formatSpan, formatTimestamp } from '../../format/units'
 import { unreadableSentences } from '../../format/unreadable'
@@ -155,7 +155,7 @@ function formatClusterStatus(
     ...cluster.restrictions.map(
       ({ what, remedy }) => ['note', remedy === null ? what : `${what}. Run: ${remedy}`] as const,
     ),
-    ['alerts', formatAlertCounts(firing, pending)],
+    ['alerts', formatAlertCounts(countedAlerts(firing), pending)],
   ] as const
   const inOrder = severitiesDescending.flatMap((one) => firing.filter((alert) => alert.severity === one))
   const alerts = new Table(alertColumns, { ...terminal, columns: terminal.columns && terminal.columns - 12 })

@@ -30,6 +30,8 @@ export function jsonBodyProblem(body: string): string | null {
   } catch {
     return expected
   }
+  // YAML reads a placeholder without quotes as a mapping whose key is another mapping.
+  if (/\{"\{[^"]*\}":null\}/.test(body)) return expected
   const unknown = body.match(/\{\{[^{}]*\}\}/g)?.find((placeholder) => !known.test(placeholder))
   return unknown === undefined
     ? null

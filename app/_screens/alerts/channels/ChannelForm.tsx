@@ -17,6 +17,7 @@ import { MatcherFields } from '../MatcherFields'
 import { channelState, deliveryProblemText, lastSentText } from './channelColumns'
 import { bodyOf, type ChannelDraft, draftOf, newChannel } from './channelDraft'
 import { QuietFields } from './QuietFields'
+import { receivesText } from './receivesText'
 import { TargetFields } from './TargetFields'
 import { TestButton } from './TestButton'
 
@@ -29,11 +30,15 @@ interface ChannelFormProps {
 
 const severityLabels = { info: 'all', warning: 'warning and up', critical: 'critical' } as const
 /** The fields that display their own validation error. Other errors appear at the top of the form. */
-const inlineErrorFields = /^(name|target\.|matchers|groupBy|group\w+Ms|repeatIntervalMs|quietHours\.\d|template\.)/
+const inlineErrorFields =
+  /^(name|target\.|matchers|groupBy|group\w+Ms|repeatIntervalMs|quietHours\.\d|timeZone|template\.)/
 
 /** Scrolls the panel into view, because on a narrow screen it opens below the content. */
 function reveal(form: HTMLFormElement | null) {
-  form?.closest('aside')?.scrollIntoView({ block: 'nearest' })
+  const panel = form?.closest('aside')
+  // Scrolling to a tall panel that is already in view would hide the tabs above it.
+  const top = panel?.getBoundingClientRect().top ?? 0
+  if (top < 0 || top > window.innerHeight / 2) panel?.scrollIntoView({ block: 'nearest' })
 }
 
 export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
@@ -108,6 +113,7 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
         </p>
       )}
       {readOnly && <p className="mid">{denialReason ?? 'Defined in the configuration file. Change it there.'}</p>}
+      <p className="mid">{receivesText(draft)}</p>
       <form id="channel-form" ref={reveal} onSubmit={submit}>
         <fieldset className="form" disabled={readOnly}>
           <legend className="visually-hidden">The channel</legend>
@@ -151,6 +157,15 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
           >
             <QuietFields hours={draft.quietHours} onChange={(quietHours) => change({ quietHours })} errorOf={errorOf} />
           </FormGroup>
+          <TextField
+            label="Time zone of messages"
+            hint="For example, Europe/Berlin."
+            placeholder="UTC"
+            error={errorOf('timeZone')}
+            spellCheck={false}
+            value={draft.timeZone}
+            onText={(timeZone) => change({ timeZone })}
+          />
           <AdvancedFields draft={draft} change={change} errorOf={errorOf} />
           {checkbox('sendResolved', 'Notify when an alert resolves')}
           {checkbox('enabled', 'Enabled')}

@@ -1,4 +1,4 @@
-import { FormGroup } from '@/app/_ui/FormParts'
+import { FormField, FormGroup } from '@/app/_ui/FormParts'
 import { Select } from '@/app/_ui/Select'
 import { TextField } from '@/app/_ui/TextField'
 import type { ChannelField, ChannelKind } from '@/lib/contract'
@@ -56,6 +56,21 @@ interface TargetFieldProps {
 
 function TargetField({ field, value, isStored, error, onChange }: TargetFieldProps) {
   const { label, hint, type, optional, secret } = field
+  if (type === 'json') {
+    return (
+      <FormField label={`${label}, optional`} hint={hint} error={error}>
+        <textarea
+          className="text-field"
+          rows={2}
+          spellCheck={false}
+          aria-invalid={error !== null}
+          placeholder={'{"text": "{{ title }}\\n\\n{{ text }}"}'}
+          value={value}
+          onChange={(event) => onChange(event.target.value)}
+        />
+      </FormField>
+    )
+  }
   if (type === 'encryption') {
     return (
       <FormGroup label={label} error={error}>

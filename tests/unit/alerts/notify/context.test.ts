@@ -110,20 +110,59 @@ function recordOf(snapshot: object = {}) {
   return record
 }
 
-function withContext(overrides: Partial<NotifiedAlert> = {}, record = recordOf(), logged: string[] = []) {
+function withContext(
+  overrides: Partial<NotifiedAlert> = {},
+  record = recordOf(),
+  logged: string[] = [],
+  { timeZone, ...reads } = {},
+) {
   const rules = [{ id: 'r1', name: churn.name, source: 'database' as const, document: churn, updatedMs: 0 }]
   const leaderChanges = async (_cluster: unknown, fromMs: number, toMs: number) =>
     record.leaderChanges.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs)
   const changes = async (_cluster: unknown, { resources }: ChangeFilter) =>
     record.rows.filter(({ resource }) => resources?.includes(resource ?? '') ?? true).toReversed()
   return contextAt(
-    { ...fakeReader(record), changes, leaderChanges, alertRules: async () => rules },
+    { ...fakeReader(record), changes, leaderChanges, alertRules: async () => rules, ...reads },
     nowMs,
     new FailureLog((line) => logged.push(line)),
-  )({ ...alert, ...overrides })
+  )({ ...alert, ...overrides }, 'firing', { timeZone, alerts: [] })
 }
 
 describe('a notification', () => {
+  it("has the times of its context in the channel's zone", async () => {
+    const { health, surroundings } = await withContext({}, recordOf(), [], { timeZone: 'Europe/Berlin' })
+    expect(`${health} ${surroundings}`.match(/\d\d:\d\d:00 \w+/g)).toEqual(
+      ['04:00', '04:00', '03:49', '03:39', '03:29'].map((time) => `${time}:00 CET`),
+    )
+  })
+
+  it('dates churn by the elections that its rule counts', async () => {
+    const ago = (minutes: number) => nowMs - minutes * minuteMs
+    expect((await withContext({ activeMs: nowMs })).event).toEqual({ fromMs: ago(31), toMs: null })
+    const resolved = { rule: 'etcdUnexplainedLeaderChurn', activeMs: ago(10), firing: false, endsMs: nowMs }
+    expect((await withContext(resolved)).event).toEqual({ fromMs: ago(21), toMs: ago(11) })
+  })
+
+  it('dates a problem that had to last before its alert became active', async () => {
+    const { activeMs } = await withContext({ rule: 'ServiceLostEndpoints', activeMs: nowMs, threshold: 300 })
+    expect(activeMs).toBe(nowMs - 5 * minuteMs)
+  })
+
+  it.each([
+    ['log', 'm1', true],
+    ['metric', 'm1', false],
+    ['log', 'm3', false],
+  ])('about churn, with evidence from a %s of %s, quotes the incident: %s', async (source, member, isQuoted) => {
+    const causes = [
+      { title: 'm1 crashed', members: [member], evidence: [{ source, supports: true }], nextStep: 'Check its disk.' },
+    ]
+    const diagnosis = { causes, leaderChanges: [{ at: '2026-03-01T02:39:00.000Z' }] }
+    const incidents = async () => [{ id: 'i', fromMs: 0, toMs: 0, diagnosis }]
+    const { surroundings } = await withContext({}, recordOf(), [], { incidents })
+    expect(surroundings.includes('From the log of m1: m1 crashed. Check its disk.')).toBe(isQuoted)
+    expect(surroundings.includes('The log of m1 shows whether')).toBe(!isQuoted)
+  })
+
   it('states the member count once if one member is down and another is degraded', async () => {
     const [a, b, c] = recordOf().clusters[0].snapshot.document.members
     const members = [{ ...a, healthy: false, error: 'refused' }, b, { ...c, degraded: 'Slow reads' }]

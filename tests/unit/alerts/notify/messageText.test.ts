@@ -1,0 +1,119 @@
+import { describe, expect, it } from 'vitest'
+import { bodyText, messageText } from '@/lib/alerts/notify/message/messageText'
+import { shorten } from '@/lib/alerts/notify/message/shorten'
+import { leaderChurnRule } from '@/lib/contract'
+import { startHttpReceiver } from '@/tests/support/alerts/httpReceiver'
+import { alertOf, changeOf, deliver, deliveryOf, firedMs } from './messageFixture'
+import { fakeChannel } from './notifyFixture'
+
+const write = (alerts, channel = {}, length = 4_000) =>
+  messageText(fakeChannel('c', channel), deliveryOf(alerts), { fits: (one) => bodyText(one).length <= length })
+const many = (length: number, create) => Array.from({ length }, (_, at) => create(at))
+
+describe('a message about changes', () => {
+  const operation = { id: 'o', title: 'Helm install of search, revision 1' }
+  const install = many(42, (at) => changeOf(`s${at}`, 'ada', 10 + at / 21, { operation }))
+  const edit = changeOf('flags', 'ben', 70)
+
+  it('has one entry for an operation, and the author and time of each entry', () => {
+    const message = write([edit, ...install])
+    expect(message.title).toBe('[FIRING:43] prod: Custom: 43 changes by ada and ben')
+    expect(bodyText(message).split('\n')).toEqual([
+      'prod: Custom: ada made 42 changes: Helm install of search, revision 1',
+      'Among them: configmaps shop/s0, configmaps shop/s1, configmaps shop/s2, configmaps shop/s3, configmaps shop/s4',
+      'Diff: https://scope.example/c/prod/history?at=s0',
+      'Details: https://scope.example/c/prod/alerts/firing/s0',
+      'Rule: Custom (warning) on prod',
+      'Changed by ada from 2026-03-01 03:20:08 UTC to 2026-03-01 03:20:10 UTC',
+      '',
+      'prod: Custom: ben changed configmaps shop/flags',
+      'Diff: https://scope.example/c/prod/history?at=flags',
+      'Details: https://scope.example/c/prod/alerts/firing/flags',
+      'Rule: Custom (warning) on prod',
+      'Changed by ben at 2026-03-01 03:19:10 UTC',
+    ])
+  })
+
+  it('never merges two authors, and counts an operation that a template does not mention', () => {
+    const { entries } = write([{ ...edit, operation }, ...install], {
+      template: { body: '{{ author }} {{ labels.name }}' },
+    })
+    expect(entries.map(({ text }) => text)).toEqual([
+      `prod: Custom: ada made 42 changes: ${operation.title}\nada s0`,
+      'ben flags',
+    ])
+  })
+
+  it('keeps an older edit beside many changes of another author', () => {
+    const { entries } = write([edit, ...many(60, (at) => changeOf(`c${at}`, 'ada', at))])
+    expect([entries[0].alert.id, entries.at(-1).alert.id]).toEqual(['c0', 'flags'])
+  })
+
+  it('counts every change of an omitted operation', () => {
+    expect(write([changeOf('flags', 'ben', 0), ...install], {}, 400).closing).toMatch(/^and 42 more, by ada\n/)
+  })
+
+  it('counts the authors whose names cannot fit', () => {
+    const text = bodyText(write(many(500, (at) => changeOf(`c${at}`, `user${at}@shop.example`, at))))
+    expect(text.length).toBeLessThanOrEqual(4_000)
+    expect(new Set(text.match(/user\d+@/g)).size + Number(/(\d+) authors not named/.exec(text)[1])).toBe(500)
+  })
+
+  it('lists every change in the alerts of a webhook, which truncates only other alerts', async () => {
+    const { url, requests } = await startHttpReceiver()
+    for (const create of [(at) => changeOf(`c${at}`, 'ada', 0, { operation }), (at) => alertOf(`a${at}`)])
+      await deliver(fakeChannel('c', { target: { kind: 'webhook', url } }), deliveryOf(many(600, create)))
+    const bodies = requests.map(({ body }) => JSON.parse(body))
+    expect(bodies.map(({ alerts, truncatedAlerts }) => [alerts.length, truncatedAlerts])).toEqual([
+      [600, 0],
+      [500, 100],
+    ])
+  })
+})
+
+describe('leader churn', () => {
+  const churn = 'Leader churn: 3 unplanned leader changes.'
+  const incident = alertOf('i', { churn, surroundings: `${'Observed: a long line.\n'.repeat(100)}${churn}` })
+
+  it.each([600, 9_000])('of an incident is stated once in %i characters', (length) => {
+    expect(bodyText(write([incident], {}, length)).split(churn)).toHaveLength(2)
+  })
+
+  it('that joined an incident is stated even with a template', () => {
+    const joined = alertOf('c', { rule: leaderChurnRule, summary: 'prod: 3 unplanned leader changes' })
+    const channel = { template: { body: 'Wake up' } }
+    expect(write([alertOf('i'), joined], channel).closing).toBe(`FIRING warning: ${joined.summary}`)
+    expect(bodyText(write([joined], channel))).toBe('Wake up')
+  })
+})
+
+it('keeps the next step after a long quotation', () => {
+  const text = bodyText(write([alertOf('a', { surroundings: `Observed: ${'x'.repeat(9_000)}\nNext step: Start m1.` })]))
+  expect(text).toContain('x …\nNext step: Start m1.\nThis text is shortened.\nDetails:')
+})
+
+it.each([
+  [undefined, '2026-03-29 00:59:00 UTC, ended at 2026-03-29 01:01:00 UTC'],
+  ['Europe/Berlin', '2026-03-29 01:59:00 CET, ended at 2026-03-29 03:01:00 CEST'],
+  [' america/new_york ', '2026-03-28 20:59:00 GMT-4, ended at 2026-03-28 21:01:00 GMT-4'],
+  ['Asia/Kolkata', '2026-03-29 06:29:00 GMT+5:30, ended at 2026-03-29 06:31:00 GMT+5:30'],
+])('gives the times of the event in the zone %s', (timeZone, times) => {
+  const event = { fromMs: Date.parse('2026-03-29T00:59Z'), toMs: Date.parse('2026-03-29T01:01Z') }
+  expect(bodyText(write([alertOf('a', { event })], { timeZone }))).toContain(`Began at ${times}\n`)
+})
+
+it('includes the pending period in the times', () => {
+  expect(bodyText(write([alertOf('a', { activeMs: firedMs - 600_000 })]))).toContain(
+    'Began at or before 2026-03-01 03:10:20 UTC',
+  )
+})
+
+it('rejects an unknown time zone', () => {
+  expect(() => fakeChannel('c', { timeZone: 'Berlin' })).toThrow('a time zone such as Europe/Berlin')
+})
+
+it('shortens text only between characters and links', () => {
+  const text = 'a👩‍👩‍👧 https://a.example/b cde'
+  const results = many(text.length, (at) => shorten(text, at + 1))
+  expect([...new Set(results)]).toEqual(['…', 'a …', 'a👩‍👩‍👧 …', 'a👩‍👩‍👧 https://a.example/b …', text])
+})

@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest'
+import { newChannel } from '@/app/_screens/alerts/channels/channelDraft'
+import { receivesText } from '@/app/_screens/alerts/channels/receivesText'
+import { alertsSummary } from '@/app/_screens/alerts/prepareAlerts'
+import { countedAlerts } from '@/lib/format/severity'
+import { alertOf } from './alertFixtures'
+
+const changes = Array.from({ length: 50 }, (_, at) => alertOf({ ruleId: 'r2', annotations: { change_id: `${at}` } }))
+
+it('counts a rule about changes once per cluster, and no suppressed alert', () => {
+  const firing = [{ ...changes[0], silencedBy: 's' }, ...changes, alertOf(), alertOf(), alertOf({ supersededBy: 'a' })]
+  expect(countedAlerts(firing)).toHaveLength(3)
+  expect(countedAlerts([...firing, { ...changes[0], cluster: 'test' }])).toHaveLength(4)
+  expect(
+    alertsSummary({ cluster: 'prod', firing, pending: 0, silences: [], channels: undefined, nowMs: 0 }),
+  ).toMatchObject({
+    sentence: '3 alerts firing on prod',
+    reasons: expect.stringMatching(/^3 warnings since .* A rule about changes counts once\./),
+  })
+})
+
+it.each([
+  [{}, 'the warnings and critical alerts of every enabled rule, on all clusters.'],
+  [
+    { minSeverity: 'info', matchers: [{ name: 'cluster', op: '=', value: 'prod' }] },
+    'all alerts of every enabled rule, if they match cluster="prod".',
+  ],
+  [{ enabled: false }, 'receives nothing'],
+])('says what a channel with %j receives', (settings, text) => {
+  expect(receivesText({ ...newChannel, ...settings })).toContain(text)
+})
