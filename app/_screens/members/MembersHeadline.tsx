@@ -12,11 +12,18 @@ export function MembersHeadline({
   members,
   changes,
 }: { name: string } & Pick<MembersSummaryInput, 'members' | 'changes'>) {
-  const { span, nowMs } = useRange()
+  const { span, following, nowMs } = useRange()
   const cluster = useCluster(name).data
   if (cluster === undefined) return null
   const rangeLabel = formatDuration(span.toMs - span.fromMs)
-  const { tone, sentence, leader, notes } = prepareMembersSummary({ cluster, members, changes, rangeLabel, nowMs })
+  const { tone, sentence, leader, notes } = prepareMembersSummary({
+    cluster,
+    members,
+    changes,
+    rangeLabel,
+    following,
+    nowMs,
+  })
   return (
     <Headline
       tone={tone}

@@ -26,7 +26,7 @@ function subjectOf(lead: Entry, alerts: readonly NotifiedAlert[]): { subject: st
   const alike = alerts.filter(({ firing }) => firing === alert.firing)
   const authors = alike.flatMap((one) => authorOf(one) ?? [])
   if (authors.length === alike.length && new Set(authors).size > 1) {
-    const changes = `${plural(alike.length, 'change')} by ${listText([...new Set(authors)])}`
+    const changes = `${plural(alike.length, 'change')} by ${listText([...new Set(authors)].sort())}`
     return { subject: `${alert.cluster}: ${alert.rule}: ${changes}` }
   }
   if (summary.startsWith(`${alert.cluster}: `)) {

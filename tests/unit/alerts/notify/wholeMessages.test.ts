@@ -100,7 +100,8 @@ const readers = {
 }
 
 function readMail(data: string) {
-  const body = data.slice(data.indexOf('\n\n') + 2)
+  // SMTP doubles a dot at the start of a line.
+  const body = data.slice(data.indexOf('\n\n') + 2).replace(/^\./gm, '')
   const text = /Encoding: base64/.test(data)
     ? Buffer.from(body, 'base64').toString()
     : /Encoding: quoted/.test(data)
