@@ -178,6 +178,26 @@ describe('a silence', () => {
     await page.getByRole('heading', { name: 'Nothing is silenced' }).waitFor()
     await until('the suppressed notification', () => firingKeys().includes('/live/second'))
   })
+
+  it('repeats weekly until it is ended', async () => {
+    const labels = encodeURIComponent(JSON.stringify({ alertname: 'Patching' }))
+    const { page } = await openPage(`/c/default/alerts/silences?new=${labels}`)
+    const form = page.getByRole('complementary', { name: 'Silence' })
+    await form.getByLabel('Reason (required)').fill('patch window')
+    await form.getByLabel('Your name (required)').fill('ann')
+    await form.getByRole('button', { name: 'Add weekly hours' }).click()
+    await form.getByLabel('Silent from').fill('21:30')
+    await form.getByLabel('Time zone').fill('Berlin')
+    await form.getByRole('button', { name: 'Silence' }).click()
+    await form.getByText('such as Europe/Berlin').waitFor()
+    await form.getByLabel('Time zone').fill('Europe/Berlin')
+    await form.getByRole('button', { name: 'Silence' }).click()
+    await page.getByText('21:30–02:00 Europe/Berlin').click()
+    expect(await form.getByLabel('Silent from').inputValue()).toBe('21:30')
+    expect(await seriousFindings(page)).toEqual([])
+    await form.getByRole('button', { name: 'End now' }).click()
+    await page.getByText('patch window').waitFor({ state: 'detached' })
+  })
 })
 
 // The rule editor tests run last, because their alerts would reach the channel that the earlier tests inspect.

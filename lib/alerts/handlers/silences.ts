@@ -9,7 +9,7 @@ import type { Scope, WriteScope } from '../../query/common/scope'
 import type { SilenceRow } from '../../store'
 import { incidentAlertsAt } from '../notify/incidents/incidentAlerts'
 import { notifiedAlertOf } from '../notify/notification'
-import { compileSilences, isActive } from '../notify/silencing'
+import { compileSilences, windowOf } from '../notify/silencing'
 import { compileMatchers } from '../rules/labelMatch'
 import { firingAlerts } from './firingAlerts'
 
@@ -47,13 +47,16 @@ export async function changeSilence(scope: WriteScope, { id, body }: InputOf<'ch
   return itemOf(scope, row)
 }
 
-/** Ends an active silence but keeps it in the list. Deletes a pending or expired silence. */
+/** A weekly silence also runs between its periods. */
+const isRunning = (row: SilenceRow, nowMs: number) => row.startsMs <= nowMs && windowOf(row, nowMs) !== null
+
+/** Ends a running silence but keeps it in the list. Deletes one that has not started or has expired. */
 export async function deleteSilence(
   scope: WriteScope,
   { id }: InputOf<'deleteSilence'>,
 ): Promise<ResponseOf<'deleteSilence'>> {
   const row = await rowOf(scope, id)
-  if (!isActive(row, scope.nowMs)) {
+  if (!isRunning(row, scope.nowMs)) {
     await scope.operator.deleteSilence(id)
     return { silence: null }
   }
@@ -68,7 +71,7 @@ function validateSilence(
   before: SilenceRow | null,
 ): Omit<SilenceRow, 'id' | 'createdMs'> {
   // Editing an active silence keeps its start time if the request says "now".
-  const keepsStart = before !== null && body.startsAt === 'now' && isActive(before, nowMs)
+  const keepsStart = before !== null && body.startsAt === 'now' && isRunning(before, nowMs)
   const startsMs = keepsStart ? before.startsMs : parseStart(body.startsAt, nowMs)
   const endsMs = parseEnd(body.endsAt, Math.max(startsMs, nowMs), nowMs)
   if (endsMs <= startsMs) throw badRequest('endsAt', 'endsAt must be after startsAt.')
@@ -80,8 +83,10 @@ function validateSilence(
       'At least one matcher must require a non-empty label. These matchers could silence every alert.',
     )
   }
-  const { matchers, author, reason } = body
-  return { matchers, author, reason, startsMs, endsMs, updatedMs: nowMs }
+  const { matchers, author, reason, schedule = before?.schedule ?? [] } = body
+  if (windowOf({ startsMs, endsMs, schedule }, nowMs) === null)
+    throw badRequest('endsAt', 'endsAt must be after the start of the next weekly period.')
+  return { matchers, author, reason, startsMs, endsMs, schedule, updatedMs: nowMs }
 }
 
 function parseStart(text: string, nowMs: number): number {
@@ -110,24 +115,33 @@ async function itemOf(scope: Scope, row: SilenceRow): Promise<Silence> {
 
 async function itemsOf(scope: Scope, rows: readonly SilenceRow[]): Promise<Silence[]> {
   const { nowMs } = scope
-  const active = rows.some((row) => isActive(row, nowMs))
+  const active = rows.some((row) => isRunning(row, nowMs))
   const firing = active ? (await firingAlerts(scope.reader)).map(notifiedAlertOf) : []
   const incidents = incidentAlertsAt(scope.reader, compileSilences(rows), nowMs)
   const inherited = await Promise.all(firing.map(incidents.silenceOf))
   const countOf = (row: SilenceRow) => {
     const matches = compileMatchers(row.matchers)
-    return firing.filter(({ labels }, at) => matches(labels) || inherited[at] === row).length
+    return firing.filter(({ labels }, at) => matches(labels) || inherited[at]?.id === row.id).length
   }
-  return rows.map((row) => ({
-    id: row.id,
-    matchers: [...row.matchers],
-    author: row.author,
-    reason: row.reason,
-    startsAt: timeOf(row.startsMs),
-    endsAt: timeOf(row.endsMs),
-    createdAt: timeOf(row.createdMs),
-    updatedAt: timeOf(row.updatedMs),
-    state: row.endsMs <= nowMs ? 'expired' : row.startsMs > nowMs ? 'pending' : 'active',
-    matched: isActive(row, nowMs) ? countOf(row) : 0,
-  }))
+  return rows.map((row) => {
+    const window = windowOf(row, nowMs)
+    const isActive = window?.startsMs === nowMs
+    const weekly = {
+      schedule: [...(row.schedule ?? [])],
+      ...(window && (isActive ? { activeUntil: timeOf(window.endsMs) } : { nextStartsAt: timeOf(window.startsMs) })),
+    }
+    return {
+      id: row.id,
+      matchers: [...row.matchers],
+      author: row.author,
+      reason: row.reason,
+      startsAt: timeOf(row.startsMs),
+      endsAt: timeOf(row.endsMs),
+      createdAt: timeOf(row.createdMs),
+      updatedAt: timeOf(row.updatedMs),
+      ...(weekly.schedule.length > 0 && weekly),
+      state: window === null ? 'expired' : isActive ? 'active' : 'pending',
+      matched: isActive ? countOf(row) : 0,
+    }
+  })
 }

@@ -1,9 +1,11 @@
+import { dayMs } from '../../core/time/lengths'
 import type { SilenceRow } from '../../store'
-import { compileMatchers, type LabelMatch } from '../rules/labelMatch'
+import { compileMatchers } from '../rules/labelMatch'
+import { firstTime } from './weeklySchedule'
 
 /** Finds the silence that matches an alert's labels, including alertname, severity and cluster. */
 export interface Silencing {
-  /** Returns the matching active silence that ends last, or null. */
+  /** Returns the matching active silence that ends last, or null. A weekly one ends with its current window. */
   of(labels: Readonly<Record<string, string>>, nowMs: number): SilenceRow | null
   /** The same for silences that name one incident. Silencing the whole rule `etcdIncident` must not mute other rules. */
   ofIncident: Silencing['of']
@@ -11,19 +13,43 @@ export interface Silencing {
 }
 
 export function compileSilences(silences: readonly SilenceRow[]): Silencing {
-  const compiled: { silence: SilenceRow; matches: LabelMatch }[] = silences
-    .toSorted((a, b) => b.endsMs - a.endsMs)
-    .map((silence) => ({ silence, matches: compileMatchers(silence.matchers) }))
+  const compiled = silences.map((silence) => ({
+    silence,
+    matches: compileMatchers(silence.matchers),
+    activeAt: activePartOf(silence),
+  }))
   const among =
     (some: typeof compiled): Silencing['of'] =>
     (labels, nowMs) =>
-      some.find(({ silence, matches }) => isActive(silence, nowMs) && matches(labels))?.silence ?? null
+      some
+        .flatMap(({ matches, activeAt }) => (matches(labels) ? (activeAt(nowMs) ?? []) : []))
+        .sort((a, b) => b.endsMs - a.endsMs)[0] ?? null
   const ofIncidents = compiled.filter(({ silence }) =>
     silence.matchers.some(({ name, op }) => name === 'incident' && op === '='),
   )
   return { of: among(compiled), ofIncident: among(ofIncidents), hasIncidents: ofIncidents.length > 0 }
 }
 
-export function isActive({ startsMs, endsMs }: SilenceRow, nowMs: number): boolean {
-  return startsMs <= nowMs && nowMs < endsMs
+/** Remembers its last result, because all alerts are checked at the same time and time zones are slow. */
+function activePartOf(silence: SilenceRow): (nowMs: number) => SilenceRow | null {
+  let last: { nowMs: number; part: SilenceRow | null } | undefined
+  return (nowMs) => {
+    if (last?.nowMs === nowMs) return last.part
+    const window = windowOf(silence, nowMs)
+    last = { nowMs, part: window?.startsMs === nowMs ? { ...silence, endsMs: window.endsMs } : null }
+    return last.part
+  }
+}
+
+/** A clock change can skip a period or a pause once, but not in two weeks in a row. */
+const searchMs = 15 * dayMs
+
+/** Returns the next interval in which a silence mutes, which starts at `nowMs` if it is active. Null if none is left. */
+export function windowOf(silence: Pick<SilenceRow, 'startsMs' | 'endsMs' | 'schedule'>, nowMs: number) {
+  const { endsMs, schedule = [] } = silence
+  const fromMs = Math.max(silence.startsMs, nowMs)
+  if (schedule.length === 0) return fromMs < endsMs ? { startsMs: fromMs, endsMs } : null
+  const startsMs = firstTime('inside', schedule, fromMs, endsMs)
+  if (startsMs === null) return null
+  return { startsMs, endsMs: firstTime('outside', schedule, startsMs, Math.min(endsMs, startsMs + searchMs)) ?? endsMs }
 }

@@ -1,4 +1,4 @@
-import type { LabelMatcher } from '../../contract'
+import type { LabelMatcher, WeeklyPeriod } from '../../contract'
 import type { Ownership } from './identity'
 
 /**
@@ -16,6 +16,8 @@ export interface SilenceRow {
   readonly reason: string
   readonly startsMs: number
   readonly endsMs: number
+  /** If there are any, the silence mutes only in these periods. */
+  readonly schedule?: readonly WeeklyPeriod[]
   readonly createdMs: number
   readonly updatedMs: number
 }

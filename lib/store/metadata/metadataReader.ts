@@ -87,14 +87,16 @@ export function createMetadataReader({ read }: MetadataClient): MetadataReader {
 const parse = (json: string | null): unknown => (json === null ? null : JSON.parse(json))
 
 /** The schemas load on first use, so that threads that only read history never load them. */
-let schemas: Promise<typeof import('@/lib/contract/alerts/alertExpression')> | undefined
+let schemas: Promise<typeof import('@/lib/contract/alerts/silence')> | undefined
 
-/** Returns null if the matchers cannot be parsed. Ignoring them instead would silence every alert. */
-async function silenceOf(row: Silence): Promise<SilenceRow | null> {
-  schemas ??= import('@/lib/contract/alerts/alertExpression')
-  const { labelMatcher } = await schemas
-  const matchers = labelMatcher.array().min(1).safeParse(parse(row.matchers))
-  return matchers.success ? { ...withTimes(row), matchers: matchers.data } : null
+/** Returns null if the matchers or the schedule cannot be parsed. Ignoring them instead would silence too much. */
+async function silenceOf({ schedule, ...row }: Silence): Promise<SilenceRow | null> {
+  schemas ??= import('@/lib/contract/alerts/silence')
+  const { silence, weeklyPeriod } = await schemas
+  const matchers = silence.shape.matchers.min(1).safeParse(parse(row.matchers))
+  const periods = weeklyPeriod.array().nullable().safeParse(parse(schedule))
+  if (!matchers.success || !periods.success) return null
+  return { ...withTimes(row), matchers: matchers.data, ...(periods.data && { schedule: periods.data }) }
 }
 
 const channelOf = (row: Channel): ChannelRow => ({

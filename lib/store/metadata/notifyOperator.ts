@@ -7,9 +7,17 @@ const silenceSubject = (id: string): LoggedObject => ({
   async describe(db) {
     const silence = await db.silence.findUnique({ where: { id } })
     if (silence === null) return null
-    const { matchers, author, reason } = silence
+    const { matchers, author, reason, schedule } = silence
     const [startsAt, endsAt] = [silence.startsMs, silence.endsMs].map((ms) => new Date(Number(ms)).toISOString())
-    return { name: reason, matchers: JSON.parse(matchers), author, reason, startsAt, endsAt }
+    return {
+      name: reason,
+      matchers: JSON.parse(matchers),
+      author,
+      reason,
+      startsAt,
+      endsAt,
+      ...(schedule && { schedule: JSON.parse(schedule) }),
+    }
   },
 })
 
@@ -33,9 +41,19 @@ async function changed(db: Models, announce: Announce, { count } = { count: 1 })
 
 export function createNotifyOperator({ change }: LoggedChanges): NotifyOperator {
   return {
-    saveSilence: ({ id, matchers, author, reason, startsMs, endsMs, createdMs, updatedMs }) =>
+    saveSilence: ({ id, matchers, author, reason, startsMs, endsMs, createdMs, updatedMs, schedule }) =>
       change(silenceSubject(id), async (db, announce) => {
-        const data = { id, matchers: JSON.stringify(matchers), author, reason, startsMs, endsMs, createdMs, updatedMs }
+        const data = {
+          id,
+          matchers: JSON.stringify(matchers),
+          author,
+          reason,
+          startsMs,
+          endsMs,
+          createdMs,
+          updatedMs,
+          schedule: schedule?.length ? JSON.stringify(schedule) : null,
+        }
         await db.silence.upsert({ where: { id }, update: data, create: data })
         await changed(db, announce)
       }),

@@ -314,6 +314,37 @@ describe('the silence endpoints', () => {
     expect(await requestError('silence', { params })).toMatchObject({ status: 404 })
   })
 
+  it('mute only in the periods of a weekly silence, and keep its schedule until it is removed', async () => {
+    const inHours = (hours: number) => new Date(nowMs - (nowMs % 60_000) + hours * 3_600_000)
+    const clockIn = (hours: number) => inHours(hours).toISOString().slice(11, 16)
+    const weekly = (hours: number, more = {}) => ({
+      ...body,
+      endsAt: '+30d',
+      schedule: [{ days: [inHours(hours).getUTCDay()], from: clockIn(hours), to: clockIn(hours + 3), ...more }],
+    })
+    const silenced = async () => (await requestOk('alerts', {}, { silenced: 'true' })).items
+    const created = await requestOk<Silence>('createSilence', { body: weekly(-1) })
+    expect(created).toMatchObject({ state: 'active', matched: 1, activeUntil: inHours(2).toISOString() })
+    expect(await silenced()).toMatchObject([{ unsent: [{ reason: 'silence', at: created.activeUntil }] }])
+
+    const params = { id: created.id }
+    const change = (body: object) => requestOk<Silence>('changeSilence', { params, body })
+    expect(await change({ ...body, schedule: [] })).not.toHaveProperty('schedule')
+    const pending = { state: 'pending', matched: 0, nextStartsAt: inHours(48).toISOString() }
+    expect(await change(weekly(48))).toMatchObject(pending)
+    expect(await change({ ...body, endsAt: '+60d' })).toMatchObject({ ...pending, startsAt: created.startsAt })
+    expect(await silenced()).toEqual([])
+
+    for (const [wrong, cause] of [
+      [{ ...weekly(48), endsAt: '+1d' }, 'next weekly period'],
+      [weekly(1, { timeZone: 'Berlin' }), 'Europe/Berlin'],
+      [weekly(1, { weekdays: [1] }), 'weekdays'],
+    ])
+      expect(JSON.stringify(await requestError('createSilence', { body: wrong }))).toContain(cause)
+    expect(await requestOk('deleteSilence', { params })).toMatchObject({ silence: { state: 'expired' } })
+    await requestOk('deleteSilence', { params })
+  })
+
   it('start a renewed silence at its renewal, not at its original start', async () => {
     const created = await requestOk<Silence>('createSilence', { body: { ...body, startsAt: '-1h' } })
     expect(Date.parse(created.startsAt)).toBeLessThan(nowMs)

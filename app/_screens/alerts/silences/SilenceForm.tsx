@@ -12,6 +12,7 @@ import { SidePanel } from '@/app/_ui/SidePanel'
 import { TextField } from '@/app/_ui/TextField'
 import type { Silence } from '@/lib/contract'
 import { MatcherFields } from '../MatcherFields'
+import { WeeklyPeriodFields } from '../WeeklyPeriodFields'
 import {
   bodyOf,
   draftOf,
@@ -21,6 +22,8 @@ import {
   type SilenceScope,
   silenceDurations,
   silenceScopes,
+  withoutPeriod,
+  withPeriod,
 } from './silenceDraft'
 
 interface SilenceFormProps {
@@ -36,7 +39,7 @@ const scopeLabels: Readonly<Record<SilenceScope, string>> = {
   rule: 'this rule',
   cluster: 'the whole cluster',
 }
-const fields = ['matchers', 'author', 'reason', 'startsAt', 'endsAt']
+const fields = ['matchers', 'author', 'reason', 'startsAt', 'endsAt', 'schedule']
 
 export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
   const client = useQueryClient()
@@ -63,6 +66,9 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
     (error) => error !== null && !fields.some((field) => errorForField(error, field)),
   )
   const isExpired = silence?.state === 'expired'
+  const isRunning =
+    silence !== null && !isExpired && (silence.state === 'active' || Date.parse(silence.startsAt) <= Date.now())
+  const { schedule = [] } = draft
   const submit = (event: FormEvent) => {
     event.preventDefault()
     save.mutate()
@@ -79,7 +85,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
           <div className="form-foot">
             {silence !== null && (
               <Button tone="danger" disabled={end.isPending} onClick={() => end.mutate(silence.id)}>
-                {silence.state === 'active' ? 'End now' : 'Delete'}
+                {isRunning ? 'End now' : 'Delete'}
               </Button>
             )}
             <Button tone="ink" type="submit" form="silence-form" disabled={save.isPending}>
@@ -118,7 +124,7 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
             />
           </FormGroup>
           <TextField
-            label="Reason"
+            label="Reason (required)"
             error={errorOf('reason')}
             maxLength={2000}
             value={draft.reason}
@@ -126,13 +132,39 @@ export function SilenceForm({ silence, labels, onClose }: SilenceFormProps) {
           />
           {!isSignedIn && (
             <TextField
-              label="Your name"
+              label="Your name (required)"
               error={errorOf('author')}
               maxLength={120}
               value={draft.author}
               onText={(text) => change({ author: text })}
             />
           )}
+          <FormGroup
+            label="Repeat weekly"
+            error={errorOf('schedule')}
+            hint={
+              schedule.length === 0
+                ? undefined
+                : 'Alerts are muted only in these hours. No day selected means every day.'
+            }
+          >
+            <div className="form-lines">
+              {schedule.map((period, index) => (
+                <div className="form-group" key={index}>
+                  <WeeklyPeriodFields
+                    label="Silent"
+                    period={period}
+                    isInvalid={(field) => errorOf(`schedule.${index}.${field}`) !== null}
+                    onChange={(part) => change({ schedule: schedule.with(index, { ...period, ...part }) })}
+                    onRemove={() => setDraft(withoutPeriod(draft, index))}
+                  />
+                </div>
+              ))}
+              <Button icon="plus" onClick={() => setDraft(withPeriod(draft, Date.now()))}>
+                Add weekly hours
+              </Button>
+            </div>
+          </FormGroup>
           <FormField label="From" hint="Leave empty to start now." error={errorOf('startsAt')}>
             <input
               type="datetime-local"

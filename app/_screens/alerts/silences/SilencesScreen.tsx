@@ -102,7 +102,7 @@ function silencesSummary(silences: readonly Silence[] | undefined, nowMs: number
   const active = silences.filter(({ state }) => state === 'active')
   if (active.length === 0) return { tone: 'ok' as const, sentence: 'Nothing is silenced' }
   const silenced = active.reduce((sum, { matched }) => sum + matched, 0)
-  const first = Math.min(...active.map(({ endsAt }) => Date.parse(endsAt)))
+  const first = Math.min(...active.map(({ activeUntil, endsAt }) => Date.parse(activeUntil ?? endsAt)))
   return {
     tone: 'progress' as const,
     sentence: `${plural(active.length, 'silence')} ${active.length === 1 ? 'is' : 'are'} active`,

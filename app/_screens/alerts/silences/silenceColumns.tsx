@@ -2,6 +2,7 @@ import { formatSpan, formatTimestamp, plural } from '@/app/_client/format'
 import type { Column } from '@/app/_ui/DataTable'
 import { Status, type StatusTone } from '@/app/_ui/StatusMark'
 import type { Silence } from '@/lib/contract'
+import { periodText } from '../WeeklyPeriodFields'
 import { matchersText } from './silenceDraft'
 
 const states: Readonly<
@@ -29,12 +30,14 @@ export function silenceColumns(nowMs: number): readonly Column<Silence>[] {
       head: 'Silenced alerts',
       width: 'minmax(240px, 3fr)',
       sort: ({ matchers }) => matchersText(matchers),
-      cell: ({ matchers, matched, state }) => (
+      cell: ({ matchers, matched, state, schedule = [] }) => (
         <div>
           <span className="mono" title={matchersText(matchers)}>
             {matchersText(matchers)}
           </span>
-          <small>{state === 'active' ? silencedCountText(matched) : ''}</small>
+          <small>
+            {[...schedule.map(periodText), ...(state === 'active' ? [silencedCountText(matched)] : [])].join(' · ')}
+          </small>
         </div>
       ),
     },
@@ -71,7 +74,13 @@ export function silencedCountText(matched: number): string {
   return matched === 0 ? 'none' : `${plural(matched, 'alert')} now`
 }
 
-export function silenceTimeText({ state, startsAt, endsAt }: Silence, nowMs: number): string {
+export function silenceTimeText(
+  { state, startsAt, endsAt, activeUntil, nextStartsAt }: Silence,
+  nowMs: number,
+): string {
+  if (nextStartsAt !== undefined) return `next ${formatTimestamp(Date.parse(nextStartsAt), nowMs)}`
+  if (activeUntil !== undefined && activeUntil !== endsAt)
+    return `pauses ${formatTimestamp(Date.parse(activeUntil), nowMs)}`
   if (state === 'pending') return `begins ${formatTimestamp(Date.parse(startsAt), nowMs)}`
   const leftMs = Date.parse(endsAt) - nowMs
   return state === 'active' && leftMs > 0 ? `${formatSpan(leftMs)} left` : ''

@@ -1,6 +1,7 @@
 import type { Input } from '@/app/_client/api'
 import { dateTimeField, readDateTimeField } from '@/app/_client/format'
-import type { LabelMatcher, Silence } from '@/lib/contract'
+import type { LabelMatcher, Silence, WeeklyPeriod } from '@/lib/contract'
+import { dayMs } from '@/lib/core/time/lengths'
 
 export const silenceDurations = ['1h', '4h', '1d', '1w'] as const
 export type SilenceDuration = (typeof silenceDurations)[number]
@@ -13,6 +14,7 @@ export interface SilenceDraft {
   readonly starts: string
   readonly lasts: SilenceDuration | 'until'
   readonly until: string
+  readonly schedule?: readonly WeeklyPeriod[] | undefined
 }
 
 /** Creates a draft that matches the given labels, except for empty ones and `member_id`. */
@@ -58,9 +60,11 @@ export function labelsOfParam(text: string): Record<string, string> {
 }
 
 export function draftOf(silence: Silence): SilenceDraft {
-  const { matchers, author, reason } = silence
-  if (silence.state === 'expired') return { ...newSilence({}), matchers, author, reason }
+  const { matchers, author, reason, schedule } = silence
+  if (silence.state === 'expired')
+    return { ...newSilence({}), matchers, author, reason, ...(schedule && { schedule, lasts: 'until' }) }
   return {
+    schedule,
     matchers,
     author,
     reason,
@@ -70,15 +74,34 @@ export function draftOf(silence: Silence): SilenceDraft {
   }
 }
 
+/** Adds a period on the current weekday. The first one also proposes an end date, because an hour would never repeat. */
+export function withPeriod(draft: SilenceDraft, nowMs: number): SilenceDraft {
+  const { schedule = [] } = draft
+  const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
+  return {
+    ...draft,
+    schedule: [...schedule, { days: [new Date(nowMs).getDay()], from: '22:00', to: '02:00', timeZone }],
+    ...(schedule.length === 0 &&
+      draft.lasts !== 'until' && { lasts: 'until', until: dateTimeField(nowMs + 90 * dayMs) }),
+  }
+}
+
+/** Removes a period. Without any, the distant end date would mute for months, so the default duration returns. */
+export function withoutPeriod(draft: SilenceDraft, index: number): SilenceDraft {
+  const schedule = (draft.schedule ?? []).toSpliced(index, 1)
+  return { ...draft, schedule, ...(schedule.length === 0 && { lasts: '1h' }) }
+}
+
 /** Builds the request body. Unparsable times are sent unchanged, so that the server reports the invalid field. */
 export function bodyOf(draft: SilenceDraft): Input<'createSilence'>['body'] {
-  const { matchers, author, reason, starts, lasts, until } = draft
+  const { matchers, author, reason, starts, lasts, until, schedule } = draft
   return {
     matchers: matchers.filter(({ name, value }) => name !== '' || value !== ''),
     author,
     reason,
     ...(starts === '' ? {} : { startsAt: instantOf(starts) }),
     endsAt: lasts === 'until' ? instantOf(until) : `+${lasts}`,
+    ...(schedule && { schedule: [...schedule] }),
   }
 }
 
