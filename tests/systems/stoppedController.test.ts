@@ -4,12 +4,13 @@
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { startHttpReceiver } from '../support/alerts/httpReceiver'
 import { startControlPlane } from '../support/kubernetes/controlPlane'
 import { documentedAccount } from '../support/kubernetes/documentedAccount'
 import { startProduct } from '../support/product/product'
 import { until } from '../support/until'
 
-it('lists a killed controller manager as a problem, directly and through a kubeconfig', async () => {
+it('lists a killed controller manager as a problem and notifies, directly and through a kubeconfig', async () => {
   const plane = await startControlPlane({ withScheduler: true, electsLeaders: true })
   onTestFinished(() => plane.stop())
   const clusters = [
@@ -17,7 +18,12 @@ it('lists a killed controller manager as a problem, directly and through a kubec
     { name: 'kube', kubernetes: { kubeconfig: await documentedAccount(plane) } },
   ]
   const config = path.join(plane.etcd.folder, 'etcdscope.yaml')
-  writeFileSync(config, JSON.stringify({ clusters }))
+  const receiver = await startHttpReceiver()
+  const alerts = {
+    allowTargets: ['127.0.0.1'],
+    channels: [{ name: 'hook', target: { kind: 'webhook', url: receiver.url } }],
+  }
+  writeFileSync(config, JSON.stringify({ clusters, alerts }))
   const product = await startProduct({ ETCDSCOPE_CONFIG: config })
   onTestFinished(() => product.dispose())
   const get = async (route: string) => (await fetch(`${product.address}/api/v1/clusters/${route}`)).json()
@@ -34,6 +40,18 @@ it('lists a killed controller manager as a problem, directly and through a kubec
       severity: 'critical',
       symptom: expect.stringMatching(/^No instance renews its Lease/),
     })
+
+  const sent = () =>
+    receiver.requests
+      .flatMap(({ body }) => JSON.parse(body).alerts)
+      .filter(({ labels }) => labels.alertname === 'ControlPlaneComponentStopped')
+      .map(({ annotations }) => `${annotations.summary}. ${annotations.description}`)
+      .sort()
+  await expect
+    .poll(sent, { timeout: 200_000 })
+    .toEqual(
+      clusters.map(({ name }) => expect.stringMatching(`^${name}: kube-controller-manager has not .* not scaled`)),
+    )
 
   // Without a recording, it is unknown whether the controller manager has returned.
   await plane.stopComponents()

@@ -64,6 +64,22 @@ export const kubernetesRules: readonly BuiltInRule[] = [
       'Give the field one owner. For example, remove `spec.replicas` from the manifest of an autoscaled Deployment.',
     ],
   }),
+  rule('ControlPlaneComponentStopped', stateMeasure('controller-stopped-seconds'), '>', [['critical', 0, 5 * second]], {
+    summary: '{{ cluster }}: {{ labels.component }} has not renewed its Lease for {{ value }}',
+    description: 'No instance has taken over. {{ labels.effect }}',
+    meaning:
+      'The Lease of the controller manager or the scheduler has expired, and other Leases were renewed for another minute. A handover does not count, and neither does a time without any recorded renewal.',
+    impact:
+      'Without a controller manager, workloads are not scaled and failed Nodes are not noticed. Without a scheduler, new Pods get no Node.',
+    diagnosis: [
+      'Run `kubectl get leases -n kube-system` to see which host was the last holder.',
+      "Read the component's log on that host. Look for an expired certificate, an invalid flag or a lack of memory.",
+    ],
+    mitigation: [
+      'Start the component. On a managed cluster, contact the provider.',
+      'If the component now runs without leader election, delete its Lease.',
+    ],
+  }),
   rule('NodeNotReady', stateMeasure('node-not-ready'), '>', [['warning', 0, 5 * minute]], {
     summary: '{{ cluster }}: Node {{ labels.name }} is not ready',
     description: '{{ labels.message }}',

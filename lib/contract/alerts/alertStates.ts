@@ -133,6 +133,11 @@ export const alertStateCatalogue = {
     'seconds since the last write of Kubernetes, once its Lease renewals have stopped too',
     { value: 120 },
   ),
+  'controller-stopped-seconds': seconds(
+    'Time without a controller manager or scheduler',
+    'seconds since the controller manager or the scheduler renewed its Lease, once other Leases have outlived it by a minute',
+    { value: 120 },
+  ),
   'source-reachable': ratio('Cluster is recorded', '1 while the cluster is being recorded', {
     comparison: '<',
     value: 1,

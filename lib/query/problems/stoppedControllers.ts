@@ -6,7 +6,7 @@ import { kubernetesPrefixesOf } from '../common/kubernetesPrefixes'
 import type { Scope } from '../common/scope'
 
 /** What stops while each component has no leader. */
-const effects = new Map([
+export const controllerEffects = new Map([
   ['kube-controller-manager', 'Workloads are probably not scaled, and failed Nodes are not noticed.'],
   ['kube-scheduler', 'New Pods probably get no Node.'],
 ])
@@ -26,7 +26,7 @@ export async function stoppedControllers(scope: Scope, cluster: ClusterRow): Pro
   const stopped: StoppedController[] = []
   for (const lease of leases) {
     const { name, expiresAt } = lease
-    const effect = effects.get(name)
+    const effect = controllerEffects.get(name)
     if (effect === undefined || expiresAt === undefined) continue
     const fromMs = Date.parse(expiresAt) + expirySlackMs
     if (fromMs >= scope.nowMs) continue

@@ -680,8 +680,8 @@ describe('built-in rules', () => {
       expect(Object.keys(rule.annotations)).toEqual(['summary', 'description', 'runbook'])
     }
     expect(new Set(builtInRules.map((rule) => rule.name)).size).toBe(builtInRules.length)
-    // These rules are tested in query/situations.test.ts and query/incidents/incidents.test.ts.
-    const elsewhere = [...problemRules.map(({ rule }) => rule.name), 'etcdIncident']
+    // These rules are tested in query/situations.test.ts, query/incidents/incidents.test.ts and stoppedComponent.test.ts.
+    const elsewhere = [...problemRules.map(({ rule }) => rule.name), 'etcdIncident', 'ControlPlaneComponentStopped']
     expect([...Object.keys(cases), ...elsewhere, 'etcdscopeWatchdog'].sort()).toEqual(
       builtInRules.map((rule) => rule.name).sort(),
     )

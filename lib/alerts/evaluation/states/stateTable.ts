@@ -9,6 +9,7 @@ import { auditSilentSeconds } from './auditSilence'
 import { requestsOf } from './auditStates'
 import { backupAgeHours, backupCheckFailed, backupDataAgeHours } from './backupState'
 import { outsideWrites, rbacWidened } from './changeStates'
+import { controllerStoppedSeconds } from './controllerState'
 import { deletionHangsSeconds } from './deletionState'
 import { gapRevisions, writerShare } from './historyStates'
 import { incidentSeverity } from './incidentState'
@@ -62,6 +63,7 @@ export const stateTable: StateTable = {
   'gap-revisions': gapRevisions,
   'resource-unreadable': resourceUnreadable,
   'kubernetes-silent-seconds': kubernetesSilentSeconds,
+  'controller-stopped-seconds': controllerStoppedSeconds,
   'audit-silent-seconds': auditSilentSeconds,
   'source-reachable': sourceReachable,
   'workload-unconverged-seconds': workloadUnconvergedSeconds,

@@ -1,0 +1,55 @@
+import { expect, it } from 'vitest'
+import { builtInRules } from '@/lib/alerts/builtin'
+import { backtest } from '@/lib/alerts/evaluation/backtest'
+import { controllerStoppedSeconds } from '@/lib/alerts/evaluation/states/controllerState'
+import { testDatabase } from '../store/testDatabase'
+import { change, isoOf, timeOf } from '../workloads/testObjects'
+
+/** Each revision is written at that second. A Node renews at 1, 11, 21 and so on, and the component at even seconds. */
+
+const rule = builtInRules.find(({ name }) => name === 'ControlPlaneComponentStopped')
+const lastSecond = 900
+
+function lease(second: number, namespace: string, name: string, more = {}) {
+  const spec = { holderIdentity: second > 100 ? 'b' : 'a', leaseDurationSeconds: 15, renewTime: isoOf(second), ...more }
+  const object = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata: { name, namespace, uid: name }, spec }
+  return change(second, 'leases', object, name, {
+    key: Buffer.from(`/registry/leases/${namespace}/${name}`),
+    namespace,
+  })
+}
+
+/** The component renews until second 100, and again from `back`. The Node does not renew during `outage`. */
+it.each([
+  ['a scheduler that stops', {}, [[200, null]]],
+  ['a controller manager that returns', { name: 'kube-controller-manager', back: 400 }, [[200, 400]]],
+  ['a released Lease', { spec: { holderIdentity: '', leaseDurationSeconds: 1 } }, [[190, null]]],
+  ['a component that stays away after an outage', { outage: [100, 500] }, [[570, null]]],
+  ['a stop after which the recording ends', { outage: [300, 999] }, [[200, null]]],
+  ['a handover', { back: 120 }, []],
+  ['a restart within a minute', { back: 160 }, []],
+  ['an outage of the API server', { outage: [100, 500], back: 546 }, []],
+  ['a control plane that shuts down step by step', { outage: [150, 999] }, []],
+  ['a long Lease that is still valid', { spec: { leaseDurationSeconds: 137 }, back: 260 }, []],
+  ['another Lease', { name: 'kube-scheduler-extra' }, []],
+  ['a Lease that was abandoned long ago', { spec: { renewTime: '2001-01-01T00:00:00Z' } }, []],
+])('judges %s', async (_case, { name = 'kube-scheduler', back = 999, outage = [0, 0], spec = {} }, expected) => {
+  const { reader, cluster, append } = await testDatabase()
+  await append(
+    Array.from({ length: lastSecond }, (_, at) => at + 1).flatMap((second) => {
+      if (second % 2 === 0) return second <= 100 || second >= back ? lease(second, 'kube-system', name, spec) : []
+      return second % 10 === 1 && (second < outage[0] || second > outage[1])
+        ? lease(second, 'kube-node-lease', 'n1')
+        : []
+    }),
+  )
+  const [fromMs, toMs] = [timeOf(0), timeOf(lastSecond)]
+  const options = { intervalMs: 5_000, series: false, thresholds: [], elapsedMs: () => 0 }
+  const { firings } = await backtest({ reader, cluster, rule, fromMs, toMs, ...options })
+  const secondOf = (time: string | null) => time && (Date.parse(time) - fromMs) / 1000
+  expect(firings.map(({ from, to }) => [secondOf(from), secondOf(to)])).toEqual(expected)
+
+  const live = await controllerStoppedSeconds.read(reader, cluster, { fromMs: toMs, toMs, windowMs: 0, isNow: true })
+  const open = expected.filter(([, to]) => to === null)
+  expect(live({ nowMs: toMs })).toMatchObject(open.map(() => ({ labels: { component: name }, value: 800 })))
+})
