@@ -107,7 +107,10 @@ export class ResourceFollower {
     const isNew = this.stream.frontier === 0n
     const known = failures.get(this.name)
     if (known !== undefined) this.unreadable = known.reason
-    const isAlone = (this.failure?.isOwn === true || known !== undefined) && !this.isGone
+    // A starting API server refuses every resource until it has read its roles. Separate lists would overload it.
+    const isBriefRefusal =
+      !isNew && known?.reason === 'forbidden' && clock.nowMs() - Date.parse(known.since) < limits.reportFailureAfterMs
+    const isAlone = (this.failure?.isOwn === true || known !== undefined) && !this.isGone && !isBriefRefusal
     // Expired watches wait for each other, but a new or removed resource has no reason to.
     const queuedMs = clock.nowMs() - (this.isGone || isNew ? limits.holdMs : 0)
     const listing = isAlone ? relists.alone(this) : relists.together(this, queuedMs)

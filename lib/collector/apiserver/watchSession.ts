@@ -61,13 +61,17 @@ export async function* watchSession(
     const definitions = [...watched.values(), ...added].find(
       ({ resource }) => resourceName(resource) === definitionsName,
     )
+    const unserved = new Map<string, ObjectStream>()
+    for (const name of parked) {
+      if (!served.has(name) && !unknownGroups.has(groupOf(name)))
+        unserved.set(name, await streamOf(resourceNamed(name), absent))
+    }
     // The objects of a CRD that serves no version are still in etcd, so they must not be recorded as deleted.
     const isDefined = (name: string) =>
-      definitions?.modRevisionOf(name) != null && watched.get(name)?.hasObjects !== false
+      definitions?.modRevisionOf(name) != null && (watched.get(name) ?? unserved.get(name))?.hasObjects !== false
     const exists = (name: string) => served.has(name) || unknownGroups.has(groupOf(name)) || isDefined(name)
     const streams = [...[...watched].flatMap(([name, stream]) => (exists(name) ? [stream] : [])), ...added]
-    const gone: ObjectStream[] = []
-    for (const name of parked) if (!exists(name)) gone.push(await streamOf(resourceNamed(name), absent))
+    const gone = [...unserved].flatMap(([name, stream]) => (exists(name) ? [] : [stream]))
     parked = parked.filter((name) => exists(name) && !served.has(name))
     for (const name of parked) failures.set(name, { reason: 'no-response' }, clock.nowMs())
     failures.keepOnly(exists)

@@ -133,6 +133,27 @@ it('records a gap and deletions for a kind that was removed while the collector 
   expect(cluster.gaps.at(-1)).toMatchObject({ fromRevision: before + 1n, toRevision: model.head })
 })
 
+it.each([false, true])(
+  'reports a CRD that stopped serving during a pause only if it has objects: %s',
+  async (hasObjects) => {
+    const model = smallCluster()
+    model.write(paths.definitions, 'ADDED', definition())
+    model.serve(databases)
+    if (hasObjects) model.write(paths.databases, 'ADDED', database('orders', 1))
+    const [server, recording] = await startRecording(model)
+    server.bookmark()
+    await waitForResourceCursor(recording, 'databases.db.acme.example', model.head)
+    await recording.stop()
+    model.kinds.delete(paths.databases)
+    model.write(paths.pods, 'ADDED', pod('new'))
+    server.publishThrough(model.head)
+    recording.start()
+    await recording.recorded(model.head)
+    expect(/databases/.test(recording.view.view().error ?? '')).toBe(hasObjects)
+    expect((await readVerifiedHistory(recording)).rows.filter(({ op }) => op === 'delete')).toEqual([])
+  },
+)
+
 it('continues to record a kind whose API version changes, without deleting its objects', async () => {
   const model = smallCluster()
   model.serve(databases)
