@@ -14,6 +14,8 @@ export interface AuditImportOptions {
   readonly cluster: string
   /** Selects one cluster of a cloud export that contains several. */
   readonly sourceCluster?: string | undefined
+  /** Sees each request of the file, including duplicates. */
+  readonly onRequest?: (request: AuditRequest) => void
   readonly store: AuditStore
   readonly reader: StoreReader
   readonly log: Log
@@ -53,7 +55,9 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
   for await (const { events, leftOut } of readAuditBatches(file, signal)) {
     for (const event of events) {
       const request = source === '' || sourceClusterOf(event) === source ? requestOf(event) : null
-      if (request !== null) batch.push(request)
+      if (request === null) continue
+      batch.push(request)
+      options.onRequest?.(request)
     }
     result.leftOut = leftOut
     if (batch.length < batchSize) continue

@@ -56,6 +56,9 @@ export const totalSuffix = ':total'
 /** Matches the metrics that come from a member's `/metrics`. */
 export const scrapedMetrics = /^(etcd_(?!request)|grpc_|go_|os_|process_|promhttp_)/
 
+/** These measure only the v2 API. A rule may read them, because etcd 3.4 and 3.5 can still serve that API. */
+export const v2ApiMetrics = /^etcd_http_/
+
 /** The labels that etcd puts on its own metrics. */
 export const etcdLabels: ReadonlySet<string> = new Set([
   ...[

@@ -5,6 +5,8 @@ import { prometheusAlert, prometheusRecord, type RuleImportOptions } from '../co
 import { thresholdProblem } from '../contract/alerts/thresholdProblem'
 import { groupBy } from '../core/groupBy'
 import { isJsonObject } from '../core/json/jsonObject'
+import { v2ApiMetrics } from './exposedMetrics'
+import { metricsNamedBy } from './namedMetrics'
 import { type Rewriting, rewritePromql } from './rewrite'
 import { PositionedError } from './syntax'
 import { translatePromql } from './translate'
@@ -69,6 +71,14 @@ export function convertRules(found: readonly FoundRule[], options: RuleImportOpt
     if (typeof result === 'string') skipped.push({ name, reason: result })
     else if ('reason' in result) skipped.push({ name, reason: `${where(result.path)}: ${result.reason}.` })
     else rules.push({ rule: result, at: where([]) })
+  }
+  for (const { rule } of rules) {
+    const outdated = [...metricsNamedBy([rule])].filter((metric) => v2ApiMetrics.test(metric))
+    if (outdated.length === 0) continue
+    notes.push(
+      `The rule ${rule.name} reads ${outdated.join(' and ')}, which only the v2 API reports. It gets no data unless ` +
+        'etcd 3.4 or 3.5 runs with --enable-v2. Use the grpc_server metrics instead.',
+    )
   }
   for (const name of recordings.keys()) {
     const outcome = rewriting.used.has(name)

@@ -5,7 +5,7 @@ import { importLog } from '../archive/importLog'
 import { importMetrics } from '../archive/importMetrics'
 import { importSnapshot } from '../archive/importSnapshot'
 import { type MetricReadOptions, parseMatch } from '../archive/metrics/importedSeries'
-import { clusterNamePattern, clusterNameRule } from '../config/clusters/clusterDefaults'
+import { clusterDefaults, clusterNamePattern, clusterNameRule } from '../config/clusters/clusterDefaults'
 import { combinedRedaction } from '../config/clusters/redactSettings'
 import { logMemberName, logTimeZone } from '../contract'
 import { type Clock, systemClock } from '../core/clock'
@@ -13,10 +13,19 @@ import { AppError } from '../core/errors'
 import { logLine as log } from '../core/log'
 import { reduceV8BackgroundWork } from '../core/system/v8Flags'
 import { parseInstant } from '../core/time/instant'
+import { formatSpan, plural } from '../format/units'
 import { analyzeStored } from '../incidents/record/analyzeStored'
 import { clusterOf } from '../query/common/scope'
 import { logTargetOf } from '../query/logs/logTarget'
-import { type AuditStore, openAuditStore, openReader, openWriter, type StoreReader, type StoreWriter } from '../store'
+import {
+  type AuditRequest,
+  type AuditStore,
+  openAuditStore,
+  openReader,
+  openWriter,
+  type StoreReader,
+  type StoreWriter,
+} from '../store'
 import { withAddressMasking } from './addressMasking'
 import { loadFingerprintKey, prepareDataFolder } from './dataFolder'
 import { logEnvFile, readSettings } from './readSettings'
@@ -69,13 +78,39 @@ export async function importMetricsFile(request: ImportRequest & MetricsFlags): 
 export async function importAuditFile(
   request: ImportRequest & { readonly sourceCluster?: string | undefined },
 ): Promise<void> {
-  await runImport(request.cluster, async ({ store, reader, signal }) => {
+  await runImport(request.cluster, async ({ settings, store, reader, clock, signal }) => {
     const { file, cluster, sourceCluster } = request
-    const result = await importAudit({ file: resolve(file), cluster, sourceCluster, store, reader, log, signal })
+    const keepMs = settings.clusters.find(({ name }) => name === cluster)?.audit?.keepMs ?? clusterDefaults.auditKeepMs
+    const keptSinceMs = clock.nowMs() - keepMs
+    let [expired, oldestMs] = [0, Number.POSITIVE_INFINITY]
+    const onRequest = ({ atMs }: AuditRequest) => {
+      if (atMs < keptSinceMs) expired++
+      oldestMs = Math.min(oldestMs, atMs)
+    }
+    const result = await importAudit({
+      file: resolve(file),
+      cluster,
+      sourceCluster,
+      onRequest,
+      store,
+      reader,
+      log,
+      signal,
+    })
     const { stored, doubles, leftOut, isJoined } = result
-    log(`${cluster}: imported ${stored} audit requests${doubles > 0 ? ` and skipped ${doubles} duplicates` : ''}.`)
-    if (leftOut > 0) log(`Skipped ${leftOut} lines that are incomplete or too large. Log rotation can cut a line.`)
-    if (!isJoined) log('The requests will be matched to changes when the collector runs.')
+    log(`${cluster}: imported ${plural(stored, 'audit request')}${duplicatesText(doubles)}.`)
+    if (leftOut > 0) log(`Skipped ${linesThatAre(leftOut)} incomplete or too large. Log rotation can cut a line.`)
+    // Retention does not apply to an archived cluster, which the import has already matched.
+    if (isJoined || stored + doubles === 0) return
+    log('The collector matches the requests to changes in the background, or at its next start.')
+    const setting = `the cluster's audit.keep setting (${formatSpan(keepMs)})`
+    if (expired === 0)
+      return log(`Under ${setting}, the oldest request is kept until ${new Date(oldestMs + keepMs).toISOString()}.`)
+    log(
+      `${plural(expired, 'request is', 'requests are')} older than ${setting}, and will be removed within an hour ` +
+        "or at the collector's next start. To prevent that, raise audit.keep and import the file again.",
+      'warn',
+    )
   })
 }
 
@@ -106,13 +141,11 @@ export async function importLogFile(
       signal,
     })
     const { stored, duplicates, dropped, unrecognized, trimmed } = result
-    log(
-      `${cluster.name}: imported ${stored} log lines of ${result.member}${duplicates > 0 ? ` and skipped ${duplicates} duplicates` : ''}.`,
-    )
-    if (dropped > 0) log(`Dropped ${dropped} repetitive lines that exceed the flood limits.`)
-    if (unrecognized > 0) log(`Skipped ${unrecognized} lines that are in no known format.`)
+    log(`${cluster.name}: imported ${plural(stored, 'log line')} of ${result.member}${duplicatesText(duplicates)}.`)
+    if (dropped > 0) log(`Dropped ${plural(dropped, 'repetitive line')} above the flood limits.`)
+    if (unrecognized > 0) log(`Skipped ${linesThatAre(unrecognized)} in no known format.`)
     if (result.advice !== null) log(result.advice)
-    if (trimmed > 0) log(`Deleted the oldest ${trimmed} lines, because the cluster exceeded its limit.`)
+    if (trimmed > 0) log(`Deleted the oldest ${plural(trimmed, 'line')}, because the cluster exceeded its limit.`)
   })
 }
 
@@ -122,6 +155,8 @@ function checked(flag: string, schema: ZodType<string>, value: string | undefine
   throw new AppError('BAD_SETTING', `--${flag} must be ${error.issues[0]?.message}.`, { subject: flag })
 }
 
+const duplicatesText = (count: number) => (count === 0 ? '' : ` and skipped ${plural(count, 'duplicate')}`)
+const linesThatAre = (count: number) => plural(count, 'line that is', 'lines that are')
 const samplesText = (count: number) => `${count} ${count === 1 ? 'sample' : 'samples'}`
 
 interface MetricsFlags {

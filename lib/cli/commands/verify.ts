@@ -74,7 +74,9 @@ async function verifyOperatorLog(source: Source, head: string | undefined): Prom
 
 function logLines({ entries, head, firstBad }: LogVerification): string {
   if (firstBad !== null) return `changes by users: BROKEN at entry ${firstBad.seq}: ${visibleText(firstBad.reason)}\n`
-  return entries === 0 ? '' : `changes by users: ${entries} entries, intact, head ${head}\n`
+  return entries === 0
+    ? ''
+    : `changes by users: ${entries} ${entries === 1 ? 'entry' : 'entries'}, intact, head ${head}\n`
 }
 
 function isIntact({ record, etcd }: Verified): boolean {
@@ -127,7 +129,7 @@ function brokenLine(bad: NonNullable<ResponseOf<'verify'>['firstBad']>): string 
 function etcdLine(etcd: EtcdComparison): string {
   if ('failure' in etcd) return `  not compared with etcd: ${etcd.failure}`
   const { revision, keys, difference } = etcd
-  if (difference === null) return `  matches etcd at revision ${revision}: ${keys} keys`
+  if (difference === null) return `  matches etcd at revision ${revision}: ${keys} ${keys === 1 ? 'key' : 'keys'}`
   return `  DIFFERS from etcd at revision ${revision}${namedKey(difference)}: ${difference.reason}`
 }
 

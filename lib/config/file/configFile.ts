@@ -47,7 +47,7 @@ export function parseYaml(text: string) {
   // Check for non-breaking spaces even without an error: a list that is indented with them parses as one string.
   const copied = fault === null && !/^\u00a0/m.test(text) ? null : findPasteArtifact(text)
   if (copied !== null) return failed(copied)
-  if (fault !== null) return failed(located(text, fault))
+  if (fault !== null) return failed(located(text, jinjaTagAt(text, fault) ?? fault))
   try {
     const value: unknown = document.toJS({ maxAliasCount: -1 })
     return { document, lines, value, fault: null }
@@ -61,6 +61,18 @@ export function parseYaml(text: string) {
 function located(text: string, { offset, reason }: YamlError) {
   const before = text.slice(0, offset)
   return { at: `line ${before.split('\n').length} column ${offset - before.lastIndexOf('\n')}`, reason }
+}
+
+/** Finds a Jinja tag on the line of an error or on the next. The parser would advise quoting it, which does not help. */
+function jinjaTagAt(text: string, { offset }: YamlError): YamlError | null {
+  const lineStart = text.lastIndexOf('\n', offset - 1) + 1
+  const found = text
+    .slice(lineStart)
+    .split('\n', 2)
+    .join('\n')
+    .search(/\{%[-+]? ?[a-z]|\{# /)
+  if (found === -1) return null
+  return { offset: lineStart + found, reason: 'this is a Jinja tag. Render the template first, or remove its tags' }
 }
 
 /** Finds characters left by copying YAML from a web page or chat. The parser would report the wrong line for them. */

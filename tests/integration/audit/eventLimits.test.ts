@@ -50,6 +50,18 @@ it('imports deeply nested events, and skips and counts those that are too large'
   expect(output).toMatch(/\b3 /)
 })
 
+it('says when retention removes the imported requests', async () => {
+  const daysAgo = (days: number) => new Date(new Date().setUTCHours(-24 * days, 0, 0, 0)).toISOString()
+  const importAt = async (time: string) => {
+    const line = JSON.stringify({ ...JSON.parse(event(time)), requestReceivedTimestamp: time })
+    writeFileSync(file, `${line}\n${line}\n`)
+    return (await importAudit()).output
+  }
+  const [recent, expiry] = [daysAgo(10), daysAgo(-80)]
+  expect(await importAt(recent)).toMatch(new RegExp(`1 audit request and skipped 1 duplicate\\..*until ${expiry}`, 's'))
+  expect(await importAt(daysAgo(300))).toContain("2 requests are older than the cluster's audit.keep setting (90 d")
+})
+
 it('reports each oversized event of a followed log, and continues', async () => {
   writeLog()
   const stop = new AbortController()

@@ -133,3 +133,25 @@ it('notes a template label that no result has, for a rule in the configuration f
   expect(notesFor({})).toEqual(['$labels.rack is empty unless the cluster has that label.'])
   expect(notesFor({ rack: 'r1' })).toEqual([])
 })
+
+it.each([
+  [3, `# Managed by Ansible\n\n{% raw %}\n${stringify({ groups })}{% endraw %}\n`],
+  [2, 'groups:\n{%- if etcd %}\n  - name: etcd\n{% endif %}\n'],
+  [2, 'alert: Down\nexpr: {% raw %}up == 0{% endraw %}\n'],
+])('names the Jinja tag in line %i', (line, text) => {
+  expect(rulesOfFile('f', text)[0].problem).toMatch(new RegExp(`line ${line} .*Jinja tag.*remove`))
+})
+
+it('accepts a quoted Jinja tag as text', () => {
+  expect(read([{ ...rule, annotations: { summary: '{% raw %}' } }]).rules).toHaveLength(1)
+})
+
+it('notes the rules that read metrics of the v2 API, and no others', () => {
+  const { rules, notes } = read([
+    rule,
+    { alert: 'Failed', expr: 'sum(rate(etcd_http_failed_total[5m])) > 0' },
+    { alert: 'Slow', expr: 'histogram_quantile(0.99, rate(etcd_http_successful_duration_seconds_bucket[5m])) > 1' },
+  ])
+  expect(rules).toHaveLength(3)
+  expect(notes).toEqual(['Failed', 'Slow'].map((name) => expect.stringMatching(`${name} reads etcd_http_.*v2 API`)))
+})
