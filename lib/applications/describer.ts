@@ -23,7 +23,7 @@ export interface Describer {
 export function createDescriber(options: DescriberOptions): Describer {
   const { fingerprintKey } = options
   const redactor = createRedactor(options)
-  const describeObject = createObjectDescriber()
+  const describeObject = createObjectDescriber(options.heartbeats)
   const plain = new PlainDescriber(profilesWith(options.profiles))
   const withTenant = tenantNames(options.prefixes)
   const prefixes = keyPrefixes(options.prefixes)
@@ -45,8 +45,10 @@ export function createDescriber(options: DescriberOptions): Describer {
     const shown = { ...change, previous: redactedPrevious(subject, change, kept !== null), value: kept ?? change.value }
     const described = isPlain ? plain.describe(shown, printable, null) : describeObject(shown, printable, parsed)
     if (kept === null || change.op === 'delete') return described
+    // A redacted field can have changed too, so the write is not taken for a heartbeat.
+    const { isNamedHeartbeat: _, ...partial } = described
     // Store a fingerprint of the original value. Its presence marks the stored value as partly redacted.
-    return { ...described, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
+    return { ...partial, fingerprint: fingerprintOf(fingerprintKey, change.value, null) }
   }
 
   /**

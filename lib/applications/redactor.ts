@@ -1,10 +1,12 @@
 import type { ProfileInput } from '../contract'
+import type { HeartbeatRule } from '../contract/history/heartbeats'
 import type { DefaultRule } from '../kubernetes/redact/defaultRules'
 import { type Redactor, type RedactorOptions, redactorOf } from '../kubernetes/redact/redactor'
 import { builtInProfiles } from './profiles'
 import { patternOf } from './recognize'
 
 export interface DescriberOptions extends RedactorOptions {
+  readonly heartbeats?: readonly HeartbeatRule[] | undefined
   /** The user's profiles. */
   readonly profiles?: readonly ProfileInput[] | undefined
 }

@@ -236,12 +236,12 @@ async function collectOwned(cluster: ClusterRef, ownership: Ownership, context: 
   const owned = { cluster, writer, clock, signal, log, ownership: () => ownership }
   // `ingest` stores the changes. It has its own signal, because a stopping recorder must still store what it received.
   const ingestAbort = new AbortController()
-  const { kubernetesPrefixes: prefixes, redact, profiles, healthRules, healthScripts } = settings
+  const { kubernetesPrefixes: prefixes, redact, profiles, heartbeats, healthRules, healthScripts } = settings
   const ingesting = failureLog
     .run('the writer failed', () =>
       ingest.follow(
         { cluster, ownership, healthRules, healthScripts },
-        { prefixes, redact, profiles, fingerprintKey: context.fingerprintKey },
+        { prefixes, redact, profiles, heartbeats, fingerprintKey: context.fingerprintKey },
         async ([message, level]) => log(`${settings.name}: ${message}`, level),
         ingestAbort.signal,
       ),

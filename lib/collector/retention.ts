@@ -109,7 +109,8 @@ async function applyPolicy(due: ClusterPolicy, ownership: () => Ownership, optio
       clock.nowMs(),
     )
   const retain = async (cutoffs: Parameters<StoreWriter['retain']>[1]['cutoffs']) => {
-    const run = { ownership, cutoffs, nowMs: clock.nowMs, pause, signal }
+    const automation = options.clusters.find(({ name }) => name === cluster.name)?.automation
+    const run = { ownership, cutoffs, automation, nowMs: clock.nowMs, pause, signal }
     const done = await writer.retain(cluster, run)
     total.changes += done.removedChanges
     total.keys += done.removedKeys

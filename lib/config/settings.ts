@@ -1,4 +1,5 @@
 import type { AlertRuleInput, ChannelInput, ProfileInput } from '../contract'
+import type { HeartbeatRule } from '../contract/history/heartbeats'
 import type { HealthRule, HealthScript } from '../core/cluster/healthRule'
 import type { RecordingScope } from '../core/cluster/recordingScope'
 import type { RedactionRules } from '../core/cluster/redactionRule'
@@ -113,6 +114,7 @@ export interface ClusterSettings {
   readonly audit?: AuditSettings | undefined
   /** Users that are not people, in addition to the built-in ones. */
   readonly automation?: readonly string[] | undefined
+  readonly heartbeats?: readonly HeartbeatRule[] | undefined
   /** The sources of etcd's own log. */
   readonly logs?: readonly LogSourceSettings[] | undefined
   readonly keepLogsMs?: number | undefined

@@ -14,6 +14,8 @@ export const significanceCodes = [
 ] as const satisfies readonly Significance[]
 export const originCodes = ['watch', 'resync'] as const satisfies readonly ChangeInput['origin'][]
 export const atSourceCodes = ['observed', 'bound'] as const satisfies readonly ChangeInput['atSource'][]
+/** The highest bit of a change's `kind`. It marks a write that matched the `heartbeats` setting. */
+export const NAMED_HEARTBEAT = 128
 export const kindCodes = ['gauge', 'counter', 'histogram'] as const satisfies readonly SampleInput['kind'][]
 export const dimensionCodes = [
   'resource',

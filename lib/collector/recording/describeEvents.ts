@@ -117,6 +117,7 @@ export function changeOf(
     name: described.name,
     manager: described.manager,
     significance: described.significance,
+    ...(described.isNamedHeartbeat && { isNamedHeartbeat: true }),
     summary: described.summary,
   }
 }

@@ -102,6 +102,7 @@ function configCluster(cluster: ConfigCluster, where: Where, configContext: Conf
     retention: retentionOf(cluster.retention, (name) => where('retention', name)) ?? undefined,
     audit: cluster.audit === undefined ? undefined : auditOf(cluster.audit, where, configContext),
     ...(cluster.automation && { automation: cluster.automation }),
+    ...(cluster.heartbeats && { heartbeats: cluster.heartbeats }),
     logs: logSourcesOf(cluster, (index) => where('logs', index), configContext.folder),
     keepLogsMs: keepMsOf(cluster.keepLogs, where('keepLogs')),
     demo: false,

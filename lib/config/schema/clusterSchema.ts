@@ -1,6 +1,8 @@
 import { z } from 'zod'
 import { logMemberName, logTimeZone } from '../../contract/clusters/etcdLog'
+import { peopleFilter } from '../../contract/history/heartbeats'
 import { redactionDefaultNames, redactionDefaults } from '../../core/cluster/redactionRule'
+import { parseJsonPath } from '../../core/json/jsonPath'
 import { clusterNamePattern, clusterNameRule, labelNamePattern, maxLabelChars } from '../clusters/clusterDefaults'
 import { addressRules } from '../settings'
 import { configPrometheus } from './prometheusSchema'
@@ -19,6 +21,26 @@ const auth = z.strictObject({
   password: optionalKey(text, 'Password of the etcd user. Prefer `passwordFile` or `passwordEnv`.'),
   passwordFile: optionalKey(text, 'File that contains the password.'),
   passwordEnv: optionalKey(text, 'Environment variable that contains the password.'),
+})
+
+const heartbeatField = z
+  .string()
+  .max(500)
+  .refine((field) => parseJsonPath(field) !== null, 'must be a field path, such as data.lastSync')
+
+const heartbeat = z.strictObject({
+  manager: z
+    .string()
+    .trim()
+    .min(1)
+    .max(128)
+    .refine((name) => !name.includes('*'), 'must be the exact name of a field manager')
+    .refine(
+      (name) => !peopleFilter([]).isInteractive(name),
+      'is a client that people use. Give the program its own field manager',
+    )
+    .describe('The field manager of the program that writes the fields.'),
+  fields: z.array(heartbeatField).min(1).max(50).describe('Paths of the fields, such as `data.lastSync`.'),
 })
 
 const timeouts = z.strictObject({
@@ -195,6 +217,10 @@ export const configCluster = z.strictObject({
   automation: optionalKey(
     z.array(z.string().min(1).max(200)).max(200),
     'Users whose changes the filter for [people](../guides/auditing.md#changes-by-people) leaves out. `*` matches any text.',
+  ),
+  heartbeats: optionalKey(
+    z.array(heartbeat).max(200),
+    'Rewrites of Kubernetes objects that are kept only as long as [heartbeats](../guides/operations-and-noise.md#heartbeats).',
   ),
   logs: optionalKey(z.array(logSource).max(30), "Sources of [etcd's log](../operations/etcd-log.md)."),
   keepLogs: optionalKey(quantity, "How long to keep the lines of etcd's log, from 1h to 100y.", '30d'),

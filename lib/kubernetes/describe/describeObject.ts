@@ -1,10 +1,12 @@
 /** Describes a change of a Kubernetes object. Pure except for a bounded cache of decoded objects. */
 import type { ChangeOp, Significance } from '../../contract/history/change'
+import type { HeartbeatRule } from '../../contract/history/heartbeats'
 import { createBoundedCache } from '../../core/boundedCache'
 import { DecodedObjectCache, type DecodedValue } from '../decode/decodedObjectCache'
 import { bufferOf, type JsonObject, kindOf } from '../decode/decodeObject'
 import { describeReencryption, encryptionOf, reencryption, storedFormOf } from '../decode/encryptionAtRest'
 import { type ParsedKey, plainResourceOfText } from '../decode/parseKey'
+import { heartbeatMatcher } from './changedPaths'
 import { type ChangeToDescribe, type Described, opOf, rewrittenSummary } from './described'
 import { writerOf } from './managedFields'
 import { changeOfObject, withUndecoded } from './objectChange'
@@ -15,19 +17,19 @@ import { routineSignificance, significanceOfCreateOrDelete, significanceOfUpdate
 import { sizeText } from './sizeText'
 import { writeTimeOf } from './writeTime'
 
-export function createObjectDescriber(): (
-  change: ChangeToDescribe,
-  key: string,
-  parsed: ParsedKey | null,
-) => Described {
+export function createObjectDescriber(
+  heartbeats: readonly HeartbeatRule[] = [],
+): (change: ChangeToDescribe, key: string, parsed: ParsedKey | null) => Described {
   const caches = { objects: new DecodedObjectCache(), recentWrites: new RecentWrites() }
-  return (change, key, parsed) => describeObject(change, key, parsed, caches)
+  const isNamed = heartbeatMatcher(heartbeats)
+  return (change, key, parsed) => describeObject(change, key, parsed, caches, isNamed)
 }
 
 interface ChangeDetails {
   readonly manager: string | null
   readonly significance: Significance
   readonly summary: string
+  readonly isNamedHeartbeat?: true
 }
 
 function describeObject(
@@ -35,6 +37,7 @@ function describeObject(
   text: string,
   parsed: ParsedKey | null,
   { objects, recentWrites }: { readonly objects: DecodedObjectCache; readonly recentWrites: RecentWrites },
+  isNamed: ReturnType<typeof heartbeatMatcher>,
 ): Described {
   const op = opOf(change)
   const writeTiming = recentWrites.record(text, change.observedMs ?? null)
@@ -55,7 +58,7 @@ function describeObject(
     namespace: parsed?.namespace ?? null,
     name: parsed?.name ?? null,
     ...(op === 'update'
-      ? updateDetails(change, ref, earlier, now, writeTiming)
+      ? updateDetails(change, ref, earlier, now, writeTiming, isNamed)
       : createOrDeleteDetails(change, op, ref, now, before)),
     value: op === 'delete' ? null : change.value,
     fingerprint: null,
@@ -94,6 +97,7 @@ function updateDetails(
   earlier: DecodedValue | null,
   now: DecodedValue | null,
   writeTiming: WriteTiming,
+  isNamed: ReturnType<typeof heartbeatMatcher>,
 ): ChangeDetails {
   const before = earlier?.object ?? null
   if (change.previous !== null && bufferOf(change.previous).equals(change.value)) {
@@ -124,7 +128,14 @@ function updateDetails(
   const significance = significanceOfUpdate(resource, name, difference, after, manager)
   const summary = updateSummary(kindOf(after), difference, after, before) ?? rewrittenSummary
   const evidence = evidenceOfOutsideWrite(before, after, difference, writeTiming)
-  if (evidence === null) return { manager, significance, summary }
+  if (evidence === null) {
+    // A backfilled write can be older than the setting, and bytes that were not decoded can hide another field.
+    const mayBeNamed = change.observedMs != null && earlier?.undecoded === now?.undecoded
+    const isConfiguration = significance === 'spec' || significance === 'metadata'
+    return mayBeNamed && isConfiguration && isNamed(manager, difference)
+      ? { manager, significance, summary, isNamedHeartbeat: true }
+      : { manager, significance, summary }
+  }
   // This write bypassed the API server, so managedFields still names the manager of an earlier write.
   return { manager: null, significance, summary: `${outsideWritePrefix}: ${shortened(summary)} (${evidence})` }
 }

@@ -31,6 +31,8 @@ export interface Described {
   /** The field manager that wrote this version, from managedFields. Null for deletes and if it is unknown. */
   readonly manager: string | null
   readonly significance: Significance
+  /** Set if the write matches the cluster's `heartbeats` setting. */
+  readonly isNamedHeartbeat?: true | undefined
   readonly summary: string | null
   /** The value to store, without any paths that a rule redacts. Null for deletes and fully redacted values. */
   readonly value: Uint8Array | null

@@ -15,6 +15,8 @@ export type Cutoffs = Readonly<Record<RetentionClass, number | null>>
 export interface RetainOptions {
   readonly ownership: () => Ownership
   readonly cutoffs: Cutoffs
+  /** The cluster's `automation` setting. The `heartbeats` setting applies only to the writes of automation. */
+  readonly automation?: readonly string[] | undefined
   readonly nowMs: () => number
   /** Awaited between batches. Each batch is one short transaction. */
   readonly pause: () => Promise<void>

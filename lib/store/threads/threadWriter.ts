@@ -17,8 +17,14 @@ export async function openThreadWriter(options: WriterOptions) {
     renew: (cluster: ClusterRef, held: Ownership, ttlMs: number) => writer.renew(cluster, held, ttlMs, nowMs()),
     heartbeatCollector: (owner: string, ttlMs: number, _queuedMs: number, listId?: string) =>
       writer.heartbeatCollector(owner, ttlMs, nowMs(), listId),
-    retain: (cluster: ClusterRef, held: Ownership, cutoffs: Cutoffs, pause: Pause, signal: AbortSignal) =>
-      writer.retain(cluster, { ownership: () => held, cutoffs, nowMs, pause, signal }),
+    retain: (
+      cluster: ClusterRef,
+      held: Ownership,
+      cutoffs: Cutoffs,
+      automation: readonly string[],
+      pause: Pause,
+      signal: AbortSignal,
+    ) => writer.retain(cluster, { ownership: () => held, cutoffs, automation, nowMs, pause, signal }),
     sweepValues: (pause: Pause, signal: AbortSignal, cluster?: ClusterRef) =>
       writer.sweepValues({ pause, signal, cluster }),
   }

@@ -56,7 +56,8 @@ const columns = {
     name: text.orNull(asLinked('name')),
   }),
   fields: lazy({
-    ...ofTable('c', { op: int, significance: int, origin: int, atSource: int, atMs: int, valueBytes: int }),
+    ...ofTable('c', { op: int, significance: int, origin: int, atMs: int, valueBytes: int }),
+    atSource: int('(c.kind >> 6)'),
     ...ofTable('c', { createRevision: int64, version: int64, leaseId: leaseColumn, fingerprint: blob.orNull }),
   }),
 }

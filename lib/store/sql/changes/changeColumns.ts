@@ -1,4 +1,4 @@
-import { atSourceCodes, opCodes, originCodes, significanceCodes } from '../../codes'
+import { atSourceCodes, NAMED_HEARTBEAT, opCodes, originCodes, significanceCodes } from '../../codes'
 import type { ChangeRow, ValueRow } from '../../store'
 import type { EpochReader } from '../clusters/epochReader'
 import type { LabelReader } from '../clusters/labels'
@@ -15,7 +15,7 @@ export const leaseColumn = mapped(int64.orNull('c.lease_id'), (id) => id ?? 0n)
 
 /** The columns of a change `c` and its key `k`. Most are decoded lazily, because many rows are read but not used. */
 export const changeColumns = {
-  ...ofTable('c', { epochId: int, revision: int64, ordinal: int }),
+  ...ofTable('c', { epochId: int, revision: int64, ordinal: int, kind: int }),
   ...ofTable('c', { summaryId: int.orNull, valueId: int.orNull, managerId: int.orNull }),
   key: lazy(keyColumns),
   fields: lazy(
@@ -68,7 +68,13 @@ export function changeOfRow(row: StoredChange, epoch: number, { labels, summarie
   const { revision, ordinal } = row
   const manager = labels.textOf(row.managerId)
   const summary = summaries.textOf(row.epochId, revision, row.summaryId)
-  return Object.assign(row.fields(), { epoch, revision, ordinal, manager, summary }, describeKey(row.key(), labels))
+  const mark = row.kind >= NAMED_HEARTBEAT ? { isNamedHeartbeat: true as const } : undefined
+  return Object.assign(
+    row.fields(),
+    { epoch, revision, ordinal, manager, summary },
+    describeKey(row.key(), labels),
+    mark,
+  )
 }
 
 export function withValue(change: ChangeRow, value: Uint8Array | null): ValueRow {

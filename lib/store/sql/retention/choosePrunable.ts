@@ -1,8 +1,9 @@
-import { OP_DELETE } from '../../codes'
+import { classCodes, codeOf, NAMED_HEARTBEAT, OP_DELETE } from '../../codes'
 import { int, int64, ofTable, type RowOf } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
 import { type LinkRun, positionAt } from './linkRuns'
+import { confirmedHeartbeats } from './namedHeartbeats'
 
 /** A change that can be pruned. It is chosen outside the deleting transaction, so `pruneRun` repeats some checks. */
 export interface PrunableChange {
@@ -12,7 +13,7 @@ export interface PrunableChange {
 }
 
 const columns = {
-  ...ofTable('c', { revision: int64, ordinal: int, keyId: int, op: int, significance: int }),
+  ...ofTable('c', { revision: int64, ordinal: int, keyId: int, op: int, significance: int, kind: int }),
   resourceId: int.orNull('k.resource_id'),
 }
 type Candidate = RowOf<typeof columns>
@@ -26,14 +27,21 @@ export function choosePrunable(
   statements: Statements,
   run: LinkRun,
   horizons: readonly (bigint | null)[],
+  automation: readonly string[] = [],
 ): PrunableChange[] {
   const events = eventsLabel(statements)
   const rows = rowsOf(statements, run)
   const byKey = new Map<number, Candidate[]>(rows.map(({ keyId }) => [keyId, []]))
   for (const row of rows) byKey.get(row.keyId)?.push(row)
+  const isNamed = ({ kind }: Candidate) => kind >= NAMED_HEARTBEAT
+  const confirmed = rows.some(isNamed) ? confirmedHeartbeats(statements, run, automation) : null
+  const classOf = (row: Candidate) =>
+    isNamed(row)
+      ? codeOf(classCodes, confirmed?.has(row.revision) ? 'heartbeats' : 'configuration')
+      : classCodeOf(row.significance, row.resourceId === events)
   /** The horizon of the row's class, or null if the row must be retained regardless of later changes. */
   const horizonOf = (row: Candidate) => {
-    const horizon = horizons[classCodeOf(row.significance, row.resourceId === events)] ?? null
+    const horizon = horizons[classOf(row)] ?? null
     return horizon !== null && row.revision <= horizon ? horizon : null
   }
   const keys = [...byKey].filter(([, own]) => own.some((row) => horizonOf(row) !== null))

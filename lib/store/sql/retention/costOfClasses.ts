@@ -4,6 +4,7 @@ import {
   classCodes,
   classOfSignificance,
   eventsResource,
+  NAMED_HEARTBEAT,
   OP_DELETE,
   significanceCodes,
 } from '../../codes'
@@ -83,16 +84,18 @@ function costOf(tally: Tally | undefined): ClassCost {
 
 /** Counts changes by significance. Only the key identifies a Kubernetes Event, so `countEvents` moves those later. */
 async function countChanges({ statements, epoch, limits, tallies, signal }: Scan): Promise<void> {
+  // The estimate does not look up authors, so it counts every write that the `heartbeats` setting named.
+  const type = `CASE WHEN kind >= ${NAMED_HEARTBEAT} THEN ${significanceCodes.indexOf('heartbeat')} ELSE significance END`
   const counts = significanceCodes.map((_, code) => ({
-    changes: int(`count(CASE WHEN significance = ${code} THEN 1 END)`),
-    freed: int(`count(CASE WHEN significance = ${code} AND revision <= ? THEN 1 END)`),
+    changes: int(`count(CASE WHEN ${type} = ${code} THEN 1 END)`),
+    freed: int(`count(CASE WHEN ${type} = ${code} AND revision <= ? THEN 1 END)`),
   }))
   const select = statements
     .select(Object.fromEntries(counts.entries()))
     .from('change WHERE epoch_id = ? AND revision >= ? AND revision < ?')
   const oldest = statements
     .select(int('at_ms'))
-    .from('change WHERE epoch_id = ? AND revision >= ? AND significance = ? ORDER BY revision LIMIT 1')
+    .from(`change WHERE epoch_id = ? AND revision >= ? AND ${type} = ? ORDER BY revision LIMIT 1`)
   const bounds = significanceCodes.map((_, code) => limits[classOfSignificance[code] ?? 3] ?? -1n)
   const first = firstRevision(statements, epoch) ?? epoch.cursor + 1n
   const found = new Set<number>()

@@ -1,3 +1,4 @@
+import { NAMED_HEARTBEAT } from '../../codes'
 import { int, int64, ofTable } from '../engine/columns'
 import type { Statements } from '../engine/statements'
 import { classCodeOf, eventsLabel } from './horizons'
@@ -31,7 +32,10 @@ export async function replacedChanges(statements: Statements, epochId: number, c
       FROM change ${indexedBy('change_key')} WHERE key_id = s.key_id AND epoch_id = s.epoch_id AND revision < s.${revision})`
     // `+ 0` keeps the planner from choosing these wider bounds for its index scans.
     const page = statements
-      .select({ ...ofTable('p', { revision: int64, significance: int }), resourceId: int.orNull('k.resource_id') })
+      .select({
+        ...ofTable('p', { revision: int64, significance: int, kind: int }),
+        resourceId: int.orNull('k.resource_id'),
+      })
       .from(`${table} AS s ${lookupJoin('change', 'p', previous, 'change_key')} ${lookupJoin('key', 'k', 'k.id = p.key_id')}
         WHERE s.epoch_id = ? AND s.${order} > ? AND s.${order} <= ? AND s.${revision} + 0 BETWEEN ? AND ? AND p.revision + 0 <= ?`)
     const [start, end] = table === 'change' ? [range.after, range.limit] : [0n, BigInt(Number.MAX_SAFE_INTEGER)]
@@ -39,7 +43,7 @@ export async function replacedChanges(statements: Statements, epochId: number, c
       const to = pageEnd.get(epochId, from) ?? end
       for (const row of page.all(epochId, from, to, range.after + 1n, range.limit, range.after)) {
         // The range ends after the revision, because one revision can be split over several hash chain links.
-        if (classCodeOf(row.significance, row.resourceId === events) === classCode)
+        if (row.kind >= NAMED_HEARTBEAT || classCodeOf(row.significance, row.resourceId === events) === classCode)
           found.push({ after: row.revision - 1n, limit: row.revision + 1n })
       }
       from = to

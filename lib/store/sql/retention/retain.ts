@@ -124,7 +124,7 @@ async function pruneEpoch(
       if (run === null) break
       seq = run.links.at(-1)?.seq ?? seq
       reached = run.through.revision
-      const removed = choosePrunable(statements, run, limits)
+      const removed = choosePrunable(statements, run, limits, options.automation)
       if (removed.length === 0) continue
       const isPruned = membership(removed)
       const remainder = await verifyRun({ statements, rows }, target, run, isPruned)

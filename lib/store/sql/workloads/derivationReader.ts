@@ -1,7 +1,7 @@
 import { isMinorGap } from '@/lib/contract/history/gaps'
 import { AppError } from '@/lib/core/errors'
 import { maxBigInt, minBigInt } from '@/lib/core/int64'
-import { codeOf, FIRST_INSIGNIFICANT, linkCodes, OP_DELETE, opCodes, roleCodes } from '../../codes'
+import { codeOf, FIRST_INSIGNIFICANT, linkCodes, NAMED_HEARTBEAT, OP_DELETE, opCodes, roleCodes } from '../../codes'
 import type {
   DerivationEpoch,
   DerivationGap,
@@ -177,7 +177,7 @@ export function createDerivationReader(parts: {
 
   /** A condition on the change `c` and its key `k`. Binds the two lists from {@link wantedIds}. */
   const wantedRows = `k.resource_id ${dialect.inIntegers}
-    AND (c.significance < ${FIRST_INSIGNIFICANT} OR c.op = ${OP_DELETE}
+    AND (c.significance < ${FIRST_INSIGNIFICANT} OR c.op = ${OP_DELETE} OR c.kind >= ${NAMED_HEARTBEAT}
          OR k.resource_id ${dialect.inIntegers})`
 
   /** The revision up to which retention has pruned. State before it cannot be derived again. */

@@ -5,6 +5,7 @@ import type { ChainWriter } from '../../chain/chainWriter'
 import type { ChangeCounterWriter } from '../../clusters/changeCounters'
 import type { EpochState, EpochTable } from '../../clusters/epochs'
 import type { OwnershipTable } from '../../clusters/ownership'
+import { int } from '../../engine/columns'
 import type { Statements } from '../../engine/statements'
 import type { SummaryWriter } from '../../summaries/summaryWriter'
 import type { ActivityTally } from './activityWriter'
@@ -45,7 +46,7 @@ export function appendInTransaction(parts: WriteParts, batch: AppendBatch): Appe
   const atFloor = state.lastMs ?? Number.NEGATIVE_INFINITY
   let lastMs = atFloor
   let first: { revision: bigint; ms: number } | null = null
-  for (const prepared of rows.prepare(clusterId, state.id, batch.changes)) {
+  for (const prepared of rows.prepare(clusterId, state.id, withHeartbeats(statements, batch))) {
     const change = prepared.item
     // Times must not decrease within an epoch, because lookups by time use a binary search over revisions.
     lastMs = Math.max(lastMs, change.atMs)
@@ -58,6 +59,17 @@ export function appendInTransaction(parts: WriteParts, batch: AppendBatch): Appe
   epochs.moveCursor(state.id, batch.through, first, first === null ? null : lastMs)
   if (batch.changes.length > 0) counters.bump(clusterId, 'changes', `${batch.epoch}:${batch.through}`)
   return { appended: batch.changes.length, cursor: batch.through }
+}
+
+/**
+ * Without an audit log, the field manager is all that is known of a writer, so a named write becomes a heartbeat. With
+ * one, it keeps its type, because it can turn out to be a person's, and lists and rules must not miss that.
+ */
+function withHeartbeats(statements: Statements, { cluster, changes }: AppendBatch): readonly ChangeInput[] {
+  if (!changes.some(({ isNamedHeartbeat }) => isNamedHeartbeat)) return changes
+  const connected = statements.select(int('cluster_id')).from('audit_period WHERE cluster_id = ? AND connected LIMIT 1')
+  if (connected.get(cluster.id) !== undefined) return changes
+  return changes.map((change) => (change.isNamedHeartbeat ? { ...change, significance: 'heartbeat' } : change))
 }
 
 function validateBatch(batch: AppendBatch, state: EpochState): void {

@@ -1,5 +1,13 @@
 import type { ChainedChange } from '../../../chain/linkHasher'
-import { atSourceCodes, codeOf, OP_DELETE, opCodes, originCodes, significanceCodes } from '../../../codes'
+import {
+  atSourceCodes,
+  codeOf,
+  NAMED_HEARTBEAT,
+  OP_DELETE,
+  opCodes,
+  originCodes,
+  significanceCodes,
+} from '../../../codes'
 import type { ChangeInput } from '../../../store'
 import type { LabelWriter } from '../../clusters/labels'
 import { int } from '../../engine/columns'
@@ -90,7 +98,8 @@ export function createChangeRowWriter(
       const op = codeOf(opCodes, change.op)
       const significance = codeOf(significanceCodes, change.significance)
       const origin = codeOf(originCodes, change.origin)
-      const atSource = codeOf(atSourceCodes, change.atSource)
+      // The mark shares a byte of the hash chain with the time's source, so older changes keep their hashes.
+      const atSource = codeOf(atSourceCodes, change.atSource) | (change.isNamedHeartbeat ? NAMED_HEARTBEAT >> 6 : 0)
       const managerId = labels.idOf(change.manager)
       let valueId: number | null = null
       let valueHash: bigint | null = null
