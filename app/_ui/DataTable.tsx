@@ -24,6 +24,8 @@ export interface DataTableProps<T> extends ListProps<T> {
    * table. The value identifies the list, and changing it resets the order.
    */
   readonly frozenOrderKey?: string
+  /** Combines rows for display. It runs after new rows are held back, and a copy of the table has the original rows. */
+  readonly fold?: (rows: readonly T[]) => readonly T[]
   /** Rows with a lower rank come first, regardless of the sort. */
   readonly rank?: (row: T) => number
 }
@@ -33,7 +35,7 @@ export interface DataTableProps<T> extends ListProps<T> {
  * values. The table is one tab stop: Up and Down select a row, Left and Right select its controls, and Enter opens it.
  */
 export function DataTable<T>(props: DataTableProps<T>) {
-  const { id, rows, columns, rowKey, deferNewRows = false } = props
+  const { id, rows, columns, rowKey, fold, deferNewRows = false } = props
   const rank = props.rank ?? equalRank
   const [hidden, setHidden] = useHiddenColumns(id, columns)
   const visible = useMemo(() => columns.filter((column) => !hidden.includes(column.id)), [columns, hidden])
@@ -54,6 +56,7 @@ export function DataTable<T>(props: DataTableProps<T>) {
   const frozen = useFrozenOrder(sorted, rowKey, rank, orderKey)
   const stable = orderKey === null ? deferred : frozen
   const { shown } = stable
+  const folded = useMemo(() => fold?.(shown) ?? shown, [fold, shown])
   const latest = useRef(shown)
   useEffect(() => {
     latest.current = shown
@@ -84,7 +87,7 @@ export function DataTable<T>(props: DataTableProps<T>) {
       </div>
       <TableGrid
         {...props}
-        rows={shown}
+        rows={folded}
         columns={visible}
         watch={stable.watch}
         heads={visible.map((column) => (

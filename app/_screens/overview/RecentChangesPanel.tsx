@@ -1,31 +1,26 @@
 'use client'
 
-import { useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
 import { formatCount } from '@/app/_client/format'
 import { showLine } from '@/app/_client/keyName'
 import { useRange } from '@/app/_client/range'
-import { apiQuery } from '@/app/_client/useApi'
+import { urlStateParams } from '@/app/_client/urlState'
 import { useSharedSearch, useUrlParam } from '@/app/_client/useUrlState'
-import { Revision, Time } from '@/app/_ui/Figures'
+import { Revision } from '@/app/_ui/Figures'
 import { Panel } from '@/app/_ui/Panel'
 import { EmptyState, queryState } from '@/app/_ui/States'
 import { useDeferredRows } from '@/app/_ui/useStableRows'
 import type { Change, Cluster } from '@/lib/contract'
 import { allHistoryHref, objectHref, screenHref } from '@/lib/contract/plain'
-import { ChangeSummary, Writer } from '../history/change/ChangeParts'
+import { type ChangeEntry, mayContinue } from '@/lib/format/changeEntries'
+import { ChangeSummary, ChangeTime, Writer } from '../history/change/ChangeParts'
+import { formatChangeId, rowIdOf } from '../history/changeId'
+import { GroupSummary, groupNameParts } from '../history/log/GroupParts'
 import { objectNameParts } from '../history/objectNames'
-import {
-  helmReleaseOf,
-  type RecentChange,
-  recentConfigChanges,
-  separateConfiguration,
-  withoutDerived,
-} from './recentConfigChanges'
+import { helmReleaseOf, type RecentChange, recentConfigChanges, separateConfiguration } from './recentConfigChanges'
+import { useRecentChanges } from './useRecentChanges'
 
 const MAX_ROWS = 8
-/** Fetch more than is shown, because repeated keys, data keys and counters are filtered out afterwards. */
-const FETCH_LIMIT = 200
-const REFRESH_MS = 1000
 
 interface RecentChangesPanelProps {
   readonly clusters: readonly Cluster[]
@@ -41,32 +36,25 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
   // Unless the user selected a time range, show the newest changes regardless of their age.
   const rangeParams = isChosen ? params : {}
   const names = isAllClusters ? undefined : clusters.map(({ name }) => name)
-  const queryOf = (op: Change['op'][]) => ({
-    ...apiQuery('allChanges', {
-      cluster: names,
-      significance: ['spec', 'metadata'],
-      resource: withoutDerived,
-      op,
-      ...rangeParams,
-      limit: FETCH_LIMIT,
-    }),
-    enabled: clusters.length > 0,
-    meta: { everyMs: REFRESH_MS },
-  })
-  // Fetch updates separately. Otherwise, a program that keeps creating keys could fill the whole result limit.
-  const updates = useQuery(queryOf(['update']))
-  const others = useQuery(queryOf(['create', 'delete']))
-  const items = [...(updates.data?.items ?? []), ...(others.data?.items ?? [])].sort((a, b) =>
-    Number(b.epoch - a.epoch || BigInt(b.revision) - BigInt(a.revision)),
+  const { items, ends, reading, skipped, query } = useRecentChanges(
+    { cluster: names, ...rangeParams },
+    clusters.length > 0,
   )
-  const pages = clusters.map(({ name }) => ({
-    cluster: name,
-    changes: items.filter(({ cluster }) => cluster === name),
-  }))
-  const changes = recentConfigChanges(pages, MAX_ROWS)
-  const data = pages.reduce((sum, page) => sum + separateConfiguration(page.changes).data, 0)
-  // Hold back new rows while the pointer is over the list, so that rows do not move under it.
-  const held = useDeferredRows(changes, rowId, true)
+  // Hold back new changes while the pointer is over the list, so that rows do not move under it.
+  const byTime = useMemo(() => items.toSorted((a, b) => Date.parse(b.at) - Date.parse(a.at)), [items])
+  const held = useDeferredRows(byTime, rowIdOf, true)
+  const { changes, data } = useMemo(() => {
+    const pages = clusters.map(({ name }) => ({
+      cluster: name,
+      changes: held.shown.filter(({ cluster }) => cluster === name),
+    }))
+    const data = pages.reduce((sum, page) => sum + separateConfiguration(page.changes).data, 0)
+    return { changes: recentConfigChanges(pages, MAX_ROWS), data }
+  }, [clusters, held.shown])
+  const isMinimum = ({ group }: RecentChange) =>
+    (group?.kind === 'rewrites' ? [ends.updates] : [ends.updates, ends.others]).some(
+      (end) => end !== undefined && (group === undefined || mayContinue(group, end)),
+    )
   const [first] = clusters
   const shared = useSharedSearch()
   const [label] = useUrlParam('label')
@@ -102,17 +90,18 @@ export function RecentChangesPanel({ clusters, isAllClusters, noise }: RecentCha
         <span>
           {noise === null ? 'Heartbeat' : `${formatCount(noise)} heartbeat`} and status writes hidden in this range
           {data > 0 && `. At least ${formatCount(data)} writes of data keys and counters are listed only in History`}
+          {reading.isReading && '. Loading older changes…'}
+          {reading.isStopped &&
+            `. Updates${skipped.length > 0 ? ` by ${skipped.join(', ')}` : ''} before the newest ${formatCount(reading.loaded)} are listed only in History`}
         </span>
       }
     >
       {changes.length > 0 ? (
         <div {...held.watch}>
-          <ChangeList changes={held.shown} several={several} hasAuthors={hasAuthors} />
+          <ChangeList {...{ changes, several, hasAuthors, isMinimum }} />
         </div>
       ) : (
-        (queryState(others.isSuccess ? updates : others, { failed: 'The change log could not be loaded' }) ?? (
-          <EmptyState {...empty} />
-        ))
+        (queryState(query, { failed: 'The change log could not be loaded' }) ?? <EmptyState {...empty} />)
       )}
     </Panel>
   )
@@ -125,10 +114,13 @@ function ChangeList({
   changes,
   several,
   hasAuthors,
+  isMinimum,
 }: {
   changes: readonly RecentChange[]
   several: boolean
   hasAuthors: boolean
+  /** Whether a row can have older changes that are not loaded. */
+  isMinimum: (row: RecentChange) => boolean
 }) {
   return (
     <div className="overflow-x-auto">
@@ -143,24 +135,28 @@ function ChangeList({
           </tr>
         </thead>
         <tbody>
-          {changes.map(({ cluster, change, times }) => (
-            <tr key={rowId({ cluster, change })}>
+          {changes.map((row) => (
+            <tr key={rowId(row)}>
               <td className="mono dim">
-                <Time value={change.at} />
+                <ChangeTime change={row.change} />
               </td>
               <td>
-                <ObjectName cluster={cluster} change={change} times={times} several={several} />
+                <ObjectName {...row} isMinimum={isMinimum(row)} several={several} />
               </td>
               <td>
-                <ChangeSummary change={change} />
+                {row.group === undefined ? (
+                  <ChangeSummary change={row.change} />
+                ) : (
+                  <GroupSummary entry={row.group} isMinimum={isMinimum(row)} />
+                )}
               </td>
               {hasAuthors && (
                 <td className="mid lately-author">
-                  <Writer change={change} />
+                  <Writer change={row.change} />
                 </td>
               )}
               <td className="num">
-                <Revision value={change.revision} />
+                <Revision value={row.change.revision} />
               </td>
             </tr>
           ))}
@@ -170,17 +166,32 @@ function ChangeList({
   )
 }
 
-function ObjectName({ cluster, change, times, several }: RecentChange & { several: boolean }) {
-  const where = [change.namespace, several ? cluster : null, times > 1 ? `${formatCount(times)} changes` : null]
+/** Opens History with the group expanded. The range covers the group, because it can be older than the default one. */
+function groupHref(cluster: string, { change, changes }: ChangeEntry): string {
+  const secondOf = ({ at }: Change) => Math.floor(Date.parse(at) / 1000) * 1000
+  const span = {
+    kind: 'absolute',
+    fromMs: secondOf(changes.at(-1) ?? change) - 60_000,
+    toMs: secondOf(change) + 1000,
+  } as const
+  const { range } = urlStateParams({ range: span, zoom: null, pausedAtMs: null })
+  return screenHref(cluster, 'history', { at: formatChangeId(change, 0), range })
+}
+
+function ObjectName(props: RecentChange & { several: boolean; isMinimum: boolean }) {
+  const { cluster, change, times, group, several, isMinimum } = props
+  const parts = group && groupNameParts(group)
+  const count = group === undefined && times > 1 ? `${isMinimum ? 'at least ' : ''}${formatCount(times)} changes` : null
+  const where = [parts?.where ?? change.namespace, several ? cluster : null, count]
     .filter((part) => part !== null)
     .join(', ')
   const release = helmReleaseOf(change)
   const { kind, name } =
-    release === null ? objectNameParts(change) : { kind: 'Helm release', name: showLine(release.name) }
+    parts ?? (release === null ? objectNameParts(change) : { kind: 'Helm release', name: showLine(release.name) })
+  const href = group === undefined ? objectHref(cluster, change, { to: change.revision }) : groupHref(cluster, group)
   return (
-    <a href={objectHref(cluster, change, { to: change.revision })} className="lately-object" title={change.key ?? name}>
-      {kind !== null && <span className="dim">{kind}</span>}{' '}
-      <b className={kind === null ? 'mono' : undefined}>{name}</b>
+    <a href={href} className="lately-object" title={parts?.name ?? change.key ?? name}>
+      {kind && <span className="dim">{kind}</span>} <b className={kind === null ? 'mono' : undefined}>{name}</b>
       {where !== '' && <small>{where}</small>}
     </a>
   )

@@ -1,13 +1,17 @@
 import type { Change } from '@/lib/contract'
 import { isApplicationResource } from '@/lib/core/cluster/resourceLabel'
+import { writerOf } from '@/lib/format/author'
+import { type ChangeEntry, entriesOf } from '@/lib/format/changeEntries'
 
 /** A key whose configuration a user changed. Derived objects and application data do not count as configuration. */
 export interface RecentChange {
   readonly cluster: string
-  /** The newest change of its key. */
+  /** The newest change of the row. */
   readonly change: Change
-  /** How many of the loaded changes belong to the key. */
+  /** How many of the loaded changes belong to the row. */
   readonly times: number
+  /** Set if the row is an operation or repeated rewrites. Otherwise, it has one writer's other changes to one key. */
+  readonly group?: ChangeEntry
 }
 
 /** Controllers generate these from other objects, so their spec changes are consequences of another change. */
@@ -42,7 +46,7 @@ const branchOf = (change: Change): string => keyOf(change).replace(/[^/]*$/, '')
 const keyOf = (change: Change): string => change.key ?? change.keyBase64 ?? ''
 
 /**
- * Returns the newest configuration change of each key, newest first. Keys with a lease are sessions or locks, so they
+ * Returns the rows of the configuration changes, newest first. Keys with a lease are sessions or locks, so they
  * are excluded, and so are their deletions.
  */
 export function recentConfigChanges(
@@ -50,9 +54,14 @@ export function recentConfigChanges(
   count: number,
 ): readonly RecentChange[] {
   return pages
-    .flatMap(({ cluster, changes }) =>
-      oncePerKey(cluster, oncePerRelease(separateConfiguration(changes).configuration)),
-    )
+    .flatMap(({ cluster, changes }) => {
+      const entries = entriesOf(separateConfiguration(changes).configuration)
+      const single = entries.flatMap(({ kind, change }) => (kind === 'change' ? change : []))
+      const groups = entries
+        .filter(({ kind }) => kind !== 'change')
+        .map((group): RecentChange => ({ cluster, change: group.change, times: group.changes.length, group }))
+      return [...groups, ...oncePerKey(cluster, oncePerRelease(single))]
+    })
     .sort(
       (a, b) =>
         Date.parse(b.change.at) - Date.parse(a.change.at) || Number(b.change.revision) - Number(a.change.revision),
@@ -115,9 +124,10 @@ function oncePerRelease(changes: readonly Change[]): readonly Change[] {
 function oncePerKey(cluster: string, changes: readonly Change[]): readonly RecentChange[] {
   const byKey = new Map<string, RecentChange>()
   for (const change of changes) {
-    const newest = byKey.get(keyOf(change))
-    if (newest === undefined) byKey.set(keyOf(change), { cluster, change, times: 1 })
-    else byKey.set(keyOf(change), { ...newest, times: newest.times + 1 })
+    const id = JSON.stringify([keyOf(change), writerOf(change), change.manager])
+    const newest = byKey.get(id)
+    if (newest === undefined) byKey.set(id, { cluster, change, times: 1 })
+    else byKey.set(id, { ...newest, times: newest.times + 1 })
   }
   return [...byKey.values()]
 }
@@ -125,3 +135,13 @@ function oncePerKey(cluster: string, changes: readonly Change[]): readonly Recen
 /** Like `recentConfigChanges`, for the changes of one cluster. They must be sorted newest first. */
 export const configurationOf = (changes: readonly Change[], count = changes.length): readonly Change[] =>
   recentConfigChanges([{ cluster: '', changes }], count).map(({ change }) => change)
+
+/** Returns the users, or else the field managers, whose rewrites are at least a tenth of the changes. */
+export function busiestWriters(changes: readonly Change[]): string[] {
+  const counts = new Map<string, number>()
+  for (const { kind, change, changes: writes } of entriesOf(changes)) {
+    const name = change.by?.user ?? change.manager
+    if (kind === 'rewrites' && name !== null) counts.set(name, (counts.get(name) ?? 0) + writes.length)
+  }
+  return [...counts].flatMap(([name, count]) => (count >= changes.length / 10 ? name : [])).sort()
+}

@@ -16,16 +16,20 @@ import { FilterBar } from '../filters/FilterBar'
 import { describeSearch, requestParams } from '../filters/historyFilters'
 import { useHistoryFilters } from '../filters/useHistoryFilters'
 import { changeColumns } from '../log/changeColumns'
+import { ReadPastNoise, RewritesNote } from '../log/GroupParts'
 import type { LoggedChange } from '../log/mergePages'
 import type { LogRow } from '../log/prepareRows'
 import { SearchLimitNote } from '../log/SearchLimitNote'
+import { useFolding } from '../log/useFolding'
 import { useLog } from '../log/useLog'
+import { useReadPastNoise } from '../log/useReadPastNoise'
 import '../history.css'
 
 const FIRST_PAGE_SIZE = 100
 const OLDER_PAGE_SIZE = 1000
 
-const clusterOf = (row: LogRow): string => (row.kind === 'change' ? (row.change.cluster ?? '') : '')
+const clusterOf = (row: LogRow): string =>
+  (row.kind === 'group' ? row.entry : row.kind === 'change' ? row : null)?.change.cluster ?? ''
 const clusterColumn: Column<LogRow> = {
   id: 'cluster',
   narrow: 'side',
@@ -57,12 +61,14 @@ export function AllHistoryScreen() {
   )
   const log = useLog(
     ['changes', '*', 'log', params],
-    (page, signal) => request('allChanges', { ...params, ...page }, signal),
+    (page, signal) => request('allChanges', { ...params, ...page, grouping: 'true' }, signal),
     { head: FIRST_PAGE_SIZE, older: OLDER_PAGE_SIZE },
     params.q !== undefined,
   )
   const items = log.query.data?.items
   const rows = useMemo(() => (items ?? []).map(rowOf), [items])
+  const { fold, toggle } = useFolding(log.query.data?.nextCursor != null)
+  const pastNoise = useReadPastNoise(log)
   const open = (change: LoggedChange) => {
     const newest = clusters.find(({ name }) => name === change.cluster)?.epoch ?? 1
     goTo(screenHref(change.cluster ?? '', 'history', { at: formatChangeId(change, newest) }, shared))
@@ -81,22 +87,26 @@ export function AllHistoryScreen() {
         title="Changes of all clusters"
         flush
         foot={
-          items !== undefined && (
-            <span>
-              {log.query.data?.nextCursor !== null
-                ? 'Scroll for older changes'
-                : isChosen
-                  ? 'All changes in this range are loaded'
-                  : 'All recorded changes are loaded'}
-              {log.olderFailed && (
-                <>
-                  , but could not be loaded.{' '}
-                  <button type="button" className="link" onClick={log.readOlder}>
-                    Try again
-                  </button>
-                </>
-              )}
-            </span>
+          pastNoise.endsInNoise && !log.olderFailed ? (
+            <ReadPastNoise state={pastNoise} />
+          ) : (
+            items !== undefined && (
+              <span>
+                {log.query.data?.nextCursor !== null
+                  ? 'Scroll for older changes'
+                  : isChosen
+                    ? 'All changes in this range are loaded'
+                    : 'All recorded changes are loaded'}
+                {log.olderFailed && (
+                  <>
+                    , but could not be loaded.{' '}
+                    <button type="button" className="link" onClick={log.readOlder}>
+                      Try again
+                    </button>
+                  </>
+                )}
+              </span>
+            )
           )
         }
       >
@@ -122,10 +132,13 @@ export function AllHistoryScreen() {
               rowKey={(row) => row.id}
               onOpen={(row) => {
                 if (row.kind === 'change') open(row.change)
+                if (row.kind === 'group') toggle(row)
               }}
               deferNewRows
               hasMore={log.query.data?.nextCursor != null}
-              onEnd={log.readOlder}
+              fold={fold}
+              spanning={(row) => (row.kind === 'note' ? <RewritesNote entry={row.entry} /> : null)}
+              {...(!pastNoise.endsInNoise && { onEnd: log.readOlder })}
             />
           ))}
       </Panel>

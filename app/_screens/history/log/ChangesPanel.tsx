@@ -23,11 +23,14 @@ import { hidesNoise, isClusterWide } from '../filters/historyFilters'
 import type { FilterActions } from '../filters/useHistoryFilters'
 import { changeColumns } from './changeColumns'
 import { EmptyLog } from './EmptyLog'
+import { ReadPastNoise } from './GroupParts'
 import { type ChangeHistogram, formatTotal, withPlainKeyLabels } from './prepareHistogram'
 import { type LogRow, prepareRows } from './prepareRows'
 import { SpanningRow } from './SpanningRow'
+import { useFolding } from './useFolding'
 import type { HistogramResult } from './useHistogram'
 import type { ChangeLogState } from './useLog'
+import { useReadPastNoise } from './useReadPastNoise'
 
 interface ChangesPanelProps {
   readonly cluster: string
@@ -61,6 +64,15 @@ export function ChangesPanel(props: ChangesPanelProps) {
   const isToday = dayOf(span.fromMs) === dayOf(nowMs)
   const changes = query.data?.items.length ?? 0
   const hasAuthors = query.data?.items.some(({ by }) => by !== undefined) === true
+  const hasMore = query.data?.nextCursor != null
+  const { fold, toggle } = useFolding(hasMore, selectedRow?.id)
+  const pastNoise = useReadPastNoise(log)
+  const hasPanel = selected !== null
+  const columns = useMemo(() => {
+    const all = hasAuthors ? columnsWithAuthor : hasKubernetes ? columnsWithoutAuthor : plainKeyColumns
+    // The panel of a change shows its type and revision, and leaves too little room for them beside the authors.
+    return hasPanel && hasKubernetes ? all.filter(({ id }) => id !== 'change' && id !== 'revision') : all
+  }, [hasAuthors, hasKubernetes, hasPanel])
   return (
     <Panel
       className={isToday ? 'history-log history-today' : 'history-log'}
@@ -72,6 +84,7 @@ export function ChangesPanel(props: ChangesPanelProps) {
           <Foot
             cluster={cluster}
             read={changes}
+            pastNoise={pastNoise}
             onRetry={olderFailed ? readOlder : null}
             histogram={histogram}
             hidden={hidesNoise(actions.filters) ? hiddenNoise : null}
@@ -88,16 +101,20 @@ export function ChangesPanel(props: ChangesPanelProps) {
           id="changes"
           label="Changes, newest first"
           rows={rows}
-          columns={hasAuthors ? columnsWithAuthor : hasKubernetes ? columnsWithoutAuthor : plainKeyColumns}
+          columns={columns}
+          fold={fold}
           rowKey={(row) => row.id}
           selectedKey={selectedRow?.id ?? null}
           onOpen={(row) => {
             if (row.kind === 'change') onOpen(row.change)
+            if (row.kind === 'group') toggle(row)
           }}
           deferNewRows
-          spanning={(row) => (row.kind === 'change' ? null : <SpanningRow row={row} membersHref={membersHref} />)}
-          hasMore={query.data?.nextCursor != null}
-          onEnd={readOlder}
+          spanning={(row) =>
+            row.kind === 'change' || row.kind === 'group' ? null : <SpanningRow row={row} membersHref={membersHref} />
+          }
+          hasMore={hasMore}
+          {...(!pastNoise.endsInNoise && { onEnd: readOlder })}
         />
       )}
       {query.data !== undefined && changes === 0 && (
@@ -169,6 +186,7 @@ function HistogramChart({ cluster, histogram, stepMs, membersHref }: HistogramCh
 interface FootProps {
   readonly cluster: string
   readonly read: number
+  readonly pastNoise: ReturnType<typeof useReadPastNoise>
   readonly histogram: ChangeHistogram | null
   /** Retries loading the next older page. Null unless that page has failed to load. */
   readonly onRetry: (() => void) | null
@@ -177,10 +195,11 @@ interface FootProps {
   readonly onShow: () => void
 }
 
-function Foot({ cluster, read, histogram, onRetry, hidden, onShow }: FootProps) {
+function Foot({ cluster, read, pastNoise, histogram, onRetry, hidden, onShow }: FootProps) {
   return (
     <>
-      {histogram !== null && read < histogram.total && (
+      <ReadPastNoise state={pastNoise} />
+      {histogram !== null && read < histogram.total && (onRetry !== null || !pastNoise.endsInNoise) && (
         <span>
           Showing {formatCount(read)} of {formatCount(histogram.total)}
           {histogram.complete ? '' : '+'},{' '}

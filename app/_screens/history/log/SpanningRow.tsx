@@ -4,9 +4,10 @@ import { Time } from '@/app/_ui/Figures'
 import { MarkTag } from '@/app/_ui/MarkTag'
 import { leaderChangeId } from '@/lib/contract/plain'
 import { leaderMoveText } from '@/lib/format/leaderMove'
+import { RewritesNote } from './GroupParts'
 import type { LogRow } from './prepareRows'
 
-/** A full-width row between changes that shows a leader change or a gap. */
+/** A full-width row between changes that shows a leader change, a gap or a note. */
 export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (term: string) => string }) {
   if (row.kind === 'leader') {
     const { leader } = row
@@ -32,5 +33,5 @@ export function SpanningRow({ row, membersHref }: { row: LogRow; membersHref: (t
       </span>
     )
   }
-  return null
+  return row.kind === 'note' ? <RewritesNote entry={row.entry} /> : null
 }

@@ -1,30 +1,55 @@
 import { keyText } from '@/app/_client/keyName'
 import type { Column } from '@/app/_ui/DataTable'
 import { Bytes, Revision } from '@/app/_ui/Figures'
+import { Icon } from '@/app/_ui/Icon'
 import type { Change } from '@/lib/contract'
 import { authorOf } from '@/lib/format/author'
 import { ChangeSummary, ChangeTime, Manager, ObjectName, OpMark, Writer } from '../change/ChangeParts'
 import { objectTitle, significanceLabel } from '../objectNames'
-import type { LogRow } from './prepareRows'
+import { GroupSummary, groupNameParts } from './GroupParts'
+import type { GroupRow, LogRow } from './prepareRows'
 
-/** Defines a column that has cells only for changes. Leader changes and gaps span the whole row. */
-function column(
-  definition: Omit<Column<LogRow>, 'cell' | 'text'> & {
-    readonly cell: (change: Change) => React.ReactNode
-    readonly text: (change: Change) => string
-  },
-): Column<LogRow> {
+/** Defines a column that has cells only for changes and groups. Leader changes and gaps span the whole row. */
+function column({
+  group,
+  ...definition
+}: Omit<Column<LogRow>, 'cell' | 'text'> & {
+  readonly cell: (change: Change) => React.ReactNode
+  /** The cell of a group. `newest` shows the cell of its newest change. By default, it is empty. */
+  readonly group?: 'newest' | ((row: GroupRow) => React.ReactNode)
+  readonly text: (change: Change) => string
+}): Column<LogRow> {
   return {
     ...definition,
-    cell: (row) => (row.kind === 'change' ? definition.cell(row.change) : null),
+    cell(row) {
+      if (row.kind === 'group') return group === 'newest' ? definition.cell(row.entry.change) : group?.(row)
+      if (row.kind !== 'change') return null
+      const cell = definition.cell(row.change)
+      return row.isMember && definition.id === 'object' ? <span className="group-member">{cell}</span> : cell
+    },
     text: (row) => (row.kind === 'change' ? definition.text(row.change) : ''),
   }
+}
+
+function GroupName({ entry, isOpen }: GroupRow) {
+  const { kind, name, where } = groupNameParts(entry)
+  return (
+    <span className="object-name group-name" title={name}>
+      <span role="img" aria-label={isOpen ? 'expanded' : 'collapsed'}>
+        <Icon name={isOpen ? 'down' : 'right'} size={14} />
+      </span>
+      {kind && <span className="dim">{kind} </span>}
+      <b className={kind === null ? 'mono' : undefined}>{name}</b>
+      {where !== null && <span className="dim"> {where}</span>}
+    </span>
+  )
 }
 
 /** The columns are not sortable, because leader changes and gaps are positioned by time. */
 export const changeColumns: readonly Column<LogRow>[] = [
   column({
     id: 'time',
+    group: 'newest',
     narrow: 'side',
     head: 'Time',
     width: 'var(--time-width, 142px)',
@@ -37,6 +62,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
   }),
   column({
     id: 'revision',
+    group: 'newest',
     head: 'Revision',
     width: '100px',
     align: 'end',
@@ -66,6 +92,7 @@ export const changeColumns: readonly Column<LogRow>[] = [
         )}
       </>
     ),
+    group: (row) => <GroupName {...row} />,
     text: objectTitle,
   }),
   column({
@@ -84,12 +111,14 @@ export const changeColumns: readonly Column<LogRow>[] = [
     id: 'what',
     narrow: 'line',
     head: 'Change',
-    width: 'minmax(240px, 3.2fr)',
+    width: 'minmax(200px, 3.2fr)',
     cell: (change) => <ChangeSummary change={change} />,
+    group: (row) => <GroupSummary {...row} />,
     text: (change) => change.summary,
   }),
   column({
     id: 'manager',
+    group: 'newest',
     head: 'Manager',
     width: 'minmax(80px, 1fr)',
     cell: (change) => (
@@ -101,8 +130,9 @@ export const changeColumns: readonly Column<LogRow>[] = [
   }),
   column({
     id: 'by',
+    group: 'newest',
     head: 'Author',
-    width: 'minmax(90px, 1.4fr)',
+    width: 'minmax(var(--author-width, 90px), 1.4fr)',
     cell: (change) => <Writer change={change} />,
     text: ({ by, manager }) => (by === undefined ? (manager ?? '') : authorOf(by)),
   }),

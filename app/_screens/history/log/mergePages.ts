@@ -5,7 +5,7 @@ import { rowIdOf } from '../changeId'
 export type LoggedChange = Change & { readonly cluster?: string }
 
 /**
- * The loaded part of the change log, newest first. Recorded changes are immutable, so only the newest page is
+ * The loaded part of the change log, newest first. Only recent changes can still get an author, so only the newest page is
  * refetched, and older pages are loaded once.
  */
 export interface ChangeLog {
@@ -13,6 +13,8 @@ export interface ChangeLog {
   /** The cursor for the next older page, or null if there is none. */
   readonly nextCursor: string | null
   readonly valuesSearchedUntil?: string | undefined
+  /** How many refetched pages in a row did not reach the loaded changes, and so replaced them. */
+  readonly replacements?: number
 }
 
 /** A log with more items than this is reset to its newest page, which bounds memory in a tab left open for days. */
@@ -25,12 +27,26 @@ export function mergeNewestPage(loaded: ChangeLog | undefined, head: ChangeLog):
   const overlap = loaded.items.findIndex((item) => rowIdOf(item) === rowIdOf(last))
   if (overlap === -1 || loaded.items.length > MAX_ITEMS) return head
   const byId = new Map(loaded.items.slice(0, overlap + 1).map((item) => [rowIdOf(item), item]))
-  const items = [...head.items.map((item) => byId.get(rowIdOf(item)) ?? item), ...loaded.items.slice(overlap + 1)]
-  return { ...loaded, ...head, items, nextCursor: loaded.nextCursor }
+  const lateFields = ({ by, grouping }: Change) => JSON.stringify([by, grouping])
+  const newest = head.items.map((item) => {
+    const known = byId.get(rowIdOf(item))
+    return known !== undefined && lateFields(known) === lateFields(item) ? known : item
+  })
+  return { ...loaded, ...head, items: [...newest, ...loaded.items.slice(overlap + 1)], nextCursor: loaded.nextCursor }
 }
 
 /** Appends an older page that was fetched with the cursor `after`. Ignores it if the log's cursor has changed since. */
 export function appendOlderPage(loaded: ChangeLog, after: string, page: ChangeLog): ChangeLog {
   if (loaded.nextCursor !== after) return loaded
   return { ...page, ...loaded, items: [...loaded.items, ...page.items], nextCursor: page.nextCursor }
+}
+
+/** The API server sends audit events in batches, so an author can arrive this long after newer changes. */
+const AUTHOR_DELAY_MS = 120_000
+
+/** The number of newest items that must be read again to give the recent changes of a group their authors. */
+export function countAwaitingAuthors({ items }: ChangeLog): number {
+  if (!items.some(({ by }) => by !== undefined)) return 0
+  const sinceMs = Date.parse(items[0]?.at ?? '') - AUTHOR_DELAY_MS
+  return items.findLastIndex(({ by, grouping, at }) => grouping && by === undefined && Date.parse(at) >= sinceMs) + 1
 }

@@ -1,14 +1,27 @@
 import type { ChartGap } from '@/app/_charts/prepareSeries'
 import type { Change, LeaderChange } from '@/lib/contract'
 import { leaderChangeId } from '@/lib/contract/plain'
+import type { ChangeEntry } from '@/lib/format/changeEntries'
 import { rowIdOf } from '../changeId'
 import type { LoggedChange } from './mergePages'
 
 /** A row of the change log. Leader changes and gaps are interleaved by time, so that missing history is visible. */
 export type LogRow =
-  | { readonly kind: 'change'; readonly id: string; readonly change: LoggedChange }
+  | { readonly kind: 'change'; readonly id: string; readonly change: LoggedChange; readonly isMember?: true }
+  | GroupRow
+  | { readonly kind: 'note'; readonly id: string; readonly entry: ChangeEntry }
   | { readonly kind: 'leader'; readonly id: string; readonly leader: LeaderChange }
   | { readonly kind: 'gap'; readonly id: string; readonly gap: ChartGap }
+
+/** An operation or repeated rewrites. While it is open, a row for each of its changes follows. */
+export interface GroupRow {
+  readonly kind: 'group'
+  readonly id: string
+  readonly entry: ChangeEntry<LoggedChange>
+  readonly isOpen: boolean
+  /** True if the group can have older changes that are not loaded. */
+  readonly isMinimum: boolean
+}
 
 export interface PrepareRowsInput {
   readonly changes: readonly Change[]

@@ -10,7 +10,7 @@ const OLDER_PAGE_SIZE = 1000
 export function useChangeLog(cluster: string, params: QueryParams<'changes'>): ChangeLogState {
   return useLog(
     ['changes', cluster, 'log', params],
-    (page, signal) => request('changes', { cluster, ...params, ...page, order: 'desc' }, signal),
+    (page, signal) => request('changes', { cluster, ...params, ...page, order: 'desc', grouping: 'true' }, signal),
     { head: FIRST_PAGE_SIZE, older: OLDER_PAGE_SIZE },
     params.q !== undefined,
   )

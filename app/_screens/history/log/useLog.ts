@@ -3,7 +3,9 @@
 import { type UseQueryResult, useQuery, useQueryClient } from '@tanstack/react-query'
 import { useCallback, useRef, useState } from 'react'
 import { keepAcrossRanges } from '@/app/_client/keepAcrossRanges'
-import { appendOlderPage, type ChangeLog, mergeNewestPage } from './mergePages'
+import { appendOlderPage, type ChangeLog, countAwaitingAuthors, mergeNewestPage } from './mergePages'
+
+const AUTHORS_EVERY_MS = 5000
 
 export interface PageRequest {
   readonly limit: number
@@ -25,20 +27,29 @@ export interface ChangeLogState {
 export function useLog(
   queryKey: readonly unknown[],
   readPage: (page: PageRequest, signal?: AbortSignal) => Promise<ChangeLog>,
-  sizes: { readonly head: number; readonly older: number },
+  sizes: { readonly head: number; readonly older: number; readonly everyMs?: number },
   isSearch = false,
 ): ChangeLogState {
   const client = useQueryClient()
+  const authorsReadMs = useRef(0)
   const query = useQuery({
     ...keepAcrossRanges({ queryKey }),
     queryFn: async ({ signal }): Promise<ChangeLog> => {
-      const head = await readPage({ limit: sizes.head }, signal)
-      return mergeNewestPage(client.getQueryData<ChangeLog>(queryKey), head)
+      const loaded = () => client.getQueryData<ChangeLog>(queryKey)
+      const before = loaded()
+      const isDue = before !== undefined && performance.now() - authorsReadMs.current >= AUTHORS_EVERY_MS
+      if (isDue) authorsReadMs.current = performance.now()
+      const limit = Math.min(sizes.older, sizes.head + (isDue ? countAwaitingAuthors(before) : 0))
+      const head = await readPage({ limit }, signal)
+      const merged = mergeNewestPage(loaded(), head)
+      const isReplaced = before !== undefined && merged === head && head.nextCursor !== null
+      if (isReplaced) loadingCursor.current = null
+      return { ...merged, replacements: isReplaced ? (before.replacements ?? 0) + 1 : 0 }
     },
     // `mergeNewestPage` already preserves item identity. Deep-comparing thousands of items would delay rendering.
     structuralSharing: false,
     // A search reads values, which is too slow to repeat on every write.
-    meta: { everyMs: isSearch ? 2000 : 0 },
+    meta: { everyMs: isSearch ? 2000 : (sizes.everyMs ?? 0) },
   })
   const loadingCursor = useRef<string | null>(null)
   const [olderFailed, setOlderFailed] = useState(false)

@@ -1,0 +1,29 @@
+import { entriesOf, mayContinue } from '@/lib/format/changeEntries'
+import { rowIdOf } from '../changeId'
+import type { LogRow } from './prepareRows'
+
+/**
+ * Replaces the rows of each operation and of repeated rewrites with one row. A group is open if `opened` has the ID of
+ * any of its changes, so it stays open while it grows. `isPartial` is true if older changes are not loaded.
+ */
+export function foldRows(rows: readonly LogRow[], opened: ReadonlySet<string>, isPartial: boolean): readonly LogRow[] {
+  const changes = rows.flatMap((row) => (row.kind === 'change' ? row.change : []))
+  if (changes.every(({ grouping }) => grouping === undefined)) return rows
+  const entries = new Map(entriesOf(changes).map((entry) => [entry.change, entry]))
+  return rows.flatMap((row): LogRow | LogRow[] => {
+    if (row.kind !== 'change') return row
+    const entry = entries.get(row.change)
+    if (entry === undefined) return []
+    if (entry.kind === 'change') return row
+    const id = `group-${rowIdOf(entry.changes.at(-1) ?? entry.change)}`
+    const isOpen = opened.size > 0 && entry.changes.some((change) => opened.has(rowIdOf(change)))
+    const isMinimum = isPartial && mayContinue(entry, changes.at(-1))
+    const group: LogRow = { kind: 'group', id, entry, isOpen, isMinimum }
+    if (!isOpen) return group
+    const note: LogRow[] = entry.kind === 'rewrites' ? [{ kind: 'note', id: `note-${id}`, entry }] : []
+    const members = entry.changes.map(
+      (change): LogRow => ({ kind: 'change', id: rowIdOf(change), change, isMember: true }),
+    )
+    return [group, ...note, ...members]
+  })
+}

@@ -1,0 +1,36 @@
+'use client'
+
+import { useEffect, useMemo, useState } from 'react'
+import type { Change } from '@/lib/contract'
+import { entriesOf } from '@/lib/format/changeEntries'
+import type { ChangeLogState } from './useLog'
+
+/** A list loads this many changes by itself, and as many again each time that the user asks. */
+const MAX_READ = 10_000
+const TAIL_SIZE = 100
+
+const countEntries = (changes: readonly Change[]) => entriesOf(changes).length
+
+/**
+ * Loads older pages for as long as most of the oldest loaded changes are folded, because an edit can be behind them.
+ * `countRows` returns the number of rows that changes take.
+ */
+export function useReadPastNoise(
+  { query: { data }, readOlder, olderFailed }: ChangeLogState,
+  countRows = countEntries,
+) {
+  const [limit, setLimit] = useState(MAX_READ)
+  const endsInNoise = useMemo(
+    () => data?.nextCursor != null && countRows(data.items.slice(-TAIL_SIZE)) <= TAIL_SIZE / 2,
+    [data, countRows],
+  )
+  const loaded = data?.items.length ?? 0
+  // A log that new writes keep replacing would load the same pages without end.
+  const isOverrun = (data?.replacements ?? 0) > 1 && limit === MAX_READ
+  const isStopped = endsInNoise && (loaded >= limit || isOverrun)
+  const isReading = endsInNoise && !isStopped && !olderFailed
+  useEffect(() => {
+    if (isReading) readOlder()
+  }, [isReading, readOlder])
+  return { endsInNoise, isReading, isStopped, loaded, readOn: () => setLimit(loaded + MAX_READ) }
+}

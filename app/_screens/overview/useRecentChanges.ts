@@ -1,0 +1,71 @@
+'use client'
+
+import { useMemo } from 'react'
+import { type QueryParams, request } from '@/app/_client/api'
+import { useApi } from '@/app/_client/useApi'
+import type { Change } from '@/lib/contract'
+import { countObjects, entriesOf } from '@/lib/format/changeEntries'
+import { rowIdOf } from '../history/changeId'
+import type { LoggedChange } from '../history/log/mergePages'
+import { useLog } from '../history/log/useLog'
+import { useReadPastNoise } from '../history/log/useReadPastNoise'
+import { busiestWriters, withoutDerived } from './recentConfigChanges'
+
+/** More is fetched than is shown, because groups take one row, and data keys and counters take none. */
+const sizes = { head: 200, older: 1000, everyMs: 1000 }
+
+const countRows = (changes: readonly Change[]) => countObjects(entriesOf(changes).map(({ change }) => change))
+
+function useChanges(params: QueryParams<'allChanges'>, hasClusters: boolean) {
+  return useLog(
+    ['changes', params.cluster ?? '*', 'recent', params, hasClusters],
+    async (page, signal) =>
+      hasClusters ? request('allChanges', { ...params, ...page }, signal) : { items: [], nextCursor: null },
+    sizes,
+  )
+}
+
+/** Loads the newest configuration changes, and reads on behind those that are folded. */
+export function useRecentChanges(selection: QueryParams<'allChanges'>, hasClusters: boolean) {
+  const paramsOf = (...op: Change['op'][]): QueryParams<'allChanges'> => ({
+    ...selection,
+    significance: ['spec', 'metadata'],
+    resource: withoutDerived,
+    grouping: 'true',
+    op,
+  })
+  // Fetch updates separately. Otherwise, a program that keeps creating keys could fill the whole result limit.
+  const updates = useChanges(paramsOf('update'), hasClusters)
+  const others = useChanges(paramsOf('create', 'delete'), hasClusters)
+  const reading = useReadPastNoise(updates, countRows)
+  useReadPastNoise(others)
+  const [updated, rest] = [updates.query.data, others.query.data]
+  // Beyond the limit, the database skips the noisy writers, however much they have written.
+  const skipped = useMemo(
+    () => busiestWriters(reading.isStopped ? (updated?.items ?? []) : []),
+    [reading.isStopped, updated],
+  )
+  const author = skipped.map((name) => `-${name.replaceAll(',', '%2C')}`)
+  const beyond = useApi(
+    'allChanges',
+    author.length === 0
+      ? null
+      : { ...paramsOf('update'), author, limit: sizes.head, cursor: updated?.nextCursor ?? undefined },
+    { refresh: { everyMs: 60_000 } },
+  ).data
+  const items = useMemo(() => {
+    const all = [beyond, updated, rest].flatMap((page): readonly LoggedChange[] => page?.items ?? [])
+    return [...new Map(all.map((change) => [rowIdOf(change), change])).values()].sort(
+      (a, b) => b.epoch - a.epoch || Number(BigInt(b.revision) - BigInt(a.revision)),
+    )
+  }, [updated, rest, beyond])
+  const endOf = (log: typeof updated) => (log?.nextCursor == null ? undefined : log.items.at(-1))
+  return {
+    items,
+    /** The oldest loaded update and the oldest other change, each only if older ones exist. */
+    ends: { updates: endOf(updated), others: endOf(rest) },
+    reading,
+    skipped,
+    query: others.query.isSuccess ? updates.query : others.query,
+  }
+}
