@@ -1,5 +1,5 @@
 import type { Change } from '../contract'
-import { splitIntoOperations } from '../core/cluster/operations'
+import { operationPauseMs, splitIntoOperations } from '../core/cluster/operations'
 
 /** Turns a list of changes into the entries that are displayed. Every change is in exactly one entry. */
 
@@ -68,4 +68,22 @@ export function entriesOf<T extends Change>(changes: readonly T[]): ChangeEntry<
   return changes
     .filter((change) => (groups.get(change)?.change ?? change) === change)
     .map((change) => groups.get(change) ?? { kind: 'change', change, changes: [change] })
+}
+
+/** Whether an entry can have more changes before `oldest`, at which a partly loaded list ends. */
+export function mayContinue({ kind, changes }: ChangeEntry, oldest: Change | undefined): boolean {
+  const first = changes.at(-1)
+  if (first === undefined || oldest === undefined) return false
+  const tool = first.grouping?.operation?.tool
+  if (kind !== 'operation' || tool === undefined) return true
+  // A run of Helm begins with the creation of its Secret.
+  if (changes.some(({ op, name }) => op === 'create' && name?.startsWith('sh.helm.release.'))) return false
+  return Date.parse(first.at) - Date.parse(oldest.at) <= operationPauseMs[tool]
+}
+
+/** The lines of a cluster's configuration that name a rewrite as a heartbeat. Null if the setting cannot apply. */
+export function heartbeatLines({ manager, grouping }: Change): string | null {
+  if (manager === null || grouping?.rewrite?.heartbeat !== 'possible') return null
+  const fields = grouping.rewrite.fields.map((field) => `      - ${JSON.stringify(field)}`)
+  return ['heartbeats:', `  - manager: ${JSON.stringify(manager)}`, '    fields:', ...fields].join('\n')
 }

@@ -174,8 +174,9 @@ function groupHref(cluster: string, { change, changes }: ChangeEntry): string {
     fromMs: secondOf(changes.at(-1) ?? change) - 60_000,
     toMs: secondOf(change) + 1000,
   } as const
-  const { range } = urlStateParams({ range: span, zoom: null, pausedAtMs: null })
-  return screenHref(cluster, 'history', { at: formatChangeId(change, 0), range })
+  const selected = changes.find((one) => helmReleaseOf(one) === null) ?? change
+  const { range } = urlStateParams({ range: span, zoom: null, axis: 'time', pausedAtMs: null })
+  return screenHref(cluster, 'history', { at: formatChangeId(selected, 0), range })
 }
 
 function ObjectName(props: RecentChange & { several: boolean; isMinimum: boolean }) {

@@ -41,6 +41,9 @@ const MIN_COUNTER_WRITES = 10
 /** This many new plain keys under one prefix are treated as application data, not configuration. */
 const MIN_DATA_KEYS = 5
 
+/** Rewrites are always the newest changes. They are listed last, and displace at most this many other rows. */
+const MAX_NOISE_ROWS = 3
+
 const branchOf = (change: Change): string => keyOf(change).replace(/[^/]*$/, '')
 
 const keyOf = (change: Change): string => change.key ?? change.keyBase64 ?? ''
@@ -53,7 +56,7 @@ export function recentConfigChanges(
   pages: readonly { readonly cluster: string; readonly changes: readonly Change[] }[],
   count: number,
 ): readonly RecentChange[] {
-  return pages
+  const rows = pages
     .flatMap(({ cluster, changes }) => {
       const entries = entriesOf(separateConfiguration(changes).configuration)
       const single = entries.flatMap(({ kind, change }) => (kind === 'change' ? change : []))
@@ -66,7 +69,13 @@ export function recentConfigChanges(
       (a, b) =>
         Date.parse(b.change.at) - Date.parse(a.change.at) || Number(b.change.revision) - Number(a.change.revision),
     )
+  const isNoise = ({ group }: RecentChange) => group?.kind === 'rewrites'
+  const edits = rows.filter((row) => !isNoise(row))
+  const noise = rows
     .slice(0, count)
+    .filter(isNoise)
+    .slice(0, Math.max(MAX_NOISE_ROWS, count - edits.length))
+  return [...edits.slice(0, count - noise.length), ...noise]
 }
 
 /** Separates configuration from the data and counters that programs keep in plain keys. */

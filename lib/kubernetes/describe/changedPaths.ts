@@ -29,7 +29,8 @@ function isStep(step: PathStep, segment: string | undefined): boolean {
 }
 
 function fieldMatcher(field: string): (path: readonly string[]) => boolean {
-  const steps = parseJsonPath(field)
+  // In a JSON Pointer, a dot is part of a name.
+  const steps = parseJsonPath(field.startsWith('/') ? field.replace(/\\?\./g, '\\.') : field)
   // Users write the name of an annotation without escaping its dots and slash.
   const dotted = field.trim().replace(/^\./, '').replaceAll('\\.', '.')
   return (path) => path.join('.') === dotted || (steps?.every((step, at) => isStep(step, path[at])) ?? false)
