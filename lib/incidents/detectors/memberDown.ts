@@ -27,6 +27,7 @@ const connectErrors: Readonly<Record<string, string>> = {
   dns: 'Its host name could not be resolved.',
   refused: 'Connections to its client port were refused, so its host was probably up.',
 }
+const refusedScrape = 'Connections to its metrics port were refused, so its host was probably up.'
 
 const describeTls = (expired: Certificate['use'] | undefined) => (names: string) => {
   const failure = `etcdscope cannot complete a TLS handshake with ${names}.`
@@ -138,11 +139,14 @@ function suspicionOf(timeline: Timeline, outage: MemberOutage): Suspicion {
     isPolled(timeline, member) &&
     timeline.othersThan(member).every((other) => timeline.stateAt(other, middleMs) === 'down') &&
     failedFirst(timeline, middleMs).length + refusing(timeline, timeline.members, outage).length === 0
+  // Scrapes are too far apart for their errors to cover half of a short outage.
+  const minErrorMs = isPolled(timeline, member) ? lengthOf(outage) / 2 : 0
   const reasons = timeline
     .namesOf('connectError', 'peer')
-    .filter((one) => timeline.total('connectError', member, outage, one) * 2_000 >= Math.max(1, lengthOf(outage)))
+    .filter((one) => timeline.total('connectError', member, outage, one) * 1_000 >= Math.max(1, minErrorMs))
   const hasEnded = end === 'restarted' || reasons[0] === 'refused'
-  const error = connectErrors[reasons[0] ?? '']
+  const isScrapeRefused = reasons[0] === 'refused' && !isPolled(timeline, member)
+  const error = isScrapeRefused ? refusedScrape : connectErrors[reasons[0] ?? '']
   return {
     ...outage,
     opens:

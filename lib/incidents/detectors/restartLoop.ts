@@ -6,7 +6,7 @@ import { withLastSeconds } from '../lastSeconds'
 import { linesIn } from '../timeline/logLines'
 import { type MemberOutage, outagesOf } from '../timeline/outages'
 import { always } from '../timeline/quietLimits'
-import { areTurns, illHealthIn, minRestarts } from '../timeline/rollingRestarts'
+import { areTurns, exitOf, illHealthIn, minRestarts } from '../timeline/rollingRestarts'
 import type { Timeline } from '../timeline/timeline'
 
 /** The kubelet waits up to five minutes before it starts a container again. */
@@ -37,6 +37,14 @@ function withoutGeneralOutage(timeline: Timeline, outages: readonly MemberOutage
   return alone.length === outages.length - 1 && alone.at(-1) !== outages.at(-1) && alone.length > 0 ? alone : outages
 }
 
+/** A planned restart is not part of the crashes around it, unless the clean stops are a loop by themselves. */
+function withoutPlanned(timeline: Timeline, outages: readonly MemberOutage[]): readonly MemberOutage[] {
+  if (outages.length < minRestarts || !outages.some((one) => exitOf(timeline, one).isAbrupt)) return outages
+  const clean = outages.filter(({ isClean }) => isClean)
+  const arePlanned = clean.length < minRestarts || areTurns(timeline, clean, outagesOf(timeline))
+  return arePlanned ? outages.filter(({ isClean }) => !isClean) : outages
+}
+
 export const restartLoop: Detector = {
   kind: 'restart-loop',
   rivals: [
@@ -52,7 +60,8 @@ export const restartLoop: Detector = {
     timeline.members.flatMap((member) => {
       const all = outagesOf(timeline)
       const ended = all.filter((one) => one.member === member && one.end !== 'resumed')
-      return chained(ended, maxIntervalMs).flatMap((chain) => {
+      const unplanned = chained(ended, maxIntervalMs).flatMap((chain) => withoutPlanned(timeline, chain))
+      return chained(unplanned, maxIntervalMs).flatMap((chain) => {
         const outages = withoutGeneralOutage(timeline, chain)
         const span = { ...hullOf(outages), members: [member] }
         const restarts = outages.filter(({ end }) => end === 'restarted').length

@@ -200,6 +200,40 @@ it('restarts in turn during an alarm are listed after it, with the link between 
   expect(items[0].causes.find(({ kind }) => kind === 'restart-loop').summary).toContain('fails a liveness probe')
 })
 
+describe.each([true, false])('kills after rolling restarts (polled: %s)', (isPolled) => {
+  const after = (planned: string[], kills: number) =>
+    inTurn([...planned, ...Array(kills).fill('m2')]).map((one, index) => ({
+      ...one,
+      isKilled: index >= planned.length,
+    }))
+
+  it.each([[three], [thrice(three)]])('count without the planned restarts of %j', async (planned) => {
+    expect(await pages(after(planned, 2), { isPolled })).toMatchObject([{ kind: 'member-crash' }])
+    expect(await pages(after(planned, 3), { isPolled })).toMatchObject([
+      { ...loop, summary: expect.stringContaining('m2 went down 3 times') },
+    ])
+  })
+})
+
+it.each([true, false])(
+  'a scraped member may be paused only if its port does not refuse (refuses: %s)',
+  async (refuses) => {
+    const options = { isPolled: false, hasLogs: false }
+    const { cluster, to } = await store([{ member: 'm2', from: 60, to: 1_000 }], options)
+    const labels = { member: 'm2', member_id: 'id-m2', reason: 'refused' }
+    const samples = [{ metric: 'etcdscope_member_connect_error', labels, kind: 'gauge', spanMs: 0, value: 1 }]
+    if (refuses)
+      await db.writer.importSamples(
+        cluster,
+        [75, 90].map((seconds) => ({ atMs: at(seconds), samples })),
+      )
+    const scope = { reader: db.reader, nowMs: at(to), version: '' }
+    const { items } = await db.incidents(scope, { cluster: cluster.name, from: '-1h', to: 'now' })
+    expect(items[0].causes[0].kind).toBe('member-down')
+    expect(JSON.stringify(items[0].causes[0]).includes('paused')).toBe(!refuses)
+  },
+)
+
 it('clean restarts of a majority at once are a loop', async () => {
   const restarts = [60, 120, 180].flatMap((from) => three.map((member) => ({ member, from, to: from + 5 })))
   expect(await pages(restarts)).toMatchObject([loop])

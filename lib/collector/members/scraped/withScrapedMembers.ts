@@ -163,6 +163,9 @@ export function withScrapedMembers(api: MemberWatch, context: Context): MemberWa
     const labelsOf = ({ id, name }: { id: string; name: string }) => ({ member: name, member_id: id })
     const health = [
       ...own.members.flatMap((one) => (one.observed ? gauge('up', one.latencyMs !== null, labelsOf(one)) : [])),
+      ...own.members
+        .filter((one) => one.observed && results.some(({ name, isRefused }) => isRefused && name === one.name))
+        .flatMap((one) => gauge('etcdscope_member_connect_error', 1, { ...labelsOf(one), reason: 'refused' })),
       ...memberQuorumSamples(own.members, null, isPartial),
       ...scrapedAlarmSamples(own.members, results.flatMap(alarmSeriesOf)),
     ]
