@@ -98,6 +98,7 @@ export function sortOut(group: GroupDocument, sendResolved: boolean, { muteOf }:
     if (mute !== null) muted.set(one, mute)
     if (one.alert.firing) return true
     if (one.told) return sendResolved
+    if (one.wasCovered && !sendResolved) return false
     // This was only the last stage of a more severe alert that the channel knows.
     if (one.wasSuperseded && lastRankOf(one.alert, group) > severityRank[one.alert.severity]) return false
     // This alert ended before the channel was notified of it. Send it anyway, unless it is silenced or inhibited. Quiet

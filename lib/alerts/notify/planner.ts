@@ -279,7 +279,8 @@ export class Planner {
       else groups.push({ channelId: channel.id, groupKey, dueMs, document: group })
       if (message === null) continue
       const groupLabels = groupLabelsOf(message.alerts, groupKey, channel)
-      const alerts = await Promise.all(message.alerts.map((alert) => withContext(alert, message.reason)))
+      const whole = { timeZone: channel.timeZone, alerts: message.alerts }
+      const alerts = await Promise.all(message.alerts.map((alert) => withContext(alert, message.reason, whole)))
       const notification: Notification = { ...message, alerts, groupKey, groupLabels }
       notifications.push({
         channelId: channel.id,

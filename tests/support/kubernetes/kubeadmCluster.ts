@@ -16,10 +16,10 @@ const podIp = '192.0.2.10'
  * A real API server on three real etcd members, which appear as kubeadm's static Pods. A stand-in for the kubelet serves
  * their port forwards and logs. As with Konnectivity, the API server reaches Nodes and Pods only through a tunnel.
  */
-export async function startKubeadmCluster({ withControllers = false, certificateDays = 2 } = {}) {
+export async function startKubeadmCluster({ withControllers = false, certificateDays = 2, failover = false } = {}) {
   const metricsPorts = await freePorts(3)
   const memberArgs = metricsPorts.map((port) => [`--listen-metrics-urls=http://127.0.0.1:${port}`])
-  const etcd = await startEtcd({ version: '3.5', members: 3, tls: 'server', memberArgs, certificateDays })
+  const etcd = await startEtcd({ version: '3.5', members: 3, tls: 'server', memberArgs, certificateDays, failover })
   const pods = etcd.members.map((member, index) => ({ member, host: '127.0.0.1', port: metricsPorts[index] ?? 0 }))
   const { server: kubelet, forwards, cutOff } = createKubelet(etcd.folder, pods)
   await once(kubelet.listen(0, '127.0.0.1'), 'listening')

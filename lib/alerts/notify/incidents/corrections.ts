@@ -93,6 +93,9 @@ const withoutNumbers = (text: string) => text.replace(/\d[\d.,]*( ?[a-zµ]{1,3}\
 
 function isBetter(current: CurrentCause, stated: StatedCause, corrections: number): boolean {
   if (current.kind === 'unknown') return false
+  // The message about a member that is down says that it may have crashed. Confirming that would add a message to
+  // every crash of a member that flaps.
+  if (stated.kind === 'member-down' && isSameCause(current, { ...stated, kind: 'member-crash' })) return false
   // An addition that has already ended neither corrects anything nor leaves anything to do.
   if (!isSameCause(current, stated)) return !(current.isOver && isAddedTo(stated, current))
   // The same cause can need another step, as a full database does after its quota was raised. The last correction is

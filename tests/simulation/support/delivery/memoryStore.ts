@@ -1,0 +1,55 @@
+/** The tables that the notifier uses, in memory, so that a seed takes a fraction of a second. */
+export function memoryStore() {
+  const alerts = new Map()
+  const transitions: { kind: string; id: string }[] = []
+  const groups = new Map()
+  const outbox = []
+  const health = new Map()
+  let cursor = 0
+  const keyOf = ({ channelId, groupKey }) => `${channelId}\n${groupKey}`
+  const waitingFor = (id: string) => outbox.filter(({ channelId, state }) => channelId === id && state === 'waiting')
+  const scheduled = () => [...groups.values()].filter(({ dueMs }) => dueMs !== null).sort((a, b) => a.dueMs - b.dueMs)
+
+  const reader = {
+    onCommit: () => () => {},
+    notifyState: async () => ({ cursor, revision: 0 }),
+    alertTransitionsAfter: async (seq: number, limit: number) =>
+      transitions
+        .slice(seq, seq + limit)
+        .map(({ kind, id }, at) => ({ seq: seq + at + 1, kind, alert: alerts.get(id) })),
+    alert: async (id: string) => alerts.get(id) ?? null,
+    alerts: async ({ rule, phases }) =>
+      [...alerts.values()].filter((one) => phases.includes(one.phase) && one.rule === (rule ?? one.rule)).reverse(),
+    notifiedOf: async ([id]) => outbox.filter(({ alertIds }) => alertIds.includes(id)).reverse(),
+    channelHealth: async () => [...health.values()],
+  }
+  const writer = {
+    dueGroups: async (_: string[], nowMs: number) => scheduled().filter(({ dueMs }) => dueMs <= nowMs),
+    nextDueMs: async () => scheduled()[0]?.dueMs ?? null,
+    groupsOf: async (id: string) => [...groups.values()].filter(({ channelId }) => channelId === id),
+    group: async (channelId: string, groupKey: string) => groups.get(keyOf({ channelId, groupKey })) ?? null,
+    async commitPlan(plan) {
+      cursor = plan.cursor
+      for (const row of plan.removedGroups) groups.delete(keyOf(row))
+      for (const row of plan.groups) groups.set(keyOf(row), row)
+      for (const row of plan.notifications) outbox.push({ ...row, id: outbox.length, attempts: 0, state: 'waiting' })
+    },
+    waiting: async (id: string) => waitingFor(id).map((row) => ({ ...row })),
+    waitingGroups: async (id: string) => ({
+      groups: new Set(waitingFor(id).map(({ groupKey }) => groupKey)),
+      notifications: waitingFor(id).length,
+    }),
+    async recordSent({ id, channelId, groupKey }) {
+      outbox[id].state = 'sent'
+      for (const row of waitingFor(channelId)) if (row.groupKey === groupKey && row.id < id) row.state = 'failed'
+      health.delete(channelId)
+    },
+    async recordFailure({ id, channelId }, { failures, nextTryMs }) {
+      outbox[id].attempts++
+      health.set(channelId, { channelId, failures, nextTryMs })
+    },
+    dropOtherChannels: async () => {},
+    dropEnded: async () => 0,
+  }
+  return { alerts, transitions, reader, writer }
+}
