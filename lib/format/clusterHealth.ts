@@ -29,17 +29,17 @@ const quotaWarnMs = limits.quotaHoursLeft.colour.warning * 3_600_000
 const quotaCriticalMs = limits.quotaHoursLeft.colour.critical * 3_600_000
 
 /** Returns the most severe problem, or the member count if there is no problem. */
-export function clusterHealth(cluster: Cluster, nowMs: number = Date.now()): HealthLabel {
-  const health = observedHealth(cluster, nowMs)
+export function clusterHealth(cluster: Cluster, nowMs: number = Date.now(), formatTime = formatTimestamp): HealthLabel {
+  const health = observedHealth(cluster, nowMs, formatTime)
   if (!cluster.overloaded) return health
   const detail = `${health.detail}. ${overloadNotice}`
   return { tone: health.tone === 'ok' ? 'info' : health.tone, label: health.label, detail }
 }
 
-function observedHealth(cluster: Cluster, nowMs: number): HealthLabel {
+function observedHealth(cluster: Cluster, nowMs: number, formatTime = formatTimestamp): HealthLabel {
   const { quorum, state, error, source } = cluster
   if (state === 'archived') return { tone: 'unknown', label: 'Archived', detail: 'history only, not recorded' }
-  const [worst] = clusterProblems(cluster, nowMs)
+  const [worst] = clusterProblems(cluster, nowMs, formatTime)
   if (worst !== undefined) return { tone: worst.tone, label: worst.label, detail: worst.detail }
   if (source === 'apiserver' && quorum.voters === 0) {
     if (state === 'reconnecting') return { tone: 'unknown', label: 'API server not seen yet', detail: 'connecting' }
@@ -56,18 +56,22 @@ export function formatHealth({ label, detail }: HealthLabel): string {
 }
 
 /** Lists the problems of a cluster, most severe first. */
-export function clusterProblems(cluster: Cluster, nowMs: number): readonly HealthProblem[] {
+export function clusterProblems(
+  cluster: Cluster,
+  nowMs: number,
+  formatTime = formatTimestamp,
+): readonly HealthProblem[] {
   if (cluster.state === 'archived') return []
   // Without a collector, all other data is stale.
-  if (cluster.state === 'stopped') return recordingProblems(cluster, nowMs)
+  if (cluster.state === 'stopped') return recordingProblems(cluster, nowMs, formatTime)
   const problems = [
     ...clusterIdProblems(cluster),
     ...(hasFailingStorage(cluster) && cluster.quorum.state !== 'lost'
       ? storageProblem
-      : quorumProblems(cluster, nowMs)),
+      : quorumProblems(cluster, nowMs, formatTime)),
     ...degradedProblems(cluster),
     ...dataProblems(cluster),
-    ...(isUnreachable(cluster) || hasFailingStorage(cluster) ? [] : recordingProblems(cluster, nowMs)),
+    ...(isUnreachable(cluster) || hasFailingStorage(cluster) ? [] : recordingProblems(cluster, nowMs, formatTime)),
     ...quotaProblems(cluster, nowMs),
     ...unreadableProblems(cluster),
   ]
@@ -114,12 +118,12 @@ function clusterIdProblems({ foreign, clusterId }: Cluster): HealthProblem[] {
   return critical('Cluster ID mismatch', detail, `has a cluster ID mismatch (${detail})`)
 }
 
-function quorumProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
+function quorumProblems(cluster: Cluster, nowMs: number, formatTime = formatTimestamp): HealthProblem[] {
   const { quorum } = cluster
   const { voters, healthy, responding, needed, state } = quorum
   if (voters === 0) return []
   const { lastObserved: last } = cluster
-  const lastSeen = last ? `. Last seen ${formatTimestamp(Date.parse(last.at), nowMs)}: ${last.summary}` : ''
+  const lastSeen = last ? `. Last seen ${formatTime(Date.parse(last.at), nowMs)}: ${last.summary}` : ''
   if (isUnreachable(cluster)) {
     const cause = causeOf(cluster, 'no member responds') + lastSeen
     return critical('Not reachable', cause, `is not reachable (${cause})`)
@@ -200,15 +204,19 @@ export const hasNeverConnected = ({ state, coverage, storedRevision, demo }: Clu
 export const sourceName = ({ source }: Pick<Cluster, 'source'>) => (source === 'etcd' ? 'etcd' : 'the API server')
 
 /** Says when the collector last sent data. Returns null unless `error` says that the collector stopped reporting. */
-export function noDataSince({ error, since }: Pick<Cluster, 'error' | 'since'>, nowMs: number): string | null {
-  return error?.startsWith(staleCollectorPrefix) ? `No data since ${formatTimestamp(Date.parse(since), nowMs)}` : null
+export function noDataSince(
+  { error, since }: Pick<Cluster, 'error' | 'since'>,
+  nowMs: number,
+  formatTime = formatTimestamp,
+): string | null {
+  return error?.startsWith(staleCollectorPrefix) ? `No data since ${formatTime(Date.parse(since), nowMs)}` : null
 }
 
-function recordingProblems(cluster: Cluster, nowMs: number): HealthProblem[] {
+function recordingProblems(cluster: Cluster, nowMs: number, formatTime = formatTimestamp): HealthProblem[] {
   const { state, quorum } = cluster
   if (state !== 'stopped' && state !== 'reconnecting') return []
   if (state === 'reconnecting' && cluster.error === null && nowMs - Date.parse(cluster.since) < connectingMs) return []
-  const noData = noDataSince(cluster, nowMs)
+  const noData = noDataSince(cluster, nowMs, formatTime)
   if (noData !== null) {
     return critical(noData, 'the collector is not reporting', `has ${noData.replace('No', 'no')}`)
   }

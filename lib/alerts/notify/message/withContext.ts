@@ -20,7 +20,7 @@ import { explain } from './explain'
 import { causeLine, churnLine, incidentText } from './incidentText'
 import { problemContext } from './problemContext'
 import { workloadContext } from './workloadContext'
-import { clockIn, type TimeFormat } from './zonedTime'
+import { clockIn, dateTimeIn, type TimeFormat } from './zonedTime'
 
 /** The message that an alert is part of. */
 interface Message {
@@ -146,7 +146,7 @@ export function contextAt(reader: StoreReader, nowMs: number, failureLog: Failur
     const explanation = alert.firing ? await explanations(key, () => explained(alert, cluster, isUpdate, clock)) : null
     return {
       ...alert,
-      health: healthLine(cluster, nowMs, explanation?.surroundings ?? '', clock),
+      health: healthLine(cluster, nowMs, explanation?.surroundings ?? '', message.timeZone),
       ...(alert.firing && cluster.quorum.state === 'lost' && { needsRecovery: true }),
       ...explanation,
       ...(isChangeEvent(alert) ? { operation: await operationOf(alert, message) } : await timesOf(alert)),
@@ -161,16 +161,20 @@ function withoutAdvice(incident: Incident): Incident {
 }
 
 /** The line includes its time, because a receiver that was down gets the notification later. */
-function healthLine(current: Cluster, nowMs: number, surroundings: string, clock: TimeFormat): string {
+function healthLine(current: Cluster, nowMs: number, surroundings: string, timeZone?: string): string {
   // Omit the quota forecast from the health line if `surroundings`, the next line, already contains it.
   const isRepeated = quotaProblems(current, nowMs).some(({ label }) => surroundings.includes(label))
   const cluster = isRepeated ? { ...current, quota: { ...current.quota, fullAt: null } } : current
-  const findings = [clusterHealth(cluster, nowMs), ...clusterProblems(cluster, nowMs).slice(1, problemsLimit)]
+  const time = dateTimeIn(timeZone)
+  const findings = [
+    clusterHealth(cluster, nowMs, time),
+    ...clusterProblems(cluster, nowMs, time).slice(1, problemsLimit),
+  ]
   // Several findings can have the member count as their label or detail. It is stated once.
   const sentences = findings.map((one, at) =>
     findings.slice(0, at).some((earlier) => formatHealth(earlier).includes(one.label)) ? one.detail : formatHealth(one),
   )
-  return `Current health (${clock(nowMs)}): ${sentences.join('. ')}.`
+  return `Current health (${clockIn(timeZone)(nowMs)}): ${sentences.join('. ')}.`
 }
 
 /** Reads once per key. A failure or a timeout is logged and results in null. */

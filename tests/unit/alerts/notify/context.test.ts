@@ -136,6 +136,13 @@ describe('a notification', () => {
     )
   })
 
+  it("says in the channel's zone since when there is no data", async () => {
+    const record = recordOf()
+    record.clusters[0].snapshot.atMs -= 30 * minuteMs
+    const { health } = await withContext({}, record, [], { timeZone: 'Europe/Berlin' })
+    expect(health).toContain('No data since 2026-03-01 03:30:00 CET')
+  })
+
   it('dates churn by the elections that its rule counts', async () => {
     const ago = (minutes: number) => nowMs - minutes * minuteMs
     expect((await withContext({ activeMs: nowMs })).event).toEqual({ fromMs: ago(31), toMs: null })
