@@ -89,7 +89,8 @@ function AlertDetails({ alert }: { alert: Alert }) {
                 <>
                   <dt>Changed</dt>
                   <dd>
-                    <Time value={alert.annotations.change_at} /> by <bdi>{alert.annotations.change_author}</bdi>
+                    <Time value={alert.annotations.change_at} /> by{' '}
+                    <bdi>{alert.annotations.change_author || 'an unknown author'}</bdi>
                   </dd>
                 </>
               )}

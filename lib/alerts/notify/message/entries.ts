@@ -12,7 +12,7 @@ export interface Entry {
 }
 
 export const authorOf = (alert: NotifiedAlert): string | undefined =>
-  isChangeEvent(alert) ? alert.annotations.change_author : undefined
+  isChangeEvent(alert) ? alert.annotations.change_author || 'an unknown author' : undefined
 
 export const changeMsOf = ({ annotations, startsMs }: NotifiedAlert): number =>
   Date.parse(annotations.change_at ?? '') || startsMs
