@@ -50,7 +50,7 @@ it('lists a killed controller manager as a problem and notifies, directly and th
   await expect
     .poll(sent, { timeout: 200_000 })
     .toEqual(
-      clusters.map(({ name }) => expect.stringMatching(`^${name}: kube-controller-manager has not .* not scaled`)),
+      clusters.map(({ name }) => expect.stringMatching(`^${name}: kube-controller-manager has not [^]* not scaled`)),
     )
 
   // Without a recording, it is unknown whether the controller manager has returned.

@@ -23,6 +23,7 @@ import { ChangeSummary, ChangeTime, Manager, OpMark, unknownManagerReason } from
 import { FieldList } from './FieldList'
 import { GitopsRows } from './GitopsRows'
 import { UndoButton } from './UndoButton'
+import './changePanel.css'
 
 interface ChangePanelProps {
   readonly cluster: string

@@ -1,0 +1,85 @@
+// @module-tag etcd
+// @module-tag kubernetes
+// @module-tag browser
+
+import { readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import type { Browser, Locator } from 'playwright-core'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import { launchBrowser } from '../support/browser/browser'
+import { openTab } from '../support/browser/openTab'
+import { type ControlPlane, startControlPlane } from '../support/kubernetes/controlPlane'
+import { type Product, startProduct } from '../support/product/product'
+import { until } from '../support/until'
+
+let plane: ControlPlane
+let product: Product
+let browser: Browser
+const get = async (route: string) => (await fetch(`${product.address}/api/v1/clusters/${route}`)).json()
+
+beforeAll(async () => {
+  plane = await startControlPlane({ withControllers: false })
+  const clusters = [
+    { name: 'direct', endpoints: plane.etcd.endpoints, tls: { caFile: plane.etcd.certificates.caFile } },
+    { name: 'kube', kubernetes: { kubeconfig: plane.kubeconfig } },
+  ]
+  const config = path.join(plane.etcd.folder, 'etcdscope.yaml')
+  writeFileSync(config, JSON.stringify({ clusters }))
+  product = await startProduct({ ETCDSCOPE_CONFIG: config })
+  for (const { name } of clusters) await until('a live recording', async () => (await get(name)).state === 'live')
+  browser = await launchBrowser()
+})
+afterAll(async () => {
+  await browser?.close()
+  await product?.dispose()
+  await plane?.stop()
+})
+
+/** Opens the dialog from the panel of a key's change. `age` is 0 for the newest of its `count` changes. */
+async function openUndo(cluster: string, key: string, count: number, age: number) {
+  const { revision } = await until('the changes', async () => {
+    const { items } = await get(`${cluster}/changes?key=${encodeURIComponent(key)}`)
+    return items.length === count && items[age]
+  })
+  const { page } = await openTab(await browser.newContext(), `${product.address}/c/${cluster}/history?at=${revision}`)
+  const panel = page.getByRole('complementary', { name: /^Selected change/ })
+  await panel.getByRole('button', { name: 'Roll back…' }).click()
+  return { page, panel, dialog: page.getByRole('dialog', { name: 'Roll back' }) }
+}
+
+async function download(dialog: Locator, name: string) {
+  const saved = dialog.page().waitForEvent('download')
+  await dialog.getByRole('button', { name, exact: true }).click()
+  return (await saved).path()
+}
+
+it('gives the same advice in the panel and on the diff, and undoes the edit with its patch', async () => {
+  await plane.kubectl(['create', 'configmap', 'pool', '--from-literal=size=10'])
+  await plane.kubectl(['create', 'deployment', 'web', '--image=web:1'])
+  await plane.kubectl(['set', 'env', 'deployment/web', '--from=configmap/pool'])
+  for (const data of [{ size: '1' }, { later: 'kept' }])
+    await plane.kubectl(['patch', 'cm/pool', '-p', JSON.stringify({ data })])
+  const { page, panel, dialog } = await openUndo('kube', '/registry/configmaps/default/pool', 3, 1)
+  const restart = 'kubectl rollout restart deployments/web -n default'
+  const warnings = await dialog.getByRole('list', { name: 'Warnings' }).innerText()
+  expect(warnings).toContain(restart)
+
+  await page.keyboard.press('Escape')
+  await panel.getByRole('link', { name: 'Open diff' }).click()
+  await panel.waitFor({ state: 'detached' })
+  await page.getByRole('button', { name: 'Roll back…' }).click()
+  expect(await dialog.getByRole('list', { name: 'Warnings' }).innerText()).toBe(warnings)
+  await dialog.getByText(/^Undo only revision/).click()
+  expect(await dialog.getByRole('list', { name: 'Advice for the patch' }).innerText()).toContain(restart)
+  const args = (await dialog.getByText(/^kubectl patch /).innerText()).split(' ').slice(1, -1)
+  await plane.kubectl([...args, await download(dialog, 'Download the patch')])
+  expect(JSON.parse(await plane.kubectl(['get', 'cm/pool', '-o', 'json'])).data).toEqual({ size: '10', later: 'kept' })
+})
+
+it('offers the transactions that undo the update and the creation of a plain key', async () => {
+  for (const value of ['good', 'bad']) await plane.etcd.etcdctl('put', '/app/my mode', value)
+  for (const [age, operation] of [/^put .*my mode.*good/m, /^del .*my mode/m].entries()) {
+    const { dialog } = await openUndo('direct', '/app/my mode', 2, age)
+    expect(readFileSync(await download(dialog, 'Download'), 'utf8')).toMatch(operation)
+  }
+})
