@@ -95,6 +95,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
 
     revisionAt: requireCluster(reader.revisionAt),
     timeOf: requireCluster(reader.timeOf),
+    commitMark: requireCluster(reader.commitMark),
     chainHead: requireCluster(reader.chainHead),
     metricNames: requireCluster(reader.metricNames),
     horizons: requireCluster(reader.horizons),
@@ -104,6 +105,7 @@ function limit(reader: StoreReader, grant: Grant): StoreReader {
     derivedThrough: requireCluster(reader.derivedThrough),
     auditSpan: requireCluster(reader.auditSpan),
     lastAuditMs: requireCluster(reader.lastAuditMs),
+    auditPeriods: requireCluster(reader.auditPeriods),
     auditCoverage: requireCluster(reader.auditCoverage),
     authorsOf: requireCluster(reader.authorsOf),
     authorNames: requireCluster(reader.authorNames),

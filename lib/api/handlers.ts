@@ -65,6 +65,7 @@ export const handlers = {
   encryption: async () => (await import('../query/values/encryption')).encryption,
   podConfig: async () => (await import('../query/values/podConfig')).podConfig,
   author: async () => (await import('../query/audit/author')).author,
+  changeFeed: async () => (await import('../query/changes/feed/changeFeed')).changeFeed,
   authors: async () => (await import('../query/audit/authors')).authors,
   explain: async () => (await import('../query/explain/explain')).explain,
   effects: async () => (await import('../query/explain/effects')).effects,

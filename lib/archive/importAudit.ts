@@ -47,7 +47,7 @@ export async function importAudit(options: AuditImportOptions): Promise<AuditImp
   let lastLoggedMs = Date.now()
   let batch: AuditRequest[] = []
   const flush = async () => {
-    const { stored, doubles } = await store.append(row, batch)
+    const { stored, doubles } = await store.append(row, batch, 'imported')
     batch = []
     result.stored += stored
     result.doubles += doubles

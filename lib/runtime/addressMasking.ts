@@ -1,7 +1,7 @@
 import { isIPv4, isIPv6 } from 'node:net'
 import type { AddressRule, ClusterSettings } from '../config/settings'
 import { hostOf } from '../logs/slowRequests'
-import type { AuditRequest, AuditStore, ClusterRef, LogEntry } from '../store'
+import type { AuditRequest, AuditSource, AuditStore, ClusterRef, LogEntry } from '../store'
 
 /** Wraps an audit store so that it truncates or drops client IP addresses according to each cluster's settings. */
 export function withAddressMasking<T extends Pick<AuditStore, 'append' | 'appendLog'>>(
@@ -13,12 +13,12 @@ export function withAddressMasking<T extends Pick<AuditStore, 'append' | 'append
   const strictest = (['none', 'network'] as const).find((rule) => [...rules.values()].includes(rule)) ?? 'whole'
   return {
     ...store,
-    append(cluster: ClusterRef, requests: readonly AuditRequest[]) {
+    append(cluster: ClusterRef, requests: readonly AuditRequest[], source?: AuditSource) {
       const rule = rules.get(cluster.name) ?? strictest
-      if (rule === 'whole') return store.append(cluster, requests)
+      if (rule === 'whole') return store.append(cluster, requests, source)
       const mask = (address: string) => maskAddress(address, rule)
       const masked = requests.map((request) => ({ ...request, from: request.from.flatMap(mask) }))
-      return store.append(cluster, masked)
+      return store.append(cluster, masked, source)
     },
     appendLog(cluster: ClusterRef, entries: readonly LogEntry[]) {
       const rule = rules.get(cluster.name) ?? strictest

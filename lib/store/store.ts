@@ -22,6 +22,7 @@ import type {
   ChangePosition,
   ChangeRow,
   ClusterRow,
+  CommitMark,
   DifferenceRow,
   FoundKey,
   KeyAtRow,
@@ -159,6 +160,8 @@ export interface StoreWriter
   heartbeatCollector(owner: string, ttlMs: number, nowMs: number, listId?: string): Promise<number>
 
   cursor(cluster: ClusterRef): Promise<Cursor>
+  /** Sets `firstReadThrough` of the current epoch, unless it is set. */
+  beginFirstRead(cluster: ClusterRef, ownership: Ownership, through: bigint): Promise<void>
   /** Sets the etcd cluster ID of the current epoch, unless it already has one. */
   setEpochClusterId(cluster: ClusterRef, ownership: Ownership, etcdClusterId: string): Promise<void>
   /** Starts the next epoch after etcd was restored or replaced. Returns its cursor, which is at revision 0. */
@@ -313,6 +316,8 @@ export interface StoreReader
    * if retention has pruned that state. Concurrent calls share round trips.
    */
   valueAt(cluster: ClusterRef, epoch: number, key: Uint8Array, revision: bigint): Promise<ValueRow | null>
+  /** The newest commit of changes. */
+  commitMark(cluster: ClusterRef): Promise<CommitMark>
   /** The newest hash of the cluster's chain, in hex and not verified. Null if nothing is recorded. */
   chainHead(cluster: ClusterRef): Promise<string | null>
   /** The value of a change that `differences` returned. Null for a delete and for a fully redacted value. */

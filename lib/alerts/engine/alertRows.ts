@@ -55,6 +55,13 @@ export function openAlert(
   const problem = subject.effective.source === 'builtin' ? state.details.problem : undefined
   if (problem !== undefined) annotations.problem = problem
   if (state.details.changeId !== undefined) annotations.change_id = state.details.changeId
+  if (state.details.changeAt !== undefined) {
+    annotations.change_at = state.details.changeAt
+    annotations.change_at_source = state.details.changeAtSource ?? ''
+    annotations.change_author = state.details.author ?? ''
+    // A custom summary describes one change, and would hide that others are left out.
+    if (state.labels.omitted !== undefined) annotations.summary = defaultSummary(rule, cluster.name, state, unit)
+  }
   // Failures that no change explains often share an outside cause, so those of one namespace are sent together.
   const group = problem?.startsWith('object/') ? problem.split('/')[2] : problem
   return {

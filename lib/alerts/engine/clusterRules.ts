@@ -1,13 +1,16 @@
 import { isDeepStrictEqual } from 'node:util'
+import { eventMeasureOf, isChangeEvent } from '../../contract'
 import { errorMessage } from '../../core/errors'
 import { groupBy } from '../../core/groupBy'
-import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError } from '../../store'
+import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError, RuleFeed } from '../../store'
+import { eventSeries } from '../evaluation/eventSeries'
 import { evaluateRule, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
-import { nextFiringMs } from '../evaluation/stateMachine'
+import { advanceRuleState, nextFiringMs } from '../evaluation/stateMachine'
 import type { ChangeCounters, ClusterView } from '../evaluation/view'
 import type { EffectiveRule } from '../rules/effectiveRules'
 import { endedAlert, openAlert, restoreRuleState, transitionRow } from './alertRows'
+import type { EventFeeds } from './eventFeeds'
 
 /**
  * The result of evaluating all rules of one cluster once. It lists the rows to write. The in-memory state advances only
@@ -19,7 +22,8 @@ export interface EvaluationCycle {
   readonly alerts: readonly AlertInput[]
   readonly steps: readonly AlertTransitionInput[]
   readonly faults: readonly RuleError[]
-  /** When the next pending period ends. Infinite if no alert is pending. */
+  readonly feeds: readonly RuleFeed[] | undefined
+  /** When the next pending period ends, or a waiting change is checked again. Infinite if there is neither. */
   readonly firingMs: number
   /** Applies the new rule states. Call it after the cycle's rows are stored. */
   commit(): void
@@ -49,6 +53,7 @@ const firstSamplesMs = 60_000
 export class ClusterRules {
   readonly cluster: ClusterRef
   readonly #view: ClusterView
+  readonly #feeds: EventFeeds | undefined
   #entries: readonly RuleEntry[] = []
   /** The stored open alerts by rule ID. Alerts of removed rules stay here until the next cycle ends them. */
   #open: Map<string, readonly AlertInput[]>
@@ -56,7 +61,8 @@ export class ClusterRules {
   /** When unchanged open alerts were last rewritten. */
   #refreshedMs = Number.NEGATIVE_INFINITY
 
-  constructor(cluster: ClusterRef, view: ClusterView, open: readonly AlertInput[]) {
+  constructor(cluster: ClusterRef, view: ClusterView, open: readonly AlertInput[], feeds?: EventFeeds) {
+    this.#feeds = feeds
     this.cluster = cluster
     this.#view = view
     this.#open = groupBy(open, ({ ruleId }) => ruleId)
@@ -77,20 +83,25 @@ export class ClusterRules {
         firstCycleMs: isSameMeasure ? (last?.firstCycleMs ?? null) : null,
       }
     })
-    this.#view.setDependencies(this.#entries.map((entry) => entry.prepared.dependencies))
+    const measured = this.#entries.filter(({ effective }) => eventMeasureOf(effective.rule) === null)
+    this.#view.setDependencies(measured.map((entry) => entry.prepared.dependencies))
   }
 
   /** Evaluates every rule. Unchanged open alerts are rewritten with their current value every `refreshAfterMs`. */
   async evaluateCycle(options: CycleOptions, refreshAfterMs: number): Promise<EvaluationCycle> {
     const { nowMs, maxStepMs, signal, counters } = options
     const view = await this.#view.at(nowMs, signal, counters)
+    // The state machine ignores an evaluation unless the time has advanced, and that would lose its changes.
+    const hasAdvanced = this.#entries.every(({ state }) => state === null || nowMs > state.evaluatedMs)
+    const rules = this.#entries.map(({ effective }) => effective)
+    const events = hasAdvanced ? await this.#feeds?.read(rules, nowMs, signal) : null
     const refresh = nowMs - this.#refreshedMs >= refreshAfterMs || nowMs < this.#refreshedMs
     const open = new Map<string, readonly AlertInput[]>()
     const states: RuleState[] = []
     const alerts: AlertInput[] = []
     const steps: AlertTransitionInput[] = []
     const faults: RuleError[] = []
-    let firingMs = Number.POSITIVE_INFINITY
+    let firingMs = events?.dueMs ?? Number.POSITIVE_INFINITY
     let yieldAtMs = performance.now() + yieldEveryMs
     for (const [index, current] of this.#entries.entries()) {
       const { effective, prepared } = current
@@ -101,12 +112,19 @@ export class ClusterRules {
         continue
       }
       try {
-        const result = evaluateRule(prepared, view, current.state, { maxStepMs })
+        if (events?.errors.has(effective.id)) throw events.errors.get(effective.id)
+        const measure = eventMeasureOf(effective.rule)
+        const series = measure && eventSeries(measure, current.state, events?.changes.get(effective.id) ?? [], nowMs)
+        const result = series
+          ? advanceRuleState(effective.rule, series, current.state, nowMs, { maxStepMs })
+          : evaluateRule(prepared, view, current.state, { maxStepMs })
         states[index] = result.state
         firingMs = Math.min(firingMs, nextFiringMs(effective.rule, result.state))
         const found = this.#rowsOf(current, result.state, result.steps, nowMs)
         if (found.open.length > 0) open.set(effective.id, found.open)
-        if (found.steps.length > 0 || refresh) alerts.push(...found.open)
+        // The alert of a single change stays as it was first written.
+        const isWritten = (alert: AlertInput) => isChangeEvent(alert) && alert.value === 1 && alert.activeMs !== nowMs
+        if (found.steps.length > 0 || refresh) alerts.push(...found.open.filter((alert) => !isWritten(alert)))
         alerts.push(...found.ended)
         steps.push(...found.steps)
       } catch (error) {
@@ -132,8 +150,10 @@ export class ClusterRules {
       alerts,
       steps,
       faults,
+      feeds: events?.feeds,
       firingMs,
       commit: () => {
+        events?.commit()
         for (const [index, one] of current.entries()) one.state = states[index] ?? one.state
         this.#open = open
         this.#failingSinceMs = new Map(faults.map((fault) => [fault.ruleId, fault.sinceMs]))

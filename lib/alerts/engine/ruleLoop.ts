@@ -6,6 +6,7 @@ import type { EffectiveRule } from '../rules/effectiveRules'
 import type { LeasedCluster } from './clusterLeases'
 import { ClusterRules, type CycleOptions } from './clusterRules'
 import { readChangeCounters, watchCommits } from './commitWatcher'
+import { EventFeeds } from './eventFeeds'
 import type { EngineOptions } from './options'
 import type { RuleCache, RuleGroup } from './ruleCache'
 
@@ -129,7 +130,14 @@ async function resume(options: LoopOptions, { cluster }: LeasedCluster): Promise
   const { store, ruleCache, group, openView } = options
   const events = new Set(ruleCache.rules('events', cluster).map(({ id }) => id))
   const open = (await store.openAlerts(cluster.id)).filter(({ ruleId }) => events.has(ruleId) === (group === 'events'))
-  return { rules: new ClusterRules(cluster, openView(cluster), open), appliedRules: null, evaluated: null, tookMs: 0 }
+  const feeds =
+    group === 'events' ? new EventFeeds(options.reader, cluster, await store.ruleFeeds(cluster.id)) : undefined
+  return {
+    rules: new ClusterRules(cluster, openView(cluster), open, feeds),
+    appliedRules: null,
+    evaluated: null,
+    tookMs: 0,
+  }
 }
 
 /** Returns the time at which the cluster's next pending period ends. */
@@ -145,10 +153,10 @@ async function evaluate(
   if (rules !== entry.appliedRules) entry.rules.setRules(rules)
   entry.appliedRules = rules
   const cycle = await entry.rules.evaluateCycle({ nowMs: clock.nowMs(), signal, ...cycleOptions }, refreshAfterMs)
-  const { alerts, steps } = cycle
+  const { alerts, steps, feeds } = cycle
   const changed = faults.changed(group, cycle.faults)
-  if (alerts.length > 0 || changed !== null) {
-    await store.writeEvaluation(lease, { alerts, steps, faults: changed?.faults ?? null })
+  if (alerts.length > 0 || changed !== null || feeds !== undefined) {
+    await store.writeEvaluation(lease, { alerts, steps, feeds, faults: changed?.faults ?? null })
     changed?.stored()
   }
   cycle.commit()

@@ -1,14 +1,17 @@
 import type { AlertRuleInput, BacktestResponse, Severity } from '../../contract'
-import { backtestPointsLimit } from '../../contract'
+import { backtestPointsLimit, eventMeasureOf } from '../../contract'
 import { badRequest } from '../../core/errors'
+import { firstIndex } from '../../core/firstIndex'
 import { dayMs } from '../../core/time/lengths'
 import type { ClusterRef, StoreReader } from '../../store'
 import { openClusterView } from './clusterView'
 import { evaluate } from './evaluate'
+import { eventSeries } from './eventSeries'
 import { FiringLog } from './firingLog'
 import type { Measured } from './measured'
 import { MeasuredPoints } from './measuredPoints'
 import { conditionAt, prepareRule, stepOptionsAt } from './preparedRule'
+import { replayChanges } from './replayChanges'
 import type { RuleState } from './ruleState'
 import { advanceRuleState, maxStepOf, type RuleCondition, type TransitionOptions } from './stateMachine'
 
@@ -53,7 +56,15 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
   }
   const prepared = prepareRule(rule)
   const view = openClusterView(reader, cluster, { aheadMs: Math.min(maxPrefetchMs, intervalMs * prefetchEvaluations) })
-  view.setDependencies([prepared.dependencies])
+  const events = eventMeasureOf(rule)
+  const changes = events === null ? [] : await replayChanges(options, events.where)
+  /** The last evaluation also takes the changes between it and the end of the range. */
+  const takeChanges = (nowMs: number) =>
+    changes.splice(
+      0,
+      firstIndex(0, changes.length, (at) => nowMs < lastMs && (changes[at]?.atMs ?? 0) > nowMs),
+    )
+  view.setDependencies(events === null ? [prepared.dependencies] : [])
   const runs = [
     new RuleReplay(rule, options),
     ...options.thresholds.map((value) => new RuleReplay(atThreshold(rule, value), options)),
@@ -66,7 +77,10 @@ export async function backtest(options: BacktestOptions): Promise<BacktestRespon
   let yieldAtMs = elapsedMs() + yieldEveryMs
   for (let nowMs = firstMs - warmUpMs(rule, intervalMs); nowMs <= lastMs; nowMs += intervalMs) {
     const now = await view.at(nowMs, signal)
-    const measured = evaluate(expression, now)
+    const measured =
+      events === null
+        ? evaluate(expression, now)
+        : eventSeries(events, runs[0]?.state ?? null, takeChanges(nowMs), nowMs, Infinity)
     for (const metric of withoutData) if (now.series(metric).length > 0) withoutData.delete(metric)
     const stepOptions = stepOptionsAt(prepared, now, { maxStepMs: maxStepOf(intervalMs) })
     for (const run of runs) run.advance(conditionAt(run.rule, prepared.dependencies, now), measured, nowMs, stepOptions)
@@ -121,7 +135,7 @@ function atThreshold(rule: AlertRuleInput, value: number): AlertRuleInput {
 class RuleReplay {
   readonly log: FiringLog
   readonly rule: AlertRuleInput
-  #state: RuleState | null = null
+  state: RuleState | null = null
 
   constructor(rule: AlertRuleInput, { fromMs, toMs }: Pick<BacktestOptions, 'fromMs' | 'toMs'>) {
     this.rule = rule
@@ -129,8 +143,8 @@ class RuleReplay {
   }
 
   advance(condition: RuleCondition, measured: readonly Measured[], nowMs: number, options: TransitionOptions): void {
-    const { state, steps } = advanceRuleState(condition, measured, this.#state, nowMs, options)
-    this.#state = state
+    const { state, steps } = advanceRuleState(condition, measured, this.state, nowMs, options)
+    this.state = state
     this.log.record(state, steps)
   }
 }

@@ -2,16 +2,16 @@ import type { AlertStateName, ChangeSelector } from '../../contract'
 import { AppError } from '../../core/errors'
 import { contentsOf } from '../../query/applications/contents'
 import type { ClusterRef, StoreReader } from '../../store'
-import { authorJudge } from './changeAuthors'
-import { ChangeFeed, type FedTally } from './changeFeed'
-import { changedPath } from './changeInspection'
-import { ChangeTally, compileSelector, groupingBy } from './changeTally'
+import { groupingBy } from './changeLabels'
+import { selectionOf } from './changeSelection'
+import { ChangeTally, type TallyOptions } from './changeTally'
 import { membershipMetrics } from './currentMembers'
 import { type Dependencies, lookbackMs } from './dependencies'
 import type { Measured } from './measured'
 import { SampleStore } from './sampleStore'
-import type { ChangesRead, StateEvaluator } from './states/state'
+import type { StateEvaluator } from './states/state'
 import { stateTable } from './states/stateTable'
+import { type CountedChanges, type FedTally, TallyFeeds } from './tallyFeeds'
 import { TargetReader } from './targetReader'
 import type { ChangeCounters, ClusterView, MetricView } from './view'
 
@@ -57,7 +57,7 @@ export function openClusterView(
   const targets = new TargetReader(reader, cluster, aheadMs === 0)
   let readsTarget = false
   let needs = collect([])
-  let changeFeed = new ChangeFeed(reader, cluster, [], needs.reads)
+  let feeds = new TallyFeeds(reader, cluster, [])
   let tallies = new Map<string, ChangeTally>()
   const stateReaders = new Map<string, StateReader>()
   let reuseMs = quietStateMs
@@ -114,15 +114,14 @@ export function openClusterView(
         const options = create(reader, cluster)
         const tally = new ChangeTally(options)
         tallies.set(id, tally)
-        fed.push({ tally, windowMs: options.windowMs })
+        fed.push({ tally, counted: options })
       }
-      changeFeed = new ChangeFeed(reader, cluster, fed, needs.reads)
+      feeds = new TallyFeeds(reader, cluster, fed)
     },
 
     async at(nowMs, signal, counters) {
       await samples.readThrough(nowMs, signal)
-      await changeFeed.readThrough(nowMs, aheadMs > 0, signal, counters?.changes)
-      for (const tally of tallies.values()) await tally.settle(nowMs)
+      await feeds.readThrough(nowMs, aheadMs > 0, signal, counters?.changes)
       await readStates(nowMs, counters)
       if (readsTarget) await targets.refresh(nowMs)
       const view: MetricView = {
@@ -161,39 +160,37 @@ const changesId = (where: ChangeSelector, by: readonly string[], windowMs: numbe
   JSON.stringify([where, by, windowMs])
 const stateId = (state: AlertStateName, windowMs: number) => `${state} ${windowMs}`
 
-type TallyFactory = (reader: StoreReader, cluster: ClusterRef) => ConstructorParameters<typeof ChangeTally>[0]
+type TallyFactory = (reader: StoreReader, cluster: ClusterRef) => TallyOptions & CountedChanges
 
 interface Collected {
   readonly metrics: Map<string, number>
   readonly states: Map<string, Dependencies['states'][number]>
   readonly tallies: Map<string, TallyFactory>
-  readonly reads: ChangesRead
 }
 
 function collect(dependencies: readonly Dependencies[]): Collected {
   const metrics = new Map<string, number>()
   const states = new Map<string, Dependencies['states'][number]>()
   const tallies = new Map<string, TallyFactory>()
-  const reads: ChangesRead[] = []
   const metric = (name: string, windowMs: number) => metrics.set(name, Math.max(windowMs, metrics.get(name) ?? 0))
   for (const needs of dependencies) {
     for (const [name, windowMs] of needs.metrics) metric(name, windowMs)
     for (const { where, by, windowMs } of needs.changes) {
-      reads.push({ resources: where.resources ?? null })
       tallies.set(changesId(where, by, windowMs), (reader, cluster) => ({
-        matches: compileSelector(where),
-        judge: authorJudge(reader, cluster, where),
+        ...selectionOf(reader, cluster, where),
+        mayMatch: ({ significance, namespace }) =>
+          where.significances?.includes(significance) !== false &&
+          (!namespace || where.namespaces?.includes(namespace) !== false),
+        waitsFrom: 'change',
         groupOf: groupingBy(by),
         windowMs,
         zeroIfEmpty: by.length === 0,
-        ...(where.path === undefined ? {} : { inspect: changedPath(reader, cluster, where.path) }),
       }))
     }
     for (const state of needs.states) {
       const source = stateTable[state.state]
       states.set(stateId(state.state, state.windowMs), state)
       if (source.kind === 'changes') {
-        reads.push(source.reads)
         tallies.set(stateId(state.state, state.windowMs), (reader, cluster) =>
           source.tally(reader, cluster, state.windowMs),
         )
@@ -206,15 +203,7 @@ function collect(dependencies: readonly Dependencies[]): Collected {
   const readsOnlyChanges =
     metrics.size === 0 && [...states.values()].every(({ state }) => stateTable[state].kind === 'changes')
   if (!readsOnlyChanges) for (const name of ['up', ...membershipMetrics]) metric(name, lookbackMs)
-  return { metrics, states, tallies, reads: mergeReads(reads) }
-}
-
-function mergeReads(reads: readonly ChangesRead[]): ChangesRead {
-  if (reads.some(({ resources }) => resources === null)) return { resources: null }
-  return {
-    resources: [...new Set(reads.flatMap(({ resources }) => resources ?? []))],
-    orUnnamedWriter: reads.some(({ orUnnamedWriter }) => orUnnamedWriter === true),
-  }
+  return { metrics, states, tallies }
 }
 
 function sameKeys(a: ReadonlyMap<string, unknown>, b: ReadonlyMap<string, unknown>): boolean {

@@ -1,5 +1,6 @@
 import type { AlertRuleInput, BacktestResponse } from '../../contract'
 import type { TimeSpan } from '../../core/time/timeSpan'
+import { changeSentence } from '../rules/defaultSummary'
 import type { AlertState, AlertTransition, RuleState } from './ruleState'
 import { alertKey } from './stateMachine'
 
@@ -78,12 +79,14 @@ export class FiringLog {
   }
 
   #firing(alert: AlertState, firedMs: number, endMs: number | null): Firing {
+    const { changeId: id, changeAt: at } = alert.details
     return {
       labels: { ...alert.labels, ...this.#rule.labels, severity: alert.severity },
       severity: alert.severity,
       from: new Date(Math.max(firedMs, this.#range.fromMs)).toISOString(),
       to: endMs === null ? null : new Date(endMs).toISOString(),
       peak: alert.peak,
+      ...(id && at && { change: { id, at, text: changeSentence(alert.details) ?? '' } }),
       activeFrom: new Date(alert.activeMs).toISOString(),
     }
   }

@@ -156,6 +156,8 @@ function checkMetric(
 const minWindowMs = 10_000
 
 function checkChanges({ where }: Extract<AlertExpression, { op: 'changes' }>, path: string): void {
+  if (where.key !== undefined && where.prefix !== undefined)
+    reject(`${path}.where.prefix`, 'specify either key or prefix')
   for (const [name, value] of Object.entries(where)) {
     if (Array.isArray(value) && value.length === 0)
       reject(`${path}.where.${name}`, 'the list must not be empty. Omit it to match everything')

@@ -31,6 +31,8 @@ export function defaultSummary(
   const where = series.length === 0 ? '' : ` for ${series.join(', ')}`
   if (value === null) return `${cluster}: ${name}: no data${where}`
   const latest = measure.kind === 'changes' && details !== undefined ? changeSentence(details) : null
+  if (latest !== null && labels.omitted !== undefined)
+    return `${cluster}: ${name}: at least ${plural(value, 'more change')} by ${labels.author}, which only History lists`
   if (latest !== null && labels.revision !== undefined) return `${cluster}: ${name}: ${latest}`
   if (latest !== null && labels.author === unknownAuthor) {
     const counted = `${plural(value, 'change')} without a single known author in the last ${windowText(measure)}`
@@ -52,7 +54,7 @@ export function defaultSummary(
 const verbs: Labels = { create: 'created', update: 'changed', delete: 'deleted' }
 
 /** Returns a sentence such as "ada changed deployments shop/checkout: replicas 2 → 3". */
-function changeSentence({ author, op = '', resource, namespace, name, key, summary }: Labels): string | null {
+export function changeSentence({ author, op = '', resource, namespace, name, key, summary }: Labels): string | null {
   const verb = verbs[op]
   if (author === undefined || verb === undefined) return null
   const object = name === undefined ? key : `${resource} ${namespace === undefined ? '' : `${namespace}/`}${name}`

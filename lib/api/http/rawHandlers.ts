@@ -64,7 +64,8 @@ export const rawHandlers: { readonly [N in RawName]: RawHandler<N> } = {
   async sendAuditEvents(context, { cluster }, request) {
     const { ingestAuditEvents } = await import('../../query/audit/ingestAuditEvents')
     const row = await clusterOf(scopeOf(context), cluster)
-    return jsonResponse(await ingestAuditEvents(context.audit, row, await readBodyText(request, auditBatchBytes)))
+    const text = await readBodyText(request, auditBatchBytes)
+    return jsonResponse(await ingestAuditEvents(context.audit, row, text, scopeOf(context).nowMs))
   },
   async sendLogs(context, input, request) {
     if ((request.headers.get('content-encoding') ?? 'identity') !== 'identity') {

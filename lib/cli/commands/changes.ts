@@ -1,9 +1,10 @@
 import { type Change, filterWaitMs, significancesOfPeople } from '../../contract'
 import { badRequest } from '../../core/errors'
+import { parseInstant, timeOf } from '../../core/time/instant'
 import { authorOrManager } from '../../format/author'
 import { changeTone, timeColumn } from '../changeColumns'
 import { chosenCluster, clusterOption } from '../chosenCluster'
-import { followChanges, selectsAuthors } from '../followChanges'
+import { followChanges, requestFeed } from '../followChanges'
 import { formatObject } from '../objectKey'
 import { allPages, firstItems, limitOption } from '../pages'
 import { queryCommand } from '../queryCommand'
@@ -110,35 +111,44 @@ export const changes = queryCommand(
       if (nextCursor !== null) terminal.note(olderChangesNote)
       return
     }
-    let cluster = await chosenCluster(source, values.cluster)
+    const cluster = await chosenCluster(source, values.cluster)
     const requestPage = (page: Partial<Parameters<'changes'>>) =>
       source.request('changes', { ...filter, ...range, ...page, cluster: cluster.name }).then(noteLimit)
-    const hasAuditLog = (follow || selectsAuthors(filter)) && (await hasAuditEvents(source, cluster.name))
+    const selectsAuthors = values.people || (user ?? values.author) !== undefined
+    const hasAuditLog = selectsAuthors && (await hasAuditEvents(source, cluster.name))
     if (!hasAuditLog && (values.people || values.author !== undefined)) terminal.note(noAuditLogNote)
-    if (follow && hasAuditLog && selectsAuthors(filter)) {
+    let followFrom: string | undefined
+    if (follow && hasAuditLog) {
       // The newest changes can still lack their authors, so they are followed instead of listed.
-      range.to = new Date(Date.now() - filterWaitMs).toISOString()
-      const [settled] = (await source.request('changes', { cluster: cluster.name, to: range.to, limit: 1 })).items
-      cluster = { ...cluster, epoch: settled?.epoch ?? cluster.epoch, storedRevision: settled?.revision ?? '0' }
+      const fromMs = range.from === undefined ? 0 : parseInstant(range.from, Date.now(), 'from')
+      followFrom = timeOf(Math.max(fromMs, Date.now() - filterWaitMs))
+      range.to = followFrom
     }
-    let newest: Change | undefined
+    // The feed starts before the list is read, so no change falls between them. A change can then be in both.
+    const followed = { ...filter, cluster: cluster.name, from: followFrom }
+    const first = follow ? await requestFeed(source, followed) : null
+    const listed = new Set<string>()
+    let isEmpty = true
+    const printListed = (items: readonly Change[]) => {
+      isEmpty &&= items.length === 0
+      if (follow) for (const item of items) listed.add(idOf(item))
+      return print(items)
+    }
     if (values.from !== undefined && values.limit === undefined) {
-      for await (const items of allPages((page) => requestPage({ ...page, order: 'asc' }))) {
-        await print(items)
-        newest = items.at(-1) ?? newest
-      }
+      for await (const items of allPages((page) => requestPage({ ...page, order: 'asc' }))) await printListed(items)
     } else {
       const { items, nextCursor } = await firstItems(requestPage, Number(values.limit ?? defaultLimit))
-      newest = items[0]
-      await print(items.reverse())
+      await printListed(items.reverse())
       if (nextCursor !== null && !follow) terminal.note(olderChangesNote)
     }
-    if (newest === undefined && !follow) terminal.note(noChangesNote)
-    if (!follow) return
-    for await (const items of followChanges(source, filter, { cluster, newest, hasAuditLog }, abort.signal))
-      await print(items)
+    if (isEmpty && !follow) terminal.note(noChangesNote)
+    if (first === null) return
+    for await (const items of followChanges(source, followed, first, abort.signal))
+      await print(items.filter((item) => !listed.has(idOf(item))))
   },
 )
+
+const idOf = ({ epoch, revision, ordinal }: Change) => `${epoch} ${revision} ${ordinal}`
 
 async function hasAuditEvents(source: Source, cluster: string): Promise<boolean> {
   const [newest] = (await source.request('changes', { cluster, limit: 1 })).items

@@ -10,14 +10,15 @@ type Checkable = QueryEndpoint | Download
  * Throws BAD_REQUEST with the name of the option.
  */
 export function checkedInput<N extends Checkable>(name: N, parameters: Parameters<N>): InputOf<N> {
-  const endpoint: { params: z.ZodObject; query: z.ZodObject } = endpoints[name]
+  const endpoint: { params: z.ZodObject; query: z.ZodObject; body?: z.ZodType | undefined } = endpoints[name]
   const given = Object.fromEntries(
     Object.entries(parameters).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]])),
   )
-  const parsed = endpoint.params.extend(endpoint.query.shape).safeParse(given)
+  const schema = endpoint.params.extend({ ...endpoint.query.shape, ...(endpoint.body && { body: endpoint.body }) })
+  const parsed = schema.safeParse({ ...given, ...(given.body && { body: JSON.parse(given.body) }) })
   // The cast is safe because InputOf is inferred from the same schemas.
   if (parsed.success) return parsed.data as InputOf<N>
   const issue = parsed.error.issues[0]
-  const option = String(issue?.path[0] ?? '')
+  const option = String(issue?.path.find((part) => part !== 'body') ?? '')
   throw badRequest(option, `Invalid ${option}: ${issue?.message ?? 'not valid'}.`)
 }

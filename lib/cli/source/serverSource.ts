@@ -27,7 +27,8 @@ export function openServerSource(server: Server): Source {
     },
     async request<N extends QueryEndpoint>(name: N, parameters: Parameters<N>): Promise<ResponseOf<N>> {
       checkedInput(name, parameters)
-      const response = await send(server, requestPath(name, parameters), 'application/json', server.signal)
+      const sent = 'body' in parameters ? String(parameters.body) : undefined
+      const response = await send(server, requestPath(name, parameters), 'application/json', server.signal, sent)
       const schema: z.ZodType = endpoints[name].response
       const body = response.text().then(parseExactJson)
       const parsed = schema.safeParse(await body.catch(() => null))
@@ -56,7 +57,7 @@ function requestPath<N extends QueryEndpoint | Download | 'stream' | 'reportBack
   const query = new URLSearchParams()
   let path: string = endpoints[name].path
   for (const [key, value] of Object.entries(parameters)) {
-    if (value === undefined) continue
+    if (value === undefined || key === 'body') continue
     if (path.includes(`{${key}}`)) path = path.replace(`{${key}}`, encodeURIComponent(String(value)))
     else query.set(key, String(value))
   }

@@ -6,6 +6,7 @@ export const queryEndpoints = [
   'incidents',
   'incident',
   'changes',
+  'changeFeed',
   'allChanges',
   'keys',
   'value',
@@ -32,7 +33,7 @@ export type QueryEndpoint = (typeof queryEndpoints)[number]
 
 export type Download = 'export' | 'exportChanges' | 'report'
 
-/** The parameters of an endpoint. Undefined values are omitted. */
+/** The parameters of an endpoint. Undefined values are omitted. A `body` is JSON text. */
 export type Parameters<N extends EndpointName> = {
   readonly [K in keyof InputOf<N>]?: string | number | undefined
 }

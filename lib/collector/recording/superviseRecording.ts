@@ -100,6 +100,8 @@ async function recordOnce(
   const atMs = clock.nowMs()
   const contact = await source.contact(context.signal)
   const cursor = await resolveEpoch(contact, await applyScopeChange(known, context), context)
+  if (cursor.revision === 0n)
+    await writer.beginFirstRead(cluster, context.ownership(), cursor.resumesAfter ?? contact.headRevision)
   status.reached(cursor.revision, contact.headRevision, cursor.epoch)
   if (lastRevision !== undefined && cursor.revision >= lastRevision) return cursor
   const missed = await contact.missed(cursor)

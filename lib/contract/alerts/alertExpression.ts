@@ -51,7 +51,7 @@ export const changeSelector = z.object({
     .array(z.string().min(1).max(200))
     .max(50)
     .optional()
-    .describe('Resources to include, such as deployments.'),
+    .describe('Resources to include, such as deployments or deploy. A leading minus excludes one.'),
   namespaces: z.array(z.string().min(1).max(200)).max(50).optional().describe('Namespaces to include.'),
   name: z.string().min(1).max(300).optional().describe('Object name.'),
   managers: z.array(z.string().min(1).max(200)).max(50).optional().describe('Field managers to include.'),
@@ -66,6 +66,14 @@ export const changeSelector = z.object({
     .optional()
     .describe('Users to include. A leading minus excludes one, and * matches any text.'),
   people: z.boolean().optional().describe('Leaves out the changes of automation.'),
+  user: z.string().min(1).max(200).optional().describe('Substring of the user, client or source IP address.'),
+  search: z
+    .string()
+    .min(1)
+    .max(200)
+    .optional()
+    .describe('Text in the key, author, summary, or changed fields and lines.'),
+  key: z.string().min(1).max(2_000).optional().describe('One key.'),
   prefix: z.string().min(1).max(2_000).optional().describe('Key prefix.'),
   ops: z
     .array(z.enum(['create', 'update', 'delete']))

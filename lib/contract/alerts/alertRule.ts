@@ -137,6 +137,10 @@ export const firing = z.object({
     .describe('When the alert would have resolved. Null if it is still firing at the end of the range.'),
   peak: z.number().nullable().describe('The value farthest beyond the threshold. Null if data was missing.'),
   activeFrom: time.describe('When the condition became true.'),
+  change: z
+    .object({ id: z.string(), at: time, text: z.string() })
+    .optional()
+    .describe('The change, if the rule reports each change.'),
 })
 
 export const backtestResponse = z.object({

@@ -99,6 +99,7 @@ import {
   verifyQuery,
   verifyResponse,
 } from '../history/change'
+import { changeFeedInput, changeFeedResponse } from '../history/changeFeed'
 import { compareQuery, compareResponse, exportQuery } from '../history/compare'
 import { groupingParams } from '../history/grouping'
 import { probableCredentialsResponse, redactionResponse } from '../history/redaction'
@@ -496,6 +497,13 @@ export const endpoints = {
     'Get the audit request behind a change, and its cause',
     authorQuery,
     authorResponse,
+  ),
+  changeFeed: bodyEndpoint(
+    routes.changeFeed,
+    'Follow the matching changes in the order of their commits',
+    clusterParams,
+    changeFeedInput,
+    changeFeedResponse,
   ),
   authors: clusterEndpoint(
     routes.authors,

@@ -80,6 +80,7 @@ export const routes = {
   encryption: { path: '/api/v1/clusters/{cluster}/encryption', ...viewerOfAll },
   podConfig: { path: '/api/v1/clusters/{cluster}/pod-config', ...viewer },
   author: { path: '/api/v1/clusters/{cluster}/author', ...viewer },
+  changeFeed: { method: 'POST', path: '/api/v1/clusters/{cluster}/change-feed', ...viewer },
   authors: { path: '/api/v1/clusters/{cluster}/authors', ...viewer },
   explain: { path: '/api/v1/clusters/{cluster}/explain', ...viewer },
   effects: { path: '/api/v1/clusters/{cluster}/effects', ...viewer },

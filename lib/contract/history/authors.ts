@@ -1,3 +1,5 @@
+import { firstIndex } from '../../core/firstIndex'
+import type { TimeSpan } from '../../core/time/timeSpan'
 import type { Change } from './change'
 
 /** The filter by author. History, the CLI, exports and alert rules share it. docs/guides/auditing.md describes it. */
@@ -9,7 +11,23 @@ export interface AuthorFilter {
   readonly people: boolean
   /** The names that the cluster's `automation` setting adds to {@link builtInAutomation}. */
   readonly automation: readonly string[]
-  readonly hasAuditLog: boolean
+  /** The times in which an audit log decides, sorted and disjoint. Field managers decide outside them. */
+  readonly audited: readonly TimeSpan[]
+  /** The last revision of each epoch that was written before its recording began. */
+  readonly firstReads: readonly { readonly epoch: number; readonly through: bigint }[]
+}
+
+/** The periods must be sorted and disjoint. */
+export function isInPeriods(periods: readonly TimeSpan[], atMs: number): boolean {
+  const period = periods[firstIndex(0, periods.length, (at) => (periods[at]?.toMs ?? 0) >= atMs)]
+  return period !== undefined && period.fromMs <= atMs
+}
+
+export function isInFirstRead(
+  firstReads: AuthorFilter['firstReads'],
+  change: Pick<AuthoredChange, 'epoch' | 'revision'>,
+): boolean {
+  return firstReads.some(({ epoch, through }) => epoch === change.epoch && change.revision <= through)
 }
 
 /** How long a rule or a feed waits for the author of a change. The API server sends a batch of events after 30 s. */
@@ -64,9 +82,12 @@ function matcherOf(patterns: readonly string[]): (name: string | null) => boolea
 
 export const candidatesOf = (by: NonNullable<Change['by']>): Identity[] => [by, ...(by.alternatives ?? [])]
 
-export type AuthoredChange = Pick<Change, 'by' | 'manager' | 'op' | 'origin' | 'significance'>
+export interface AuthoredChange extends Pick<Change, 'by' | 'manager' | 'op' | 'origin' | 'significance' | 'epoch'> {
+  readonly revision: bigint
+  readonly atMs: number
+}
 
-export function compileAuthorFilter({ names, people, automation, hasAuditLog }: AuthorFilter) {
+export function compileAuthorFilter({ names, people, automation, audited, firstReads }: AuthorFilter) {
   const included = names.filter((name) => !name.startsWith('-'))
   const isIncluded = matcherOf(included)
   const isExcluded = matcherOf(names.filter((name) => name.startsWith('-')).map((name) => name.slice(1)))
@@ -81,12 +102,14 @@ export function compileAuthorFilter({ names, people, automation, hasAuditLog }: 
   const isInteractive = (manager: string | null) => interactiveManagers.test(manager ?? '') && !isAdded(manager)
 
   /** `authorFilterSql` states the same conditions in SQL. */
-  function keepsUnknown({ manager, op, origin, significance }: AuthoredChange): boolean {
+  function keepsUnknown(change: AuthoredChange): boolean {
+    const { manager, op, origin, significance } = change
     if (!isNamed(manager)) return false
     if (!people) return true
+    const hasAuditLog = isInPeriods(audited, change.atMs)
     if (significance !== 'spec' && significance !== 'metadata') return !hasAuditLog && isInteractive(manager)
-    // A listing is not a write by anyone, but an object that it lacks was deleted by someone.
-    const isWrite = origin === 'watch' || op === 'delete'
+    // The first list is not a write by anyone, but every difference that a later one finds is.
+    const isWrite = origin === 'watch' || op === 'delete' || !isInFirstRead(firstReads, change)
     return isInteractive(manager) || (isWrite && (hasAuditLog || manager === null))
   }
 

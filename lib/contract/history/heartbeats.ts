@@ -8,7 +8,7 @@ export interface HeartbeatRule {
 }
 
 export const peopleFilter = (automation: readonly string[]) =>
-  compileAuthorFilter({ names: [], people: true, automation, hasAuditLog: false })
+  compileAuthorFilter({ names: [], people: true, automation, audited: [], firstReads: [] })
 
 /** Whether a write has a field manager that people do not use, and no person among its possible authors. */
 export function isByAutomation({ manager, by }: Pick<Change, 'manager' | 'by'>, automation: readonly string[]) {

@@ -1,10 +1,12 @@
 import type { AuthorFilter } from '../../contract'
 import type { ClusterRow, StoreReader } from '../../store'
+import { firstReadsOf } from '../common/firstReads'
 import { snapshotOf } from '../common/recordedSnapshot'
+import { auditedTimes } from './auditedTimes'
 
 /** Completes the user's choice of authors with the cluster's settings. Returns null if it selects every change. */
 export async function authorFilterOf(
-  { reader, nowMs }: { readonly reader: Pick<StoreReader, 'lastAuditMs'>; readonly nowMs: number },
+  { reader, nowMs }: { readonly reader: Pick<StoreReader, 'auditPeriods'>; readonly nowMs: number },
   cluster: ClusterRow,
   {
     names = [],
@@ -13,5 +15,6 @@ export async function authorFilterOf(
 ): Promise<AuthorFilter | null> {
   if (names.length === 0 && !people) return null
   const automation = snapshotOf(cluster, nowMs)?.document.automation ?? []
-  return { names, people, automation, hasAuditLog: (await reader.lastAuditMs(cluster)) !== null }
+  const audited = auditedTimes(await reader.auditPeriods(cluster))
+  return { names, people, automation, audited, firstReads: firstReadsOf(cluster) }
 }

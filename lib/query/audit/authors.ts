@@ -17,7 +17,13 @@ export async function authors(scope: Scope, input: InputOf<'authors'>): Promise<
   const byOf = await authorsOf(scope, cluster, counted)
   const hasAuditLog = (await scope.reader.lastAuditMs(cluster)) !== null
   const automation = snapshotOf(cluster, scope.nowMs)?.document.automation ?? []
-  const { keepsUser, isInteractive } = compileAuthorFilter({ names: [], people: true, automation, hasAuditLog })
+  const { keepsUser, isInteractive } = compileAuthorFilter({
+    names: [],
+    people: true,
+    automation,
+    audited: [],
+    firstReads: [],
+  })
   const items = new Map<string, ResponseOf<'authors'>['items'][number]>()
   for (const row of counted) {
     const by = byOf(row)

@@ -3,6 +3,7 @@ import { requestOf } from '../../audit/requestOf'
 import { eventsIn, sourceClusterOf } from '../../audit/unwrap'
 import type { ResponseOf } from '../../contract'
 import { AppError, badRequest } from '../../core/errors'
+import { hourMs } from '../../core/time/lengths'
 import type { AuditStore, ClusterRef } from '../../store'
 
 /** Stores the audit events of one webhook request. Rejects with BAD_REQUEST if it contains none. */
@@ -10,6 +11,7 @@ export async function ingestAuditEvents(
   store: AuditStore | undefined,
   cluster: ClusterRef,
   text: string,
+  nowMs: number,
 ): Promise<ResponseOf<'sendAuditEvents'>> {
   const events = [...eventsIn(parsedOrNull(text))]
   if (events.length === 0) {
@@ -22,8 +24,8 @@ export async function ingestAuditEvents(
     throw badRequest('body', 'The request body contains audit events from several clusters.')
   }
   if (store === undefined) throw new AppError('UNSUPPORTED', 'This server does not accept audit events.')
-  return store.append(
-    cluster,
-    events.flatMap((event) => requestOf(event) ?? []),
-  )
+  const requests = events.flatMap((event) => requestOf(event) ?? [])
+  // A user can also post a saved log, which is no sign that more events will follow.
+  const isCurrent = requests.some(({ atMs, tookMs }) => nowMs - atMs - tookMs < hourMs)
+  return store.append(cluster, requests, isCurrent ? 'connected' : 'imported')
 }

@@ -33,10 +33,14 @@ export async function changes(scope: Scope, input: InputOf<'changes'>): Promise<
 }
 
 /** The filter parameters shared by the single-cluster and all-clusters change lists. */
-type FilterParams = Omit<InputOf<'changes'>, 'cluster' | 'order' | 'limit' | 'cursor'>
+export type FilterParams = Omit<InputOf<'changes'>, 'cluster' | 'order' | 'limit' | 'cursor'>
 
 /** Converts request parameters to a store filter, and resolves resource names for this cluster. */
-export async function changeFilter(scope: Scope, cluster: ClusterRow, input: FilterParams): Promise<ChangeFilter> {
+export async function changeFilter(
+  scope: Pick<Scope, 'reader' | 'nowMs'>,
+  cluster: ClusterRow,
+  input: FilterParams,
+): Promise<ChangeFilter> {
   const filter = filterOf(input, scope.nowMs)
   const names = input.author?.map((name) => name.trim().replaceAll('%2C', ',')).filter((name) => name !== '')
   const by = await authorFilterOf(scope, cluster, { names, people: input.people === 'true' })

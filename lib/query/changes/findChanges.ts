@@ -1,3 +1,4 @@
+import type { Significance } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import { resolveTypedResource } from '../../kubernetes/decode/typedResource'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRow, StoreReader } from '../../store/store'
@@ -23,7 +24,7 @@ const valuesPerRead = 100
  * `text` also matches authors and values. All reads use the caller's reader, so its permissions and masking apply.
  */
 export async function findChanges(
-  scope: Scope,
+  scope: Pick<Scope, 'reader' | 'signal'>,
   cluster: ClusterRow,
   filter: ChangeFilter,
   page: Page,
@@ -95,14 +96,29 @@ function configurationOnly(filter: ChangeFilter): ChangeFilter {
 
 /** The configuration changes of people and their other writes are found through different indexes. */
 function byIndex(filter: ChangeFilter): ChangeFilter[] {
-  if (!filter.by?.people || !filter.by.hasAuditLog) return [filter]
-  const groups = [
-    ['spec', 'metadata'],
-    ['status', 'heartbeat', 'none'],
-  ] as const
-  return groups
-    .map((group) => group.filter((one) => filter.significances?.includes(one) ?? true))
-    .flatMap((significances) => (significances.length === 0 ? [] : { ...filter, significances }))
+  const audited = filter.by?.people ? filter.by.audited : []
+  const [first, last] = [audited[0], audited.at(-1)]
+  if (first === undefined || last === undefined) return [filter]
+  const limitedTo = (...group: Significance[]) => ({
+    ...filter,
+    significances: group.filter((one) => filter.significances?.includes(one) ?? true),
+  })
+  const routine = limitedTo('status', 'heartbeat', 'none')
+  // A routine write without a user can match only where field managers decide.
+  const unaudited = [
+    { fromMs: 0, toMs: first.fromMs },
+    { fromMs: first.toMs, toMs: last.fromMs },
+    { fromMs: last.toMs, toMs: Number.MAX_SAFE_INTEGER },
+  ]
+    .map(({ fromMs, toMs }) => ({
+      ...routine,
+      fromMs: Math.max(fromMs, filter.fromMs ?? 0),
+      toMs: Math.min(toMs, filter.toMs ?? toMs),
+    }))
+    .filter(({ fromMs, toMs }) => fromMs <= toMs)
+  return [limitedTo('spec', 'metadata'), { ...routine, hasUser: true }, ...unaudited].filter(
+    ({ significances }) => significances.length > 0,
+  )
 }
 
 function withNamespaceObjects(filter: ChangeFilter): ChangeFilter[] {

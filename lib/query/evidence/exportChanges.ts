@@ -67,13 +67,14 @@ async function* pieces(scope: Scope, cluster: ClusterRow, filter: ChangeFilter, 
   const excluded = new Map<string, number>()
   for await (const candidates of matchingRows(scope, cluster, byAnyone)) {
     const byOf = await authorsOf(scope, cluster, candidates)
-    const rows = candidates.filter((row) => {
+    const kept = candidates.filter((row) => {
       const change = { ...row, by: byOf(row) }
       if (keeps(change)) return true
       const author = identityOf(change)
       excluded.set(author, (excluded.get(author) ?? 0) + 1)
       return false
     })
+    const rows = kept.map((row) => markRelisted(cluster.gaps, row))
     for (let from = 0; from < rows.length; from += concurrentValues) {
       const changes = rows.slice(from, from + concurrentValues).map(async (row) => ({
         ...changeItem(row, kinds, byOf(row)),
@@ -105,7 +106,7 @@ async function* matchingRows(scope: Scope, cluster: ClusterRow, filter: ChangeFi
       scope.signal?.throwIfAborted()
       const page = { order: 'asc', limit: rowsPerRead, after } as const
       const { rows }: FoundChanges = await findChanges(scope, cluster, { ...filter, epoch, toRevision }, page, Infinity)
-      yield rows.map((row) => markRelisted(cluster.gaps, row))
+      yield rows
       if (rows.length < rowsPerRead) break
       after = rows.at(-1) ?? null
     }

@@ -33,6 +33,8 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
   const firstMs = writesRecordedFromMs(cluster)
   const lastMs = stateCoverage(cluster, snapshot).at(-1)?.toMs ?? null
   const hasAudit = (await scope.reader.lastAuditMs(cluster)) !== null
+  const coversExport = (period: TimeSpan) =>
+    period.fromMs <= Math.max(fromMs, firstMs ?? 0) && period.toMs >= Math.min(toMs, lastMs ?? scope.nowMs)
   const warnings = [
     firstMs === null ? 'Nothing has been recorded.' : null,
     firstMs !== null && firstMs > fromMs ? `The history starts at ${timeOf(firstMs)}.` : null,
@@ -49,9 +51,9 @@ export async function limitationsOf(scope: Scope, cluster: ClusterRow, filter: C
       ({ class: name, at }) => `Retention removed ${name} changes up to ${at}.`,
     ),
     hasAudit ? null : 'No audit events are stored, so no change has an author.',
-    hasAudit || filter.by === undefined
+    filter.by === undefined || filter.by.audited.some(coversExport)
       ? null
-      : 'The filter by author used field managers, which a client chooses itself.',
+      : `${hasAudit ? 'Outside the time of the audit log, the' : 'The'} filter by author used field managers, which a client chooses itself.`,
     ...(hasAudit && firstMs !== null
       ? await coverageWarnings(scope, cluster, filter, {
           fromMs: Math.max(fromMs, firstMs),

@@ -171,6 +171,8 @@ export interface AlertWriter {
   ): Promise<AlertShare>
   /** The alerts that were pending or firing after the last evaluation. */
   openAlerts(clusterId?: number): Promise<AlertInput[]>
+  /** The cluster's stored feeds. No new feed may start before `fromMs`, which is the time of the upgrade to feeds. */
+  ruleFeeds(clusterId: number): Promise<{ fromMs: number; feeds: RuleFeed[] }>
   /** Writes the alerts, transitions and rule errors of one evaluation in a single transaction. */
   writeEvaluation(
     ownership: Ownership | AlertLease,
@@ -182,6 +184,8 @@ export interface AlertWriter {
        * Null leaves the stored errors unchanged.
        */
       faults: readonly RuleError[] | null
+      /** Replaces the feeds of the lease's cluster. They commit with the alerts, so each change is reported once. */
+      feeds?: readonly RuleFeed[] | undefined
     },
   ): Promise<void>
   /** Stores the engine status that the UI shows. Also renews the lease if `ttlMs` is given. */
@@ -206,4 +210,10 @@ export interface AlertOperator {
 
 export interface AlertStore extends AlertWriter {
   close(): Promise<void>
+}
+
+/** How far a rule that reports each change has followed a cluster. */
+export interface RuleFeed {
+  readonly ruleId: string
+  readonly document: unknown
 }

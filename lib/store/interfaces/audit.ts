@@ -1,3 +1,4 @@
+import { dayMs } from '../../core/time/lengths'
 import type { TimeSpan } from '../../core/time/timeSpan'
 import type { ClusterRef } from './identity'
 import type { BackupCheckWriter } from './incidents'
@@ -78,7 +79,11 @@ export type NotableKind = (typeof notableKinds)[number]
 /** Used by everything that receives audit events or etcd's log: the web process, imports and collectors. */
 export interface AuditStore extends LogWriter, BackupCheckWriter {
   /** Stores the requests that are not duplicates. They may arrive in any order. */
-  append(cluster: ClusterRef, requests: readonly AuditRequest[]): Promise<{ stored: number; doubles: number }>
+  append(
+    cluster: ClusterRef,
+    requests: readonly AuditRequest[],
+    source?: AuditSource,
+  ): Promise<{ stored: number; doubles: number }>
   /** Newest first. */
   openPages(cluster: ClusterRef, query: { before: OpenPage | null; limit: number }): Promise<OpenPage[]>
   closePages(cluster: ClusterRef, pages: readonly OpenPage[]): Promise<void>
@@ -114,6 +119,16 @@ export interface NamedAuthor extends Pick<ChangeAuthor, 'epoch' | 'revision' | '
 
 /** The audit log does not cover a longer time without any event. */
 export const maxAuditSilenceMs = 300_000
+/** A connected log that has been silent for this long is taken to be turned off. */
+export const auditAbandonedAfterMs = 7 * dayMs
+
+/** A connected log is expected to go on, but an imported file is not. The default is `connected`. */
+export type AuditSource = 'connected' | 'imported'
+
+/** The time from the first to the last event of a log. */
+export interface AuditPeriod extends TimeSpan {
+  readonly connected: boolean
+}
 
 /** The requests of one client for one verb and resource within a time range. */
 export interface ClientLoad {
@@ -137,6 +152,8 @@ export interface AuditReader {
   auditSpan(cluster: ClusterRef): Promise<{ requests: number; firstMs: number; lastMs: number } | null>
   /** The time of the newest event, even if it has expired. Null if the cluster has never had one. */
   lastAuditMs(cluster: ClusterRef): Promise<number | null>
+  /** Sorted by their start. Imported periods can overlap connected ones. */
+  auditPeriods(cluster: ClusterRef): Promise<AuditPeriod[]>
   /** The times around the range that have events, oldest first. Times whose authors were removed do not count. */
   auditCoverage(cluster: ClusterRef, range: TimeSpan): Promise<TimeSpan[]>
   /** Omits changes whose requests have expired. */

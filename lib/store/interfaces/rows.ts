@@ -47,6 +47,8 @@ export interface EpochRow {
   /** Absent if the epoch records the whole cluster. */
   readonly scope?: RecordingScope
   readonly storedRevision: bigint
+  /** The cluster's revision when the recording of this epoch began. Releases before 1.4 did not store it. */
+  readonly firstReadThrough?: bigint
   /** The first revision that is stored or covered by a gap. */
   readonly firstRevision: bigint | null
   readonly firstMs: number | null
@@ -83,7 +85,19 @@ export interface ChangeRow extends Omit<ChangeInput, 'value'> {
   readonly epoch: number
 }
 
+/** A point in the order of commits. A revision alone is not one, because a change can be stored below the cursor. */
+export interface CommitMark {
+  readonly epoch: number
+  /** The epoch's cursor, as text so that a mark can be stored as JSON. */
+  readonly revision: string
+  /** The number of the epoch's newest link with late changes, or 0. */
+  readonly lateSeq: number
+}
+
 export interface ChangeFilter {
+  /** Matches what was committed between two marks. */
+  readonly committed?: { readonly after: CommitMark | null; readonly through: CommitMark }
+  readonly revisions?: readonly bigint[]
   readonly epoch?: number
   readonly key?: Uint8Array
   /** [from, to) over raw key bytes. */
@@ -101,6 +115,8 @@ export interface ChangeFilter {
   /** Like `user`, but also matches the field manager. */
   readonly author?: string
   readonly by?: AuthorFilter
+  /** With `by`, leaves out the changes without a known user. The others are found through an index. */
+  readonly hasUser?: boolean
   readonly ops?: readonly ChangeOp[]
   readonly significances?: readonly Significance[]
   /** Case-insensitive substring of key or summary. */

@@ -11,6 +11,7 @@ import { createAuditReader } from './audit/auditReader'
 import { readNewestLink } from './chain/historyHead'
 import { createActivityReader } from './changes/read/activityReader'
 import { createChangesReader } from './changes/read/changesReader'
+import { readCommitMark } from './changes/read/commitOrder'
 import { createCompareReader } from './changes/read/compareReader'
 import { createKeysReader } from './changes/read/keysReader'
 import { createRedactionReader } from './changes/read/redactionReader'
@@ -139,6 +140,7 @@ function createQueries(db: Database): Queries {
       const bounds = epochs.find(cluster.id, epoch)
       return bounds === null ? null : epochs.timeOf(bounds, revision)
     },
+    commitMark: async (cluster) => readCommitMark(statements, cluster.id),
     chainHead: async (cluster) => readNewestLink(statements, cluster.id).hash?.toString('hex') ?? null,
     changes,
     ...createKeysReader(parts),

@@ -254,6 +254,13 @@ export function createWriter(db: Database, path: string, clock: Clock): StoreWri
       return (_, { id }) => cursorOf(newestOf(id))
     }),
 
+    beginFirstRead: async (cluster, ownership, through) =>
+      write(() => {
+        owners.check(cluster.id, ownership)
+        statements
+          .run('UPDATE epoch SET first_read_through = coalesce(first_read_through, ?) WHERE id = ?')
+          .run(through, epochs.newest(cluster.id).id)
+      }),
     setEpochClusterId: async (cluster, ownership, etcdClusterId) =>
       write(() => {
         owners.check(cluster.id, ownership)

@@ -62,7 +62,7 @@ export const readerMethods = methodTable<AsyncReader>('reader')({
     'activity', 'topWriters', 'resourcesOf', 'storedValues', 'horizons', 'prunedRanges', 'retentionCost', 'storedSizes',
     'uiPolicy', 'retentionState', 'metricNames', 'series', 'samples', 'alerts', 'alert', 'alertCounts', 'alertHistory',
     'alertTransitionsAfter', 'alertEngine', 'auditSpan', 'authorsOf', 'notableRequests', 'clientLoads', 'verifyAudit',
-    'lastAuditMs', 'auditCoverage', 'authorNames',
+    'lastAuditMs', 'auditCoverage', 'auditPeriods', 'commitMark', 'authorNames',
     'logEntries', 'logCounts', 'logSources', 'outboxCounts', 'notifiedOf', 'notifyState', 'derivedThrough',
     'notifyGroups', 'memberStates', 'incidents', 'incident', 'incidentNotes', 'analysisResults', 'analysisProgress',
     'isRebuilding', 'trackedAt', 'trackedStep', 'findTracked', 'workloadSteps', 'troubledLanes', 'rolloutsWithin',
@@ -88,7 +88,7 @@ export const writerMethods = methodTable<RemoteWriter>('writer')({
     'lastChanged', 'newest', 'resourceCursors', 'saveResourceCursors', 'saveApiResources', 'retain', 'oldestOfClasses',
     'writeRetentionState', 'keepRawSamples', 'importSamples', 'importMemberStates', 'finishMetricImport',
     'firstSampleMs', 'derivation', 'derivationResumeState', 'objectChanges', 'writeDerived', 'rewindDerived',
-    'checkpointPage', 'addProvisional',
+    'checkpointPage', 'addProvisional', 'beginFirstRead',
   ],
   general: [
     'ensureCluster', 'applyClusterList', 'eraseDeletedClusters', 'matchesFingerprintKey', 'sweepValues', 'uiPolicies',

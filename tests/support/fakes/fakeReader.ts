@@ -112,6 +112,8 @@ export function fakeReader(record: FakeRecord): StoreReader {
     engine: 'sqlite',
     sizeBytes: () => read(() => 4096),
     writeError: () => read(() => record.writeError ?? null),
+    commitMark: () => read(() => ({ epoch: 1, revision: String(record.rows.at(-1)?.revision ?? 0), lateSeq: 0 })),
+    auditPeriods: () => read(() => []),
     apiResources: () => read(() => []),
     clusters: () => read(() => record.clusters),
     cluster: (name) => read(() => record.clusters.find((row) => row.name === name) ?? null),
@@ -273,8 +275,11 @@ function matches(row: ChangeRow, filter: ChangeFilter): boolean {
       (filter.keyRange.to.length === 0 || compare(row.key, filter.keyRange.to) < 0))
   return (
     inRange &&
+    row.revision > BigInt(filter.committed?.after?.revision ?? -1) &&
     (!filter.key || compare(row.key, filter.key) === 0) &&
     (!filter.resources?.length || filter.orUnnamedWriter || filter.resources.includes(row.resource)) &&
+    (!filter.namespaces?.length || filter.namespaces.includes(row.namespace)) &&
+    (!filter.significances?.length || filter.significances.includes(row.significance)) &&
     (!filter.ops || filter.ops.includes(row.op)) &&
     (filter.fromMs === undefined || row.atMs >= filter.fromMs) &&
     (filter.toMs === undefined || row.atMs <= filter.toMs) &&

@@ -7,7 +7,7 @@ const windowMs = 3_000
 const key = Buffer.from('key')
 
 function setUp() {
-  const tally = new ChangeTally({ matches: () => true, groupOf: () => ({}), windowMs, zeroIfEmpty: true })
+  const tally = new ChangeTally({ groupOf: () => ({}), windowMs, zeroIfEmpty: true })
   const add = async (count: number, atMs: number) => {
     for (let added = 0; added < count; added++) await tally.add({ origin: 'watch', key, atMs, revision: 2n })
   }

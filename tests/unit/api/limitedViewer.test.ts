@@ -138,7 +138,9 @@ async function walk(user: Caller) {
     // These sign a user in or out, and read no cluster.
     if (endpoints[name].path.startsWith('/api/v1/session')) continue
     for (const query of queries[name] ?? [{}]) {
-      for (const body of name === 'backtestAlertRule' ? backtests : [undefined]) {
+      for (const body of { backtestAlertRule: backtests, changeFeed: [{ from: '2000-01-01T00:00:00Z' }] }[name] ?? [
+        undefined,
+      ]) {
         const abort = new AbortController()
         const response = await callRoute(name, query, { body, signal: abort.signal, params: { kind: 'Deployment' } })
         responses.push({ name, status: response.status, text: name === 'stream' ? '' : await response.text() })

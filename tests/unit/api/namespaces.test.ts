@@ -164,6 +164,17 @@ describe('a caller limited to one namespace', () => {
     expect((await countsFor(all, {})).countedChanges).toBeGreaterThan(own.countedChanges)
   })
 
+  it('follows only the changes of its namespace', async () => {
+    const namespacesFor = async (user: Caller) => {
+      caller = user
+      const body = { resource: 'pods', from: '2000-01-01T00:00:00Z' }
+      const { items } = await (await callRoute('changeFeed', {}, { body })).json()
+      return [...new Set(items.map(({ namespace }) => namespace))]
+    }
+    expect((await namespacesFor(all)).length).toBeGreaterThan(1)
+    expect(await namespacesFor(limited)).toEqual([allowedNamespace])
+  })
+
   it('cannot read the Pod configuration of another namespace', async () => {
     caller = limited
     const of = async (namespace: string) => (await callRoute('podConfig', { namespace })).json()
@@ -184,6 +195,7 @@ describe('a caller limited to one namespace', () => {
       'workload',
       'podConfig',
       'authors',
+      'changeFeed',
       'deletions',
       'fights',
       // The following endpoints are tested in workloads/health.test.ts.

@@ -140,7 +140,7 @@ describe('the filter by author', () => {
 
   it('matches a pattern with many wildcards', () => {
     const keeps = (pattern: string, user: string) =>
-      compileAuthorFilter({ names: [pattern], people: false, automation: [], hasAuditLog: true }).keepsUser({
+      compileAuthorFilter({ names: [pattern], people: false, automation: [], audited: [], firstReads: [] }).keepsUser({
         user,
         actingAs: null,
       })

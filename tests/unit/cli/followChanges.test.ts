@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from 'vitest'
-import { followChanges } from '@/lib/cli/followChanges'
+import { followChanges, requestFeed } from '@/lib/cli/followChanges'
 import { openDatabaseSource } from '@/lib/cli/source/databaseSource'
 import type { Source } from '@/lib/cli/source/source'
 import { AppError } from '@/lib/core/errors'
@@ -47,12 +47,11 @@ it('yields each change once and in order across disconnections, errors and a clu
     signal: abort.signal,
   })
   onTestFinished(() => source.close())
-  const [found] = (await source.request('clusters', {})).items
-  if (found === undefined) throw new Error('the record has no cluster')
+  const filter = { cluster: 'prod' }
+  const first = await requestFeed(source, filter)
   const seen: string[] = []
   const following = (async () => {
-    const since = { cluster: found, newest: undefined }
-    for await (const items of followChanges(unreliable(source, seededRandom(7)), {}, since, abort.signal)) {
+    for await (const items of followChanges(unreliable(source, seededRandom(7)), filter, first, abort.signal)) {
       seen.push(...items.map((item) => `${item.epoch}:${item.revision}:${item.ordinal}`))
       if (seen.length >= 60) abort.abort()
     }

@@ -1,6 +1,6 @@
 'use client'
 
-import { useEffect, useRef, useState } from 'react'
+import { Fragment, useEffect, useRef, useState } from 'react'
 import { useApiItems } from '@/app/_client/useApi'
 import { Segmented } from '@/app/_ui/Segmented'
 import { Select } from '@/app/_ui/Select'
@@ -210,8 +210,18 @@ const authorKinds = [
   { value: 'people', label: 'people' },
 ]
 
+/** These filters are shown only if the rule came with them, as from History. */
+const furtherFilters = [
+  { name: 'search', label: 'matching the search' },
+  { name: 'user', label: 'from the user, client or address' },
+  { name: 'key', label: 'with the key' },
+  { name: 'prefix', label: 'under the prefix' },
+] as const
+
 function ChangeFields({ measure, set }: { measure: MeasureOf<'changes'>; set: SetMeasure }) {
   const { where } = measure
+  const [initial] = useState(where)
+  const further = furtherFilters.filter(({ name }) => (where[name] ?? initial[name]) !== undefined)
   const select = (part: Partial<typeof where>) => {
     const next = Object.entries({ ...where, ...part }).filter(([, value]) => value !== undefined && value !== '')
     set({ ...measure, where: Object.fromEntries(next) })
@@ -281,6 +291,18 @@ function ChangeFields({ measure, set }: { measure: MeasureOf<'changes'>; set: Se
         value={where.path ?? ''}
         onChange={(path) => select({ path })}
       />
+      {further.map(({ name, label }) => (
+        <Fragment key={name}>
+          {label}
+          <InlineText
+            label={label}
+            placeholder="any"
+            widthCh={18}
+            value={where[name] ?? ''}
+            onChange={(text) => select({ [name]: text })}
+          />
+        </Fragment>
+      ))}
       <OverWindow valueMs={measure.windowMs} onChange={(windowMs) => set({ ...measure, windowMs })} />
       counted
       <GroupSelect by={measure.by} onChange={(by) => set({ ...measure, by })} />

@@ -100,7 +100,7 @@ function rulesSummary(rules: readonly AlertRule[] | undefined) {
   const off = rules.filter(({ enabled }) => !enabled).length
   const firing = rules.filter(({ state }) => state === 'firing').length
   const reasons = [
-    `${firing} firing`,
+    `${plural(firing, 'rule')} firing`,
     ...(off > 0 ? [`${off} disabled`] : []),
     ...broken.map(({ name, error }) => `${name}: ${error}`),
   ]

@@ -151,9 +151,9 @@ export function firingRows(result: BacktestResponse, changes: readonly LeaderCha
       const during = changes.filter(({ at }) => Date.parse(at) >= sinceMs && Date.parse(at) <= toMs)
       return {
         number: index + 1,
-        subject: seriesName(firing.labels),
+        subject: firing.change?.text ?? seriesName(firing.labels),
         severity: firing.severity,
-        fromMs,
+        fromMs: firing.change === undefined ? fromMs : Date.parse(firing.change.at),
         openMs: firing.to === null ? null : toMs - fromMs,
         peak: firing.peak,
         leaderChange: during.find(({ planned }) => !planned) ?? during[0] ?? null,

@@ -135,15 +135,16 @@ export function requestParams(filters: HistoryFilters): QueryParams<'changes'> {
 export function ruleSelectorOf(filters: HistoryFilters): ChangeSelector | null {
   const { q, user, key, keyBase64, resource, namespace, name, manager, prefix, op, significance, people } =
     requestParams(filters)
-  if ((q ?? user ?? key ?? keyBase64) !== undefined || filters.lists.resource.some((one) => one.startsWith('-')))
-    return null
-  if (isClusterWide(filters)) return null
+  if (keyBase64 !== undefined || isClusterWide(filters)) return null
   const copy = <T>(list: readonly T[] | undefined) => (list?.length ? [...list] : undefined)
   return {
     resources: copy(resource),
     namespaces: copy(namespace),
     name,
     prefix,
+    key,
+    user,
+    search: q,
     managers: copy(manager),
     authors: copy(filters.lists.author),
     people: people && true,

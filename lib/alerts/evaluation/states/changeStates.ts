@@ -1,14 +1,20 @@
 import { outsideWritePrefix } from '@/lib/kubernetes/describe/outsideWrite'
-import { authorJudge } from '../changeAuthors'
+import type { ChangeRow } from '../../../store'
 import { widenedAccess } from '../changeInspection'
 import type { ChangeCountState } from './state'
 
+const isOutsideWrite = ({ summary }: ChangeRow) => summary?.startsWith(outsideWritePrefix) === true
+
 export const outsideWrites: ChangeCountState = {
   kind: 'changes',
-  // A write that bypasses the API server has no field manager.
-  reads: { resources: [], orUnnamedWriter: true },
   tally: (_reader, _cluster, windowMs) => ({
-    matches: ({ summary }) => summary?.startsWith(outsideWritePrefix) === true,
+    params: {},
+    // A write that bypasses the API server has no field manager.
+    filter: { resources: [], orUnnamedWriter: true },
+    mayMatch: isOutsideWrite,
+    // A change that was reconstructed after a gap can combine several writes, so its metadata proves nothing.
+    accepts: (change) => change.origin === 'watch' && isOutsideWrite(change),
+    waitsFrom: null,
     groupOf: () => ({}),
     windowMs,
     zeroIfEmpty: true,
@@ -24,17 +30,13 @@ const kinds: Readonly<Record<string, string>> = {
 
 export const rbacWidened: ChangeCountState = {
   kind: 'changes',
-  reads: { resources: Object.keys(kinds) },
   tally: (reader, cluster, windowMs) => ({
+    params: { significance: ['spec'] },
+    filter: { resources: Object.keys(kinds) },
+    mayMatch: ({ resource }) => Object.hasOwn(kinds, resource ?? ''),
     // Ignores the built-in roles, which the API server reconciles at every start.
-    matches: ({ resource, op, significance, manager }) =>
-      resource !== null &&
-      Object.hasOwn(kinds, resource) &&
-      op !== 'delete' &&
-      significance === 'spec' &&
-      manager !== 'kube-apiserver',
-    inspect: widenedAccess(reader, cluster),
-    judge: authorJudge(reader, cluster),
+    accepts: (change) => change.manager !== 'kube-apiserver' && widenedAccess(reader, cluster)(change),
+    waitsFrom: 'change',
     groupOf: ({ resource, namespace, name }) => ({
       kind: kinds[resource ?? ''] ?? '',
       ...(namespace === null ? {} : { namespace }),

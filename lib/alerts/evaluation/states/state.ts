@@ -2,6 +2,7 @@ import type { AlertStateName, StreamTopic } from '@/lib/contract'
 import type { ClusterRef, StoreReader } from '@/lib/store'
 import type { TallyOptions } from '../changeTally'
 import type { Measured } from '../measured'
+import type { CountedChanges } from '../tallyFeeds'
 import type { SampleSeries } from '../view'
 
 /**
@@ -43,19 +44,10 @@ export interface StateRange {
 }
 export type StateEvaluator = (view: StateView) => readonly Measured[]
 
-/** Tells the database query which changes to return, so that the other changes of a busy cluster are never loaded. */
-export interface ChangesRead {
-  /** Null selects all resources. */
-  readonly resources: readonly string[] | null
-  /** Also selects updates without a field manager. */
-  readonly orUnnamedWriter?: boolean
-}
-
 /** A state that counts the matching key changes within a sliding window. */
 export interface ChangeCountState {
   readonly kind: 'changes'
-  readonly reads: ChangesRead
-  readonly tally: (reader: StoreReader, cluster: ClusterRef, windowMs: number) => TallyOptions
+  readonly tally: (reader: StoreReader, cluster: ClusterRef, windowMs: number) => TallyOptions & CountedChanges
 }
 
 export type StateSource = SampledState | RecordedState | ChangeCountState

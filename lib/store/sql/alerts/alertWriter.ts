@@ -3,7 +3,7 @@ import { isOwnerGone } from '@/lib/core/system/ownerName'
 import type { AlertLease, AlertWriter } from '../../interfaces/alerts'
 import type { Ownership } from '../../interfaces/identity'
 import type { OperatorParts } from '../access/operatorParts'
-import { int, int64, text } from '../engine/columns'
+import { int, int64, json, text } from '../engine/columns'
 import { METADATA_SCOPE } from '../engine/database'
 import { createSharedCommits } from '../sharedCommits'
 import { createShareAlerts } from './alertLeases'
@@ -62,12 +62,22 @@ export function createAlertWriter(parts: OperatorParts): AlertWriter {
           ORDER BY alert.active_ms, alert.id`)
         .all(clusterId ?? null),
 
-    writeEvaluation: async (ownership, { alerts, steps, faults }) =>
+    ruleFeeds: async (clusterId) => ({
+      fromMs: statements.select(int('feeds_from_ms')).from('alert_engine').get() ?? 0,
+      feeds: statements.select({ ruleId: text, document: json }).from('alert_feed WHERE cluster_id = ?').all(clusterId),
+    }),
+
+    writeEvaluation: async (ownership, { alerts, steps, faults, feeds }) =>
       write(() => {
         check(ownership)
         for (const alert of alerts) saveAlert(statements, alert)
         const insertStep = statements.insert('alert_transition', 'alert_id, kind, at_ms, value, summary')
         for (const step of steps) insertStep.save(step)
+        if (feeds !== undefined && 'clusterId' in ownership) {
+          statements.run('DELETE FROM alert_feed WHERE cluster_id = ?').run(ownership.clusterId)
+          const insert = statements.run('INSERT INTO alert_feed VALUES (?, ?, ?)')
+          for (const feed of feeds) insert.run(ownership.clusterId, feed.ruleId, JSON.stringify(feed.document))
+        }
         if (faults !== null) {
           const clusterId = 'clusterId' in ownership ? ownership.clusterId : null
           statements.run('DELETE FROM alert_rule_fault WHERE cluster_id = coalesce(?, cluster_id)').run(clusterId)

@@ -8,6 +8,7 @@ import type { Statements } from '../engine/statements'
 import { namesInWord } from './authorWords'
 import { coverageOf } from './coverage'
 import { auditGenesisHash, clientOf, createPageReader, hashOfPage, matchColumns, requestsOfMatch } from './pages'
+import { readPeriods } from './periods'
 
 /** Only this many of the busiest clients get per-minute counts. The others get totals only. */
 const maxChartedClients = 10
@@ -50,6 +51,7 @@ export function createAuditReader(statements: Statements): AuditReader {
         .from('audit_page WHERE cluster_id = ? ORDER BY last_ms DESC LIMIT 1')
       return select.get(cluster.id) ?? null
     },
+    auditPeriods: async (cluster) => readPeriods(statements, cluster.id),
     auditCoverage: (cluster, range) => coverageOf(statements, cluster, range),
     async authorsOf(cluster, revisions) {
       return matchesOf(cluster, revisions).flatMap(({ epoch, revision, certainty, match }) => {

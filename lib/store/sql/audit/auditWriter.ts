@@ -17,6 +17,7 @@ import type { Statements } from '../engine/statements'
 import { createAttributionWriter } from './attributionWriter'
 import { deleteUnusedAuthorWords, markWords } from './authorWords'
 import { auditGenesisHash, clientText, createPageReader, hashOfPage, type PageReader } from './pages'
+import { addPeriod } from './periods'
 
 /** Larger pages compress better but are slower to read. */
 const requestsPerPage = 2_000
@@ -64,7 +65,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     return id
   }
 
-  function appendPage(cluster: ClusterRef, requests: readonly AuditRequest[]): void {
+  function appendPage(cluster: ClusterRef, requests: readonly AuditRequest[], connected: boolean): void {
     const [firstMs, lastMs] = [endOf(requests[0] as AuditRequest), endOf(requests.at(-1) as AuditRequest)]
     const before = statements
       .select({ seq: int, hash: blob })
@@ -77,6 +78,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
     const { lastInsertRowid } = statements
       .insert('audit_page', 'cluster_id, seq, first_ms, last_ms, requests, ids, packed, content, hash')
       .run(cluster.id, seq, firstMs, lastMs, requests.length, ids, packed, content, hash)
+    addPeriod(statements, cluster.id, { connected, fromMs: firstMs, toMs: lastMs })
     indexRequests(cluster, Number(lastInsertRowid), requests)
   }
 
@@ -110,7 +112,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
   }
 
   return {
-    async append(cluster, requests) {
+    async append(cluster, requests, source) {
       const sorted = [...requests].sort((a, b) => endOf(a) - endOf(b))
       let stored = 0
       for (let from = 0; from < sorted.length; ) {
@@ -118,7 +120,7 @@ export function createAuditWriter(parts: Pick<OperatorParts, 'statements' | 'wri
         from += part.length
         stored += write(() => {
           const fresh = known.without(cluster, part)
-          if (fresh.length > 0) appendPage(cluster, fresh)
+          if (fresh.length > 0) appendPage(cluster, fresh, source !== 'imported')
           return fresh.length
         })
         if (from < sorted.length) await new Promise(setImmediate)

@@ -13,11 +13,16 @@ const epochFields = {
   ...ofTable('e', { epoch: int, etcdClusterId: text.orNull, startedMs: int, reason: text.orNull }),
   ...ofTable('e', { firstRevision: int64.orNull, firstMs: int.orNull, lastMs: int.orNull }),
   storedRevision: int64('e.cursor_revision'),
+  firstReadThrough: int64.orNull('e.first_read_through'),
   scope: scopeColumn('e.scope'),
 }
 const epochColumns = mapped(
   epochFields,
-  ({ scope, ...epoch }): EpochRow => (scope === null ? epoch : { ...epoch, scope }),
+  ({ scope, firstReadThrough, ...epoch }): EpochRow => ({
+    ...epoch,
+    ...(scope !== null && { scope }),
+    ...(firstReadThrough !== null && { firstReadThrough }),
+  }),
 )
 
 /** A gap `g`, with the times of the changes around it. */

@@ -9,7 +9,11 @@ const maxListedIds = 1_000
 const pageReaders = new WeakMap<Statements, PageReader>()
 
 /** `sql` is a condition on `change c` that agrees with `compileAuthorFilter`. `user` is its part about `audit_match m`. */
-export function authorFilterSql(statements: Statements, filter: AuthorFilter): { sql: string; user: string } {
+export function authorFilterSql(
+  statements: Statements,
+  filter: AuthorFilter,
+  hasUser = false,
+): { sql: string; user: string } {
   const { keepsUser, keepsManager, isInteractive } = compileAuthorFilter(filter)
   const pageOf = pageReaders.get(statements) ?? createPageReader(statements)
   pageReaders.set(statements, pageOf)
@@ -32,16 +36,31 @@ export function authorFilterSql(statements: Statements, filter: AuthorFilter): {
       keepsUser({ user: name.user, actingAs: name.actingAs || null }),
     ),
   )
+  const known = `SELECT ${user} FROM audit_match AS m WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision`
+  if (hasUser) return { sql: `coalesce((${known}), false)`, user }
   // A change without a field manager has the ID -1 here, which no label has.
   const labels = [{ id: -1, text: null }, ...statements.select({ id: int, text }).from('label').all()]
   const manager = (accepts: (name: string | null) => boolean) =>
     among('coalesce(c.manager_id, -1)', labels, (label) => accepts(label.text))
   const configuration = (['spec', 'metadata'] as const).map((name) => codeOf(significanceCodes, name))
-  const isWrite = `(c.origin = ${codeOf(originCodes, 'watch')} OR c.op = ${codeOf(opCodes, 'delete')})`
+  const firstReads = filter.firstReads.map(({ epoch, through }) => `WHEN ${epoch} THEN ${through}`).join(' ')
+  const firstRead =
+    firstReads && `(SELECT CASE e.epoch ${firstReads} ELSE 0 END FROM epoch AS e WHERE e.id = c.epoch_id)`
+  const isAudited = withinSql(filter.audited)
+  const isWrite = `(c.origin = ${codeOf(originCodes, 'watch')} OR c.op = ${codeOf(opCodes, 'delete')}
+    OR c.revision > ${firstRead || 0})`
   const mayBePerson = `CASE WHEN c.significance IN (${configuration.join(', ')})
-    THEN ${manager(isInteractive)} OR (${isWrite} AND ${filter.hasAuditLog ? 'true' : 'c.manager_id IS NULL'})
-    ELSE ${filter.hasAuditLog ? 'false' : manager(isInteractive)} END`
+    THEN ${manager(isInteractive)} OR (${isWrite} AND (c.manager_id IS NULL OR ${isAudited}))
+    ELSE ${manager(isInteractive)} AND NOT ${isAudited} END`
   const unknown = `${manager(keepsManager)} AND ${filter.people ? mayBePerson : 'true'}`
-  const known = `SELECT ${user} FROM audit_match AS m WHERE m.epoch_id = c.epoch_id AND m.revision = c.revision`
   return { sql: `coalesce((${known}), ${unknown})`, user }
+}
+
+/** This is a binary search, because sparse imports can leave thousands of periods. */
+function withinSql(periods: AuthorFilter['audited']): string {
+  const at = Math.floor(periods.length / 2)
+  const middle = periods[at]
+  if (middle === undefined) return 'false'
+  return `CASE WHEN c.at_ms < ${middle.fromMs} THEN ${withinSql(periods.slice(0, at))}
+    WHEN c.at_ms > ${middle.toMs} THEN ${withinSql(periods.slice(at + 1))} ELSE true END`
 }

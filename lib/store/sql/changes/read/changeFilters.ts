@@ -102,9 +102,11 @@ export function filterSql(
   labelled(key, 'k.namespace_id', filter.namespaces)
   if (filter.name !== undefined) key.add(`${nameSql(dialect)} = ?`, filter.name)
 
+  if (filter.revisions !== undefined)
+    change.add(`c.revision ${dialect.inIntegers}`, JSON.stringify(filter.revisions.map(String)))
   labelled(change, 'c.manager_id', filter.managers)
   if (filter.user !== undefined) change.add(isByUser, filter.user)
-  const by = filter.by && authorFilterSql(statements, filter.by)
+  const by = filter.by && authorFilterSql(statements, filter.by, filter.hasUser)
   if (by !== undefined) change.add(by.sql)
   if (filter.author !== undefined) {
     const { author } = filter
@@ -125,8 +127,7 @@ export function filterSql(
   const wanted = filter.significances ?? []
   const specOrMetadataOnly = wanted.length > 0 && wanted.every((value) => indexedSignificances.includes(value))
   const text = filter.text === undefined || filter.text === '' ? null : asciiLower(filter.text)
-  const isRoutineOnly = wanted.length > 0 && !wanted.some((value) => indexedSignificances.includes(value))
-  const requiredMatch = by && filter.by?.people && filter.by.hasAuditLog && isRoutineOnly ? by.user : null
+  const requiredMatch = by && filter.hasUser ? by.user : null
   return { key: key.done(), change: change.done(), text, impossible, specOrMetadataOnly, requiredMatch }
 }
 

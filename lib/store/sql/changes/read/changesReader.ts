@@ -1,3 +1,4 @@
+import { maxBigInt, minBigInt } from '@/lib/core/int64'
 import type { ChangeFilter, ChangePosition, ChangeRow, ClusterRef, StoreReader } from '../../../store'
 import type { EpochBounds } from '../../clusters/epochReader'
 import { int } from '../../engine/columns'
@@ -8,6 +9,7 @@ import { changeColumns, changeOfRow, type StoredChange, withSummaries } from '..
 import { type KeyRangeSql, keyBatches, NO_END } from '../keyRange'
 import { selectWithResources } from '../keys'
 import { type FilterSql, filterSql, hasText } from './changeFilters'
+import { committedRanges, type RevisionRange } from './commitOrder'
 import { searchChanges } from './textSearch'
 
 type Order = 'asc' | 'desc'
@@ -27,10 +29,8 @@ const maxHistoryBatch = 256
 const firstWindow = 2_048n
 const batchBudgetMs = 8
 
-interface Span {
+interface Span extends RevisionRange {
   readonly epoch: EpochBounds
-  readonly from: bigint
-  readonly to: bigint
   readonly after: ChangePosition | null
 }
 
@@ -53,7 +53,10 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
       const here = after !== null && after.epoch === epoch.epoch ? after : null
       if (here !== null && order === 'desc' && here.revision < to) to = here.revision
       if (here !== null && order === 'asc' && here.revision > from) from = here.revision
-      if (from <= to) spans.push({ epoch, from, to, after: here })
+      for (const range of committedRanges(statements, epoch, filter.committed)) {
+        const span = { ...range, epoch, from: maxBigInt(from, range.from), to: minBigInt(to, range.to), after: here }
+        if (span.from <= span.to) spans.push(span)
+      }
     }
     return order === 'desc' ? spans.reverse() : spans
   }
@@ -62,6 +65,8 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
   async function fewKeys(cluster: ClusterRef, filter: ChangeFilter, sql: FilterSql): Promise<number[] | null> {
     // This filter also matches changes outside its resources, so it cannot be reduced to a set of keys.
     if (filter.orUnnamedWriter === true) return null
+    // A feed reads few revisions at a time, which costs less than a query for each key.
+    if (filter.committed?.after || filter.revisions !== undefined) return null
     const isQuick = filter.name === undefined || filter.resources?.join() === 'namespaces'
     const isIndexed = filter.key !== undefined || (filter.resources?.[0] !== undefined && isQuick)
     if (isIndexed) return selectKeys(sql, { sql: 'true', values: [] })
@@ -133,11 +138,15 @@ export function createChangesReader(parts: ReadParts): ChangesReader {
   }
 }
 
-/** The condition that skips the rows of earlier pages, which end at `span.after`. */
+/** The condition that skips the rows of earlier pages, which end at `span.after`, and those of other commits. */
 function afterSql(span: Span, order: Order): { sql: string; values: unknown[] } {
-  if (span.after === null) return { sql: '', values: [] }
+  const { sql = '', values = [] } = span.only ?? {}
+  if (span.after === null) return { sql, values: [...values] }
   const beyond = order === 'desc' ? '<' : '>'
-  return { sql: `AND (c.revision, c.ordinal) ${beyond} (?, ?)`, values: [span.after.revision, span.after.ordinal] }
+  return {
+    sql: `${sql} AND (c.revision, c.ordinal) ${beyond} (?, ?)`,
+    values: [...values, span.after.revision, span.after.ordinal],
+  }
 }
 
 async function* scanChanges(statements: Statements, span: Span, sql: FilterSql, order: Order, limit: number) {

@@ -33,7 +33,10 @@ export function appendResyncInTransaction(
       late++
     }
   }
-  if (late > 0) chain.coverLate(clusterId, state)
+  if (late > 0) {
+    chain.coverLate(clusterId, state)
+    parts.counters.bump(clusterId, 'changes', `${state.epoch}:${state.cursor}`)
+  }
   if (changes.length > 0 && !state.resyncOpen) epochs.setResyncOpen(state.id, true)
   return { appended: changes.length }
 }

@@ -1,14 +1,13 @@
 import { expect, it } from 'vitest'
-import { ChangeFeed } from '@/lib/alerts/evaluation/changeFeed'
 import { ChangeTally } from '@/lib/alerts/evaluation/changeTally'
+import { TallyFeeds } from '@/lib/alerts/evaluation/tallyFeeds'
 import { changeRow, clusterRow, emptyRecord, fakeReader } from '../../support/fakes/fakeReader'
 
 it('counts changes with future timestamps immediately, and expires them after the window', async () => {
   const record = { ...emptyRecord(), clusters: [clusterRow()], rows: [changeRow('a', 10), changeRow('a', 11)] }
-  const tally = new ChangeTally({ matches: () => true, groupOf: () => ({}), windowMs: 5_000, zeroIfEmpty: true })
-  const feed = new ChangeFeed(fakeReader(record), { id: 1, name: 'prod' }, [{ tally, windowMs: 5_000 }], {
-    resources: null,
-  })
+  const tally = new ChangeTally({ groupOf: () => ({}), windowMs: 5_000, zeroIfEmpty: true })
+  const counted = { params: {}, mayMatch: () => true, waitsFrom: null, windowMs: 5_000 }
+  const feed = new TallyFeeds(fakeReader(record), { id: 1, name: 'prod' }, [{ tally, counted }])
   const countAt = async (nowMs: number) => {
     await feed.readThrough(nowMs, false)
     return tally.at(nowMs).map(({ value }) => value)
@@ -24,12 +23,20 @@ it('counts changes with future timestamps immediately, and expires them after th
 
 it('keeps the labels of a group whose later changes were prefetched, as in a backtest', async () => {
   const labels = { name: 'web' }
-  const tally = new ChangeTally({ matches: () => true, groupOf: () => labels, windowMs: 5_000, zeroIfEmpty: false })
+  const tally = new ChangeTally({ groupOf: () => labels, windowMs: 5_000, zeroIfEmpty: false })
   for (const [revision, atMs] of [
     [10, 10_000],
     [11, 60_000],
   ])
-    await tally.add(changeRow('a', revision, { atMs }))
+    tally.add(changeRow('a', revision, { atMs }))
   const labelsAt = (nowMs: number) => tally.at(nowMs).map((one) => one.labels)
   expect([11_000, 30_000, 61_000].map(labelsAt)).toEqual([[labels], [], [labels]])
+})
+
+it('counts a late change in the window of its own time', () => {
+  const tally = new ChangeTally({ groupOf: () => ({}), windowMs: 5_000, zeroIfEmpty: true })
+  tally.add(changeRow('a', 11, { atMs: 12_000 }))
+  expect(tally.at(12_000)[0].value).toBe(1)
+  tally.add(changeRow('b', 10, { atMs: 9_000 }))
+  expect([13_000, 15_000, 18_000].map((nowMs) => tally.at(nowMs)[0].value)).toEqual([2, 1, 0])
 })

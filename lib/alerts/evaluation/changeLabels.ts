@@ -1,0 +1,46 @@
+import { authorOf } from '../../format/author'
+import type { FedChange } from '../../query/changes/feed/readFeed'
+import type { ChangeRow } from '../../store'
+import type { Labels } from './measured'
+
+/** Describes a change for alert templates. A group uses the details of its newest change. */
+export function detailsOf(change: FedChange): Labels {
+  const { resource, namespace, name, manager, op, summary, by, isUncertain } = change
+  const known = {
+    resource,
+    namespace,
+    name,
+    manager: manager ?? 'an unknown manager',
+    op,
+    summary,
+    revision: String(change.revision),
+    author: by === undefined ? ((isUncertain ? null : manager) ?? 'an unknown author') : authorOf(by),
+    changeId: `e${change.epoch}-${change.revision}${change.ordinal === 0 ? '' : `.${change.ordinal}`}`,
+  }
+  const details: Record<string, string> = { key: textDecoder.decode(change.key) }
+  for (const [label, value] of Object.entries(known)) if (value !== null) details[label] = value
+  return details
+}
+
+const textDecoder = new TextDecoder()
+
+/** Returns a function that extracts the `by` labels of a change. Missing and empty labels are omitted. */
+export function groupingBy(by: readonly string[]): (change: ChangeRow, author: string) => Labels {
+  return (change, author) => {
+    const { resource, namespace, name, manager } = change
+    const all: Record<string, string | null> = {
+      resource,
+      namespace,
+      name,
+      manager,
+      author,
+      revision: String(change.revision),
+    }
+    const labels: Record<string, string> = {}
+    for (const label of by) {
+      const value = label === 'key' ? textDecoder.decode(change.key) : all[label]
+      if (value != null && value !== '') labels[label] = value
+    }
+    return labels
+  }
+}

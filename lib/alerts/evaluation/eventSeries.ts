@@ -1,0 +1,52 @@
+import type { ChangeMeasure } from '../../contract'
+import { timeOf } from '../../core/time/instant'
+import type { FedChange } from '../../query/changes/feed/readFeed'
+import { detailsOf, groupingBy } from './changeLabels'
+import { labelsKey, type Measured } from './measured'
+import type { RuleState } from './ruleState'
+
+/** The limit is per author, so that a flood of writes cannot displace the edit of someone else. */
+export const maxOpenPerAuthor = 1_000
+
+/**
+ * Returns the series of a rule that reports each change: one for each new change, and those whose alert is younger than
+ * the window. An author's changes beyond the limit share one series, which has the label `omitted`.
+ */
+export function eventSeries(
+  { by, windowMs }: ChangeMeasure,
+  previous: RuleState | null,
+  changes: readonly FedChange[],
+  nowMs: number,
+  limit = maxOpenPerAuthor,
+): Measured[] {
+  const series = new Map<string, Measured>()
+  const taken = new Set<string>()
+  const open = new Map<string, number>()
+  const count = (author = '') => open.set(author, (open.get(author) ?? 0) + 1)
+  for (const { labels, details, value, activeMs, supersededBy } of previous?.alerts ?? []) {
+    taken.add(labelsKey(labels))
+    if (Math.abs(nowMs - activeMs) >= windowMs || supersededBy !== null) continue
+    series.set(labelsKey(labels), { labels, details, value: value ?? 1 })
+    count(details.author)
+  }
+  const omitted = new Map(
+    [...series.values()].flatMap((one) => (one.labels.omitted ? [[one.details?.author, one]] : [])),
+  )
+  for (const change of changes) {
+    const described = detailsOf(change)
+    const { author = '', changeId = '' } = described
+    const details = { ...described, changeAt: timeOf(change.atMs), changeAtSource: change.atSource }
+    const own = groupingBy(by)(change, author)
+    // The keys of one transaction have the same revision.
+    let next: Measured = { labels: taken.has(labelsKey(own)) ? { ...own, change: changeId } : own, details, value: 1 }
+    if ((open.get(author) ?? 0) >= limit) {
+      const shared = omitted.get(author) ?? { labels: { author, omitted: changeId }, details, value: 0 }
+      next = { ...shared, value: shared.value + 1 }
+      omitted.set(author, next)
+    }
+    count(author)
+    taken.add(labelsKey(next.labels))
+    series.set(labelsKey(next.labels), next)
+  }
+  return [...series.values()]
+}

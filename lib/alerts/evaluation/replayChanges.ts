@@ -1,0 +1,31 @@
+import type { ChangeSelector } from '../../contract'
+import { badRequest } from '../../core/errors'
+import type { TimeSpan } from '../../core/time/timeSpan'
+import { startFeed } from '../../query/changes/feed/feedCursor'
+import { type FedChange, type FeedScope, readFeed } from '../../query/changes/feed/readFeed'
+import type { ClusterRef } from '../../store'
+import { selectionOf } from './changeSelection'
+import { tallyLimit } from './changeTally'
+
+type Options = Pick<FeedScope, 'reader' | 'signal'> & TimeSpan & { readonly cluster: ClusterRef }
+
+/** Returns the changes that a rule would have reported in a time range, oldest first. */
+export async function replayChanges(
+  { reader, signal, fromMs, toMs, ...options }: Options,
+  where: ChangeSelector,
+): Promise<FedChange[]> {
+  const head = await reader.commitMark(options.cluster)
+  const cluster = await reader.cluster(options.cluster.name)
+  if (cluster === null) return []
+  const subscription = { ...selectionOf(reader, cluster, where), filter: { toMs }, waitsFrom: null, isReplay: true }
+  const changes: FedChange[] = []
+  let cursor = startFeed(fromMs)
+  do {
+    signal?.throwIfAborted()
+    const page = await readFeed({ reader, signal, nowMs: toMs, head, cluster }, subscription, cursor)
+    cursor = page.cursor
+    if (changes.push(...page.changes) > tallyLimit)
+      throw badRequest('measure', `More than ${tallyLimit} changes match. Add a filter or shorten the range.`)
+  } while (cursor.page !== undefined)
+  return changes.sort((a, b) => a.atMs - b.atMs)
+}

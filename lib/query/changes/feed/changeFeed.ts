@@ -1,0 +1,38 @@
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import type { InputOf, ResponseOf } from '../../../contract'
+import { badRequest } from '../../../core/errors'
+import { parseInstant } from '../../../core/time/instant'
+import { changeItem } from '../../common/changeItem'
+import { kindNames } from '../../common/kinds'
+import { clusterOf, type Scope } from '../../common/scope'
+import { type FeedCursor, feedCursor, hasReached, maxWaiting, startFeed } from './feedCursor'
+import { readFeed } from './readFeed'
+
+/** Serves the feed. The client keeps the cursor, so any instance can answer, also after a restart. */
+export async function changeFeed(scope: Scope, input: InputOf<'changeFeed'>): Promise<ResponseOf<'changeFeed'>> {
+  const { cursor: given, from, ...params } = input.body
+  const head = await scope.reader.commitMark(await clusterOf(scope, input.cluster))
+  const cluster = await clusterOf(scope, input.cluster)
+  const start =
+    given === undefined ? startFeed(from === undefined ? head : parseInstant(from, scope.nowMs, 'from')) : decode(given)
+  const waitsFrom = typeof start.after === 'number' ? 'change' : 'commit'
+  const { changes, cursor } = await readFeed({ ...scope, head, cluster }, { params, waitsFrom }, start)
+  const kinds = changes.length === 0 ? new Map() : await kindNames(scope, cluster)
+  return {
+    items: changes.map((change) => changeItem(change, kinds, change.by)),
+    cursor: deflateRawSync(JSON.stringify(cursor)).toString('base64url'),
+    more: !hasReached(cursor, head) && (cursor.page ?? start.page) !== undefined,
+    waiting: cursor.waiting.length,
+  }
+}
+
+const maxCursorBytes = maxWaiting * 150
+
+function decode(text: string): FeedCursor {
+  try {
+    const json = inflateRawSync(Buffer.from(text, 'base64url'), { maxOutputLength: maxCursorBytes })
+    return feedCursor.parse(JSON.parse(json.toString()))
+  } catch {
+    throw badRequest('cursor', 'cursor is not valid for this feed. Use the cursor of the previous response.')
+  }
+}
