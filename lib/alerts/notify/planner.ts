@@ -143,7 +143,8 @@ export class Planner {
       }
     }
     // Routing comes last, because it needs the group keys of all channels.
-    for (const alert of [...unlisted, ...firing]) await this.#routeAlert(touched, alert)
+    for (const alert of unlisted) await this.#routeAlert(touched, alert, true)
+    for (const alert of firing) await this.#routeAlert(touched, alert)
   }
 
   /** Updates the alert in its group for every channel that it is routed to. */
@@ -155,7 +156,7 @@ export class Planner {
       const member = known.document.members.some((one) => one.alert.id === alert.id)
       // An alert stays in its group after the channel's filters change. Otherwise its resolution would never be sent.
       if (!member && !route.accepts(alert.severity, labels)) continue
-      // A group can see the end of an alert before its transition is read. The alert must not return as a new one.
+      // This channel may already be done with an ended alert, which must not return as a new one.
       if (!member && isEnd) continue
       merge(known, notifiedAlertOf(alert), alert.supersededBy)
       touched.set(`${route.channel.id}\n${known.groupKey}`, known)
