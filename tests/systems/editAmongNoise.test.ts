@@ -139,12 +139,13 @@ beforeAll(async () => {
   const edit = as(ben, 'patch', 'configmap', 'prices', '-p', '{"data":{"apple":"99"}}')
   await Promise.all([
     helm('install', 'search', './chart', '--disable-openapi-validation'),
-    edit.then(() => rewrite(rewrites - 50)),
+    edit.then(() => rewrite(rewrites - 100)),
   ])
+  await rewrite(50)
   for (const cluster of ['direct', 'kube'])
-    await until('the last author', async () => {
-      const [newest] = (await get(`${cluster}/changes?name=prices&limit=1`)).items
-      return newest.by && newest.summary.includes(`${rewrites}`)
+    await until('the authors', async () => {
+      const { items } = await get(`${cluster}/changes?namespace=shop&limit=${rewrites + objects + 3}`)
+      return items.every(({ by }) => by) && items[0].summary.includes(`${rewrites}`)
     })
 }, 400_000)
 afterAll(async () => {
