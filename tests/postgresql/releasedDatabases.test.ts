@@ -39,6 +39,7 @@ async function contentOf(databaseUrl: string) {
   const content = {
     samples,
     rollups: await reader.samples(cluster, { metrics, afterMs: 0, toMs: 4e12, rollupMs: 60_000 }),
+    audited: new Set(await reader.auditPeriods(cluster)),
     verified: await reader.verify(cluster),
     workloads: await reader.trackedPage(cluster, 1, 2_777n, 'workload', { atMs: newestMs, offset: 0, limit: 50 }),
   }
@@ -49,6 +50,7 @@ async function contentOf(databaseUrl: string) {
 it.each([
   ['9', 1_441],
   ['10', 1_541],
+  ['11', 1_541],
 ])('upgrades format %s on PostgreSQL to the same content as on SQLite', async (version, sampleCount) => {
   const { databaseUrl } = unpackDatabase(version, temporaryFolder())
   const found = await contentOf(await inPostgresql(databaseUrl))

@@ -3,7 +3,7 @@ import { eventMeasureOf, isChangeEvent } from '../../contract'
 import { errorMessage } from '../../core/errors'
 import { groupBy } from '../../core/groupBy'
 import type { AlertInput, AlertTransitionInput, ClusterRef, RuleError, RuleFeed } from '../../store'
-import { eventSeries } from '../evaluation/eventSeries'
+import { eventSeries, withChangeTimes } from '../evaluation/eventSeries'
 import { evaluateRule, lacksSamples, type PreparedRule, prepareRule } from '../evaluation/preparedRule'
 import type { AlertTransition, RuleState } from '../evaluation/ruleState'
 import { advanceRuleState, nextFiringMs } from '../evaluation/stateMachine'
@@ -79,7 +79,7 @@ export class ClusterRules {
       return {
         effective,
         prepared,
-        state: last?.state ?? restoreRuleState(this.#open.get(effective.id) ?? []),
+        state: last?.state ?? withChangeTimes(effective.rule, restoreRuleState(this.#open.get(effective.id) ?? [])),
         firstCycleMs: isSameMeasure ? (last?.firstCycleMs ?? null) : null,
       }
     })

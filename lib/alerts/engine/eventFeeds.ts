@@ -12,9 +12,9 @@ import type { EffectiveRule } from '../rules/effectiveRules'
 /** Follows one cluster for the rules that report each change. Their cursors are stored with their alerts (ADR 0076). */
 
 const feedDocument = z.object({
-  /** The selector as JSON. A rule starts again if it changes. */
-  where: z.string(),
   sinceMs: z.number(),
+  /** True if an earlier release followed the rule until `sinceMs`. A backfill then has nothing from before the rule. */
+  isContinued: z.boolean(),
   /** The first commit after `sinceMs` at which the recording was live. Later revisions are new, whatever their time. */
   caughtUp: commitMark.optional(),
   cursor: feedCursor,
@@ -75,7 +75,7 @@ export class EventFeeds {
     for (const effective of rules) {
       const measure = eventMeasureOf(effective.rule)
       if (measure === null) continue
-      const document = this.#resume(effective, measure, nowMs)
+      const document = this.#resume(effective, nowMs)
       const read = isHeld
         ? null
         : await follow(scope, measure, document).catch((error) => void errors.set(effective.id, error))
@@ -107,16 +107,15 @@ export class EventFeeds {
     return this.#backfillSinceMs !== null && nowMs - this.#backfillSinceMs < backfillWaitMs
   }
 
-  #resume({ id, updatedMs }: EffectiveRule, measure: ChangeMeasure, nowMs: number): FeedDocument {
+  #resume({ id, updatedMs }: EffectiveRule, nowMs: number): FeedDocument {
     const known = this.#documents.get(id)
-    const where = JSON.stringify(measure.where)
-    if (known?.where !== where) {
+    if (known === undefined) {
       // A rule can come into use long after it was saved, as when another of the same name is removed.
       const sinceMs = Math.min(
         nowMs,
         Math.max(updatedMs ?? nowMs, this.#fromMs, this.#readMs - maxPauseMs, nowMs - dayMs),
       )
-      return { where, sinceMs, cursor: startFeed(sinceMs) }
+      return { sinceMs, isContinued: sinceMs === this.#fromMs, cursor: startFeed(sinceMs) }
     }
     if (nowMs - this.#readMs <= maxPauseMs) return known
     const waiting = known.cursor.waiting.map((one) => ({ ...one, sinceMs: nowMs }))
@@ -143,11 +142,16 @@ async function follow(scope: FeedScope, { where }: ChangeMeasure, document: Feed
 }
 
 /** Whether a change was made after the rule was saved. */
-function isNew({ cluster, nowMs }: FeedScope, { sinceMs, caughtUp }: FeedDocument, change: ChangeRow): boolean {
+function isNew(
+  { cluster, nowMs }: FeedScope,
+  { sinceMs, isContinued, caughtUp }: FeedDocument,
+  change: ChangeRow,
+): boolean {
   if (change.epoch === caughtUp?.epoch && change.revision > BigInt(caughtUp.revision)) return true
   // The feed leaves out the first read, so the rest of an epoch was written after its start.
   if (cluster.epochs.some(({ epoch, startedMs }) => epoch === change.epoch && startedMs >= sinceMs)) return true
   // A backfilled key without timestamps has the time of the backfill, and a wrong clock can date a change in the future.
-  const isDated = (change.atSource === 'observed' || isKubernetesObject(change)) && change.atMs < nowMs + minuteMs
+  const isDated =
+    (isContinued || change.atSource === 'observed' || isKubernetesObject(change)) && change.atMs < nowMs + minuteMs
   return isDated && change.atMs >= sinceMs
 }

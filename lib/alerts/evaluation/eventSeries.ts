@@ -1,12 +1,14 @@
-import type { ChangeMeasure } from '../../contract'
+import { type AlertRuleInput, type ChangeMeasure, eventMeasureOf } from '../../contract'
 import { timeOf } from '../../core/time/instant'
 import type { FedChange } from '../../query/changes/feed/readFeed'
 import { detailsOf, groupingBy } from './changeLabels'
-import { labelsKey, type Measured } from './measured'
+import { type Labels, labelsKey, type Measured } from './measured'
 import type { RuleState } from './ruleState'
 
-/** The limit is per author, so that a flood of writes cannot displace the edit of someone else. */
+/** The limit is per author, field manager and resource, so that a flood of writes cannot displace the edit of someone else. */
 export const maxOpenPerAuthor = 1_000
+
+const sourceOf = ({ author, manager, resource }: Labels = {}) => JSON.stringify([author, manager, resource])
 
 /**
  * Returns the series of a rule that reports each change: one for each new change, and those whose alert is younger than
@@ -22,31 +24,45 @@ export function eventSeries(
   const series = new Map<string, Measured>()
   const taken = new Set<string>()
   const open = new Map<string, number>()
-  const count = (author = '') => open.set(author, (open.get(author) ?? 0) + 1)
+  const count = (source: string) => open.set(source, (open.get(source) ?? 0) + 1)
   for (const { labels, details, value, activeMs, supersededBy } of previous?.alerts ?? []) {
     taken.add(labelsKey(labels))
     if (Math.abs(nowMs - activeMs) >= windowMs || supersededBy !== null) continue
     series.set(labelsKey(labels), { labels, details, value: value ?? 1 })
-    count(details.author)
+    count(sourceOf(details))
   }
   const omitted = new Map(
-    [...series.values()].flatMap((one) => (one.labels.omitted ? [[one.details?.author, one]] : [])),
+    [...series.values()].flatMap((one) => (one.labels.omitted ? [[sourceOf(one.details), one]] : [])),
   )
+  // An earlier release can have reported a few changes after the last time that it stored.
+  const reported = new Set(previous?.alerts.map(({ details }) => details.changeId))
   for (const change of changes) {
     const described = detailsOf(change)
     const { author = '', changeId = '' } = described
+    if (reported.has(changeId)) continue
+    const source = sourceOf(described)
     const details = { ...described, changeAt: timeOf(change.atMs), changeAtSource: change.atSource }
     const own = groupingBy(by)(change, author)
     // The keys of one transaction have the same revision.
     let next: Measured = { labels: taken.has(labelsKey(own)) ? { ...own, change: changeId } : own, details, value: 1 }
-    if ((open.get(author) ?? 0) >= limit) {
-      const shared = omitted.get(author) ?? { labels: { author, omitted: changeId }, details, value: 0 }
+    if ((open.get(source) ?? 0) >= limit) {
+      const shared = omitted.get(source) ?? { labels: { author, omitted: changeId }, details, value: 0 }
       next = { ...shared, value: shared.value + 1 }
-      omitted.set(author, next)
+      omitted.set(source, next)
     }
-    count(author)
+    count(source)
     taken.add(labelsKey(next.labels))
     series.set(labelsKey(next.labels), next)
   }
   return [...series.values()]
+}
+
+/** Marks the open alerts of release 1.3 as events, so that their end sends no message to people. */
+export function withChangeTimes(rule: AlertRuleInput, state: RuleState | null): RuleState | null {
+  if (state === null || eventMeasureOf(rule) === null) return state
+  const alerts = state.alerts.map((alert) => ({
+    ...alert,
+    details: { changeAt: timeOf(alert.activeMs), changeAtSource: 'bound', ...alert.details },
+  }))
+  return { ...state, alerts }
 }

@@ -52,7 +52,7 @@ export const builtInAutomation: readonly string[] = [
 export const reservedNamesOfPeople: readonly string[] = ['system:admin', 'system:anonymous', 'system:unsecured']
 
 /** The field managers of clients that people operate. They decide only if the user is unknown. */
-const interactiveManagers = /^(kubectl.*|oc|helm|k9s|Mozilla|headlamp.*|lens.*|node-fetch|dashboard)$/i
+export const interactiveManagers = /^(kubectl.*|oc|helm|k9s|Mozilla|headlamp.*|lens.*|node-fetch|dashboard)$/i
 
 /** Shortens `system:serviceaccount:shop:deployer` to `shop/deployer`. Other names are unchanged. */
 export function shortUser(user: string): string {

@@ -171,7 +171,7 @@ export interface AlertWriter {
   ): Promise<AlertShare>
   /** The alerts that were pending or firing after the last evaluation. */
   openAlerts(clusterId?: number): Promise<AlertInput[]>
-  /** The cluster's stored feeds. No new feed may start before `fromMs`, which is the time of the upgrade to feeds. */
+  /** The cluster's stored feeds. No new feed may start before `fromMs`, up to which an earlier release reported changes. */
   ruleFeeds(clusterId: number): Promise<{ fromMs: number; feeds: RuleFeed[] }>
   /** Writes the alerts, transitions and rule errors of one evaluation in a single transaction. */
   writeEvaluation(

@@ -141,3 +141,54 @@ it('delivers a change once if it is stored late between two pages of the feed', 
   expect(third.items.map(({ revision }) => revision)).toEqual(['6', '1051'])
   await expect(read('nonsense')).rejects.toThrow('cursor is not valid')
 })
+
+it('finds the author of a change that is stored minutes after its audit event', async () => {
+  const { history, edit, names } = await watching({ authors: ['ada'] })
+  const late = history.write({ name: 'late' })
+  for (const afterMs of [1_000, 120_000]) await edit('other', { atMs: late.atMs + afterMs })
+  await history.audit([{ ...late, user: 'ada' }])
+  await history.evaluate(121_000)
+  await history.appendLate([late])
+  await history.audit([])
+  await history.evaluate()
+  expect(await names()).toEqual(['late'])
+})
+
+it('applies an edited filter to the changes that wait, but not to earlier ones', async () => {
+  const { history, names } = await watching({ people: true, namespaces: ['shop', 'ops'] })
+  await history.audit([{ user: 'ada', atMs: history.nowMs }])
+  const writes = ['shop', 'ops', 'pay'].map((name) => history.write({ name, namespace: name, user: 'ada' }))
+  await history.append(writes)
+  await history.evaluate(10_000)
+  history.save(eachChangeRule('Each', { people: true, namespaces: ['shop', 'pay'] }))
+  await history.audit(writes)
+  await history.evaluate()
+  expect(await names()).toEqual(['shop'])
+})
+
+it('waits the whole time for the author of a status update by kubectl', async () => {
+  const { history, names } = await watching({ people: true })
+  await history.audit([{ user: 'ada', atMs: history.nowMs }])
+  const write = history.write({ name: 'approved', significance: 'status', user: 'ada' })
+  await history.append([write])
+  for (const afterMs of [1_000, 40_000]) await history.evaluate(afterMs)
+  await history.audit([write])
+  await history.evaluate()
+  expect(await names()).toEqual(['approved'])
+})
+
+it('reports an edit amid a flood of writes while the audit log is stopped', async () => {
+  const { history, edit, names } = await watching({ people: true })
+  await history.audit([{ user: 'ada', atMs: history.nowMs }])
+  await history.append(Array.from({ length: maxOpenPerAuthor + 1 }, () => history.write({ manager: 'operator' })))
+  await edit('prices')
+  for (const afterMs of [1_000, 50_000, 50_000]) await history.evaluate(afterMs)
+  expect(await names()).toContain('prices')
+})
+
+it('reports a plain key that was written between the last evaluation of the old release and the upgrade', async () => {
+  const { history, edit } = await watching()
+  await edit('', { ...plain, atSource: 'bound', atMs: history.nowMs + hourMs })
+  await history.evaluate(hourMs, { upgradedMs: history.nowMs + 1_000 })
+  expect(await history.fired()).toHaveLength(1)
+})

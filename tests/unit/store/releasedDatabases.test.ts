@@ -13,7 +13,7 @@ import { incident } from '@/lib/query/incidents/incidents'
 import { clusterItem } from '@/lib/query/service/clusters'
 import { secretMetadataOf } from '@/lib/query/values/value'
 import { purgeHistory } from '@/lib/runtime/purgeHistory'
-import { openAccessStore, openAuditStore, openReader, openWriter, upgradeDatabase } from '@/lib/store'
+import { openAccessStore, openAlertStore, openAuditStore, openReader, openWriter, upgradeDatabase } from '@/lib/store'
 import { openTables } from '../../support/history/databaseTables'
 import { parseLog, recordedLog } from '../../support/history/recordedLogs'
 import { releasedDatabases, unpackDatabase } from '../../support/history/releasedDatabase'
@@ -80,6 +80,7 @@ const known = {
   8: sixth,
   9: sixth,
   10: { ...sixth, samples: 1_540 },
+  11: { ...sixth, samples: 1_540, rules: ['OursChurn', 'People'] },
 }
 
 /** A new installation enables only the first. An upgrade must not disable the others. */
@@ -241,6 +242,39 @@ describe('databases written by released versions', () => {
     expect(histogram.samples.map(({ counts }) => counts)).toEqual(indexes.map((index) => [index, 1]))
     const [rolled] = await reader.samples(cluster, { metrics, afterMs: 0, toMs: 4e12, rollupMs: 60_000 })
     expect(rolled.samples.map(({ bucket }) => bucket.sum)).toEqual(indexes.slice(0, 20).map((minute) => 4 * minute + 2))
+  })
+
+  it('keeps the cursor of a rule, the first read and the weekly silence of format 11', async () => {
+    const { databaseUrl } = unpackDatabase('11', temporaryFolder())
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    const alerts = await openAlertStore({ databaseUrl, clock: systemClock })
+    onTestFinished(() => Promise.all([alerts.close(), reader.close()]))
+    const [cluster] = await reader.clusters()
+    expect(cluster.epochs[0].firstReadThrough).toBe(100n)
+    expect((await reader.silences(0))[0].schedule).toMatchObject([{ days: [2], timeZone: 'Europe/Berlin' }])
+    expect((await alerts.ruleFeeds(cluster.id)).feeds).toMatchObject([
+      { document: { cursor: { after: { revision: '2777' } } } },
+    ])
+  })
+
+  it('tells the connected audit log of format 10 from an import, and starts feeds at its last evaluation', async () => {
+    const { databaseUrl, folder } = unpackDatabase('10', temporaryFolder())
+    const tables = openTables(path.join(folder, 'etcdscope.db'))
+    onTestFinished(tables.close)
+    const [imported, connected] = [[1_000], [900_000, 901_000, 902_000, 9_000_000, 9_001_000, 9_002_000]]
+    for (const ms of [...imported, ...connected]) {
+      tables.rows(`INSERT INTO audit_page (cluster_id, seq, first_ms, last_ms, requests, content, hash)
+        VALUES (99, ${ms}, ${ms}, ${ms}, 5, x'', x'') RETURNING id`)
+    }
+    tables.rows('UPDATE alert_engine SET evaluated_ms = 9003000 RETURNING id')
+    await upgradeDatabase({ databaseUrl, clock: systemClock })
+    const reader = await openReader({ databaseUrl, waitMs: 0 })
+    onTestFinished(() => reader.close())
+    const periods = await reader.auditPeriods({ id: 99, name: 'other' })
+    expect(periods[0]).toEqual({ connected: false, fromMs: 1_000, toMs: 1_000 })
+    expect(periods.filter((one) => one.connected)).toMatchObject([{ fromMs: 900_000, toMs: 9_002_000 }])
+    expect(Number(tables.cell('SELECT feeds_from_ms FROM alert_engine'))).toBe(9_003_000)
   })
 
   it('rolls up the rest of the ten minutes in which format 9 was upgraded', async () => {

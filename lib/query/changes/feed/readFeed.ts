@@ -3,6 +3,7 @@ import {
   type Change,
   compileAuthorFilter,
   filterWaitMs,
+  interactiveManagers,
   isInFirstRead,
   isInPeriods,
 } from '../../../contract'
@@ -30,7 +31,7 @@ export interface Subscription {
   readonly params: FilterParams
   /** Conditions that History has no parameter for. */
   readonly filter?: ChangeFilter
-  /** A further test, which runs once for each change. */
+  /** A further test, which can read the values of a change. */
   readonly accepts?: (change: ChangeRow) => boolean | Promise<boolean>
   /** When the wait for an author starts. After a pause, the audit log is as late as the commit. Null never waits. */
   readonly waitsFrom: 'commit' | 'change' | null
@@ -79,13 +80,12 @@ export async function readFeed(scope: FeedScope, subscription: Subscription, cur
   // These two conditions can become true when the author arrives, so they are applied last.
   const { user, text, ...byAnyone } = filter
   const isDeferred = subscription.waitsFrom !== null && (user ?? text) !== undefined
-  const { rows: committed, ...position } = await readCommitted(
-    scope,
-    subscription,
-    isDeferred ? byAnyone : filter,
-    cursor,
-  )
-  const rows = [...(await matchingAmong(scope, {}, due.map(parsed))), ...committed]
+  const candidates = isDeferred ? byAnyone : filter
+  const { rows: committed, ...position } = await readCommitted(scope, subscription, candidates, cursor)
+  const rows: ChangeRow[] = []
+  // A waiting change is tested again, because its rule can have been edited.
+  for (const row of [...(await matchingAmong(scope, candidates, due.map(parsed))), ...committed])
+    if (await (subscription.accepts?.(row) ?? true)) rows.push(row)
   const byOf = await authorsOf(scope, cluster, rows)
   const matching = new Set((isDeferred ? await matchingAmong(scope, filter, rows) : rows).map(idOf))
   const keeps = authorFilter === undefined ? () => true : compileAuthorFilter(authorFilter).keeps
@@ -111,14 +111,16 @@ export async function readFeed(scope: FeedScope, subscription: Subscription, cur
 }
 
 function waitMsOf(
-  { by, significance }: Pick<FedChange, 'by' | 'significance'>,
+  { by, significance, op, manager }: Omit<FedChange, 'isUncertain'>,
   isMatch: boolean,
   selectsAuthors: boolean,
 ): number {
   const isConfiguration = significance === 'spec' || significance === 'metadata'
   // A late event can still show that someone else made the change.
   if (by !== undefined) return !isMatch && isConfiguration && by.certainty !== 'exact' ? authorWaitMs : 0
-  if (selectsAuthors || !isMatch) return isConfiguration ? filterWaitMs : authorWaitMs
+  // Other status updates are too many to hold for the longer time.
+  const mayBeByPerson = isConfiguration || op === 'delete' || interactiveManagers.test(manager ?? '')
+  if (selectsAuthors || !isMatch) return mayBeByPerson ? filterWaitMs : authorWaitMs
   return isConfiguration ? authorWaitMs : 0
 }
 
@@ -129,7 +131,7 @@ function isUncertain({ by, manager, atMs }: Omit<FedChange, 'isUncertain'>, filt
 
 async function readCommitted(
   scope: FeedScope,
-  { accepts, isReplay }: Subscription,
+  { isReplay }: Subscription,
   filter: ChangeFilter,
   cursor: FeedCursor,
 ): Promise<Omit<FeedCursor, 'waiting'> & { rows: ChangeRow[] }> {
@@ -143,11 +145,7 @@ async function readCommitted(
   const part = { order: 'asc', limit: pageLimit, after: page ? parsed(page) : null } as const
   const found = await findChanges(scope, scope.cluster, { ...filter, ...range }, part, Infinity)
   const firstReads = firstReadsOf(scope.cluster)
-  const rows: ChangeRow[] = []
-  for (const row of found.rows) {
-    if (isInFirstRead(firstReads, row) && !(isReplay && row.origin === 'watch')) continue
-    if (accepts === undefined || (await accepts(row))) rows.push(row)
-  }
+  const rows = found.rows.filter((row) => !isInFirstRead(firstReads, row) || (isReplay && row.origin === 'watch'))
   const last = found.rows[pageLimit - 1]
   return last === undefined ? { rows, after: through } : { rows, after, page: { through, ...stored(last) } }
 }

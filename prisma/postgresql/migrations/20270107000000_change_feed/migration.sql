@@ -8,7 +8,8 @@ CREATE TABLE "alert_feed" (
 
 -- An earlier release has already reported the changes before this time.
 ALTER TABLE "alert_engine" ADD COLUMN "feeds_from_ms" BIGINT NOT NULL DEFAULT 0;
-UPDATE "alert_engine" SET "feeds_from_ms" = CAST(extract(epoch FROM now()) * 1000 AS BIGINT) WHERE EXISTS (SELECT 1 FROM "cluster");
+UPDATE "alert_engine" SET "feeds_from_ms" = coalesce("evaluated_ms", CAST(extract(epoch FROM now()) * 1000 AS BIGINT))
+WHERE EXISTS (SELECT 1 FROM "cluster");
 
 -- The revisions up to this one were written before the recording of the epoch began.
 ALTER TABLE "epoch" ADD COLUMN "first_read_through" BIGINT;

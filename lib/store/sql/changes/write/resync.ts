@@ -1,5 +1,6 @@
 import { OP_DELETE } from '../../../codes'
 import type { AppendBatch, ChangeInput } from '../../../store'
+import { reopenPages } from '../../audit/reopenPages'
 import { int, int64 } from '../../engine/columns'
 import type { KeyRow, KeyWriter } from '../keys'
 import type { WriteParts } from './append'
@@ -20,7 +21,7 @@ export function appendResyncInTransaction(
   summaries.begin(state.id, state.cursor)
   const changes = notStored(parts, state.id, batch)
   const lastOrdinals = lastOrdinalsOf(parts, state.id, changes)
-  let late = 0
+  const lateTimes: number[] = []
   for (const prepared of rows.prepare(clusterId, state.id, changes)) {
     const change = prepared.item
     const ordinal = (lastOrdinals.get(change.revision) ?? -1) + 1
@@ -30,10 +31,11 @@ export function appendResyncInTransaction(
     rows.insert({ clusterId, epochId: state.id, atMs, ordinal }, prepared)
     if (change.revision <= state.cursor) {
       chain.markLate(clusterId, state, { revision: change.revision, ordinal })
-      late++
+      lateTimes.push(atMs)
     }
   }
-  if (late > 0) {
+  if (lateTimes.length > 0) {
+    reopenPages(parts.statements, clusterId, lateTimes, state.lastMs ?? 0)
     chain.coverLate(clusterId, state)
     parts.counters.bump(clusterId, 'changes', `${state.epoch}:${state.cursor}`)
   }
