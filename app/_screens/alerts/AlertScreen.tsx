@@ -49,7 +49,9 @@ function AlertDetails({ alert }: { alert: Alert }) {
   // Hide an annotation that repeats the runbook's mitigation. Unedited built-in rules have such an annotation.
   const annotations = Object.entries(alert.annotations).filter(
     ([name, text]) =>
-      !/^(summary|change_(id|at|author))$/.test(name) && text !== '' && text !== runbook?.mitigation.join(' '),
+      !/^(summary|change_(id|at|at_source|author))$/.test(name) &&
+      text !== '' &&
+      text !== runbook?.mitigation.join(' '),
   )
   return (
     <div className="stack">
@@ -89,6 +91,7 @@ function AlertDetails({ alert }: { alert: Alert }) {
                 <>
                   <dt>Changed</dt>
                   <dd>
+                    {alert.annotations.change_at_source === 'bound' && 'about '}
                     <Time value={alert.annotations.change_at} /> by{' '}
                     <bdi>{alert.annotations.change_author || 'an unknown author'}</bdi>
                   </dd>

@@ -67,7 +67,7 @@ function silenceNotes(firing: readonly Alert[], silences: readonly Silence[], no
   if (silenced.length === 0) return []
   const ends = silences
     .filter(({ id }) => silenced.some((one) => one.silencedBy === id))
-    .map(({ endsAt }) => Date.parse(endsAt))
+    .map(({ activeUntil, endsAt }) => Date.parse(activeUntil ?? endsAt))
   const until = ends.length === 0 ? '' : ` until ${formatTimestamp(Math.min(...ends), nowMs)}`
   return [`${formatCount(silenced.length)} silenced${until}`]
 }

@@ -113,10 +113,10 @@ export function ChannelForm({ channel, onClose, onCreated }: ChannelFormProps) {
         </p>
       )}
       {readOnly && <p className="mid">{denialReason ?? 'Defined in the configuration file. Change it there.'}</p>}
-      <p className="mid">{receivesText(draft)}</p>
       <form id="channel-form" ref={reveal} onSubmit={submit}>
         <fieldset className="form" disabled={readOnly}>
           <legend className="visually-hidden">The channel</legend>
+          <p className="mid">{receivesText(draft)}</p>
           {formError !== null && <FieldError>{problemMessage(formError)}</FieldError>}
           <TextField
             label="Name"

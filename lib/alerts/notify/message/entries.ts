@@ -14,6 +14,9 @@ export interface Entry {
 export const authorOf = (alert: NotifiedAlert): string | undefined =>
   isChangeEvent(alert) ? alert.annotations.change_author || 'an unknown author' : undefined
 
+/** Whether the alert stands for the changes that exceeded a rule's limit. Only its summary has their number. */
+export const countsChanges = (alert: NotifiedAlert) => isChangeEvent(alert) && alert.labels.omitted !== undefined
+
 export const changeMsOf = ({ annotations, startsMs }: NotifiedAlert): number =>
   Date.parse(annotations.change_at ?? '') || startsMs
 
@@ -23,7 +26,7 @@ export function entriesOf(alerts: readonly NotifiedAlert[]): Entry[] {
     ? alerts.toSorted((a, b) => Number(b.firing) - Number(a.firing) || changeMsOf(b) - changeMsOf(a))
     : alerts
   const groups = groupBy(ordered, (one) =>
-    one.operation === undefined
+    one.operation === undefined || countsChanges(one)
       ? Symbol()
       : JSON.stringify([one.cluster, one.rule, one.severity, one.firing, one.operation.id, authorOf(one)]),
   )
@@ -42,6 +45,6 @@ export function entriesOf(alerts: readonly NotifiedAlert[]): Entry[] {
 /** Every firing rule and author gets one entry before any gets a second, so that a bulk change cannot hide an edit. */
 export function byImportance(entries: readonly Entry[]): Entry[] {
   const firing = entries.filter(({ alert }) => alert.firing)
-  const topics = groupBy(firing, ({ alert }) => JSON.stringify([alert.rule, authorOf(alert)]))
+  const topics = groupBy(firing, ({ alert }) => JSON.stringify([alert.rule, authorOf(alert), countsChanges(alert)]))
   return [...new Set([...[...topics.values()].flatMap((group) => group.slice(0, 1)), ...firing, ...entries])]
 }

@@ -108,7 +108,8 @@ function timeLines({ alert, alerts }: Entry, { timeZone }: DecryptedChannel): st
   const time = dateTimeIn(timeZone)
   if (isChangeEvent(alert)) {
     const times = alerts.map(changeMsOf)
-    const [from, to] = [time(Math.min(...times)), time(Math.max(...times))]
+    const about = alerts.some(({ annotations }) => annotations.change_at_source === 'bound') ? 'about ' : ''
+    const [from, to] = [Math.min(...times), Math.max(...times)].map((ms) => about + time(ms))
     return [`Changed by ${oneLine(authorOf(alert) ?? 'unknown')} ${from === to ? `at ${to}` : `from ${from} to ${to}`}`]
   }
   const { event, firing, startsMs, activeMs = startsMs, endsMs } = alert

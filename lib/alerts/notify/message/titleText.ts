@@ -2,7 +2,7 @@ import { listText } from '../../../core/text/listText'
 import { plural } from '../../../format/units'
 import { fillTemplate } from '../../rules/template'
 import { commonLabels, type NotifiedAlert } from '../notification'
-import { authorOf, type Entry } from './entries'
+import { authorOf, countsChanges, type Entry } from './entries'
 import { oneLine, type TextContext, templateValues } from './entryText'
 import { shorten } from './shorten'
 
@@ -26,7 +26,7 @@ function subjectOf(lead: Entry, alerts: readonly NotifiedAlert[]): { subject: st
   const alike = alerts.filter(({ firing }) => firing === alert.firing)
   const authors = alike.flatMap((one) => authorOf(one) ?? [])
   if (authors.length === alike.length && new Set(authors).size > 1) {
-    const changes = `${plural(alike.length, 'change')} by ${listText([...new Set(authors)].sort())}`
+    const changes = `${alike.some(countsChanges) ? 'at least ' : ''}${plural(alike.length, 'change')} by ${listText([...new Set(authors)].sort())}`
     return { subject: `${alert.cluster}: ${alert.rule}: ${changes}` }
   }
   if (summary.startsWith(`${alert.cluster}: `)) {

@@ -49,6 +49,18 @@ describe('a message about changes', () => {
     expect([entries[0].alert.id, entries.at(-1).alert.id]).toEqual(['c0', 'flags'])
   })
 
+  it('marks an estimated time', () => {
+    const estimated = { ...edit, annotations: { ...edit.annotations, change_at_source: 'bound' } }
+    expect(bodyText(write([estimated]))).toContain('Changed by ben at about 2026-03-01 03:19:10 UTC')
+  })
+
+  it("keeps the count of changes beyond a rule's limit as an entry of its own", () => {
+    const rest = changeOf('rest', 'ada', 99, { operation, labels: { omitted: '1' }, summary: '200 more changes' })
+    const { title, entries } = write([edit, rest, ...install])
+    expect(title).toContain('at least 44 changes')
+    expect(entries.at(-1).heading).toBe(rest.summary)
+  })
+
   it('counts every change of an omitted operation', () => {
     expect(write([changeOf('flags', 'ben', 0), ...install], {}, 400).closing).toMatch(/^and 42 more, by ada\n/)
   })
