@@ -28,8 +28,8 @@ it('sends churn and the restart loop after an earlier crash, and the oracle noti
   expect(brokenPromises(scenario, run), transcriptOf(run)).toEqual([])
   const messages = run.messages.map((one) => (one.channel === 'all' && one.at >= 200 ? { ...one, at: 340 } : one))
   expect(brokenPromises(scenario, { ...run, messages })).toEqual([
-    expect.stringContaining(churn),
     expect.stringContaining('restart-loop'),
+    expect.stringContaining(churn),
   ])
 })
 
